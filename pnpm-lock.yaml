@@ -139,6 +139,75 @@ importers:
         specifier: 8.3.8
         version: 8.3.8(@types/node@20.19.25)(esbuild@0.27.7)
 
+  apps/compat:
+    devDependencies:
+      '@ds/cache':
+        specifier: workspace:*
+        version: link:../../packages/cache
+      '@ds/clock':
+        specifier: workspace:*
+        version: link:../../packages/clock
+      '@ds/cluster':
+        specifier: workspace:*
+        version: link:../../packages/cluster
+      '@ds/crdt':
+        specifier: workspace:*
+        version: link:../../packages/crdt
+      '@ds/eventstore':
+        specifier: workspace:*
+        version: link:../../packages/eventstore
+      '@ds/hashring':
+        specifier: workspace:*
+        version: link:../../packages/hashring
+      '@ds/journal':
+        specifier: workspace:*
+        version: link:../../packages/journal
+      '@ds/raft':
+        specifier: workspace:*
+        version: link:../../packages/raft
+      '@ds/ratelimit':
+        specifier: workspace:*
+        version: link:../../packages/ratelimit
+      '@ds/resilience':
+        specifier: workspace:*
+        version: link:../../packages/resilience
+      '@ds/saga':
+        specifier: workspace:*
+        version: link:../../packages/saga
+      '@ds/sim':
+        specifier: workspace:*
+        version: link:../../packages/sim
+      '@ds/storage':
+        specifier: workspace:*
+        version: link:../../packages/storage
+      '@ds/storage-btree':
+        specifier: workspace:*
+        version: link:../../packages/storage-btree
+      '@ds/storage-level':
+        specifier: workspace:*
+        version: link:../../packages/storage-level
+      '@ds/storage-lsm':
+        specifier: workspace:*
+        version: link:../../packages/storage-lsm
+      '@ds/transport':
+        specifier: workspace:*
+        version: link:../../packages/transport
+      '@ds/transport-ws':
+        specifier: workspace:*
+        version: link:../../packages/transport-ws
+      '@types/pg':
+        specifier: 8.23.1
+        version: 8.23.1
+      ioredis:
+        specifier: 6.2.0
+        version: 6.2.0
+      pg:
+        specifier: 8.23.1
+        version: 8.23.1
+      playwright-core:
+        specifier: 1.65.1
+        version: 1.65.1
+
   apps/gateway:
     dependencies:
       '@ds/cache':
