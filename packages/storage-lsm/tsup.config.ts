@@ -1,6 +1,6 @@
 import { defineConfig } from 'tsup';
 // @boundaries-ignore what to build is decided once, at the root
-import base from '../../tsup.base.ts';
+import base from '../../scripts/build/package.ts';
 
 // The worker's program is found beside the module, also from CommonJS.
 export default defineConfig(base({ shims: true }));

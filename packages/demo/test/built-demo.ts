@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { build as bundle } from 'tsup';
 import { build as buildPage } from 'vite';
 // @boundaries-ignore how programs are built is decided once, at the root
-import program from '../../../tsup.program.ts';
+import program from '../../../scripts/build/program.ts';
 import { findChromium } from '../src/index.ts';
 
 /**

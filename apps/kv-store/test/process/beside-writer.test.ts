@@ -12,7 +12,7 @@ import { openLsmStore } from '@ds/storage-lsm';
 import { build } from 'tsup';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 // @boundaries-ignore how tests build programs is decided once, at the root
-import program from '../../../../tsup.program.ts';
+import program from '../../../../scripts/build/program.ts';
 
 const OPENINGS = 60;
 /** Openings from which all could be read, each at another moment. */

@@ -8,7 +8,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { build } from 'tsup';
 // @boundaries-ignore how programs are built is decided once, at the root
-import program from '../../../../tsup.program.ts';
+import program from '../../../../scripts/build/program.ts';
 
 const PACKAGE = join(import.meta.dirname, '../..');
 const OUT = join(PACKAGE, 'node_modules/.ds-test');

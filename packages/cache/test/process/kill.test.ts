@@ -6,7 +6,7 @@ import { seededRandom } from '@ds/sim';
 import { build } from 'tsup';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 // @boundaries-ignore how programs are built for tests is decided once, at the root
-import program from '../../../../tsup.program.ts';
+import program from '../../../../scripts/build/program.ts';
 
 const KILLS = Math.max(2, Math.round(8 * Number(process.env.DS_SEEDS ?? 1)));
 const seed = Number(process.env.DS_SEED ?? process.env.DS_FIRST_SEED ?? 1);

@@ -6,7 +6,7 @@ import { sweepBorders } from '@ds/arguments/sweep';
 import { build } from 'tsup';
 import { afterAll, describe, expect, it } from 'vitest';
 // @boundaries-ignore how programs are built for tests is decided once, at the root
-import program from '../../../../tsup.program.ts';
+import program from '../../../../scripts/build/program.ts';
 import * as simulate from '../../src/simulate.ts';
 
 sweepBorders(simulate, { countHits: { args: () => ['lru', 2, ['a', 'b', 'a'], () => 0.5] } });

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { build } from 'tsup';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 // @boundaries-ignore how programs are built is decided once, at the root
-import program from '../../../../tsup.program.ts';
+import program from '../../../../scripts/build/program.ts';
 import { connectCluster } from '../../src/index.ts';
 import { freeAddress } from '../free-address.ts';
 

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'tsup';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 // @boundaries-ignore how programs are built is decided once, at the root
-import program from '../../../../tsup.program.ts';
+import program from '../../../../scripts/build/program.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'ds-play-'));
 beforeAll(async () => {

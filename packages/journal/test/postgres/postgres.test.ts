@@ -11,7 +11,7 @@ import pg from 'pg';
 import { build } from 'tsup';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 // @boundaries-ignore how programs are built for tests is decided once, at the root
-import program from '../../../../tsup.program.ts';
+import program from '../../../../scripts/build/program.ts';
 import { describeWithPostgres, type PostgresServer, startPostgres } from './server.ts';
 import { openSubject, newPool as poolOf, type Subject } from './subject.ts';
 

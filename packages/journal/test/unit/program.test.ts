@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { build } from 'tsup';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 // @boundaries-ignore how programs are built for tests is decided once, at the root
-import program from '../../../../tsup.program.ts';
+import program from '../../../../scripts/build/program.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ds-journal-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

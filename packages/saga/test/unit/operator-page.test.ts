@@ -12,7 +12,7 @@ import { type Browser, chromium } from 'playwright-core';
 import { build } from 'tsup';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 // @boundaries-ignore how programs are built for tests is decided once, at the root
-import program from '../../../../tsup.program.ts';
+import program from '../../../../scripts/build/program.ts';
 import { openSagas, type Sagas, saga } from '../../src/index.ts';
 import * as operators from '../../src/operators.ts';
 

@@ -5,7 +5,7 @@ import type { KillLoopOptions } from '@ds/sim/kill-loop';
 import { nodeFileSystem } from '@ds/storage/node';
 import { build } from 'tsup';
 // @boundaries-ignore how tests build programs is decided once, at the root
-import program from '../../../../tsup.program.ts';
+import program from '../../../../scripts/build/program.ts';
 import { type BtreeStore, openBtreeStore } from '../../src/index.ts';
 import { TINY } from '../tiny.ts';
 

@@ -9,7 +9,7 @@ import { nodeFileSystem } from '@ds/storage/node';
 import { build } from 'tsup';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 // @boundaries-ignore how tests build programs is decided once, at the root
-import program from '../../../../tsup.program.ts';
+import program from '../../../../scripts/build/program.ts';
 import { type LsmStatus, openLsmStore } from '../../src/index.ts';
 import { workerCompactor } from '../../src/node.ts';
 import { text, toText } from '../text.ts';

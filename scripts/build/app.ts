@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Options } from 'tsup';
-import program from './tsup.program.ts';
+import program from './program.ts';
 
 /** How an app is built: its programs into `dist`, from the sources of all packages, in seconds. */
 export default function app(entry: Record<string, string>, external: string[] = []): Options {

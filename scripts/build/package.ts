@@ -1,6 +1,6 @@
 import { readFileSync, rmSync } from 'node:fs';
 import type { Options } from 'tsup';
-import { writeDeclarations } from './tsup.declarations.ts';
+import { writeDeclarations } from './declarations.ts';
 
 /** What to build follows from the `@ds/source` entries of the package's own exports. */
 export default function config(more: Options = {}): Options[] {
