@@ -558,6 +558,37 @@ importers:
         specifier: 8.23.1
         version: 8.23.1
 
+  packages/migrate:
+    dependencies:
+      '@ds/clock':
+        specifier: workspace:*
+        version: link:../clock
+      '@ds/crdt':
+        specifier: workspace:*
+        version: link:../crdt
+      '@ds/raft':
+        specifier: workspace:*
+        version: link:../raft
+      '@ds/storage':
+        specifier: workspace:*
+        version: link:../storage
+      '@ds/storage-btree':
+        specifier: workspace:*
+        version: link:../storage-btree
+      '@ds/storage-lsm':
+        specifier: workspace:*
+        version: link:../storage-lsm
+    devDependencies:
+      '@ds/arguments':
+        specifier: workspace:*
+        version: link:../arguments
+      '@ds/sim':
+        specifier: workspace:*
+        version: link:../sim
+      '@ds/transport':
+        specifier: workspace:*
+        version: link:../transport
+
   packages/raft:
     dependencies:
       '@ds/clock':

@@ -1,0 +1,11 @@
+import type { Converter } from './converter.ts';
+
+/**
+ * Every converter, in order of precedence: files claimed by one are hidden from those after it.
+ * Formats that are stored inside an engine therefore come before the engines.
+ */
+export const CONVERTERS: readonly Converter[] = [
+  // Raft logs, state machines and kv-store directories
+  // Saved texts and the notes server's data
+  // Storage engines
+];

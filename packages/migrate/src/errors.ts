@@ -1,0 +1,35 @@
+/** The reasons why a migration fails; docs/errors.md gives the remedy for each. */
+export type MigrateErrorCode =
+  | 'MIGRATE_NOT_A_DIRECTORY'
+  | 'MIGRATE_IN_USE'
+  | 'MIGRATE_CORRUPT'
+  | 'MIGRATE_INCOMPLETE'
+  | 'MIGRATE_UNSUPPORTED'
+  | 'MIGRATE_MISMATCH'
+  | 'MIGRATE_FAILED';
+
+/** Details of a {@link MigrateError}. */
+export interface MigrateErrorOptions {
+  readonly path?: string | undefined;
+  readonly cause?: unknown;
+}
+
+/** A failure to convert old data. */
+export class MigrateError extends Error {
+  override readonly name = 'MigrateError';
+  readonly code: MigrateErrorCode;
+  /** The file or directory concerned, if the data is in files. */
+  readonly path: string | undefined;
+
+  constructor(code: MigrateErrorCode, message: string, options: MigrateErrorOptions = {}) {
+    super(message, options.cause === undefined ? undefined : { cause: options.cause });
+    this.code = code;
+    this.path = options.path;
+  }
+}
+
+/** The error for an old file that fails a checksum or a structural check. */
+export function corrupt(path: string, problem: string): MigrateError {
+  const message = `${path} is corrupt: ${problem}. Restore it from a backup`;
+  return new MigrateError('MIGRATE_CORRUPT', message, { path });
+}

@@ -1,0 +1,1 @@
+export { MigrateError, type MigrateErrorCode, type MigrateErrorOptions } from './errors.ts';
