@@ -1,0 +1,72 @@
+/**
+ * Adds group and disk identities to the configurations of a version 1 log.
+ *
+ * Members may be converted on different hosts, and log matching requires equal bytes for equal
+ * entries. The identities are therefore derived from names alone: the cluster id is the only value
+ * that every member stores, however far its log is compacted.
+ */
+import type { Configuration } from '@ds/raft';
+import { crc32 } from '@ds/storage';
+import { concat, FieldReader, uint } from './fields.ts';
+
+const UTF8 = new TextEncoder();
+
+/** `@ds/raft` draws identities below this bound. A group at or above it is a converted one. */
+const IDENTITY_BOUND = 2 ** 30;
+
+function hash(...names: readonly string[]): number {
+  const bytes = UTF8.encode(JSON.stringify(names));
+  return crc32(bytes, 0, bytes.length);
+}
+
+export function groupIdentity(clusterId: string): number {
+  return IDENTITY_BOUND + (hash(clusterId) % IDENTITY_BOUND);
+}
+
+export function diskIdentity(clusterId: string, member: string): number {
+  return 1 + (hash(clusterId, member) % (IDENTITY_BOUND - 1));
+}
+
+/**
+ * Decodes `autoLeave u8`, then voters, outgoing voters, learners and next learners, each as
+ * `count u8, { length u8, id }...`. Addresses and message limits stay unset: members announce them
+ * to the leader when they start.
+ */
+export function convertConfiguration(bytes: Uint8Array, clusterId: string): Configuration {
+  const reader = new FieldReader(bytes);
+  const ids = (): string[] =>
+    Array.from({ length: reader.uint(1) }, () => reader.text(reader.uint(1)));
+  const autoLeave = reader.uint(1) === 1;
+  const lists = { voters: ids(), outgoing: ids(), learners: ids(), learnersNext: ids() };
+  reader.end();
+  const members = membersOf(lists);
+  const places = Object.fromEntries(
+    members.map((id) => [
+      id,
+      { disk: diskIdentity(clusterId, id), address: '', maxMessageBytes: 0 },
+    ]),
+  );
+  // A node that is still waiting to join has no members, and adopts the group of its leader.
+  const group = members.length === 0 ? 0 : groupIdentity(clusterId);
+  return { ...lists, votersNext: [], autoLeave, group, places };
+}
+
+/** The payload of a configuration entry in log version 5, for a converted configuration. */
+export function encodeConfiguration(configuration: Configuration): Uint8Array {
+  const { autoLeave, voters, outgoing, learners, learnersNext, votersNext } = configuration;
+  const lists = [voters, outgoing, learners, learnersNext, votersNext].flatMap((ids) => [
+    [ids.length],
+    ...ids.map((id) => UTF8.encode(id)).map((id) => concat([id.length], id)),
+  ]);
+  const noFormerGroup = new Uint8Array(24);
+  const noLimitOrAddress = new Uint8Array(9);
+  const places = membersOf(configuration).map((id) =>
+    concat(uint(8, configuration.places[id]!.disk), noLimitOrAddress),
+  );
+  const group = uint(8, configuration.group);
+  return concat([autoLeave ? 1 : 0], ...lists, group, noFormerGroup, ...places);
+}
+
+function membersOf(lists: Pick<Configuration, 'voters' | 'outgoing' | 'learners'>): string[] {
+  return [...new Set([...lists.voters, ...lists.outgoing, ...lists.learners])].sort();
+}
