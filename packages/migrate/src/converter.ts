@@ -6,6 +6,7 @@
  * through the given `FileSystem`, so that tests can cut the power at every call.
  */
 import type { FileSystem } from '@ds/storage';
+import type { BlockCodec } from '@ds/storage-lsm';
 
 /** A directory at or below the root of a migration. */
 export interface ScannedDirectory {
@@ -20,6 +21,10 @@ export interface Scan {
   readonly root: string;
   /** The root and every directory below it, parents before children. */
   readonly directories: readonly ScannedDirectory[];
+  /** Custom compression codecs of LSM trees. */
+  readonly codecs?: readonly BlockCodec[] | undefined;
+  /** The kind of all stand-alone B+trees, if the user has stated it. */
+  readonly btreeKind?: 'plain' | 'forest' | undefined;
 }
 
 /** The files of one directory that a unit replaces. */

@@ -1,4 +1,5 @@
 import type { Converter } from './converter.ts';
+import { engineConverter } from './engines/converter.ts';
 
 /**
  * Every converter, in order of precedence: files claimed by one are hidden from those after it.
@@ -8,4 +9,5 @@ export const CONVERTERS: readonly Converter[] = [
   // Raft logs, state machines and kv-store directories
   // Saved texts and the notes server's data
   // Storage engines
+  engineConverter,
 ];
