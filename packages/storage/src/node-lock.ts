@@ -10,6 +10,8 @@
  * `room` stays, too. On a full disk it is given up: otherwise nobody could open the store to make
  * room.
  *
+ * If `P` is a lock file of an earlier release, it is used as it is: see node-lock-file.ts.
+ *
  * Cost: some twenty system calls to acquire, and one or two programs started (node-flock.ts).
  */
 import { randomInt, randomUUID } from 'node:crypto';
@@ -17,12 +19,17 @@ import * as fs from 'node:fs';
 import { StorageError } from './errors.ts';
 import type { Lock } from './file-system.ts';
 import { acquire, type LockMedium } from './lock-protocol.ts';
-import { type Liveness, livenessOf, type Owner, ownerOf } from './node-owner.ts';
+import { acquireLockFile, isLockFile } from './node-lock-file.ts';
+import {
+  ifThere,
+  isHeld,
+  type LockRecord,
+  locked,
+  readRecord,
+  releaseRecord,
+  writeOwner,
+} from './node-lock-record.ts';
 
-/** The first bytes of a record; one character is rewritten at its release. */
-const HELD = '{"held":1,';
-const HELD_AT = HELD.indexOf('1');
-const VERSION = 1;
 /** Enough blocks for a record and a floor. */
 const ROOM = new Uint8Array(16 * 1024);
 /** Drafts that are this much older than a new owner's record were left by contenders that died. */
@@ -30,27 +37,22 @@ const LEFT_AFTER_MS = 3_600_000;
 /** Windows renames no directory in which a file is open. */
 const RENAMES_OPEN_FILES: boolean = process.platform !== 'win32';
 
-interface LockRecord {
-  readonly held: boolean;
-  /** `undefined` for a record of a later version, whose owner cannot be judged. */
-  readonly owner: Owner | undefined;
-  readonly liveness: Liveness;
-  readonly since: Date;
-}
-
 /**
  * Takes the lock `path`, which lies at `place`.
  * @throws {StorageError} `STORAGE_LOCKED`, or what Node throws about the files.
  */
 export function acquireNodeLock(path: string, place: string): Pick<Lock, 'id' | 'release'> {
+  const id = randomInt(1, 2 ** 48 - 1);
+  if (isLockFile(place)) return { id, release: acquireLockFile(path, place) };
   const medium = new LockFiles(place);
   try {
     const { acquired, generation, ...found } = acquire(medium);
-    if (!acquired) throw locked(path, generation, 'owner' in found ? found.owner : undefined);
+    if (!acquired)
+      throw locked(path, `${path}/${generation}`, 'owner' in found ? found.owner : undefined);
     medium.removeLeftovers(generation);
     medium.keepRoom();
     const record = medium.take();
-    return { id: randomInt(1, 2 ** 48 - 1), release: () => record.release() };
+    return { id, release: () => record.release() };
   } finally {
     medium.discard();
   }
@@ -68,8 +70,7 @@ class OwnRecord {
     let descriptor: number | undefined;
     try {
       descriptor = fs.openSync(`${draft}/owner`, 'wx+');
-      const owner = JSON.stringify({ version: VERSION, ...ownerOf(descriptor) });
-      fs.writeSync(descriptor, `${HELD}${owner.slice(1)}\n`);
+      writeOwner(descriptor);
       this.#descriptor = descriptor;
     } catch (error) {
       if (descriptor !== undefined) fs.closeSync(descriptor);
@@ -94,14 +95,8 @@ class OwnRecord {
     }
   }
 
-  /** Uses the open file, so it works even if the directory was renamed or removed. */
   release(): void {
-    try {
-      fs.writeSync(this.#descriptor, '0', HELD_AT);
-    } finally {
-      // Even if writing failed: closing the file releases the kernel's lock.
-      fs.closeSync(this.#descriptor);
-    }
+    releaseRecord(this.#descriptor);
   }
 }
 
@@ -163,14 +158,7 @@ class LockFiles implements LockMedium<LockRecord> {
   }
 
   readRecord(generation: number): LockRecord | undefined {
-    const file = `${this.recordPath(generation)}/owner`;
-    const descriptor = ifThere(() => fs.openSync(file, 'r'));
-    if (descriptor === undefined) return undefined;
-    try {
-      return judged(fs.readFileSync(descriptor, 'utf8'), descriptor, this.#path);
-    } finally {
-      fs.closeSync(descriptor);
-    }
+    return readRecord(`${this.recordPath(generation)}/owner`, this.#path);
   }
 
   createRecord(generation: number): boolean {
@@ -205,8 +193,8 @@ class LockFiles implements LockMedium<LockRecord> {
     removeRecord(record);
   }
 
-  isHeld({ held, liveness }: LockRecord): boolean {
-    return held && liveness !== 'dead';
+  isHeld(record: LockRecord): boolean {
+    return isHeld(record);
   }
 
   /** Drafts of contenders that died. */
@@ -235,52 +223,4 @@ function removeRecord(directory: string): void {
     const { code = '' } = error as NodeJS.ErrnoException;
     if (!['ENOENT', 'ENOTEMPTY', 'EEXIST'].includes(code)) throw error;
   }
-}
-
-/** `undefined` when the file is not there, or has just gone. */
-function ifThere<T>(use: () => T): T | undefined {
-  try {
-    return use();
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw error;
-  }
-}
-
-/**
- * What a record says, and whether its owner lives. A record appears with its whole content, so one
- * that does not parse is what a power cut left of it, and its owner is dead.
- */
-function judged(text: string, descriptor: number, directory: string): LockRecord {
-  const since = fs.fstatSync(descriptor).mtime;
-  const nobody: LockRecord = { held: false, owner: undefined, liveness: 'dead', since };
-  let fields: Partial<Owner> & { held?: unknown; version?: unknown };
-  try {
-    fields = JSON.parse(text) as typeof fields;
-  } catch {
-    return nobody;
-  }
-  if (fields?.held !== 1) return nobody;
-  if (fields.version !== VERSION) return { ...nobody, held: true, liveness: 'unknown' };
-  const { pid, startTime = null, bootId = null, pidNamespace = null, host = '' } = fields;
-  // A process id of 0 or less would mean a group of processes.
-  if (!Number.isSafeInteger(pid) || pid! <= 0) return nobody;
-  const { file = null, flock = false } = fields;
-  const owner = { pid: pid!, startTime, bootId, pidNamespace, host, file, flock };
-  return { held: true, owner, liveness: livenessOf(owner, descriptor, directory), since };
-}
-
-function locked(path: string, generation: number, record?: LockRecord): StorageError {
-  const describe = (): string => {
-    if (record === undefined) return 'it changes hands all the time';
-    const since = `since ${record.since.toISOString()}`;
-    const remove = `if you know that it has ended, remove ${path}/${generation} and try again`;
-    if (record.owner === undefined) {
-      return `by a later version of this package, ${since}; ${remove}`;
-    }
-    const who = `by process ${record.owner.pid} on ${record.owner.host}, ${since}`;
-    if (record.liveness !== 'unknown') return `${who}; end that one, or open another directory`;
-    return `${who}, which cannot be seen from here (another container or machine); ${remove}`;
-  };
-  return new StorageError('STORAGE_LOCKED', `${path} is locked: ${describe()}`, { path });
 }

@@ -1,0 +1,134 @@
+/**
+ * Locks in the layout of release 78e7923: the file `P` holds the floor, and the records are the
+ * files `P.<generation>` beside it.
+ *
+ * Such a lock is not converted to a directory. Both releases run {@link ./lock-protocol.ts} over
+ * the same files, so its proof covers an old process that holds or contends for the lock, and the
+ * old release can take the lock again. New locks never get this layout: it needs hard links, and
+ * reserves no space for a full disk.
+ */
+import { randomUUID } from 'node:crypto';
+import * as fs from 'node:fs';
+import { basename, dirname } from 'node:path';
+import { acquire, type LockMedium } from './lock-protocol.ts';
+import {
+  ifThere,
+  isHeld,
+  type LockRecord,
+  locked,
+  readRecord,
+  releaseRecord,
+  writeOwner,
+} from './node-lock-record.ts';
+
+const FLOOR = /^generation (\d{1,15})\n$/;
+const MAX_FLOOR_BYTES = 27;
+
+/** Whether `place` is the floor file of such a lock, rather than an unrelated file. */
+export function isLockFile(place: string): boolean {
+  const stat = fs.statSync(place, { throwIfNoEntry: false });
+  if (!stat?.isFile() || stat.size > MAX_FLOOR_BYTES) return false;
+  const text = fs.readFileSync(place, 'latin1');
+  if (FLOOR.test(text)) return true;
+  // A power cut may leave the floor empty or zeroed; only its records identify it then.
+  return text.replaceAll('\0', '') === '' && new SiblingFiles(place).listGenerations().length > 0;
+}
+
+/**
+ * Takes the lock `path`, which lies at `place`, and returns the function that releases it.
+ * @throws {StorageError} `STORAGE_LOCKED`, or what Node throws about the files.
+ */
+export function acquireLockFile(path: string, place: string): () => void {
+  const medium = new SiblingFiles(place);
+  try {
+    const outcome = acquire(medium);
+    if (!outcome.acquired) throw locked(path, `${path}.${outcome.generation}`, outcome.owner);
+    medium.removeDrafts();
+    return () => medium.release();
+  } catch (error) {
+    medium.release();
+    throw error;
+  }
+}
+
+class SiblingFiles implements LockMedium<LockRecord> {
+  readonly #path: string;
+  /** This contender's record, open while it is held: the kernel's lock depends on that. */
+  #descriptor: number | undefined;
+
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  release(): void {
+    const descriptor = this.#descriptor;
+    this.#descriptor = undefined;
+    if (descriptor !== undefined) releaseRecord(descriptor);
+  }
+
+  readFloor(): number {
+    const text = ifThere(() => fs.readFileSync(this.#path, 'latin1'));
+    return Number(FLOOR.exec(text ?? '')?.[1] ?? 0);
+  }
+
+  writeFloor(generation: number): void {
+    const draft = this.#draftPath();
+    fs.writeFileSync(draft, `generation ${generation}\n`, { flag: 'wx' });
+    fs.renameSync(draft, this.#path);
+  }
+
+  listGenerations(): number[] {
+    return this.#suffixes(/^[1-9]\d{0,14}$/).map(Number);
+  }
+
+  readRecord(generation: number): LockRecord | undefined {
+    return readRecord(`${this.#path}.${generation}`, dirname(this.#path));
+  }
+
+  createRecord(generation: number): boolean {
+    // The record of an earlier attempt has been removed, or was never linked.
+    this.release();
+    const draft = this.#draftPath();
+    this.#descriptor = fs.openSync(draft, 'wx+');
+    try {
+      writeOwner(this.#descriptor);
+      fs.linkSync(draft, `${this.#path}.${generation}`);
+      return true;
+    } catch (error) {
+      // ENOENT: a contender that has won meanwhile removed the draft.
+      const { code } = error as NodeJS.ErrnoException;
+      if (code === 'EEXIST' || code === 'ENOENT') return false;
+      throw error;
+    } finally {
+      fs.rmSync(draft, { force: true });
+    }
+  }
+
+  removeRecord(generation: number): void {
+    fs.rmSync(`${this.#path}.${generation}`, { force: true });
+  }
+
+  isHeld(record: LockRecord): boolean {
+    return isHeld(record);
+  }
+
+  /** Removes the drafts of contenders that died. A live contender makes a new one. */
+  removeDrafts(): void {
+    for (const suffix of this.#suffixes(/^[0-9a-f-]{36}\.tmp$/)) {
+      fs.rmSync(`${this.#path}.${suffix}`, { force: true });
+    }
+  }
+
+  #draftPath(): string {
+    return `${this.#path}.${randomUUID()}.tmp`;
+  }
+
+  #suffixes(pattern: RegExp): string[] {
+    const prefix = `${basename(this.#path)}.`;
+    return fs
+      .readdirSync(dirname(this.#path))
+      .filter((name) => name.startsWith(prefix))
+      .map((name) => name.slice(prefix.length))
+      .filter((suffix) => pattern.test(suffix));
+  }
+}
