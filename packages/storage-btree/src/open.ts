@@ -1,6 +1,7 @@
 /** Opening a store: its directory, its lock, its recovery. */
+
 import { openDirectory } from '@ds/storage';
-import { readBesideWriter } from '@ds/storage/engine';
+import { readBesideWriter, takeLock } from '@ds/storage/engine';
 import { SAFE_DECISIONS, type SafetyDecisions } from './decisions.ts';
 import { checkDirectory } from './durable/data-file.ts';
 import { recover } from './durable/recovery.ts';
@@ -44,7 +45,7 @@ export async function openWithDecisions(
   // Checked before the lock, which leaves files in the directory, and it may be somebody else's.
   // Checked again under the lock.
   readBesideWriter(directory, () => checkDirectory(resolved));
-  const lock = fileSystem.lock(`${directory}/${LOCK_NAME}`);
+  const lock = takeLock(fileSystem, `${directory}/${LOCK_NAME}`);
   try {
     return new BtreeStore(resolved, await recover(resolved, lock.id), lock);
   } catch (error) {

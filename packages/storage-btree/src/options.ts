@@ -9,7 +9,8 @@ import {
   object,
   wholeNumber,
 } from '@ds/arguments';
-import { DEFAULT_LIMITS, type FileSystem } from '@ds/storage';
+import { type BasicFileSystem, DEFAULT_LIMITS, type FileSystem } from '@ds/storage';
+import { completeFileSystem } from '@ds/storage/engine';
 import { SAFE_DECISIONS, type SafetyDecisions } from './decisions.ts';
 import { pageLimits } from './pages/page.ts';
 
@@ -20,7 +21,7 @@ export interface BtreeStoreOptions {
   /** Where the files lie; made when absent. It belongs to this store alone. */
   readonly directory: string;
   /** `nodeFileSystem()` of `@ds/storage/node`, `new MemoryFileSystem()` of `@ds/storage/memory`. */
-  readonly fileSystem: FileSystem;
+  readonly fileSystem: BasicFileSystem;
   /** See {@link ReadOnlyBtreeStoreOptions}. @default false */
   readonly readOnly?: false;
   /** The longest value, in bytes. @default 67108864 (64 MiB) */
@@ -64,6 +65,7 @@ export interface ReadOnlyBtreeStoreOptions extends Omit<BtreeStoreOptions, 'read
 }
 
 export interface ResolvedOptions extends Required<Omit<BtreeStoreOptions, 'readOnly'>> {
+  readonly fileSystem: FileSystem;
   readonly decisions: SafetyDecisions;
   readonly isForest: boolean;
 }
@@ -71,7 +73,9 @@ export interface ResolvedOptions extends Required<Omit<BtreeStoreOptions, 'readO
 /** What each option may be. */
 const FIELDS: Fields<Omit<BtreeStoreOptions, 'readOnly'> & { readonly readOnly?: boolean }> = {
   directory: needed(name),
-  fileSystem: needed(object<FileSystem>('a FileSystem, such as nodeFileSystem(),', 'open', 'lock')),
+  fileSystem: needed(
+    object<BasicFileSystem>('a FileSystem, such as nodeFileSystem(),', 'open', 'lock'),
+  ),
   readOnly: flag,
   maxValueBytes: wholeNumber(0, 512 * MIB),
   pageBytes: kind(
@@ -93,7 +97,8 @@ export function resolveOptions(
   isForest = false,
 ): ResolvedOptions {
   const given = checkOptions('openBtreeStore', options, FIELDS);
-  const { directory, fileSystem } = given;
+  const { directory } = given;
+  const fileSystem = completeFileSystem(given.fileSystem);
   const {
     maxValueBytes = DEFAULT_LIMITS.maxValueBytes,
     pageBytes = 8 * KIB,

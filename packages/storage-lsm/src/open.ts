@@ -1,6 +1,7 @@
 /** Opening a store: its directory, its lock, its recovery. */
+
 import { openDirectory } from '@ds/storage';
-import { readBesideWriter } from '@ds/storage/engine';
+import { readBesideWriter, takeLock } from '@ds/storage/engine';
 import type { Compactor } from './compaction/compactor.ts';
 import { SAFE_DECISIONS, type SafetyDecisions } from './decisions.ts';
 import { LOCK_NAME } from './files/file-names.ts';
@@ -42,7 +43,7 @@ export async function openWithDecisions(
   // Checked before the lock, which leaves files in the directory, and it may be somebody else's.
   // Checked again under the lock.
   readBesideWriter(directory, () => findStoreId(fileSystem, directory, decisions));
-  const lock = fileSystem.lock(`${directory}/${LOCK_NAME}`);
+  const lock = takeLock(fileSystem, `${directory}/${LOCK_NAME}`);
   try {
     const storeId = findStoreId(fileSystem, directory, decisions) ?? lock.id;
     const resolved = { ...settings, directory, storeId };

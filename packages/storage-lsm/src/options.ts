@@ -9,7 +9,8 @@ import {
   object,
   wholeNumber,
 } from '@ds/arguments';
-import { DEFAULT_LIMITS, type FileSystem } from '@ds/storage';
+import { type BasicFileSystem, DEFAULT_LIMITS, type FileSystem } from '@ds/storage';
+import { completeFileSystem } from '@ds/storage/engine';
 import { type BlockCodec, codecsByNumber } from './block/block-codec.ts';
 import type { Compactor } from './compaction/compactor.ts';
 import { SAFE_DECISIONS, type SafetyDecisions } from './decisions.ts';
@@ -21,7 +22,7 @@ export interface LsmStoreOptions {
   /** Where the files lie; made when absent. It belongs to this store alone. */
   readonly directory: string;
   /** `nodeFileSystem()` of `@ds/storage/node`, `new MemoryFileSystem()` of `@ds/storage/memory`. */
-  readonly fileSystem: FileSystem;
+  readonly fileSystem: BasicFileSystem;
   /** See {@link ReadOnlyLsmStoreOptions}. @default false */
   readonly readOnly?: false;
   /** The longest key, in bytes. @default 16384 (16 KiB) */
@@ -94,6 +95,7 @@ export interface ReadOnlyLsmStoreOptions extends Omit<LsmStoreOptions, 'readOnly
 /** The options with every default filled in. */
 export interface Settings
   extends Required<Omit<LsmStoreOptions, 'readOnly' | 'compression' | 'compactor'>> {
+  readonly fileSystem: FileSystem;
   readonly compression: BlockCodec | undefined;
   readonly compactor: Compactor | undefined;
   readonly decisions: SafetyDecisions;
@@ -108,7 +110,9 @@ export interface ResolvedOptions extends Settings {
 /** What each option may be. */
 const FIELDS: Fields<Omit<LsmStoreOptions, 'readOnly'> & { readonly readOnly?: boolean }> = {
   directory: needed(name),
-  fileSystem: needed(object<FileSystem>('a FileSystem, such as nodeFileSystem(),', 'open', 'lock')),
+  fileSystem: needed(
+    object<BasicFileSystem>('a FileSystem, such as nodeFileSystem(),', 'open', 'lock'),
+  ),
   readOnly: flag,
   maxKeyBytes: wholeNumber(1, 16 * MIB),
   maxValueBytes: wholeNumber(0, 512 * MIB),
@@ -169,8 +173,9 @@ export function resolveOptions(
   ascending({ levelZeroTrigger, levelZeroSlowdown, levelZeroStop });
   ascending({ slowdownDebtBytes, stopDebtBytes });
   codecsByNumber(compression ? [compression, ...codecs] : codecs);
+  const fileSystem = completeFileSystem(given.fileSystem);
   return {
-    ...{ directory: given.directory, fileSystem: given.fileSystem, maxKeyBytes, maxValueBytes },
+    ...{ directory: given.directory, fileSystem, maxKeyBytes, maxValueBytes },
     ...{ memtableBytes, maxImmutableMemtables, blockCacheBytes, maxOpenTables, blockBytes },
     ...{ bloomBitsPerKey, compression, codecs, tableBytes, logPreallocateBytes },
     ...{

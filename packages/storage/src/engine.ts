@@ -3,6 +3,8 @@
  * entries, and their encoding in bytes.
  */
 export { laterKey, successor } from './bytes.ts';
+export { completeFileSystem, takeLock } from './complete-file-system.ts';
+export { halfOpen, logName, paddedNumber } from './deprecated.ts';
 export { encodeBatch, replayBatch } from './engine/batch-codec.ts';
 export { changed, readBesideWriter } from './engine/beside-writer.ts';
 export {
@@ -22,7 +24,13 @@ export {
   setVarint,
 } from './engine/byte-writer.ts';
 export { copyOf, viewOf } from './engine/copies.ts';
-export { type Cursor, compareEntries, compareRanges, NO_BYTES } from './engine/cursor.ts';
+export {
+  type Cursor,
+  type CursorInput,
+  compareEntries,
+  compareRanges,
+  NO_BYTES,
+} from './engine/cursor.ts';
 export { DeadRun } from './engine/dead-run.ts';
 export {
   checkMagic,
@@ -32,7 +40,9 @@ export {
   encodeFileHeader,
   FILE_HEADER_BYTES,
   type FileFormat,
+  type FileFormatInput,
   type FileHeader,
+  type FileHeaderInput,
   fileName,
   isKnownToBeMadeByStore,
   isMadeByStore,

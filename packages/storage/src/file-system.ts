@@ -117,3 +117,12 @@ export interface FileSystem {
   /** Resolves when the creations, renames, links and removals in `directory` are durable. */
   syncDirectory(directory: string): Promise<void>;
 }
+
+/**
+ * The minimum that engines accept. Without `resolve`, paths are used as given. A lock without an
+ * `id` gets a random one.
+ */
+export interface BasicFileSystem extends Omit<FileSystem, 'resolve' | 'lock'> {
+  resolve?(path: string): string;
+  lock(path: string): Omit<Lock, 'id'> & { readonly id?: number };
+}

@@ -9,7 +9,7 @@ export {
   type StorageErrorOptions,
   unlessShortage,
 } from './errors.ts';
-export type { File, FileSystem, Lock, OpenOptions } from './file-system.ts';
+export type { BasicFileSystem, File, FileSystem, Lock, OpenOptions } from './file-system.ts';
 export { checkBatch, checkBounds, checkKey, checkKeys, checkValue, isDurable } from './input.ts';
 export { type HalfOpen, halfOpen, prefixBounds, withinBounds } from './key-range.ts';
 export type {

@@ -5,7 +5,7 @@
  */
 import { argument, bytes } from '@ds/arguments';
 import { compareBytes, laterKey, successor } from './bytes.ts';
-import type { KeyRange } from './key-value-store.ts';
+import type { Bounds, KeyRange } from './key-value-store.ts';
 
 /**
  * A range from `gte`, included, to `lt`, excluded. If an end is absent, the range is open there.
@@ -37,8 +37,8 @@ export function prefixBounds(prefix: Uint8Array): KeyRange {
   return lt === undefined ? { gte: prefix } : { gte: prefix, lt };
 }
 
-/** Whether `key` lies within `range`. */
-export function withinBounds(key: Uint8Array, { gt, gte, lt, lte, prefix }: KeyRange): boolean {
+/** Whether `key` lies within the bounds; `limit`, `reverse` and `views` are ignored. */
+export function withinBounds(key: Uint8Array, { gt, gte, lt, lte, prefix }: Bounds): boolean {
   return (
     (gt === undefined || compareBytes(key, gt) > 0) &&
     (gte === undefined || compareBytes(key, gte) >= 0) &&

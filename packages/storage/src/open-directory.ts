@@ -7,18 +7,22 @@
  */
 import { argument, object } from '@ds/arguments';
 import { StorageError } from './errors.ts';
-import type { FileSystem } from './file-system.ts';
+import type { BasicFileSystem } from './file-system.ts';
 
-const FILE_SYSTEM = object<FileSystem>('a FileSystem', 'resolve', 'list', 'mkdir', 'syncDirectory');
+const FILE_SYSTEM = object<BasicFileSystem>('a FileSystem', 'list', 'mkdir', 'syncDirectory');
 
 /**
  * Makes `directory` and those above it, durably. Resolves with a path that keeps leading there. For
  * engines: call it first, at every opening.
  * @throws {StorageError} `STORAGE_NOT_A_DIRECTORY` when a file stands in the way.
  */
-export async function openDirectory(fileSystem: FileSystem, directory: string): Promise<string> {
+export async function openDirectory(
+  fileSystem: BasicFileSystem,
+  directory: string,
+): Promise<string> {
   // Resolved before the first wait, because the process may change its working directory meanwhile.
-  const resolved = argument('openDirectory', fileSystem, FILE_SYSTEM).resolve(directory);
+  const resolved =
+    argument('openDirectory', fileSystem, FILE_SYSTEM).resolve?.(directory) ?? directory;
   const missing: string[] = [];
   let path = resolved;
   while (!isRoot(path) && !exists(fileSystem, path)) {
@@ -38,7 +42,7 @@ export async function openDirectory(fileSystem: FileSystem, directory: string): 
  * which is not so below a home directory of mode 0711. Then the directory itself is synced, as the
  * next best thing.
  */
-async function syncName(fileSystem: FileSystem, directory: string): Promise<void> {
+async function syncName(fileSystem: BasicFileSystem, directory: string): Promise<void> {
   try {
     await fileSystem.syncDirectory(parentOf(directory));
   } catch (error) {
@@ -52,7 +56,7 @@ function isRoot(path: string): boolean {
   return path === '/' || path === '.';
 }
 
-function exists(fileSystem: FileSystem, directory: string): boolean {
+function exists(fileSystem: BasicFileSystem, directory: string): boolean {
   try {
     fileSystem.list(directory);
     return true;

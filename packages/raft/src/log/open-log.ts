@@ -3,8 +3,14 @@
  * left behind.
  */
 import { checkOptions, type Fields, name, needed, wholeNumber } from '@ds/arguments';
-import { type FileSystem, openDirectory } from '@ds/storage';
-import { checkUnoccupied, readBesideWriter, readStart } from '@ds/storage/engine';
+import { type BasicFileSystem, type FileSystem, openDirectory } from '@ds/storage';
+import {
+  checkUnoccupied,
+  completeFileSystem,
+  readBesideWriter,
+  readStart,
+  takeLock,
+} from '@ds/storage/engine';
 import { RaftError } from '../errors.ts';
 import { fileSystem as fileSystemKind, nodeId } from '../kinds.ts';
 import { FileRaftLog, type LogSettings } from './file-log.ts';
@@ -23,7 +29,7 @@ import {
 import { SnapshotStaging } from './staged-snapshot.ts';
 
 export interface RaftLogOptions {
-  readonly fileSystem: FileSystem;
+  readonly fileSystem: BasicFileSystem;
   /** Made when absent; belongs to this log alone. */
   readonly directory: string;
   readonly self: string;
@@ -60,12 +66,13 @@ export async function openLogWithRules(
   replaced: Partial<LogRules> = {},
 ): Promise<RaftLog> {
   checkOptions('openRaftLog', options, FIELDS);
-  const { fileSystem, self, clusterId, segmentBytes = 8 * 2 ** 20 } = options;
+  const { self, clusterId, segmentBytes = 8 * 2 ** 20 } = options;
+  const fileSystem = completeFileSystem(options.fileSystem);
   checkIdentity({ clusterId, self });
   const directory = await openDirectory(fileSystem, options.directory);
   // Before the lock leaves its traces in somebody else's directory; again under the lock.
   readBesideWriter(directory, () => findLogId(fileSystem, directory));
-  const lock = fileSystem.lock(`${directory}/${LOCK_NAME}`);
+  const lock = takeLock(fileSystem, `${directory}/${LOCK_NAME}`);
   try {
     const identity = { clusterId, self, logId: findLogId(fileSystem, directory) ?? lock.id };
     const rules = { ...logRules, ...replaced };

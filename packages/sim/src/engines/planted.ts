@@ -2,8 +2,10 @@
  * Engines with one mistake each, which the trials have to notice, although they see a store only
  * from outside. Also a file system with some calls replaced: most mistakes are planted like this.
  */
+
 import { argument, checkOptions, type Fields, needed, object, recordOf, text } from '@ds/arguments';
-import type { File, FileSystem } from '@ds/storage';
+import type { BasicFileSystem, File, FileSystem } from '@ds/storage';
+import { completeFileSystem } from '@ds/storage/engine';
 import { SimulationError } from '../errors.ts';
 import { type CaughtBug, hunt } from '../runner/hunt.ts';
 import type { SoakOptions } from '../runner/soak.ts';
@@ -73,7 +75,11 @@ function checkBug(name: string, bug: PlantedEngine): PlantedEngine {
 }
 
 /** `inner`, with some of its calls replaced. */
-export function alteredFileSystem(inner: FileSystem, replaced: Partial<FileSystem>): FileSystem {
+export function alteredFileSystem(
+  basic: BasicFileSystem,
+  replaced: Partial<FileSystem>,
+): FileSystem {
+  const inner = completeFileSystem(basic);
   return {
     resolve: (path) => inner.resolve(path),
     open: (path, options) => inner.open(path, options),
@@ -90,7 +96,7 @@ export function alteredFileSystem(inner: FileSystem, replaced: Partial<FileSyste
 
 /** `inner`, with what `replaced` gives for a file in the place of that file's own calls. */
 export function alteredFiles(
-  inner: FileSystem,
+  inner: BasicFileSystem,
   replaced: (file: File) => Partial<File>,
 ): FileSystem {
   return alteredFileSystem(inner, {

@@ -1,5 +1,7 @@
 /** What a file system owes a running process: rules 1, 2, 4, 7 and 8 of the port. */
+
 import type { Expectation } from '@ds/clock/conformance';
+import { completeFileSystem } from '../complete-file-system.ts';
 import type { File, FileSystem } from '../file-system.ts';
 import { ascii, codeOf, hex, pattern, rejectedCode, thrownBy, thrownCode } from './observe.ts';
 import type { RuleTest } from './rule-test.ts';
@@ -47,9 +49,10 @@ export const fileSystemTests: readonly RuleTest<FileSystemContext>[] = [
     title: 'a resolved path leads to the same place, and stays as it is when resolved again',
     run({ fileSystem, root, at, expect }) {
       fileSystem.open(at('a'), { mode: 'create' }).close();
-      const resolved = fileSystem.resolve(root);
+      const complete = completeFileSystem(fileSystem);
+      const resolved = complete.resolve(root);
       expect(fileSystem.list(resolved).join()).toBe('a');
-      expect(fileSystem.resolve(resolved)).toBe(resolved);
+      expect(complete.resolve(resolved)).toBe(resolved);
     },
   },
   {

@@ -29,6 +29,9 @@ export interface Cursor {
   previous(): void;
 }
 
+/** A cursor as functions accept it. Without `newest`, it may hold entries of any sequence. */
+export type CursorInput = Omit<Cursor, 'newest'> & { readonly newest?: number };
+
 export const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 /** Orders `a[aStart, aEnd)` and `b[bStart, bEnd)` as unsigned bytes. */
@@ -51,7 +54,7 @@ export function compareRanges(
 }
 
 /** Orders the entries under two cursors. */
-export function compareEntries(a: Cursor, b: Cursor): number {
+export function compareEntries(a: CursorInput, b: CursorInput): number {
   return (
     compareRanges(a.keyBytes, a.keyStart, a.keyEnd, b.keyBytes, b.keyStart, b.keyEnd) ||
     b.sequence - a.sequence

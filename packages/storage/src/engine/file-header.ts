@@ -31,6 +31,9 @@ export interface FileFormat {
   readonly name: string;
 }
 
+/** A format as functions accept it. Files of a format without `name` are called `000001.log`. */
+export type FileFormatInput = Omit<FileFormat, 'name'> & { readonly name?: string };
+
 export interface FileHeader {
   readonly format: FileFormat;
   readonly number: number;
@@ -39,16 +42,23 @@ export interface FileHeader {
   readonly storeId: number;
 }
 
+/** A header to be written. */
+export interface FileHeaderInput extends Omit<FileHeader, 'format' | 'storeId'> {
+  readonly format: FileFormatInput;
+  /** @default 0, for a store without an identity */
+  readonly storeId?: number | undefined;
+}
+
 /** What a header has to say; without `number` or `storeId`, any will do. */
-export interface ExpectedHeader {
-  readonly format: FileFormat;
+export interface ExpectedHeader<Format extends FileFormatInput = FileFormat> {
+  readonly format: Format;
   readonly path: string;
   readonly number?: number | undefined;
   readonly storeId?: number | undefined;
 }
 
-export function encodeFileHeader(header: FileHeader): Uint8Array {
-  const { format, number, firstSequence, storeId } = header;
+export function encodeFileHeader(header: FileHeaderInput): Uint8Array {
+  const { format, number, firstSequence, storeId = 0 } = header;
   const bytes = new Uint8Array(FILE_HEADER_BYTES);
   for (let i = 0; i < 8; i += 1) bytes[i] = format.magic.charCodeAt(i);
   setU32(bytes, 8, format.version);
@@ -64,11 +74,11 @@ export function encodeFileHeader(header: FileHeader): Uint8Array {
  * @throws {StorageError} `STORAGE_FORMAT` for a foreign file or another version, `STORAGE_CORRUPT`
  *   for damage
  */
-export function decodeFileHeader(
+export function decodeFileHeader<Format extends FileFormatInput = FileFormat>(
   bytes: Uint8Array,
-  { format, number, path, storeId }: ExpectedHeader,
+  { format, number, path, storeId }: ExpectedHeader<Format>,
   decisions: Pick<LogDecisions, 'checksumMatches'>,
-): FileHeader {
+): Omit<FileHeader, 'format'> & { readonly format: Format } {
   if (bytes.length < FILE_HEADER_BYTES) throw corrupt(path, bytes.length, 'the header is cut off');
   checkMagic(bytes, format, path);
   if (!decisions.checksumMatches(getU32(bytes, 36), crc32(bytes, 0, 36))) {
@@ -125,11 +135,11 @@ export function isKnownToBeMadeByStore(
   }
 }
 
-export function checkMagic(bytes: Uint8Array, { magic }: FileFormat, path: string): void {
+export function checkMagic(bytes: Uint8Array, { magic }: FileFormatInput, path: string): void {
   for (let i = 0; i < 8; i += 1) if (bytes[i] !== magic.charCodeAt(i)) throw foreign(path, i);
 }
 
-export function checkVersion(version: number, format: FileFormat, path: string): void {
+export function checkVersion(version: number, format: FileFormatInput, path: string): void {
   if (version === format.version) return;
   throw new StorageError(
     'STORAGE_FORMAT',
@@ -149,8 +159,9 @@ function foreign(path: string, offset: number): StorageError {
  * The name of a file. Other programs are unlikely to use such names, and they have no ending such
  * as `.log` or `.tmp`, which tools for logs, backups or version control would skip.
  */
-export function fileName({ name }: FileFormat, number: number): string {
-  return `${name}-${String(number).padStart(6, '0')}`;
+export function fileName({ name }: FileFormatInput, number: number): string {
+  const digits = String(number).padStart(6, '0');
+  return name === undefined ? `${digits}.log` : `${name}-${digits}`;
 }
 
 /** The number in a name of such a file, if it is one. */

@@ -9,13 +9,13 @@
  * none, a crash lost writes that had not been promised to anybody.
  */
 import { StorageError } from '../errors.ts';
-import type { FileSystem } from '../file-system.ts';
+import type { BasicFileSystem } from '../file-system.ts';
 import { replayBatch } from './batch-codec.ts';
 import { corrupt } from './byte-reader.ts';
 import {
   decodeFileHeader,
   FILE_HEADER_BYTES,
-  type FileFormat,
+  type FileFormatInput,
   fileName,
   isOfOtherStore,
 } from './file-header.ts';
@@ -25,10 +25,11 @@ import { claimBehind, scanLog } from './record-log.ts';
 import { readWholeFile } from './whole-file.ts';
 
 export interface LogReplayOptions {
-  readonly fileSystem: FileSystem;
+  readonly fileSystem: BasicFileSystem;
   readonly directory: string;
-  readonly format: FileFormat;
-  readonly storeId: number;
+  readonly format: FileFormatInput;
+  /** @default the logs of any store are accepted */
+  readonly storeId?: number;
   readonly decisions: LogDecisions;
   /** A memtable of this size takes no further batch. */
   readonly memtableBytes: number;

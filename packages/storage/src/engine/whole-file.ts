@@ -1,8 +1,8 @@
 /** Reading a file that is known to fit into memory, or its start. */
 import { StorageError } from '../errors.ts';
-import type { FileSystem } from '../file-system.ts';
+import type { BasicFileSystem } from '../file-system.ts';
 
-export function readWholeFile(fileSystem: FileSystem, path: string): Uint8Array {
+export function readWholeFile(fileSystem: BasicFileSystem, path: string): Uint8Array {
   const file = fileSystem.open(path, { mode: 'read' });
   try {
     const bytes = new Uint8Array(file.size());
@@ -13,7 +13,11 @@ export function readWholeFile(fileSystem: FileSystem, path: string): Uint8Array 
 }
 
 /** The first bytes of a file, fewer only where it ends. */
-export function readFirstBytes(fileSystem: FileSystem, path: string, length: number): Uint8Array {
+export function readFirstBytes(
+  fileSystem: BasicFileSystem,
+  path: string,
+  length: number,
+): Uint8Array {
   const file = fileSystem.open(path, { mode: 'read' });
   try {
     const bytes = new Uint8Array(length);
@@ -28,7 +32,7 @@ export function readFirstBytes(fileSystem: FileSystem, path: string, length: num
  * fails says nothing about what is there, and throws.
  */
 export function readStart(
-  fileSystem: FileSystem,
+  fileSystem: BasicFileSystem,
   path: string,
   length: number,
 ): Uint8Array | undefined {

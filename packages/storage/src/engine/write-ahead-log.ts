@@ -16,11 +16,11 @@
  * accepted records can always be written.
  */
 import { inTakenRoom, isShortage } from '../errors.ts';
-import type { File, FileSystem } from '../file-system.ts';
+import type { BasicFileSystem, File } from '../file-system.ts';
 import { encodeBatch } from './batch-codec.ts';
 import type { BoundedBatch } from './bounded-batch.ts';
 import { ByteWriter } from './byte-writer.ts';
-import { encodeFileHeader, type FileFormat, fileName } from './file-header.ts';
+import { encodeFileHeader, type FileFormatInput, fileName } from './file-header.ts';
 import type { LogEnd } from './log-replay.ts';
 import { RECORD_HEADER_BYTES, sealRecord } from './record-log.ts';
 
@@ -49,13 +49,14 @@ export interface LogSegment {
 }
 
 export interface WriteAheadLogOptions {
-  readonly fileSystem: FileSystem;
+  readonly fileSystem: BasicFileSystem;
   readonly directory: string;
-  readonly format: FileFormat;
-  readonly storeId: number;
+  readonly format: FileFormatInput;
+  /** Written into the header of each segment. @default 0, for a store without an identity */
+  readonly storeId?: number;
   readonly logPreallocateBytes: number;
-  /** So much of what nobody needs durable may wait here for the next call of the file. */
-  readonly logBufferBytes: number;
+  /** `flushIfDue` flushes a buffer that exceeds this size. @default 0 */
+  readonly logBufferBytes?: number;
 }
 
 export class WriteAheadLog {
@@ -186,7 +187,8 @@ export class WriteAheadLog {
 
   /** Hands the buffer to the file if it holds more than may wait. */
   flushIfDue(): void {
-    if (this.#buffer.length > this.#options.logBufferBytes) this.flush();
+    const { logBufferBytes = 0 } = this.#options;
+    if (this.#buffer.length > logBufferBytes) this.flush();
   }
 
   /** Hands the buffer to the file. */
