@@ -35,3 +35,4 @@ export type { CoordinationReader, EntriesOptions } from './coordination/coordina
 export type { CoordinationRecord } from './coordination/coordination-records.ts';
 export { type Execute, type Lease, type LeaseOptions, openLease } from './coordination/lease.ts';
 export { acquireLock, type HeldLock, type LockOptions } from './coordination/lock.ts';
+export { LeaseClock, type LeaseClockOptions } from './deprecated.ts';

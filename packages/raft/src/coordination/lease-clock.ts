@@ -19,24 +19,43 @@ export interface LeaseClockOptions {
   readonly leases: () => number;
 }
 
+/** Overrides the defaults of a running clock. */
+export interface LeaseClockTuning {
+  readonly intervalMs: number;
+  /** Called when a command is refused because the node has failed. */
+  readonly onError: ((error: unknown) => void) | undefined;
+}
+
 /** How exact leases are. */
-const INTERVAL_MS = 500;
+export const INTERVAL_MS = 500;
+
+const running: WeakMap<RaftNode, LeaseClock> = /* @__PURE__ */ new WeakMap();
+
+/** The clock of `node`, if it has one. A second one would make leases expire twice as fast. */
+export function leaseClockOf(node: RaftNode): LeaseClock | undefined {
+  return running.get(node);
+}
 
 export class LeaseClock {
+  /** Takes effect with the next interval. */
+  tuning: LeaseClockTuning | undefined;
   readonly #options: LeaseClockOptions;
   readonly #unsubscribe: Unsubscribe;
   #timer: Timer | undefined;
   /** When this member last said what time it is, or began to lead. */
   #saidMs = 0;
 
-  constructor(options: LeaseClockOptions) {
+  constructor(options: LeaseClockOptions, tuning?: LeaseClockTuning) {
     this.#options = options;
+    this.tuning = tuning;
+    running.set(options.node, this);
     this.#unsubscribe = options.node.onChange((status) => this.#follow(status));
     this.#follow(options.node.status());
   }
 
   /** Idempotent. */
   close(): void {
+    if (running.get(this.#options.node) === this) running.delete(this.#options.node);
     this.#unsubscribe();
     this.#timer?.cancel();
     this.#timer = undefined;
@@ -53,7 +72,8 @@ export class LeaseClock {
   }
 
   #wait(): void {
-    this.#timer = this.#options.clock.setTimer(INTERVAL_MS, () => this.#say());
+    const intervalMs = this.tuning?.intervalMs ?? INTERVAL_MS;
+    this.#timer = this.#options.clock.setTimer(intervalMs, () => this.#say());
   }
 
   #say(): void {
@@ -72,8 +92,12 @@ export class LeaseClock {
     };
     say().then(
       () => over(true),
-      // What may count must not be said twice, or a lease could end early.
-      (error: unknown) => over(error instanceof RaftError && error.code === 'RAFT_UNCERTAIN'),
+      (error: unknown) => {
+        const code = error instanceof RaftError ? error.code : undefined;
+        // What may count must not be said twice, or a lease could end early.
+        over(code === 'RAFT_UNCERTAIN');
+        if (code === 'RAFT_FAILED') this.tuning?.onError?.(error);
+      },
     );
   }
 }

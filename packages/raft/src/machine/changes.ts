@@ -15,6 +15,7 @@ import {
   checkBounds,
   compareBytes,
   type Entry,
+  halfOpen,
   type KeyValueStore,
   type Operation,
   type Transaction,
@@ -236,7 +237,10 @@ export function userBounds({ gt, gte, lt, lte, prefix, ...rest }: Bounds): Bound
   const start = gt ? { gt: bound(gt) } : { gte: bound(gte ?? NOTHING) };
   // Without an upper bound: everything before the next space.
   const end = lte ? { lte: bound(lte) } : { lt: lt ? bound(lt) : Uint8Array.of(SPACE.user + 1) };
-  return { ...rest, ...start, ...end, prefix: prefix && bound(prefix) };
+  if (prefix === undefined) return { ...rest, ...start, ...end };
+  // A store written for release 78e7923 would ignore `prefix`.
+  const { lower, upper } = halfOpen({ ...start, ...end, prefix: bound(prefix) });
+  return { ...rest, gte: lower, lt: upper };
 }
 
 function ended(): TypeError {

@@ -104,6 +104,7 @@ sweepBorders(memory, {
 });
 
 sweepBorders(coordination, {
+  LeaseClock: 'deprecated: accepts what it always did; see deprecated.test.ts',
   openCoordinationMachine: {
     args: () => [{ store: new MemoryStore(), maxLeases: 5 }],
     methods: {
