@@ -1,6 +1,6 @@
 /** The options of users, and those that abstract-level passes to its private methods. */
 import { callable, type Fields, flag, kind, object } from '@ds/arguments';
-import type { Bounds, DeleteRange } from '@ds/storage';
+import { type Bounds, type DeleteRange, halfOpen } from '@ds/storage';
 import type { PaceClock } from '@ds/storage/engine';
 import type { AbstractDatabaseOptions, AbstractSnapshot } from 'abstract-level';
 import { toStoredKey } from './stored-key.ts';
@@ -83,10 +83,13 @@ export function storedBounds({ gt, gte, lt, lte, reverse }: RangeOptions): Bound
   };
 }
 
-/** All keys within `bounds` as one operation. */
-export function deletionOf({ gt, gte, lt, lte }: Bounds): DeleteRange {
-  const isBounded = (gt ?? gte ?? lt ?? lte) !== undefined;
-  return { type: 'deleteRange', ...(isBounded ? { gt, gte, lt, lte } : { all: true }) };
+/**
+ * All keys within `bounds` as one operation. It uses only `gte` and `lt`: a store written for
+ * release 78e7923 would ignore other bounds, and delete too much.
+ */
+export function deletionOf(bounds: Bounds): DeleteRange {
+  const { lower: gte, upper: lt } = halfOpen(bounds);
+  return { type: 'deleteRange', ...((gte ?? lt) ? { gte, lt } : { all: true }) };
 }
 
 function storedBound(bound: Uint8Array): Uint8Array {

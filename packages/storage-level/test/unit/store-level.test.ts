@@ -119,7 +119,7 @@ describe('clearing', () => {
     await db.clear({ gte: Uint8Array.of(), lt: Uint8Array.of(9), reverse: true });
     expect(store.writes.map(({ batch }) => batch)).toEqual([
       [{ type: 'deleteRange', all: true }],
-      [{ type: 'deleteRange', gt: Uint8Array.of(5), lte: Uint8Array.of(7) }],
+      [{ type: 'deleteRange', gte: Uint8Array.of(5, 0), lt: Uint8Array.of(7, 0) }],
       [{ type: 'deleteRange', gte: Uint8Array.of(0), lt: Uint8Array.of(9) }],
     ]);
   });
