@@ -42,7 +42,7 @@ export class ClientConnection {
   readonly #host: ClientHost;
   readonly #session: Session;
   readonly #leaving: AbortController = new AbortController();
-  readonly #opening: ClientOpening;
+  readonly #opening: ClientOpening & AbortSignal;
   #onFrame: (frame: Uint8Array) => void;
   #name: NodeId = '';
   #instance = '';
@@ -50,7 +50,10 @@ export class ClientConnection {
 
   constructor(host: ClientHost, socket: FrameSocket, opening: OpeningRequest) {
     this.#host = host;
-    this.#opening = { ...opening, signal: this.#leaving.signal };
+    // `authenticate` may use its argument as a signal. A signal that was its own `signal` field
+    // would be circular, and `JSON.stringify` would throw: hence two.
+    const itself = new AbortController();
+    this.#opening = Object.assign(itself.signal, opening, { signal: this.#leaving.signal });
     this.#onFrame = (hello) => this.#greet(hello);
     this.#session = new Session(
       socket,
@@ -60,7 +63,9 @@ export class ClientConnection {
         deliver: (channel, plain) => host.deliver(this.#name, channel, plain),
         drained: () => host.drained(this.#name),
         ended: () => {
-          this.#leaving.abort(new Error('the client has left'));
+          const reason = new Error('the client has left');
+          this.#leaving.abort(reason);
+          itself.abort(reason);
           host.ended(this);
         },
         gone: () => host.gone(this),

@@ -47,11 +47,11 @@ export interface ClientDoorOptions {
   /**
    * Returns whose client this is, or undefined to refuse it. Compare secrets in constant time. The
    * token is empty when the client has none. A client is refused if this takes longer than
-   * `handshakeTimeoutMs`.
+   * `handshakeTimeoutMs`. `opening` is itself an `AbortSignal` that aborts with `opening.signal`.
    */
   readonly authenticate: (
     token: string,
-    opening: ClientOpening,
+    opening: ClientOpening & AbortSignal,
   ) => ClientIdentity | undefined | Promise<ClientIdentity | undefined>;
   /**
    * Sites whose pages may use their visitors' cookies here, as in `https://notes.example`; for a

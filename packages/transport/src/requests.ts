@@ -136,7 +136,8 @@ export class Requests<Request, Response> implements Disposable {
 
   /** Whether it is closed, alone or with its transport. */
   isClosed(): boolean {
-    return this.#channel.isClosed();
+    // Channels of transports written for release 78e7923 lack the method.
+    return this.#channel.isClosed?.() ?? false;
   }
 
   /** Rejects what is waiting with `TRANSPORT_CLOSED`, aborts what is being served. Idempotent. */
