@@ -14,6 +14,7 @@ export {
   type Outcome,
   type SavedCircuit,
 } from './circuit-breaker.ts';
+export type { RetryAttempt } from './deprecated.ts';
 export {
   ResilienceError,
   type ResilienceErrorCode,

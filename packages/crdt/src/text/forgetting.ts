@@ -25,8 +25,11 @@ import type { CharacterRun, KnownEvents } from './update.ts';
 
 /** The functions by which a text forgets, and works with others that do. Only texts call them. */
 export interface Forgetting {
-  /** The `history` of `replica` without what is stable by `reports`; itself when nothing is. */
-  forget(history: History, reports: ReadonlyMap<number, KnownEvents>, replica: number): History;
+  /**
+   * The `history` of `replica` without what is stable by `reports`; itself when nothing is.
+   * Without `replica`, the edits that any replica may still undo are kept.
+   */
+  forget(history: History, reports: ReadonlyMap<number, KnownEvents>, replica?: number): History;
   /** `history` after `base` has arrived, itself when it has all of it, and what that changes. */
   receive(history: History, base: Base): { history: History; change: TextChange | undefined };
   readBase(bytes: Uint8Array): Base;

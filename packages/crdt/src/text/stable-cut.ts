@@ -30,7 +30,7 @@ import type { KnownEvents } from './update.ts';
 export function stableCut(
   { graph, reaches, promises }: Pick<History, 'graph' | 'reaches' | 'promises'>,
   reports: ReadonlyMap<number, KnownEvents>,
-  replica: number,
+  replica: number | undefined,
 ): number {
   for (const [reporter, report] of reports) {
     for (const [author, count] of report) {
@@ -42,7 +42,7 @@ export function stableCut(
   const joins = joiningRuns(graph);
   // The oldest event that is needed later, or on which anything later follows directly.
   let oldest = graph.length;
-  for (const living of [replica, ...reports.keys()]) {
+  for (const living of replica === undefined ? promises.keys() : [replica, ...reports.keys()]) {
     const kept = graph.eventOf(living, promises.get(living)?.first ?? Number.POSITIVE_INFINITY);
     if (kept !== BEGINNING) oldest = Math.min(oldest, kept - 1);
   }
