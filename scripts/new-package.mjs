@@ -91,7 +91,10 @@ sweepBorders(exported, {});
 
 /** The sections that every README has, for the author to fill: see scripts/rules/package-page.ts. */
 function readme() {
-  const install = `\`\`\`sh\nnpm i @ds/${name}\n\`\`\``;
+  const install =
+    'The packages are not on a public registry yet. Run this in a clone of the repository, then ' +
+    'run the `npm install` or `pnpm add` command that it prints in your project:\n\n' +
+    `\`\`\`sh\nnpm run pack -- ${name}\n\`\`\``;
   const rest = ['Guarantees, limits, and what it is not', 'Errors', 'How it works', 'References'];
   const sections = rest.map((title) => `## ${title}\n`);
   return [`# @ds/${name}\n`, `## Install\n\n${install}\n`, ...sections].join('\n');

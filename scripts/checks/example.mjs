@@ -29,9 +29,20 @@ export function codeBlocks(markdown) {
   return blocks;
 }
 
-/** What the README tells its reader to install: the words after `npm install`, flags left out. */
+/** The packages that a README installs: by `npm run pack`, and from the registry. */
 export function installedNames(markdown) {
-  const line = markdown.match(/^\$?\s*(?:npm|pnpm) (?:install|i|add) (.+)$/m)?.[1] ?? '';
+  const packed = argumentsOf(markdown, /^\$?\s*npm run pack -- (.+)$/m);
+  return [...packed.map((name) => `@ds/${name}`), ...registryNames(markdown)];
+}
+
+/** The packages in a README's `npm install` line. */
+export function registryNames(markdown) {
+  return argumentsOf(markdown, /^\$?\s*(?:npm|pnpm) (?:install|i|add) (.+)$/m);
+}
+
+/** The arguments of the first matching command, without flags and a trailing comment. */
+function argumentsOf(markdown, command) {
+  const line = markdown.match(command)?.[1].replace(/\s#.*/, '') ?? '';
   return line.split(/\s+/).filter((word) => word && !word.startsWith('-'));
 }
 

@@ -1,5 +1,5 @@
 /** What a user sees of a package before its code: its manifest and its README. */
-import { codeBlocks, installedNames } from '../checks/example.mjs';
+import { codeBlocks, installedNames, registryNames } from '../checks/example.mjs';
 import { importsOf } from './imports.ts';
 import { packageOf } from './layers.ts';
 import type { Fault } from './sources.ts';
@@ -32,6 +32,7 @@ export function pageFaults({ folder, manifest, readme, errors = '' }: PackagePag
       ...errorFaults(readme, errors),
       ...linkFaults(readme),
       ...installFaults(readme),
+      ...registryFaults(readme),
     ].map((wrong) => `${folder}/README.md: ${wrong}`),
   ];
 }
@@ -109,6 +110,17 @@ function installFaults(readme: string): string[] {
   return [...new Set(imported)]
     .filter((name) => !installed.has(name))
     .map((name) => `an example imports ${name}, which the install line leaves out`);
+}
+
+/** The packages are not published, so `npm install @ds/raft` would fail with a 404. */
+function registryFaults(readme: string): string[] {
+  const faults = registryNames(readme)
+    .filter((name: string) => name.startsWith('@ds/'))
+    .map((name: string) => `installs ${name} from the registry: use \`npm run pack -- NAME\``);
+  if (!/not on a public registry yet/.test(readme)) {
+    faults.push('does not say that the packages are "not on a public registry yet"');
+  }
+  return faults;
 }
 
 function withoutCode(readme: string): string {

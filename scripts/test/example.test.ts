@@ -27,6 +27,7 @@ describe('the examples of a README', () => {
   it('come with what to install', () => {
     expect(installedNames(README)).toEqual(['@ds/x', 'ws']);
     expect(installedNames('npm i @ds/x')).toEqual(['@ds/x']);
+    expect(installedNames('npm run pack -- x y # z\nnpm i ws')).toEqual(['@ds/x', '@ds/y', 'ws']);
     expect(installedNames('npm is a tool')).toEqual([]);
   });
 });

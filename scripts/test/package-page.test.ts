@@ -22,7 +22,8 @@ const GOOD: PackagePage = {
   },
   errors: `export type Code = 'RAFT_NOT_LEADER';`,
   readme: [
-    '# @ds/raft\n\nConsensus for all.\n\n## Install\n\n```sh\nnpm i @ds/raft\n```\n',
+    '# @ds/raft\n\nConsensus for all.\n\n## Install\n',
+    'The packages are not on a public registry yet.\n\n```sh\nnpm run pack -- raft\n```\n',
     "```ts\nimport { raft } from '@ds/raft';\nconsole.log(raft);\n```\n",
     '## Guarantees\n\n## Errors\n\n### `RAFT_NOT_LEADER`\n\nAsk another.\n',
     '## How it works\n\n```\n# not a heading\n```\n\n## References\n',
@@ -51,6 +52,8 @@ describe('a fault in how a package presents itself is found', () => {
     ['a link into the repository', withReadme('Ask another.', 'See [this](docs/leader.md).')],
     ['a picture', withReadme('Ask another.', '![Leader](leader.svg)')],
     ['an import not installed', withReadme("'@ds/raft';", "'@ds/raft/memory';\nimport 'ws';")],
+    ['an install from the registry', withReadme('npm run pack -- raft', 'npm i @ds/raft')],
+    ['no word on the registry', withReadme('not on a public registry yet', 'great')],
     ['no prepack', { ...GOOD, manifest: { ...GOOD.manifest, scripts: { build: 'tsup' } } }],
     ['an entry without types', { ...GOOD, manifest: { ...GOOD.manifest, typesVersions: {} } }],
     ['no license', { ...GOOD, manifest: { ...GOOD.manifest, license: 'UNLICENSED' } }],

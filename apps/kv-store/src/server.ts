@@ -1,3 +1,4 @@
+#!/usr/bin/env node
 /**
  * One node as a process: options in, one line when it is ready, good order at the end, and for
  * everything that can go wrong at the start one sentence and an exit code of its own.

@@ -5,6 +5,7 @@ export const HELP = `Runs a three-node key-value store on this machine, imports 
 while nodes are being killed, added and removed, and proves that nothing was lost.
 
 Usage: npm run demo -- [options]
+       ds demo [options]
 
   --headless       end with an exit code instead of staying up: 0 only if nothing was lost
   --json           print the result as one JSON document, as the last line

@@ -1,0 +1,143 @@
+// Builds the umbrella package `@ds/kit` from the sources of all packages.
+//
+//   dist/lib  one bundle per format, split into chunks, so that each class exists once. The folder
+//             is flat because code finds its worker programs beside its own file.
+//   dist/api  one re-export per entry point, which the root's wildcard `exports` resolves to.
+//   dist/bin  the commands.
+//
+// It needs only the root's dependencies: npm installs no others when it prepares a git dependency.
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
+import { dirname, join, posix } from 'node:path';
+import { rolldown } from 'rolldown';
+import { dts } from 'rolldown-plugin-dts';
+import { build as vite } from 'vite';
+import { members, ROOT, readJson } from '../setup/workspace.mjs';
+import { APP, commands, entryPoints, siblingPrograms } from './kit-contents.mjs';
+
+const DIST = join(ROOT, 'dist');
+const LIB = join(DIST, 'lib');
+const { dependencies, peerDependencies } = readJson(join(ROOT, 'package.json'));
+const DEPENDENCIES = Object.keys({ ...dependencies, ...peerDependencies });
+
+export async function buildKit() {
+  rmSync(DIST, { recursive: true, force: true });
+  const entries = entryPoints();
+  const api = Object.fromEntries([...entries].map(([path, file]) => [flatName(path), file]));
+  // A file can be the source of only one entry, and `server` is also a command.
+  const programs = new Map([...commands(), ...siblingPrograms()].map((pair) => pair.toReversed()));
+  programs.set(join(ROOT, 'scripts/build/ds-command.mjs'), 'ds');
+  const executables = Object.fromEntries([...programs].map((pair) => pair.toReversed()));
+
+  const chunks = await bundle({ ...api, ...executables }, 'esm');
+  await bundle(api, 'cjs');
+  await writeDeclarations(api);
+  await vite({
+    root: join(APP.dir, 'web'),
+    logLevel: 'warn',
+    plugins: [workspaceSources()],
+    build: { outDir: join(LIB, 'web') },
+  });
+
+  for (const path of entries.keys()) {
+    const { exports } = chunks.find(({ fileName }) => fileName === `${flatName(path)}.js`);
+    writeEntryPoint(path, exports.includes('default'));
+  }
+  writeCommand('ds', 'ds');
+  for (const [name, file] of commands()) writeCommand(name, programs.get(file));
+}
+
+function flatName(path) {
+  return `api-${path.replaceAll('/', '--')}`;
+}
+
+/** Resolves `@ds/*` to source files without relying on links in `node_modules`. */
+function workspaceSources() {
+  const sources = entryPoints([...members('packages'), APP]);
+  return {
+    name: 'workspace-sources',
+    resolveId: {
+      order: 'pre',
+      filter: { id: /^@ds\// },
+      handler: (/** @type {string} */ id) => sources.get(id.slice('@ds/'.length)),
+    },
+  };
+}
+
+/** Node's modules and the kit's declared dependencies stay imports. All else is bundled. */
+function isExternal(id) {
+  return isBuiltin(id) || DEPENDENCIES.some((name) => id === name || id.startsWith(`${name}/`));
+}
+
+async function generate(inputOptions, outputOptions) {
+  const build = await rolldown({
+    external: isExternal,
+    tsconfig: false,
+    onLog(level, log, print) {
+      // By default an unresolved import is a warning, and the package would fail at run time.
+      print(log.code === 'UNRESOLVED_IMPORT' ? 'error' : level, log);
+    },
+    checks: { pluginTimings: false },
+    ...inputOptions,
+  });
+  try {
+    return (await build.generate(outputOptions)).output;
+  } finally {
+    await build.close();
+  }
+}
+
+async function bundle(input, format) {
+  const extension = format === 'esm' ? 'js' : 'cjs';
+  const chunks = await generate(
+    {
+      input,
+      plugins: [workspaceSources()],
+      // `node` provides `import.meta.url` in CommonJS; `neutral` keeps ESM usable in browsers.
+      platform: format === 'esm' ? 'neutral' : 'node',
+      transform: { target: 'es2023' },
+    },
+    {
+      format,
+      exports: 'named',
+      entryFileNames: `[name].${extension}`,
+      chunkFileNames: `[name]-[hash].${extension}`,
+    },
+  );
+  for (const { fileName, code } of chunks) write(join(LIB, fileName), code);
+  return chunks;
+}
+
+async function writeDeclarations(input) {
+  const plugins = [dts({ oxc: true, emitDtsOnly: true, tsconfig: false }), workspaceSources()];
+  for (const chunk of await generate({ input, plugins }, { format: 'es' })) {
+    // Projects with an older `lib` setting lack these names.
+    const usesDisposal = /\b(Async)?Disposable\b|\bSymbol\.(asyncD|d)ispose\b/.test(chunk.code);
+    const code = (usesDisposal ? '/// <reference lib="esnext.disposable" />\n' : '') + chunk.code;
+    write(join(LIB, chunk.fileName), code);
+    const required = code.replace(/((?:from|import) "\.\/[^"]+)\.js"/g, '$1.cjs"');
+    write(join(LIB, chunk.fileName.replace(/\.ts$/, '.cts')), required);
+  }
+}
+
+function writeEntryPoint(path, hasDefault) {
+  const target = posix.relative(posix.dirname(`/api/${path}`), `/lib/${flatName(path)}`);
+  const reexport = (/** @type {string} */ extension) =>
+    `export * from '${target}.${extension}';\n` +
+    (hasDefault ? `export { default } from '${target}.${extension}';\n` : '');
+  const file = join(DIST, 'api', path);
+  write(`${file}.js`, reexport('js'));
+  write(`${file}.d.ts`, reexport('js'));
+  write(`${file}.cjs`, `module.exports = require('${target}.cjs');\n`);
+  write(`${file}.d.cts`, reexport('cjs'));
+}
+
+function writeCommand(name, program) {
+  const text = `#!/usr/bin/env node\nimport '../lib/${program}.js';\n`;
+  write(join(DIST, 'bin', `${name}.js`), text, 0o755);
+}
+
+function write(file, text, mode = 0o644) {
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, text, { mode });
+}

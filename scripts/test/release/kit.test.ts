@@ -1,0 +1,169 @@
+/**
+ * The installs of docs/install.md, each in an empty folder with npm and with pnpm: `@ds/kit` from
+ * a git URL and from its tarball, and separate packages from `npm run pack`. All start from a fresh
+ * repository with the files of the working tree.
+ */
+import { cpSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { commands, entryPoints } from '../../build/kit-contents.mjs';
+import { asCommonJs, asEsm, codeBlocks, runnableExamples } from '../../checks/example.mjs';
+import { typeCheck } from '../../checks/type-check.mjs';
+import { publicPackages, ROOT, readJson } from '../../setup/workspace.mjs';
+import { attempt, node, run, TIMEOUT_MS, temporaryDirectory, write } from './project.ts';
+import { importAll, linkOptionalPeers, userOptions } from './user-types.ts';
+
+const PNPM = ['npx', '--yes', readJson(join(ROOT, 'package.json')).packageManager] as const;
+const INSTALL = { npm: ['npm', 'install'], pnpm: [...PNPM, 'add'] } as const;
+const ENTRIES = [...entryPoints().keys()].map((path) => `@ds/kit/${path}`);
+/** vitest refuses to be loaded by `require`, or outside a test run. */
+const LOADABLE = ENTRIES.filter((entry) => entry !== '@ds/kit/sim/vitest');
+
+const scratch = temporaryDirectory();
+const clone = join(scratch, 'clone');
+const sources = { git: `git+${pathToFileURL(clone)}`, tarball: join(clone, 'ds-kit-0.0.0.tgz') };
+
+beforeAll(async () => {
+  const listed = await run(ROOT, 'git', 'ls-files', '-z', '-co', '--exclude-standard');
+  for (const file of listed.split('\0')) {
+    if (file !== '' && existsSync(join(ROOT, file))) cpSync(join(ROOT, file), join(clone, file));
+  }
+  const author = ['-c', 'user.name=test', '-c', 'user.email=test@example.invalid'];
+  await run(clone, 'git', 'init');
+  await run(clone, 'git', 'add', '--all');
+  await run(clone, 'git', ...author, 'commit', '--no-gpg-sign', '--quiet', '--message=snapshot');
+  const packed = await run(clone, 'npm', 'pack', '--silent');
+  sources.tarball = join(clone, packed.trim().split('\n').at(-1)!);
+}, TIMEOUT_MS);
+
+describe.each([
+  ['npm', 'tarball'],
+  ['pnpm', 'tarball'],
+  ['npm', 'git'],
+  ['pnpm', 'git'],
+] as const)('@ds/kit, installed by %s from the %s source', (manager, source) => {
+  const project = join(scratch, `${manager}-${source}`);
+  const bin = (name: string): string => join(project, 'node_modules/.bin', name);
+  const options = { timeout: TIMEOUT_MS };
+
+  beforeAll(async () => {
+    mkdirSync(project);
+    if (manager === 'pnpm' && source === 'git') {
+      const refused = await attempt(project, ...INSTALL.pnpm, sources.git);
+      expect(refused.output).toContain('ERR_PNPM_GIT_DEP_PREPARE_NOT_ALLOWED');
+      write(project, 'pnpm-workspace.yaml', await documentedPnpmSettings());
+    }
+    const [command, ...args] = INSTALL[manager];
+    await run(project, command, ...args, sources[source]);
+  }, TIMEOUT_MS);
+
+  it('runs the demo', options, async () => {
+    await run(project, bin('ds'), 'demo', '--headless', '--records', '3000');
+  });
+
+  it('has every command', options, async () => {
+    for (const name of ['ds', ...commands().keys()]) {
+      expect((await attempt(project, bin(name), '--help')).output, name).toMatch(/^usage/im);
+    }
+    expect(await attempt(project, bin('ds'), 'nonsense')).toMatchObject({
+      code: 2,
+      output: expect.stringContaining('unknown command: nonsense'),
+    });
+  });
+
+  it.each(['mjs', 'cjs'])('shares classes and finds its workers in .%s', options, async (type) => {
+    const program = readFileSync(new URL('kit-program.mjs', import.meta.url), 'utf8');
+    write(project, 'scenario.mjs', 'export const scenario = (seed) => seed;');
+    const file = write(project, `kit.${type}`, type === 'mjs' ? program : asCommonJs(program));
+    expect(await node(project, file)).toBe('ok\n');
+  });
+
+  it('loads every entry point, with the same exports in both formats', options, async () => {
+    for (const member of publicPackages()) linkOptionalPeers(project, member);
+    const program = `
+      import assert from 'node:assert/strict';
+      import { createRequire } from 'node:module';
+      for (const entry of ${JSON.stringify(LOADABLE)}) {
+        const names = Object.keys(await import(entry));
+        assert.notDeepEqual(names, [], entry);
+        assert.deepEqual(Object.keys(createRequire(import.meta.url)(entry)).sort(), names, entry);
+      }`;
+    await node(project, write(project, 'entries.mjs', program));
+  });
+
+  // The four installs hold the same build, so the slow checks of its contents run on one.
+  const resolutions =
+    manager === 'npm' && source === 'tarball'
+      ? (['node16', 'bundler', 'older'] as const)
+      : (['bundler'] as const);
+  it.each(resolutions)('has types for every entry point (%s)', options, (resolution) => {
+    for (const member of publicPackages()) linkOptionalPeers(project, member);
+    // vitest has no CommonJS declarations.
+    const files = [write(project, 'types.mts', importAll(ENTRIES))];
+    if (resolution === 'node16') files.push(write(project, 'types.cts', importAll(LOADABLE)));
+    const skipLibCheck = resolutions.length === 1;
+    const settings = { ...userOptions(resolution, { nodeTypes: true }), skipLibCheck };
+    expect(typeCheck(files, settings)).toBe('');
+  });
+
+  if (manager === 'pnpm' && source === 'tarball') {
+    it.each(publicPackages())('runs the first example of $name', options, async ({ name, dir }) => {
+      const example = firstExample(dir).replaceAll("'@ds/", "'@ds/kit/");
+      const cwd = join(project, name);
+      await node(cwd, write(cwd, 'example.mjs', example));
+    });
+  }
+});
+
+describe('a checkout', { timeout: TIMEOUT_MS }, () => {
+  it('does not build the kit when its dependencies are installed', async () => {
+    const marker = write(clone, 'dist/marker', 'a build removes this file');
+    await run(clone, 'npm', 'run', 'prepare');
+    await run(clone, ...PNPM, 'install', '--frozen-lockfile');
+    expect(existsSync(marker)).toBe(true);
+  });
+});
+
+describe('npm run pack', { timeout: TIMEOUT_MS }, () => {
+  const out = join(scratch, "the user's tarballs");
+  let printed: string[];
+
+  beforeAll(async () => {
+    // Reuses the builds of this checkout.
+    const cache = '.turbo/cache';
+    if (existsSync(join(ROOT, cache))) {
+      cpSync(join(ROOT, cache), join(clone, cache), { recursive: true });
+    }
+    printed = (await run(clone, 'npm', 'run', 'pack', '--', 'raft', '--out', out)).split('\n');
+  }, TIMEOUT_MS);
+
+  it.each(['npm', 'pnpm'] as const)('prints a command that works with %s', async (manager) => {
+    const project = join(scratch, `${manager}-separate`);
+    write(project, 'example.mjs', firstExample(join(ROOT, 'packages/raft')));
+    const line = printed.find((each) => each.startsWith(`${manager} `))!;
+    await run(project, 'sh', '-c', line.replace(/^pnpm/, PNPM.join(' ')));
+    await node(project, 'example.mjs');
+    for (const name of ['ds-raft', 'raft']) {
+      const { output } = await attempt(project, `node_modules/.bin/${name}`);
+      expect(output).toContain('inspect DIRECTORY');
+    }
+  });
+
+  it('rejects an unknown package and lists the known ones', async () => {
+    const { code, output } = await attempt(clone, 'npm', 'run', 'pack', '--', 'rafts');
+    expect(code).toBe(1);
+    expect(output).toMatch(/no package named rafts.*Packages: .*\braft\b/s);
+  });
+});
+
+function firstExample(dir: string): string {
+  return asEsm(runnableExamples(readFileSync(join(dir, 'README.md'), 'utf8'))[0]!.code);
+}
+
+async function documentedPnpmSettings(): Promise<string> {
+  const page = readFileSync(join(ROOT, 'docs/install.md'), 'utf8');
+  const commit = (await run(clone, 'git', 'rev-parse', 'HEAD')).trim();
+  const { code } = codeBlocks(page).find(({ info }) => info === 'yaml')!;
+  return code.replace('git+file:///path/to/clone', sources.git).replace('COMMIT', commit);
+}

@@ -1,0 +1,132 @@
+/**
+ * Installs each public package alone into an empty project: the tarballs that its README's install
+ * command writes, and the third-party packages that the README names. The first example must run
+ * there as ESM, as CommonJS and, for a browser-safe package, in Chromium, and must type-check.
+ */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Browser } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { packTarballs } from '../../build/tarballs.mjs';
+import { bundle, openBrowser, runInBrowser } from '../../checks/browser.mjs';
+import {
+  asCommonJs,
+  asEsm,
+  installedNames,
+  runnableExamples,
+  withoutTopLevelAwait,
+} from '../../checks/example.mjs';
+import { projectDependencies } from '../../checks/project-dependencies.mjs';
+import { typeCheck } from '../../checks/type-check.mjs';
+import { publicPackages } from '../../setup/workspace.mjs';
+import { node, run, TIMEOUT_MS, temporaryDirectory, unavailable, write } from './project.ts';
+import { importAll, linkOptionalPeers, userOptions } from './user-types.ts';
+
+const packages = publicPackages();
+const scratch = temporaryDirectory();
+let tarballs: Map<string, string>;
+let browser: Browser | undefined;
+
+beforeAll(async () => {
+  const names = packages.map(({ manifest }) => manifest.name);
+  tarballs = await packTarballs(names, join(scratch, 'tarballs'));
+  browser = await openBrowser();
+}, TIMEOUT_MS);
+afterAll(() => browser?.close(), TIMEOUT_MS);
+
+for (const member of packages) {
+  const { name, ds, exports } = member.manifest;
+
+  describe(`${name}, installed alone`, { timeout: TIMEOUT_MS }, () => {
+    const project = join(scratch, member.name);
+    const readme = readFileSync(join(member.dir, 'README.md'), 'utf8');
+    const example = runnableExamples(readme)[0]?.code ?? '';
+    // Users of a browser-safe package may not have Node's types.
+    const types = { nodeTypes: ds?.browserSafe !== true };
+    let esmRun: Promise<string> | undefined;
+    const runAsEsm = (): Promise<string> => (esmRun ??= node(project, 'example.mjs'));
+
+    beforeAll(async () => {
+      const wanted = installedNames(readme);
+      expect(example, 'the README must have a runnable `ts` example').not.toBe('');
+      expect(wanted, "the README's install command").toContain(name);
+      const dependencies = projectDependencies(member, wanted, packages, tarballs);
+      const manifest = { private: true, type: 'module', dependencies };
+      write(project, 'package.json', JSON.stringify(manifest));
+      write(project, 'example.mjs', asEsm(example));
+      await run(project, 'npm', 'install');
+    }, TIMEOUT_MS);
+
+    it('runs its example as ESM', async () => {
+      const printed = await runAsEsm();
+      expect(printed !== '' || /\bassert/.test(example), 'it must print or assert').toBe(true);
+    });
+
+    it('runs its example as CommonJS', async () => {
+      await node(project, write(project, 'example.cjs', asCommonJs(example)));
+    });
+
+    const errorCode = firstErrorCode(member.dir);
+    if (errorCode !== undefined) {
+      it('recognizes the errors of its CommonJS copy in its ESM copy', async () => {
+        const program = write(project, 'copies.mjs', compareErrorClasses(name, errorCode));
+        expect(await node(project, program), 'the exported error classes').not.toBe('');
+      });
+    }
+
+    it('type-checks with the node16 resolution', () => {
+      const files = [
+        write(project, 'node16.mts', example),
+        write(project, 'node16.cts', withoutTopLevelAwait(example)),
+      ];
+      expect(typeCheck(files, userOptions('node16', types))).toBe('');
+    });
+
+    it('type-checks with the bundler resolution', () => {
+      const file = write(project, 'bundler.ts', example);
+      expect(typeCheck([file], userOptions('bundler', types))).toBe('');
+    });
+
+    // After the checks above, which must pass without the optional peers.
+    it('type-checks every entry point in an older project', () => {
+      linkOptionalPeers(project, member);
+      const entries = Object.keys(exports).filter((entry) => entry !== './package.json');
+      const file = write(project, 'older.ts', importAll(entries.map((e) => name + e.slice(1))));
+      expect(typeCheck([file], userOptions('older', types))).toBe('');
+    });
+
+    if (ds?.browserSafe === true) {
+      it('runs its example in a browser', async (context) => {
+        const { folder, complaint } = await bundle(project, 'example.mjs');
+        expect(complaint).toBe('');
+        if (!browser) return unavailable(context, 'there is no /usr/bin/chromium');
+        const lines = (await runAsEsm()).split('\n').length - 1;
+        expect(await runInBrowser(browser, folder, lines)).toBe('');
+      });
+    } else {
+      it('says why it is not browser-safe', () => {
+        expect(ds).toMatchObject({ browserSafe: false, reason: expect.stringMatching(/\S/) });
+      });
+    }
+  });
+}
+
+function firstErrorCode(dir: string): string | undefined {
+  const file = join(dir, 'src/errors.ts');
+  if (!existsSync(file)) return undefined;
+  return readFileSync(file, 'utf8').match(/'([A-Z]+_[A-Z_]+)'/)?.[1];
+}
+
+/** A program that prints each error class whose instances both copies of the package recognize. */
+function compareErrorClasses(name: string, code: string): string {
+  return `
+    import { createRequire } from 'node:module';
+    import * as imported from '${name}';
+    const required = createRequire(import.meta.url)('${name}');
+    for (const [name, OurError] of Object.entries(imported)) {
+      if (!(OurError.prototype instanceof Error)) continue;
+      const error = new required[name]('${code}', 'from the other copy', {});
+      if (!(error instanceof OurError)) throw new Error(name + ' is of one copy only');
+      console.log(name);
+    }`;
+}
