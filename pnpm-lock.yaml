@@ -391,6 +391,9 @@ importers:
       '@ds/demo':
         specifier: workspace:*
         version: link:../../packages/demo
+      '@ds/migrate':
+        specifier: workspace:*
+        version: link:../../packages/migrate
       prosemirror-commands:
         specifier: 1.7.2
         version: 1.7.2

@@ -3,6 +3,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Access, Rooms, type RoomsStatus } from '@ds/crdt/rooms';
 import { PageServer } from '@ds/demo';
+import type { KeyValueStore } from '@ds/storage';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
 import { openClientDoor } from '@ds/transport-ws';
@@ -45,6 +46,16 @@ function every(ms: number, act: () => Promise<unknown>): { close(): Promise<void
   };
 }
 
+/** Release 78e7923 kept one note under these keys; serving the store would hide that note. */
+function rejectOldNote(store: KeyValueStore, directory: string): void {
+  const utf8 = new TextEncoder();
+  const updates = [...store.range({ prefix: utf8.encode('update/'), limit: 1 })];
+  if (updates.length === 0 && store.get(utf8.encode('note')) === undefined) return;
+  throw new Error(
+    `${directory} holds a note of release 78e7923, which ds-migrate converts only when token.key is next to the store: call convertNotesStore of @ds/migrate on its store`,
+  );
+}
+
 /**
  * Resolves when pages can be loaded.
  *
@@ -65,6 +76,7 @@ export async function openNotes(options: NotesOptions): Promise<Notes> {
   try {
     const fileSystem = nodeFileSystem();
     const store = opens(await openLsmStore({ directory: join(directory, 'store'), fileSystem }));
+    rejectOldNote(store, directory);
     const page = opens(
       await PageServer.listen({ directory: webDirectory, port, obey: () => undefined }),
     );

@@ -1,5 +1,7 @@
 import type { Converter } from './converter.ts';
 import { engineConverter } from './engines/converter.ts';
+import { notesConverter } from './text/notes-directory.ts';
+import { savedTextConverter } from './text/saved-text-files.ts';
 
 /**
  * Every converter, in order of precedence: files claimed by one are hidden from those after it.
@@ -8,6 +10,8 @@ import { engineConverter } from './engines/converter.ts';
 export const CONVERTERS: readonly Converter[] = [
   // Raft logs, state machines and kv-store directories
   // Saved texts and the notes server's data
+  savedTextConverter,
+  notesConverter,
   // Storage engines
   engineConverter,
 ];

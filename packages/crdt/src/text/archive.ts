@@ -56,12 +56,17 @@ export function readArchive(bytes: Uint8Array, forgetting: Forgetting | undefine
   const format = reader.byte();
   const based = format === FORMAT_WITH_BASE ? forgetting : undefined;
   if (format !== FORMAT && based === undefined) {
-    throw new CrdtError('CRDT_FORMAT', `this text does not read documents of format ${format}`);
+    // Release 78e7923 wrote formats 1 and 2.
+    const remedy = format < 3 ? ': run ds-migrate' : '';
+    throw new CrdtError(
+      'CRDT_FORMAT',
+      `this text does not read documents of format ${format}${remedy}`,
+    );
   }
   const first = readSection(reader);
   const second = readSection(reader);
   reader.finish();
-  const units = first.atMost(MAX_EVENTS, 'the length of the text');
+  const units = first.atMost(MAX_EVENTS, 'a length');
   const plain = readColumn(first);
   first.finish();
   const text = decodeText(plain, units);
@@ -79,7 +84,7 @@ function openHistory(
   const graph = new ByteReader(readColumn(reader));
   const kinds = new ByteReader(readColumn(reader));
   const positions = new ByteReader(readColumn(reader));
-  const units = reader.atMost(MAX_EVENTS, 'the length of the text');
+  const units = reader.atMost(MAX_EVENTS, 'a length');
   const content = decodeText(readColumn(reader, plain), units);
   reader.finish();
   readGraph(graph, history);

@@ -160,7 +160,9 @@ export function readSegment(
 /** Of a run of operations: how many characters, or events that it reverts. */
 export function checkCount(kind: OperationKind, count: number): void {
   const most = kind === BACKSPACE ? MAX_BACKSPACES : MAX_EVENTS;
-  if (count > most || (count === 0 && kind !== REVERT)) throw malformed('an impossible operation');
+  // Updates have no version marker. A longer run of backspaces is the only sign of release 78e7923.
+  if (count > most) throw malformed('old update: see @ds/migrate');
+  if (count === 0 && kind !== REVERT) throw malformed('an impossible operation');
 }
 
 /** Made in one place, so that all segments have one shape. */

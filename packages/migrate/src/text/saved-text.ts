@@ -1,0 +1,57 @@
+/** Converts saved texts of release 78e7923 by replaying their history into a current `Text`. */
+import { argument, bytes } from '@ds/arguments';
+import { CrdtError, forgetting, Text } from '@ds/crdt';
+import { MigrateError } from '../errors.ts';
+import { formatOf, isOldFormat, readArchive } from './archive.ts';
+import { malformed } from './bytes.ts';
+import { UpdateWriter } from './segment.ts';
+
+/** The history is replayed in updates of about this size, which bounds the memory needed. */
+const BATCH_BYTES = 2 ** 16;
+
+/**
+ * Converts the result of `Text.save()` of release 78e7923, with its whole history. Event ids are
+ * preserved, so stored version vectors and anchors stay valid. A text in the current format is
+ * returned unchanged.
+ *
+ * @throws {MigrateError} `MIGRATE_CORRUPT` for corrupt or foreign bytes; `MIGRATE_UNSUPPORTED` for
+ * an unknown format; `MIGRATE_MISMATCH` if the history does not reproduce the saved text.
+ */
+export function convertSavedText(saved: Uint8Array): Uint8Array {
+  argument('convertSavedText: the saved text', saved, bytes);
+  try {
+    if (isOldFormat(saved)) return replay(saved).save();
+    loadText(saved);
+    return saved;
+  } catch (error) {
+    if (!(error instanceof CrdtError)) throw error;
+    if (error.code !== 'CRDT_FORMAT') throw malformed(error.message, error);
+    const message = `a saved text must have format 1, 2 or the current one, got ${formatOf(saved)}. Open it with the version that wrote it`;
+    throw new MigrateError('MIGRATE_UNSUPPORTED', message, { cause: error });
+  }
+}
+
+/** Opens a saved text of the current format for reading. */
+export function loadText(saved: Uint8Array): Text {
+  return Text.load(saved, { replica: 0, forgetting });
+}
+
+function replay(saved: Uint8Array): Text {
+  const { text: expected, base, segments } = readArchive(saved);
+  // This copy never edits, so its replica id does not appear in the result.
+  const text = new Text({ replica: 0, forgetting });
+  let batch = new UpdateWriter();
+  if (base) batch.base(base);
+  for (const segment of segments) {
+    batch.segment(segment);
+    if (batch.length < BATCH_BYTES) continue;
+    text.apply(batch.finish());
+    batch = new UpdateWriter();
+  }
+  text.apply(batch.finish());
+  if (text.pending > 0 || text.toString() !== expected) {
+    const message = `the history of a saved text does not reproduce its ${expected.length} characters. Read the text with release 78e7923 and insert it into a new Text`;
+    throw new MigrateError('MIGRATE_MISMATCH', message);
+  }
+  return text;
+}
