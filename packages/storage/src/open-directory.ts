@@ -58,12 +58,19 @@ function isRoot(path: string): boolean {
 
 function exists(fileSystem: BasicFileSystem, directory: string): boolean {
   try {
-    fileSystem.list(directory);
+    refuseUnfinishedMigration(directory, fileSystem.list(directory));
     return true;
   } catch (error) {
     if (error instanceof StorageError && error.code === 'STORAGE_NOT_FOUND') return false;
     throw error;
   }
+}
+
+/** `ds-migrate` keeps this file in a directory while old and new files are mixed there. */
+function refuseUnfinishedMigration(path: string, names: readonly string[]): void {
+  if (!names.includes('.ds-migrate.json')) return;
+  const message = `the migration of ${path} is unfinished. Run "ds-migrate ${path}" to complete it`;
+  throw new StorageError('STORAGE_FORMAT', message, { path });
 }
 
 function parentOf(path: string): string {

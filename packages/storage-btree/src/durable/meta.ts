@@ -145,6 +145,12 @@ export function readMeta(
     throw corrupt(path, 0, 'neither of its two heads is whole');
   }
   if (!hasMagic(bytes)) throw foreign(path);
+  if (getU32(bytes, 8) === 1) {
+    const message =
+      `${path} has format 1, which this release cannot read. ` +
+      'Convert its directory with the command ds-migrate from the package @ds/migrate';
+    throw new StorageError('STORAGE_FORMAT', message, { path, offset: 8 });
+  }
   checkVersion(getU32(bytes, 8), DATA_FORMAT, path);
   return { meta, slot, isSettled: first?.version === second?.version };
 }

@@ -36,7 +36,8 @@ export function checkUnoccupied(
   isOwn: (name: string) => boolean = () => false,
 ): void {
   for (const name of fileSystem.list(directory)) {
-    if (isOwn(name)) continue;
+    // Files that an interrupted migration has staged lie beside the old store, which is reported.
+    if (isOwn(name) || name.startsWith('.ds-migrate')) continue;
     const path = `${directory}/${name}`;
     const start = String.fromCharCode(...startOf(fileSystem, directory, path));
     if (start === '') continue;
@@ -44,6 +45,13 @@ export function checkUnoccupied(
       (each) => start.startsWith(each.start) && (each.file ?? name) === name,
     );
     if (occupant === undefined) continue;
+    // The engines' headers have the format version after the 8 bytes of magic.
+    if (/^DS(LSM|BTR)/.test(start) && start.charCodeAt(8) === 1) {
+      const message =
+        `${directory} holds ${occupant.what} in format 1, which this release cannot read. ` +
+        `Convert it with "ds-migrate ${directory}" from the package @ds/migrate`;
+      throw new StorageError(code, message, { path });
+    }
     const message =
       `${directory} holds ${occupant.what} (${name}), and nothing in it was touched. ` +
       'Open it with what made it, in the version that did, or give this one an empty directory ' +
