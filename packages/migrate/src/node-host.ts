@@ -1,0 +1,40 @@
+/** The host for real files. */
+import * as fs from 'node:fs';
+import { sep } from 'node:path';
+import { nodeFileSystem } from '@ds/storage/node';
+import { child, type Host, portHost } from './host.ts';
+import { acquireOldLock } from './old-lock.ts';
+
+export function nodeHost(): Host {
+  const port = portHost(nodeFileSystem());
+  return {
+    fileSystem: port.fileSystem,
+    resolve: (path) => fs.realpathSync(path).replaceAll(sep, '/'),
+    list(directory) {
+      const entries = fs.readdirSync(directory, { withFileTypes: true });
+      const names = (matches: (entry: fs.Dirent) => boolean): string[] =>
+        entries.flatMap((entry) => (matches(entry) ? [entry.name] : [])).sort();
+      return {
+        files: names((entry) => entry.isFile()),
+        directories: names((entry) => entry.isDirectory()),
+        links: names(
+          (entry) => entry.isSymbolicLink() && isDirectory(child(directory, entry.name)),
+        ),
+      };
+    },
+    removeTree: (directory) => fs.rmSync(directory, { recursive: true, force: true }),
+    copyAccess(from, to) {
+      const { uid, gid, mode } = fs.statSync(from);
+      // Only root can give a file away. Without this, a migration under sudo locks the service out.
+      if (process.getuid?.() === 0) fs.chownSync(to, uid, gid);
+      fs.chmodSync(to, mode & 0o777);
+    },
+    // Since release 3c1e9fa4 a lock is a directory.
+    lock: (path) => (isDirectory(path) ? port.lock(path) : acquireOldLock(path)),
+  };
+}
+
+/** False also for a dangling or circular link. */
+function isDirectory(path: string): boolean {
+  return fs.existsSync(path) && fs.statSync(path).isDirectory();
+}
