@@ -9,9 +9,9 @@
  * Cost of opening: reading both directories back, and applying what the store had not synced.
  */
 import type { Clock } from '@ds/clock';
-import { openRaftLog, openRaftNode, type RaftNodeOptions } from '@ds/raft';
+import { openRaftLog, openRaftNode, RaftError, type RaftNodeOptions } from '@ds/raft';
 import { MAX_KEY_BYTES, openCoordinationMachine } from '@ds/raft/coordination';
-import type { FileSystem } from '@ds/storage';
+import { type FileSystem, StorageError } from '@ds/storage';
 import type { NodeId, Transport } from '@ds/transport';
 import { KvNode } from './kv-node.ts';
 import type { KvNodeOptions } from './kv-node-options.ts';
@@ -57,6 +57,7 @@ export interface OpenKvNodeOptions {
 export async function openKvNode(options: OpenKvNodeOptions): Promise<KvNode> {
   const { self, clusterId, fileSystem, directory, transport, clock, random } = options;
   const { segmentBytes } = options;
+  rejectOldFormat(fileSystem, directory);
   const store = await openEngine({ fileSystem, directory: `${directory}/store` }, options.store);
   try {
     const log = await openRaftLog({
@@ -96,4 +97,21 @@ export async function openKvNode(options: OpenKvNodeOptions): Promise<KvNode> {
     await store.close();
     throw error;
   }
+}
+
+/** Checked before the engine opens: its error would suggest converting the store without the log. */
+function rejectOldFormat(fileSystem: FileSystem, directory: string): void {
+  const logDirectory = `${directory}/${LOG_DIRECTORY}`;
+  let names: readonly string[];
+  try {
+    names = fileSystem.list(logDirectory);
+  } catch (error) {
+    if (error instanceof StorageError && error.code === 'STORAGE_NOT_FOUND') return;
+    throw error;
+  }
+  if (!names.some((name) => /^\d{16}\.log$/.test(name))) return;
+  const text =
+    `${directory} was written by release 78e7923. Stop every node, then run ` +
+    `\`ds-migrate ${directory}\` (package @ds/migrate) for each of them`;
+  throw new RaftError('RAFT_FORMAT', text, { path: logDirectory });
 }

@@ -98,10 +98,26 @@ function findLogId(fileSystem: FileSystem, directory: string): number | undefine
     throw new RaftError('RAFT_WRONG_IDENTITY', text, { path: directory });
   }
   if (logId === undefined) {
+    rejectVersion1(fileSystem, directory);
     const isOwn = (name: string): boolean => isLogName(name) || isDraftName(name);
     checkUnoccupied(fileSystem, directory, 'STORAGE_FORMAT', isOwn);
   }
   return logId;
+}
+
+/** Version 1 named its segments differently, so it is recognized by their first bytes. */
+function rejectVersion1(fileSystem: FileSystem, directory: string): void {
+  for (const name of fileSystem.list(directory)) {
+    if (!/^\d{16}\.log$/.test(name)) continue;
+    const path = `${directory}/${name}`;
+    const start = readStart(fileSystem, path, 12) ?? [];
+    if (String.fromCharCode(...start) !== 'DSRAFTLG\0\0\0\x01') continue;
+    const text =
+      `${directory} holds a Raft log of format version 1. Stop every member, then run ` +
+      '`ds-migrate DIR` (package @ds/migrate) on a directory that contains the log and the ' +
+      "state machine's store";
+    throw new RaftError('RAFT_FORMAT', text, { path });
+  }
 }
 
 /** Goes on from what was found, or makes the first segment. */

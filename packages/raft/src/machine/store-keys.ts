@@ -50,6 +50,12 @@ export function encodePosition(position: Position | 'incomplete'): Uint8Array {
 /** @throws {RaftError} `RAFT_FORMAT` for what this version did not write. */
 export function decodePosition(bytes: Uint8Array | undefined): Position | 'incomplete' | undefined {
   if (bytes === undefined) return undefined;
+  if (bytes.length === 18 && bytes[0] === 1) {
+    const text =
+      'the store holds a state machine of format version 1. Stop every member, then run ' +
+      '`ds-migrate DIR` (package @ds/migrate) on a directory that contains the store and the log';
+    throw new RaftError('RAFT_FORMAT', text);
+  }
   if (bytes.length !== 18 || bytes[0] !== FORMAT || bytes[1]! > STATE_INCOMPLETE) {
     const text =
       'the store was written by another version of the machine: open it with that version, and ' +
