@@ -1,5 +1,6 @@
 import type { Converter } from './converter.ts';
 import { engineConverter } from './engines/converter.ts';
+import { raftConverter } from './raft/converter.ts';
 import { notesConverter } from './text/notes-directory.ts';
 import { savedTextConverter } from './text/saved-text-files.ts';
 
@@ -9,6 +10,7 @@ import { savedTextConverter } from './text/saved-text-files.ts';
  */
 export const CONVERTERS: readonly Converter[] = [
   // Raft logs, state machines and kv-store directories
+  raftConverter,
   // Saved texts and the notes server's data
   savedTextConverter,
   notesConverter,

@@ -14,6 +14,9 @@ const UTF8 = new TextEncoder();
 /** `@ds/raft` draws identities below this bound. A group at or above it is a converted one. */
 const IDENTITY_BOUND = 2 ** 30;
 
+/** The default of every transport. Version 1 recorded no limit, and a group needs one. */
+const MAX_MESSAGE_BYTES = 2 ** 20;
+
 function hash(...names: readonly string[]): number {
   const bytes = UTF8.encode(JSON.stringify(names));
   return crc32(bytes, 0, bytes.length);
@@ -29,7 +32,7 @@ export function diskIdentity(clusterId: string, member: string): number {
 
 /**
  * Decodes `autoLeave u8`, then voters, outgoing voters, learners and next learners, each as
- * `count u8, { length u8, id }...`. Addresses and message limits stay unset: members announce them
+ * `count u8, { length u8, id }...`. Members announce their addresses, and larger message limits,
  * to the leader when they start.
  */
 export function convertConfiguration(bytes: Uint8Array, clusterId: string): Configuration {
@@ -43,7 +46,7 @@ export function convertConfiguration(bytes: Uint8Array, clusterId: string): Conf
   const places = Object.fromEntries(
     members.map((id) => [
       id,
-      { disk: diskIdentity(clusterId, id), address: '', maxMessageBytes: 0 },
+      { disk: diskIdentity(clusterId, id), address: '', maxMessageBytes: MAX_MESSAGE_BYTES },
     ]),
   );
   // A node that is still waiting to join has no members, and adopts the group of its leader.
@@ -59,9 +62,9 @@ export function encodeConfiguration(configuration: Configuration): Uint8Array {
     ...ids.map((id) => UTF8.encode(id)).map((id) => concat([id.length], id)),
   ]);
   const noFormerGroup = new Uint8Array(24);
-  const noLimitOrAddress = new Uint8Array(9);
+  const noAddress = [0];
   const places = membersOf(configuration).map((id) =>
-    concat(uint(8, configuration.places[id]!.disk), noLimitOrAddress),
+    concat(uint(8, configuration.places[id]!.disk), uint(8, MAX_MESSAGE_BYTES), noAddress),
   );
   const group = uint(8, configuration.group);
   return concat([autoLeave ? 1 : 0], ...lists, group, noFormerGroup, ...places);

@@ -10,6 +10,7 @@
  */
 import type { EntryKind, HardState, LogEntry, LogPosition } from '@ds/raft';
 import { crc32, type FileSystem } from '@ds/storage';
+import { readWholeFile } from '@ds/storage/engine';
 import { corrupt } from '../errors.ts';
 import { FieldReader, tryParse } from './fields.ts';
 
@@ -40,6 +41,8 @@ export interface OldLog extends LogOwner {
   readonly configuration: Uint8Array | undefined;
   /** Every entry after `base`, committed or not. */
   readonly entries: readonly LogEntry[];
+  /** The size of the first segment. */
+  readonly segmentBytes: number;
 }
 
 interface SegmentHeader extends LogOwner {
@@ -56,17 +59,6 @@ interface Segment {
   readonly bytes: Uint8Array;
   /** Absent if invalid, which a crash can cause in the newest segment. */
   readonly header: SegmentHeader | undefined;
-}
-
-/** Reads the first `maxBytes` of a file. */
-export function readPrefix(fileSystem: FileSystem, path: string, maxBytes: number): Uint8Array {
-  const file = fileSystem.open(path, { mode: 'read' });
-  try {
-    const bytes = new Uint8Array(Math.min(file.size(), maxBytes));
-    return bytes.subarray(0, file.read(0, bytes));
-  } finally {
-    file.close();
-  }
 }
 
 /** Whether a file starts like a version 1 segment. The checksum is not checked. */
@@ -100,7 +92,7 @@ function readHardState(reader: FieldReader): HardState {
 function readSegment(fileSystem: FileSystem, directory: string, name: string): Segment {
   const path = `${directory}/${name}`;
   const sequence = Number.parseInt(name, 10);
-  const bytes = readPrefix(fileSystem, path, Number.POSITIVE_INFINITY);
+  const bytes = readWholeFile(fileSystem, path);
   const owner = readOwner(bytes);
   const reader = new FieldReader(bytes, 16);
   // After a power failure, a new segment can contain the blocks of a deleted one.
@@ -142,7 +134,15 @@ export function readOldLog(fileSystem: FileSystem, directory: string): OldLog {
   const { hardState, base, configuration, firstIndex } = state;
   if (firstIndex > base.index + 1) throw corrupt(directory, 'log segments are missing');
   const entries = state.entries.filter(({ index }) => index > base.index);
-  return { clusterId, self, hardState, base, configuration, entries };
+  return {
+    clusterId,
+    self,
+    hardState,
+    base,
+    configuration,
+    entries,
+    segmentBytes: first.bytes.length,
+  };
 }
 
 /** Applies a segment's valid records to `state`, and returns the stream position after them. */

@@ -10,9 +10,10 @@
  */
 import type { LogPosition } from '@ds/raft';
 import { crc32, type Entry, type FileSystem } from '@ds/storage';
+import { readFirstBytes } from '@ds/storage/engine';
 import { corrupt } from '../errors.ts';
 import { concat, FieldReader, uint } from './fields.ts';
-import { HEADER_BYTES, readOwner, readPosition, readPrefix } from './old-log.ts';
+import { HEADER_BYTES, readOwner, readPosition } from './old-log.ts';
 
 export const SNAPSHOT_NAME = 'snapshot';
 
@@ -34,7 +35,7 @@ export function readOldSnapshot(
 ): OldSnapshot | undefined {
   if (!fileSystem.list(directory).includes(SNAPSHOT_NAME)) return undefined;
   const path = `${directory}/${SNAPSHOT_NAME}`;
-  const header = readPrefix(fileSystem, path, HEADER_BYTES);
+  const header = readFirstBytes(fileSystem, path, HEADER_BYTES);
   if (!readOwner(header, 'DSRAFTSN')) throw corrupt(path, 'invalid header');
   const [configuration] = readChunks(fileSystem, path);
   if (configuration === undefined) throw corrupt(path, 'it has no configuration');
