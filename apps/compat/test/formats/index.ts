@@ -1,0 +1,23 @@
+import { CRDT_FORMATS } from './crdt.ts';
+import type { Format } from './format.ts';
+import { JOURNAL_FORMATS } from './journal.ts';
+import { RAFT_FORMATS } from './raft.ts';
+import { RECORD_FORMATS } from './records.ts';
+import { SAGA_FORMATS } from './saga.ts';
+import { STORAGE_FORMATS } from './storage.ts';
+import { VALUE_FORMATS } from './values.ts';
+
+export { POSTGRES_FORMATS } from './postgres.ts';
+export { PROGRAM_FORMATS } from './programs.ts';
+export { REDIS_FORMATS } from './redis.ts';
+
+/** Formats that need no other process. */
+export const LIBRARY_FORMATS: readonly Format[] = [
+  ...STORAGE_FORMATS,
+  ...RAFT_FORMATS,
+  ...JOURNAL_FORMATS,
+  ...SAGA_FORMATS,
+  ...RECORD_FORMATS,
+  ...VALUE_FORMATS,
+  ...CRDT_FORMATS,
+];

@@ -1,0 +1,79 @@
+/** The PostgreSQL tables of the journal and of sagas, as plain SQL dumps. */
+import { execFileSync } from 'node:child_process';
+import type { Journal } from '@ds/journal';
+import { openPostgresJournal } from '@ds/journal/postgres';
+import { openPostgresSagas } from '@ds/saga/postgres';
+import pg from 'pg';
+import { clockFrom, type Format, openFiles, text } from './format.ts';
+import { journalFormat } from './journal.ts';
+import { sagaFormat } from './saga.ts';
+
+/** A private server: the directory of its socket. */
+export interface Postgres {
+  readonly folder: string;
+}
+
+const DUMP = 'dump.sql';
+/** The database that holds the tables of each golden directory. */
+const databases = new Map<string, string>();
+/** Directories that are being written. */
+const dumpOnClose = new Set<string>();
+
+async function execute(host: string, database: string, sql: string): Promise<void> {
+  const client = new pg.Client({ host, database, user: 'postgres' });
+  await client.connect();
+  try {
+    await client.query(sql);
+  } finally {
+    await client.end();
+  }
+}
+
+/** The first call for a directory creates its database and loads the dump, if there is one. */
+async function connect(directory: string, { folder: host }: Postgres): Promise<pg.Pool> {
+  let database = databases.get(directory);
+  if (database === undefined) {
+    database = `golden_${databases.size}`;
+    databases.set(directory, database);
+    await execute(
+      host,
+      'postgres',
+      `CREATE DATABASE ${database} ENCODING 'UTF8' TEMPLATE template0`,
+    );
+    const files = openFiles(directory);
+    if (files.has(DUMP)) await execute(host, database, text(files.get(DUMP)));
+    else dumpOnClose.add(directory);
+  }
+  return new pg.Pool({ host, database, user: 'postgres' });
+}
+
+async function disconnect(pool: pg.Pool, directory: string, { folder }: Postgres): Promise<void> {
+  await pool.end();
+  if (!dumpOnClose.delete(directory)) return;
+  const source = ['-h', folder, '-U', 'postgres', databases.get(directory)!];
+  const dump = execFileSync('pg_dump', ['--inserts', '--no-owner', ...source]).toString();
+  // Without psql's meta-commands and a setting that older servers reject.
+  const portable = dump.replace(/^(\\(un)?restrict |SET transaction_timeout).*\n/gm, '');
+  openFiles(directory).set(DUMP, portable);
+}
+
+export const POSTGRES_FORMATS: readonly Format<Postgres>[] = [
+  journalFormat('postgres-journal', async (directory, server: Postgres) => {
+    const pool = await connect(directory, server);
+    const journal = await openPostgresJournal({ pool, clock: clockFrom() });
+    const close = async (): Promise<void> => {
+      await journal.close();
+      await disconnect(pool, directory, server);
+    };
+    return { journal: journal as Journal<never>, close };
+  }),
+  sagaFormat('postgres-saga', async (directory, options, server: Postgres) => {
+    const pool = await connect(directory, server);
+    const sagas = await openPostgresSagas({ ...options, pool, leaseMs: 2_000 });
+    const close = async (): Promise<void> => {
+      await sagas.close({ graceMs: 0 });
+      await disconnect(pool, directory, server);
+    };
+    return { sagas, close };
+  }),
+];

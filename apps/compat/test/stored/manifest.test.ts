@@ -1,0 +1,48 @@
+/** Golden files are only ever added. */
+import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import * as formats from '../formats/index.ts';
+import { checksums, GOLDEN, MANIFEST, subdirectories } from './golden-files.ts';
+
+/**
+ * The length and digest of each manifest when it was committed. Lines may be appended; removing a
+ * golden together with its lines, or regenerating it, fails here.
+ */
+const SEALED: Record<string, { readonly lines: number; readonly sha256: string }> = {
+  '3c1e9fa4': {
+    lines: 299,
+    sha256: '42dc5fa4d52f0e17326db27ab66ba00657428b9e0dcfb0198bace4403c42ca6c',
+  },
+};
+
+const manifestOf = (release: string): string[] =>
+  readFileSync(join(GOLDEN, release, MANIFEST), 'utf8')
+    .trimEnd()
+    .split('\n');
+
+it.each(subdirectories(GOLDEN))(
+  'no golden file of %s is changed, missing or unlisted',
+  (release) => {
+    const found = subdirectories(join(GOLDEN, release)).flatMap((name) => checksums(release, name));
+    expect(found.sort()).toEqual(manifestOf(release).sort());
+  },
+);
+
+it('every release has a manifest whose sealed lines are unchanged', () => {
+  const found = subdirectories(GOLDEN).map((release) => {
+    const lines = manifestOf(release).slice(0, SEALED[release]?.lines);
+    const sha256 = createHash('sha256')
+      .update(`${lines.join('\n')}\n`)
+      .digest('hex');
+    return [release, { lines: lines.length, sha256 }];
+  });
+  expect(Object.fromEntries(found)).toEqual(SEALED);
+});
+
+it('every golden has a check, and every format a golden', () => {
+  const names = Object.values(formats).flatMap((list) => list.map(({ name }) => name));
+  const written = subdirectories(GOLDEN).flatMap((name) => subdirectories(join(GOLDEN, name)));
+  expect([...new Set(written)].sort()).toEqual(names.sort());
+});
