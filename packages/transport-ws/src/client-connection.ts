@@ -9,7 +9,7 @@ import { offAbort, onAbort } from '@ds/arguments';
 import type { NodeId, SendResult } from '@ds/transport';
 import type {
   ClientIdentity,
-  ClientOpening,
+  ClientOpeningSignal,
   ResolvedClientDoorOptions,
 } from './client-door-options.ts';
 import { mayBear, readHello, readToken, writeChallenge, writeWelcome } from './client-handshake.ts';
@@ -42,7 +42,7 @@ export class ClientConnection {
   readonly #host: ClientHost;
   readonly #session: Session;
   readonly #leaving: AbortController = new AbortController();
-  readonly #opening: ClientOpening & AbortSignal;
+  readonly #opening: ClientOpeningSignal;
   #onFrame: (frame: Uint8Array) => void;
   #name: NodeId = '';
   #instance = '';

@@ -36,6 +36,9 @@ export interface ClientOpening extends OpeningRequest {
   readonly signal: AbortSignal;
 }
 
+/** A {@link ClientOpening} that is itself an `AbortSignal`, which aborts with its `signal`. */
+export interface ClientOpeningSignal extends ClientOpening, AbortSignal {}
+
 export interface ClientDoorOptions {
   /** This node's name; the same as in its cluster, where it is in one. */
   readonly self: NodeId;
@@ -47,11 +50,11 @@ export interface ClientDoorOptions {
   /**
    * Returns whose client this is, or undefined to refuse it. Compare secrets in constant time. The
    * token is empty when the client has none. A client is refused if this takes longer than
-   * `handshakeTimeoutMs`. `opening` is itself an `AbortSignal` that aborts with `opening.signal`.
+   * `handshakeTimeoutMs`.
    */
   readonly authenticate: (
     token: string,
-    opening: ClientOpening & AbortSignal,
+    opening: ClientOpeningSignal,
   ) => ClientIdentity | undefined | Promise<ClientIdentity | undefined>;
   /**
    * Sites whose pages may use their visitors' cookies here, as in `https://notes.example`; for a

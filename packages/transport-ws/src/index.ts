@@ -1,5 +1,10 @@
 export { type ClientDoor, type ClientDoorStatus, openClientDoor } from './client-door.ts';
-export type { ClientDoorOptions, ClientIdentity, ClientOpening } from './client-door-options.ts';
+export type {
+  ClientDoorOptions,
+  ClientIdentity,
+  ClientOpening,
+  ClientOpeningSignal,
+} from './client-door-options.ts';
 export {
   WebSocketTransportError,
   type WebSocketTransportErrorCode,
