@@ -1,45 +1,57 @@
+// Tests come in two tiers, selected by DS_TIER: `quick` for `npm test`, `release` for
+// `npm run test:release`. Without DS_TIER, as in `npx vitest packages/raft`, every test runs.
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
-import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-// Packages are tested from their sources: no build has to come first.
-const conditions = ['@ds/source', 'node'];
+const RELEASE_ONLY = [
+  '**/*.slow.test.ts',
+  '**/planted*.test.ts',
+  '**/test/{browser,release}/**/*.test.ts',
+];
+/** These run in both tiers, with more seeds in the release tier. */
+const SIMULATIONS = ['**/test/simulation/**/*.test.ts', '**/simulation.test.ts'];
+/** These leave no global state behind, so they share a process. That saves a second per file. */
+const SHARED_PROCESS = '**/test/{unit,property,conformance,known,classic,text,document}/**';
 
-// Quick tests that leave nothing behind: their files run one after another in the same process,
-// which saves a second of processor time for each file.
-const QUICK = ['packages/*', 'apps/*'].flatMap((member) =>
-  ['unit', 'property', 'conformance', 'known', 'classic', 'text'].map(
-    (kind) => `${member}/test/${kind}/**/*.test.ts`,
-  ),
+const { DS_TIER: tier, DS_SEEDS, DS_FIRST_SEED } = process.env;
+const include = (tier === 'release' ? [...RELEASE_ONLY, ...SIMULATIONS] : ['**/*.test.ts']).map(
+  (pattern) => `{packages,apps,scripts}/${pattern}`,
 );
+const exclude = ['**/{node_modules,dist,.ds}/**', ...(tier === 'quick' ? RELEASE_ONLY : [])];
 
-/** What takes long begins first, so that no processor waits for the last file. */
-class LongestFirst extends BaseSequencer {
-  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ project, moduleId }: TestSpecification): number => {
-      if (project.name === 'quick') return 2;
-      return /\/test\/(simulation|cluster|demo|abstract-level)\//.test(moduleId) ? 0 : 1;
-    };
-    return (await super.sort(files)).sort((a, b) => rank(a) - rank(b));
-  }
-}
+// Packages are tested from their sources, so no build has to come first.
+const conditions = ['@ds/source', 'node'];
 
 export default defineConfig({
   resolve: { conditions },
   ssr: { resolve: { conditions } },
   test: {
-    testTimeout: 30_000,
-    hookTimeout: 30_000,
+    // Timeouts only catch hangs. They are generous because the machine may be busy.
+    testTimeout: 120_000,
+    hookTimeout: 120_000,
     maxWorkers: availableParallelism(),
-    sequence: { sequencer: LongestFirst },
+    env: {
+      DS_SEEDS: DS_SEEDS || (tier === 'quick' ? '0.1' : '1'),
+      DS_FIRST_SEED: DS_FIRST_SEED || '0',
+    },
+    setupFiles: ['scripts/testing/setup.ts'],
+    experimental: { fsModuleCache: true },
     projects: [
-      { extends: true, test: { name: 'quick', include: QUICK, isolate: false } },
       {
         extends: true,
         test: {
-          name: 'alone',
-          include: ['{packages,apps}/*/test/**/*.test.ts', 'scripts/test/**/*.test.ts'],
-          exclude: ['**/node_modules/**', ...QUICK],
+          name: 'shared',
+          isolate: false,
+          include: tier === 'release' ? [] : [`{packages,apps}/${SHARED_PROCESS}/*.test.ts`],
+          exclude,
+        },
+      },
+      {
+        extends: true,
+        test: {
+          name: 'isolated',
+          include,
+          exclude: tier === 'release' ? exclude : [...exclude, SHARED_PROCESS],
         },
       },
     ],

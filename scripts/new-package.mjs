@@ -49,7 +49,12 @@ function manifest() {
       './package.json': './package.json',
     },
     ds: { browserSafe: true },
-    scripts: { build: 'tsup', prepack: 'tsup' },
+    scripts: {
+      build: 'tsup',
+      prepack: 'tsup',
+      test: 'node ../../scripts/testing/vitest-task.mjs quick',
+      'test:release': 'node ../../scripts/testing/vitest-task.mjs release',
+    },
     publishConfig: { access: 'public' },
     devDependencies: { '@ds/arguments': 'workspace:*' },
   };

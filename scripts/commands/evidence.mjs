@@ -8,7 +8,6 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { build } from '../setup/build.mjs';
-import { commitToRecord } from '../setup/last-soaks.mjs';
 import { Progress } from '../setup/progress.mjs';
 import { Stop } from '../setup/stop.mjs';
 import { members, ROOT } from '../setup/workspace.mjs';
@@ -24,12 +23,16 @@ const INTERRUPTED = 130;
  * @param {string[]} command.args
  * @param {(result: Result) => void} command.report prints the result for people
  * @param {(result: Result) => boolean} command.passed
- * @param {(name: string, result: Result) => void} [command.record] for `--record`: keeps a result
+ * @param {number} command.defaultFirstSeed
  * @returns {Promise<number>} the exit code
  */
-export async function evidence({ name, defaultSeeds, args, report, passed, record }) {
-  const { member, json, dist, seeds, firstSeed, recorded } = parse(name, defaultSeeds, args);
-  if (recorded) commitToRecord();
+export async function evidence({ name, defaultSeeds, defaultFirstSeed, args, report, passed }) {
+  const { member, json, dist, seeds, firstSeed } = parse(
+    name,
+    defaultSeeds,
+    defaultFirstSeed,
+    args,
+  );
   if (dist) await build([member.manifest.name]);
   const module = await load(join(member.dir, 'test', `${name}.ts`), dist);
   const progress = new Progress(`${name} ${member.name}, seeds ${firstSeed} and on`);
@@ -54,16 +57,15 @@ export async function evidence({ name, defaultSeeds, args, report, passed, recor
   progress.end(passed(result));
   if (json) console.log(JSON.stringify(result));
   else report(result);
-  if (recorded && passed(result) && !interrupt.signal.aborted) record?.(member.name, result);
   if (interrupt.signal.aborted) return INTERRUPTED;
   return passed(result) ? 0 : 1;
 }
 
-function parse(name, defaultSeeds, args) {
+function parse(name, defaultSeeds, defaultFirstSeed, args) {
   const known = [...members('packages'), ...members('apps')].filter(({ dir }) =>
     existsSync(join(dir, 'test', `${name}.ts`)),
   );
-  const usage = `usage: npm run ${name} -- PACKAGE [--seeds N] [--first-seed N] [--dist] [--json]${name === 'soak' ? ' [--record]' : ''}`;
+  const usage = `usage: npm run ${name} -- PACKAGE [--seeds N] [--first-seed N] [--dist] [--json]`;
   const list = `Packages with a test/${name}.ts: ${known.map((m) => m.name).join(', ') || 'none'}.`;
   if (args.length === 0 || args.includes('--help')) throw new Stop(`${usage}\n${list}`);
   let parsed;
@@ -73,10 +75,11 @@ function parse(name, defaultSeeds, args) {
       allowPositionals: true,
       options: {
         seeds: { type: 'string', default: String(defaultSeeds) },
-        'first-seed': { type: 'string', default: '1' },
+        'first-seed': { type: 'string', default: String(defaultFirstSeed) },
         dist: { type: 'boolean', default: false },
-        ...(name === 'soak' && { record: { type: 'boolean', default: false } }),
         json: { type: 'boolean', default: false },
+        // Accepted for compatibility. Nothing reads recorded soaks any more.
+        record: { type: 'boolean' },
       },
     });
   } catch (error) {
@@ -94,8 +97,7 @@ function parse(name, defaultSeeds, args) {
   }
   const seeds = wholeNumber('--seeds', values.seeds, 1);
   const firstSeed = wholeNumber('--first-seed', values['first-seed'], 0);
-  const { json, dist, record = false } = values;
-  return { member, json, dist, seeds, firstSeed, recorded: record };
+  return { member, json: values.json, dist: values.dist, seeds, firstSeed };
 }
 
 function wholeNumber(option, text, least) {

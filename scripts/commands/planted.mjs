@@ -5,7 +5,14 @@ const DEFAULT_SEEDS = 10_000;
 
 /** @param {string[]} args */
 export function run(args) {
-  return evidence({ name: 'planted', defaultSeeds: DEFAULT_SEEDS, args, report, passed });
+  return evidence({
+    name: 'planted',
+    defaultFirstSeed: 1,
+    defaultSeeds: DEFAULT_SEEDS,
+    args,
+    report,
+    passed,
+  });
 }
 
 /** @param {{ bugs: { caught: boolean }[] }} result */

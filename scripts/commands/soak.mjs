@@ -1,15 +1,14 @@
-// `npm run soak -- PACKAGE [--seeds N] [--first-seed N] [--record] [--json]`: the long simulations.
-import { recordSoak } from '../setup/last-soaks.mjs';
+// `npm run soak -- PACKAGE [--seeds N] [--first-seed N] [--json]`: the long simulations.
+// Unlike the tests, a soak starts at a random seed by default. The report names that seed.
+import { randomInt } from 'node:crypto';
 import { evidence } from './evidence.mjs';
 
 const DEFAULT_SEEDS = 10_000;
 
 /** @param {string[]} args */
 export function run(args) {
-  return evidence({
-    ...{ name: 'soak', defaultSeeds: DEFAULT_SEEDS, args, report, passed },
-    record: (name, { seeds }) => recordSoak(name, seeds),
-  });
+  const defaults = { defaultSeeds: DEFAULT_SEEDS, defaultFirstSeed: randomInt(2 ** 30) };
+  return evidence({ name: 'soak', ...defaults, args, report, passed });
 }
 
 /** @param {{ seeds: number, failed: unknown[] }} result */
@@ -18,8 +17,10 @@ export function passed({ seeds, failed }) {
 }
 
 /** @param {{ seeds: number, seconds: number, failed: { seed: number, message: string }[] }} result */
-function report({ seeds, seconds, failed, ...rest }) {
-  console.log(`${seeds} seeds in ${seconds.toFixed(0)} s, ${failed.length} failed`);
+function report({ seeds, firstSeed, seconds, failed, ...rest }) {
+  console.log(
+    `${seeds} seeds from ${firstSeed} in ${seconds.toFixed(0)} s, ${failed.length} failed`,
+  );
   for (const { seed, message } of failed) console.log(`  seed ${seed}: ${message}`);
   if (rest.coverage) console.log(JSON.stringify(rest.coverage, null, 2));
 }

@@ -1,10 +1,111 @@
-// `npm test`: runs all checks in a process of its own, which can import the packages that were
-// installed a moment ago.
-import { join } from 'node:path';
+// `npm test` and `npm run test:release`: runs turbo tasks, then counts the results of all of them.
+import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { join, relative } from 'node:path';
+import { parseArgs } from 'node:util';
+import { build } from '../setup/build.mjs';
 import { handOver } from '../setup/child.mjs';
-import { ROOT } from '../setup/workspace.mjs';
+import { pnpmCommand } from '../setup/pnpm.mjs';
+import { Stop } from '../setup/stop.mjs';
+import { members, ROOT, readJson } from '../setup/workspace.mjs';
+import { countResults, reportPath, summaryLine } from '../testing/report.mjs';
 
-/** @param {string[]} args */
-export function run(args) {
-  return handOver(process.execPath, [join(ROOT, 'scripts/test.mjs'), ...args], { cwd: ROOT });
+const CHECKS = ['lint', 'typecheck', 'boundaries'];
+const RUN_SUMMARIES = join(ROOT, '.turbo', 'runs');
+
+/** The tier of each task that runs vitest. */
+const TIERS = {
+  test: 'quick',
+  'test:scripts': 'quick',
+  'test:release': 'release',
+  'test:installs': 'release',
+};
+
+/**
+ * @param {string[]} args
+ * @returns {Promise<number>} the exit code
+ */
+export async function run(args) {
+  const { selection, force, json } = parse(args);
+  // The install tests pack the built packages.
+  if (selection.includes('//#test:installs')) await build([]);
+  const tasks = await runTasks([...selection, ...(force ? ['--force'] : [])]);
+  const totals = countResults(tasks, process.env.CI === 'true');
+  for (const title of totals.skipped) console.log(`skipped: ${title}`);
+  for (const title of totals.failed) console.log(`FAILED: ${title}`);
+  console.log(`\n${summaryLine(totals)}`);
+  const [passed, failed, skipped] = [totals.passed, totals.failed.length, totals.skipped.length];
+  if (json) console.log(JSON.stringify({ passed, failed, skipped }));
+  return passed > 0 && failed === 0 ? 0 : 1;
+}
+
+/**
+ * Translates the command line into turbo tasks.
+ * @param {string[]} args
+ * @returns {{ selection: string[], force: boolean, json: boolean }}
+ */
+export function parse(args) {
+  const all = [...members('packages'), ...members('apps')];
+  const usage =
+    'usage: npm test|run test:release [-- NAME... --force --json]\n' +
+    `Names: ${[...CHECKS, 'scripts', ...all.map(({ name }) => name)].join(', ')}.`;
+  const flag = /** @type {const} */ ({ type: 'boolean', default: false });
+  const options = { release: flag, force: flag, json: flag, help: flag };
+  let parsed;
+  try {
+    parsed = parseArgs({ args, options, allowPositionals: true });
+  } catch (error) {
+    throw new Stop(`${error.message.split('. ')[0]}.\n${usage}`);
+  }
+  const { release, force, json, help } = parsed.values;
+  if (help) throw new Stop(usage);
+
+  const tests = release ? 'test:release' : 'test';
+  const scripts = release ? '//#test:installs' : '//#test:scripts';
+  const everyTest = [scripts, ...all.map(({ manifest }) => `${manifest.name}#${tests}`)];
+  const tasksOf = (/** @type {string} */ name) => {
+    const member = all.find((candidate) => candidate.name === name);
+    if (member) return [`${member.manifest.name}#${tests}`];
+    if (CHECKS.includes(name)) return [`//#${name}`];
+    if (name === 'scripts') return [scripts];
+    // The remaining names are the steps that `npm test` accepted in earlier releases.
+    if (name === 'tests') return everyTest;
+    if (name === 'build') return ['build'];
+    if (['publishing', 'readme', 'install', 'runtimes'].includes(name)) return ['//#test:installs'];
+    throw new Stop(`Unknown check or package '${name}'.\n${usage}`);
+  };
+  const defaults = release ? ['tests'] : [...CHECKS, 'tests'];
+  const names = parsed.positionals.length > 0 ? parsed.positionals : defaults;
+  return { selection: names.flatMap(tasksOf), force, json };
+}
+
+/**
+ * @param {string[]} selection
+ * @returns {Promise<import('../testing/report.mjs').TaskResult[]>}
+ */
+async function runTasks(selection) {
+  rmSync(RUN_SUMMARIES, { recursive: true, force: true });
+  const flags = ['--continue=dependencies-successful', '--summarize', '--log-order=grouped'];
+  const concurrency = `--concurrency=${availableParallelism()}`;
+  const turbo = pnpmCommand(['exec', 'turbo', 'run', ...selection, ...flags, concurrency]);
+  const code = await handOver(...turbo, { cwd: ROOT });
+  if (!existsSync(RUN_SUMMARIES)) return [{ task: 'turbo', ok: false }];
+
+  const { tasks } = readJson(join(RUN_SUMMARIES, readdirSync(RUN_SUMMARIES)[0]));
+  const results = tasks.filter(({ command }) => command !== '<NONEXISTENT>').map(resultOf);
+  const isExplained = code === 0 || results.some(({ ok }) => !ok);
+  return isExplained ? results : [...results, { task: 'turbo', ok: false }];
+}
+
+/** @returns {import('../testing/report.mjs').TaskResult} */
+function resultOf({ taskId, task, directory, execution }) {
+  const ok = execution?.exitCode === 0;
+  if (!Object.hasOwn(TIERS, task)) return { task: taskId, ok };
+  const report = reportPath(join(ROOT, directory || 'scripts'), TIERS[task]);
+  if (!existsSync(report)) return { task: taskId, ok: false };
+  const files = readJson(report).testResults.map((file) => ({
+    ...file,
+    name: relative(ROOT, file.name),
+  }));
+  return { task: taskId, ok, files };
 }

@@ -9,8 +9,7 @@ import { ROOT, readJson } from './workspace.mjs';
  * @param {{ cwd?: string, onText?: (text: string) => void }} [options]
  */
 export function pnpm(args, options) {
-  const { packageManager } = readJson(join(ROOT, 'package.json'));
-  return capture('npx', ['--yes', '--prefer-offline', packageManager, ...args], {
+  return capture(...pnpmCommand(args), {
     ...options,
     env: {
       // By default pnpm reports a dead network only after more than a minute.
@@ -18,4 +17,13 @@ export function pnpm(args, options) {
       npm_config_fetch_retry_maxtimeout: '5000',
     },
   });
+}
+
+/**
+ * @param {string[]} args
+ * @returns {[command: string, args: string[]]}
+ */
+export function pnpmCommand(args) {
+  const { packageManager } = readJson(join(ROOT, 'package.json'));
+  return ['npx', ['--yes', '--prefer-offline', packageManager, ...args]];
 }

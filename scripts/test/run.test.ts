@@ -1,81 +1,61 @@
-import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { runSteps } from '../checks/steps.mjs';
-import type { Tally } from '../checks/tally.mjs';
-import { portions } from '../checks/vitest.mjs';
+import { describe, expect, it } from 'vitest';
 import { passed as plantedPassed } from '../commands/planted.mjs';
 import { passed as soakPassed } from '../commands/soak.mjs';
+import { parse } from '../commands/test.mjs';
 import { handOver } from '../setup/child.mjs';
-import { members, ROOT } from '../setup/workspace.mjs';
+import { members } from '../setup/workspace.mjs';
+import { countResults, summaryLine } from '../testing/report.mjs';
 
-beforeEach(() => {
-  vi.spyOn(console, 'log').mockImplementation(() => {});
-  vi.spyOn(console, 'error').mockImplementation(() => {});
-  vi.stubEnv('CI', '');
-});
-afterEach(() => {
-  vi.restoreAllMocks();
-  vi.unstubAllEnvs();
-});
-
-describe('npm test', () => {
-  const run = async (args: string[], broken: Record<string, (tally: Tally) => void> = {}) => {
-    const ran: string[] = [];
-    const step = (name: string) => async (tally: Tally) => {
-      ran.push(name);
-      if (broken[name]) broken[name](tally);
-      else tally.pass();
-    };
-    const steps = { lint: step('lint'), build: step('build'), tests: step('tests') };
-    return { code: await runSteps(steps, args), ran };
-  };
-
-  it('runs every step in order, or those that are named', async () => {
-    expect(await run([])).toEqual({ code: 0, ran: ['lint', 'build', 'tests'] });
-    expect(await run(['build', '--json'])).toEqual({ code: 0, ran: ['build'] });
-    expect(await run(['biuld'])).toEqual({ code: 1, ran: [] });
-  });
-
-  it.each<[string, (tally: Tally) => void]>([
-    ['fails', (tally) => tally.fail('it')],
-    ['checks nothing', () => {}],
-    [
-      'breaks',
-      () => {
-        throw new Error('broken');
-      },
-    ],
-  ])('fails when a step %s, and still runs the others', async (_what, build) => {
-    expect(await run([], { build })).toEqual({ code: 1, ran: ['lint', 'build', 'tests'] });
-  });
-
-  it('has the steps that CONTRIBUTING.md names', () => {
-    const page = readFileSync(join(ROOT, 'CONTRIBUTING.md'), 'utf8');
-    const [, named = ''] = page.match(/only these steps \(`([^`]+)`\)/) ?? [];
-    const args = [join(ROOT, 'scripts/test.mjs'), '--help'];
-    const { stdout } = spawnSync(process.execPath, args, { encoding: 'utf8' });
-    expect(stdout).toContain(`Steps: ${named.replaceAll(' ', ', ')}.`);
-  }, 120_000); // it loads every check
-});
-
-describe('the tests of each package run once', () => {
+describe('the selection of tasks', () => {
   const all = [...members('packages'), ...members('apps')];
-  const folders = all.map(({ kind, name }) => `${kind}/${name}`);
-  const [first = '', ...others] = folders; // of which only the first has changed
 
-  it('with all seeds or a tenth, as each package needs', () => {
-    const shares = new Map(all.map((member, index) => [member, index === 0 ? 1 : 0.1]));
-    expect(portions(shares, 0)).toEqual([
-      { share: 1, folders: [first, 'scripts'] },
-      { share: 0.1, folders: others },
-    ]);
+  it('covers the checks and every workspace member by default', () => {
+    const tests = all.map(({ manifest }) => `${manifest.name}#test`);
+    const checks = ['//#lint', '//#typecheck', '//#boundaries', '//#test:scripts'];
+    expect(parse([]).selection).toEqual([...checks, ...tests]);
+    const release = tests.map((task) => `${task}:release`);
+    expect(parse(['--release']).selection).toEqual(['//#test:installs', ...release]);
   });
 
-  it('with the share that DS_SEEDS sets for all', () => {
-    const shares = new Map(all.map((member, index) => [member, index === 0 ? 1 : 0.1]));
-    expect(portions(shares, 3)).toEqual([{ share: 3, folders: [...folders, 'scripts'] }]);
+  it('can be narrowed by name, and rejects an unknown name', () => {
+    expect(parse(['lint', 'raft']).selection).toEqual(['//#lint', '@ds/raft#test']);
+    expect(() => parse(['biuld'])).toThrow("Unknown check or package 'biuld'");
+  });
+
+  it.each(all)('finds both test tasks in $name', ({ manifest }) => {
+    expect(manifest.scripts).toMatchObject({
+      test: 'node ../../scripts/testing/vitest-task.mjs quick',
+      'test:release': 'node ../../scripts/testing/vitest-task.mjs release',
+    });
+  });
+});
+
+describe('the final count', () => {
+  const file = (status: string, tests: string[]) => ({
+    name: 'log.test.ts',
+    status,
+    assertionResults: tests.map((each) => ({ status: each, fullName: `is ${each}` })),
+  });
+  const count = (ok: boolean, files?: ReturnType<typeof file>[], isCi = false) =>
+    summaryLine(countResults([{ task: 'task', ok, ...(files && { files }) }], isCi));
+
+  it('counts a task without a report as one check', () => {
+    expect(count(true)).toBe('1 passed, 0 failed');
+    expect(count(false)).toBe('0 passed, 1 failed');
+  });
+
+  it('counts each test once', () => {
+    const tests = ['passed', 'failed', 'pending', 'todo', 'passed'];
+    expect(count(false, [file('failed', tests)])).toBe('2 passed, 1 failed, 2 skipped');
+  });
+
+  it('counts a skipped test as a failure with CI=true', () => {
+    expect(count(true, [file('passed', ['skipped'])], true)).toBe('0 passed, 1 failed');
+  });
+
+  it('counts a file that did not load, and an error outside every test', () => {
+    expect(count(false, [file('failed', [])])).toBe('0 passed, 1 failed');
+    expect(count(false, [file('passed', ['passed'])])).toBe('1 passed, 1 failed');
   });
 });
 

@@ -1,85 +1,13 @@
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { commandStep } from '../checks/command-step.mjs';
+import { describe, expect, it } from 'vitest';
 import { dependencies } from '../checks/install.mjs';
-import { Tally } from '../checks/tally.mjs';
-import { countReport } from '../checks/vitest.mjs';
 import { capture } from '../setup/child.mjs';
 import { BUILD_CAUSES, explain, INSTALL_CAUSES } from '../setup/stop.mjs';
-import { members, ROOT } from '../setup/workspace.mjs';
-
-beforeEach(() => {
-  vi.spyOn(console, 'log').mockImplementation(() => {});
-  vi.stubEnv('CI', '');
-});
-afterEach(() => {
-  vi.restoreAllMocks();
-  vi.unstubAllEnvs();
-});
-
-describe('the count', () => {
-  it('succeeds only when something ran and nothing failed', () => {
-    const tally = new Tally();
-    expect(tally.succeeded).toBe(false);
-    tally.pass(2);
-    expect(`${tally}`).toBe('2 passed, 0 failed');
-    tally.skip('browser', 'none here');
-    expect(`${tally}`).toBe('2 passed, 0 failed, 1 skipped');
-    expect(tally.succeeded).toBe(true);
-    tally.fail('lint');
-    expect(`${tally}`).toBe('2 passed, 1 failed, 1 skipped');
-    expect(tally.succeeded).toBe(false);
-  });
-
-  it('takes what is skipped for a failure where CI=true', () => {
-    vi.stubEnv('CI', 'true');
-    const tally = new Tally();
-    tally.skip('browser', 'none here');
-    expect(`${tally}`).toBe('0 passed, 1 failed');
-  });
-});
-
-it('a step that is one command passes only when the command does', async () => {
-  const count = async (code: number): Promise<string> => {
-    const tally = new Tally();
-    await commandStep('lint', async () => ({ code, output: '' }))(tally);
-    return `${tally}`;
-  };
-  expect(await count(0)).toBe('1 passed, 0 failed');
-  expect(await count(1)).toBe('0 passed, 1 failed');
-});
+import { members } from '../setup/workspace.mjs';
 
 it('a tool that was killed says so, even when it printed nothing', async () => {
   const { code, output } = await capture(process.execPath, ['-e', 'process.kill(process.pid)']);
   expect({ code, output }).toEqual({ code: 1, output: 'ended by SIGTERM\n' });
-});
-
-describe('a report of vitest', () => {
-  const file = (status: string, tests: string[], message = ''): object => ({
-    name: join(ROOT, 'packages/raft/test/log.test.ts'),
-    status,
-    message,
-    assertionResults: tests.map((each) => ({ status: each, fullName: `is ${each}` })),
-  });
-  const count = (numPassedTests: number, testResults: object[], code: number): string => {
-    const tally = new Tally();
-    countReport({ numPassedTests, testResults }, code, tally);
-    return `${tally}`;
-  };
-
-  it('counts each test once', () => {
-    const tests = ['passed', 'failed', 'pending', 'todo', 'passed'];
-    expect(count(2, [file('failed', tests)], 1)).toBe('2 passed, 1 failed, 2 skipped');
-  });
-
-  it('counts a file that could not be loaded', () => {
-    expect(count(0, [file('failed', [], 'SyntaxError')], 1)).toBe('0 passed, 1 failed');
-  });
-
-  it('counts an error outside the tests', () => {
-    expect(count(1, [file('passed', ['passed'])], 1)).toBe('1 passed, 1 failed');
-    expect(count(1, [file('passed', ['passed'])], 0)).toBe('1 passed, 0 failed');
-  });
 });
 
 describe('what a failed tool printed becomes one sentence', () => {

@@ -5,7 +5,7 @@ import type { OpenNode } from './run-store.ts';
 
 const { DS_SEEDS = '1', DS_FIRST_SEED } = process.env;
 const SEEDS = Math.ceil(6 * Number(DS_SEEDS));
-const first = Number(DS_FIRST_SEED ?? Math.floor(Math.random() * 2 ** 40));
+const first = Number(DS_FIRST_SEED ?? 1);
 
 it('a lease never ends before its time, and always after it, whatever fails', {
   timeout: 3_600_000,

@@ -8,7 +8,7 @@ import { runStore } from './run-store.ts';
 
 const { DS_SEED: ONE, DS_SEEDS = '1', DS_FIRST_SEED } = process.env;
 const SEEDS = Math.ceil(80 * Number(DS_SEEDS));
-const first = Number(ONE ?? DS_FIRST_SEED ?? Math.floor(Math.random() * 2 ** 40));
+const first = Number(ONE ?? DS_FIRST_SEED ?? 1);
 
 describe('the whole store under faults', () => {
   const seeds = Array.from({ length: ONE === undefined ? SEEDS : 1 }, (_, i) => first + i);

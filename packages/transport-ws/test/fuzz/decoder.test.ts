@@ -60,7 +60,7 @@ function attack(read: Read, seed: number, frames: number): Outcome {
 
 describe.each(codecs)('the frame reader on %s', (_host, codec) => {
   it(`refuses or reads as plain data each of ${FRAMES} hostile frames`, () => {
-    const seed = Math.floor(Math.random() * 2 ** 31);
+    const seed = Number(process.env.DS_FIRST_SEED ?? 1);
     const { refused, violations } = attack(frameReader(codec), seed, FRAMES);
     expect(violations, `replay with seed ${seed}`).toEqual([]);
     // Of the kinds above only flipped bits and random bytes can come out as plain data.

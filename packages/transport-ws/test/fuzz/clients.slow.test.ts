@@ -29,7 +29,7 @@ function befriended(door: ClientDoor): { stop(): Promise<number> } {
 
 describe('the handshake of clients', { timeout: 120_000 }, () => {
   it(`reads each of ${HANDSHAKES} hostile frames within its limits, or refuses it`, () => {
-    const seed = Math.floor(Math.random() * 2 ** 31);
+    const seed = Number(process.env.DS_FIRST_SEED ?? 1);
     const hostile = new HostileHandshakes(seed);
     let [taken, refused] = [0, 0];
     for (let i = 0; i < HANDSHAKES; i += 1) {
@@ -69,7 +69,7 @@ describe('a door under attack', { timeout: 120_000 }, () => {
     });
     const { stop } = befriended(door);
     await until(() => [...door.peers()].length === 1);
-    const seed = Math.floor(Math.random() * 2 ** 31);
+    const seed = Number(process.env.DS_FIRST_SEED ?? 1);
     const hostile = new HostileHandshakes(seed);
     for (let i = 0; i < STRANGERS; i += 1) {
       const before = refusals(door);
@@ -89,7 +89,7 @@ describe('a door under attack', { timeout: 120_000 }, () => {
   it(`closes and counts a client with a token for what it deserves, ${FRAMES} times`, async () => {
     const door = await openDoor('door');
     const { stop } = befriended(door);
-    const seed = Math.floor(Math.random() * 2 ** 31);
+    const seed = Number(process.env.DS_FIRST_SEED ?? 1);
     const hostile = new HostileFrames(seed);
     for (let sent = 0; sent < FRAMES; ) {
       const mallory = await Uninvited.connect(door.port);

@@ -23,7 +23,7 @@ async function befriended(): Promise<{ victim: WebSocketTransport; stop(): Promi
 describe('a node under attack', { timeout: 120_000 }, () => {
   it(`closes and counts a node with the key for what it deserves, ${FRAMES} times`, async () => {
     const { victim, stop } = await befriended();
-    const seed = Math.floor(Math.random() * 2 ** 31);
+    const seed = Number(process.env.DS_FIRST_SEED ?? 1);
     const hostile = new HostileFrames(seed);
     for (let sent = 0; sent < FRAMES; ) {
       const node = await attacker(victim.port!);
@@ -46,7 +46,7 @@ describe('a node under attack', { timeout: 120_000 }, () => {
 
   it(`closes and counts ${STRANGERS} strangers with hostile frames, and reads none`, async () => {
     const { victim, stop } = await befriended();
-    const seed = Math.floor(Math.random() * 2 ** 31);
+    const seed = Number(process.env.DS_FIRST_SEED ?? 1);
     const hostile = new HostileFrames(seed);
     const { dropped } = victim.status();
     for (let i = 0; i < STRANGERS; i += 1) {
