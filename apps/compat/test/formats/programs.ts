@@ -96,7 +96,7 @@ async function startServers(directory: string, programs: Programs, size = 1, eng
 type Servers = Awaited<ReturnType<typeof startServers>>;
 
 async function fillStore(servers: Servers): Promise<void> {
-  // More writes than `--snapshot-entries`, so that the log is compacted.
+  // More writes than `--snapshot-entries`.
   for (let n = 0; n < 130; n++) await servers.put(`city/${10 + (n % 30)}`, `census ${n}`);
   await servers.put('binary%FF', Uint8Array.of(255, 0, 254));
   await servers.put('empty', '');

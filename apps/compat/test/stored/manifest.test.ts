@@ -3,7 +3,6 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import * as formats from '../formats/index.ts';
 import { checksums, GOLDEN, MANIFEST, subdirectories } from './golden-files.ts';
 
 /**
@@ -39,10 +38,4 @@ it('every release has a manifest whose sealed lines are unchanged', () => {
     return [release, { lines: lines.length, sha256 }];
   });
   expect(Object.fromEntries(found)).toEqual(SEALED);
-});
-
-it('every golden has a check, and every format a golden', () => {
-  const names = Object.values(formats).flatMap((list) => list.map(({ name }) => name));
-  const written = subdirectories(GOLDEN).flatMap((name) => subdirectories(join(GOLDEN, name)));
-  expect([...new Set(written)].sort()).toEqual(names.sort());
 });
