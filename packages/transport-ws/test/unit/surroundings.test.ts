@@ -1,7 +1,7 @@
 /** What people have around their nodes: IPv6, certificates of their own, proxies, busy ports. */
 import { createServer as createHttpsServer } from 'node:https';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { type DialTls, openClientTransport } from '../../src/index.ts';
 import { CERTIFICATE, CERTIFICATE_KEY } from '../support/certificate.ts';
 import { openDoor, tokenOf } from '../support/clients.ts';
@@ -144,9 +144,10 @@ describe('a node', () => {
     const node = await openNode('a', { peers: { b: url } });
     const client = openClientTransport({ self: 'alice', nodes: { b: url }, token: 'any' });
     await until(() => taken.length === 2, 'both dials');
-    const startMs = performance.now();
-    await Promise.all([node.close(), client.close()]);
-    expect(performance.now() - startMs).toBeLessThan(900);
+    // With timers frozen, a close that waits for its timeout never returns.
+    vi.useFakeTimers({ toFake: ['setTimeout'] });
+    const closed = Promise.all([node.close(), client.close()]).finally(() => vi.useRealTimers());
+    await expect(closed).resolves.toHaveLength(2);
     // Closed in the very turn in which it was opened.
     const hasty = await openNode('a', { peers: { b: url } });
     await hasty.close();
