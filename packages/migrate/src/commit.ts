@@ -8,7 +8,7 @@
  *
  * Each step is durable before the next begins. After a crash, a plan is completed if the first
  * directory has it too, and is discarded otherwise. The engines refuse a directory that contains a
- * plan. A rename across directories is not atomic under power loss, so it happens before the commit.
+ * plan. A rename across directories is not atomic under power loss, so it precedes the commit.
  */
 import { posix } from 'node:path';
 import { readWholeFile } from '@ds/storage/engine';
@@ -119,7 +119,9 @@ export async function discard(host: Host, directory: string): Promise<void> {
 export function readPlan({ fileSystem }: Host, directory: string): Plan | undefined {
   if (!fileSystem.list(directory).includes(PLAN)) return undefined;
   const path = child(directory, PLAN);
-  const text = new TextDecoder().decode(readWholeFile(fileSystem, path));
+  const text = new TextDecoder('utf-8', { ignoreBOM: true }).decode(
+    readWholeFile(fileSystem, path),
+  );
   try {
     const { version, kind, directories } = JSON.parse(text) as Plan & { version: unknown };
     if (version !== 1) throw new Error(`unknown version ${version}`);

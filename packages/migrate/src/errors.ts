@@ -1,9 +1,8 @@
-/** The reasons why a migration fails; docs/errors.md gives the remedy for each. */
+/** The reasons why a migration fails; the README gives the remedy for each. */
 export type MigrateErrorCode =
   | 'MIGRATE_NOT_A_DIRECTORY'
   | 'MIGRATE_IN_USE'
   | 'MIGRATE_CORRUPT'
-  | 'MIGRATE_INCOMPLETE'
   | 'MIGRATE_UNSUPPORTED'
   | 'MIGRATE_MISMATCH'
   | 'MIGRATE_FAILED';

@@ -6,7 +6,7 @@
  * trailer: u8 codec · u32 XXH32 of the block and codec, seeded with the offset (after each block)
  * footer:  u64 offsets of filter, index, properties · u32 their lengths · u32 CRC-32 · magic
  * index:   per data block: separator key · varint block length
- * entry:   varints shared key bytes, other key bytes, sequence, 4 * value length + kind · key · value
+ * entry:   varints shared and unshared key bytes, sequence, 4 * value length + kind · key · value
  * ```
  */
 import { crc32, type File, type FileSystem } from '@ds/storage';
