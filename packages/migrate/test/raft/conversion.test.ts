@@ -211,6 +211,18 @@ describe('a custom state machine', () => {
     await reopened.close();
   });
 
+  test('honors session ids of the old release, and issues new ones', async () => {
+    const group = await startGroup(await converted('custom'), 'shop', { a: ROOT }, openAppending);
+    const propose = async (command: string, session: number): Promise<string> => {
+      const tag = { session, sequence: 1, acknowledged: 0 };
+      return text(await group.settle(group.leader.propose(bytes(command), { tag })));
+    };
+    expect(await propose('a=1', 2)).toBe('1');
+    const session = await group.settle(group.leader.registerSession());
+    expect([await propose('a=3', session), await propose('a=3', session)]).toEqual(['123', '123']);
+    await group.close();
+  });
+
   test('must be named if its commands could be those of a built-in machine', async () => {
     const fileSystem = (await goldenDisk('ambiguous')).fileSystem();
     await expect(convert(fileSystem, ROOT)).rejects.toThrow('ds-migrate-machine');

@@ -9,14 +9,20 @@
  */
 import { MAX_COUNT } from '../log/entry.ts';
 
-/** Identities are below 2 ** 30. */
-const PER_GROUP: number = MAX_COUNT / 2 ** 30;
+/**
+ * Drawn identities are below this bound. `@ds/migrate` gives a converted group one at or above it:
+ * its clients hold session ids of release 78e7923, which are plain log indexes.
+ */
+const FIRST_CONVERTED_GROUP: number = 2 ** 30;
+const PER_GROUP: number = MAX_COUNT / FIRST_CONVERTED_GROUP;
 
 export function sessionNumber(index: number, group: number): number {
+  if (group >= FIRST_CONVERTED_GROUP) return index;
   return 1 + ((index + group * PER_GROUP) % MAX_COUNT);
 }
 
 /** The index that {@link sessionNumber} was given. */
 export function sessionIndex(session: number, group: number): number {
+  if (group >= FIRST_CONVERTED_GROUP) return session;
   return (session - 1 - group * PER_GROUP + 2 * MAX_COUNT) % MAX_COUNT;
 }
