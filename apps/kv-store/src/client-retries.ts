@@ -144,7 +144,12 @@ const NOTHING_DONE: ReadonlySet<string> = new Set([
 ]);
 
 /** Refusals by who does not look whether an earlier try took effect. */
-const UNSEEN: ReadonlySet<string> = new Set(['KV_SESSION_EXPIRED', 'KV_UNAUTHORIZED', 'KV_QUOTA']);
+const UNSEEN: ReadonlySet<string> = new Set([
+  'KV_SESSION_EXPIRED',
+  'KV_UNAUTHORIZED',
+  'KV_QUOTA',
+  'KV_PROTOCOL',
+]);
 
 const WORTH_REPEATING: ReadonlySet<string> = new Set([
   ...NOTHING_DONE,

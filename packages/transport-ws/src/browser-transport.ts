@@ -69,7 +69,11 @@ class Client implements BrowserTransport {
     this.maxMessageBytes = maxMessageBytes;
     const { onProblem = ({ message }) => warn(message), onHandlerError } = options;
     this.#problems = new Problems(onProblem, onHandlerError);
-    this.#table = new LoopbackTable(options, (node) => this.#nodes.get(node));
+    this.#table = new LoopbackTable(
+      options,
+      (node) => this.#nodes.get(node),
+      (rejection) => this.#problems.undecodable(rejection),
+    );
     const instance = randomBytes(CLIENT_INSTANCE_BYTES);
     for (const [node, url] of nodes) {
       this.#nodes.set(node, this.#connection({ node, url, instance }, options));

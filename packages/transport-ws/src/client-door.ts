@@ -91,7 +91,11 @@ class Door implements ClientDoor, ClientHost {
     this.self = options.self;
     this.maxMessageBytes = options.maxMessageBytes;
     this.options = options;
-    this.#table = new LoopbackTable(options, (client) => this.#clients.get(client));
+    this.#table = new LoopbackTable(
+      options,
+      (client) => this.#clients.get(client),
+      (rejection) => this.#problems.undecodable(rejection, ''),
+    );
   }
 
   async open(network: Pick<Network, 'listen'>, signal: AbortSignal | undefined): Promise<void> {

@@ -8,7 +8,8 @@ export type WebSocketTransportErrorCode =
   | 'WS_TRANSPORT_CANNOT_LISTEN'
   | 'WS_TRANSPORT_NOT_CONNECTED'
   | 'WS_TRANSPORT_UNTRUSTED'
-  | 'WS_TRANSPORT_REFUSED';
+  | 'WS_TRANSPORT_REFUSED'
+  | 'WS_TRANSPORT_UNDECODABLE';
 
 export interface WebSocketTransportErrorOptions extends ErrorOptions {
   readonly peer?: NodeId | undefined;

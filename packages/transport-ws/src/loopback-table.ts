@@ -25,7 +25,11 @@ export class LoopbackTable extends ChannelTable {
   readonly #loopback: Loopback;
 
   /** `routeTo` answers `undefined` for a node that cannot be reached now. */
-  constructor(options: LoopbackTableOptions, routeTo: (node: NodeId) => Route | undefined) {
+  constructor(
+    options: LoopbackTableOptions,
+    routeTo: (node: NodeId) => Route | undefined,
+    onRejected: ChannelTableOptions['onRejected'],
+  ) {
     const { self, clock, maxQueuedBytes, maxMessageBytes, onHandlerError } = options;
     const loopback = new Loopback({
       clock,
@@ -36,6 +40,7 @@ export class LoopbackTable extends ChannelTable {
     super({
       maxMessageBytes,
       onHandlerError,
+      onRejected,
       submit: (to, channel, message, bytes) => {
         const route = to === self ? loopback : routeTo(to);
         return route?.submit(channel, message, bytes) ?? 'unreachable';

@@ -74,8 +74,8 @@ export interface WebSocketTransportOptions {
   /** Called with what handlers throw. @default an unhandled rejection */
   readonly onHandlerError?: HandlerErrorListener;
   /**
-   * Called with the reason why a peer is not connected; again for the same reason only after the
-   * peer was connected.
+   * Called with the reason why a peer is not connected or its messages cannot be decoded; again for
+   * the same reason only after the peer was connected.
    * @default a line on the console
    */
   readonly onProblem?: ProblemListener;

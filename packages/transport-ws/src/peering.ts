@@ -71,7 +71,7 @@ export class Peering implements ConnectionHost {
   readonly #events: PeeringEvents;
   readonly #instance: Buffer;
   readonly #refused = new RefusalCounts();
-  readonly #problems: Problems;
+  readonly problems: Problems;
   readonly #peers = new Map<NodeId, Peer>();
   /** Every connection whose socket is not closed yet. */
   readonly #connections = new Set<Connection>();
@@ -85,7 +85,7 @@ export class Peering implements ConnectionHost {
     this.#events = events;
     this.#instance = network.randomBytes(INSTANCE_BYTES);
     const { onProblem = ({ message }) => network.warn(message), onHandlerError } = options;
-    this.#problems = new Problems(onProblem, onHandlerError);
+    this.problems = new Problems(onProblem, onHandlerError);
     for (const [id, url] of options.peers) this.#peer(id).url = url;
   }
 
@@ -240,7 +240,7 @@ export class Peering implements ConnectionHost {
   refused(reason: RefusalReason, connection?: Connection): void {
     this.#refused.add(reason);
     // A peer that we dialled is reported elsewhere, as a failed dial with its address.
-    if (!connection?.dialled) this.#problems.refused(reason, connection?.peer || undefined);
+    if (!connection?.dialled) this.problems.refused(reason, connection?.peer || undefined);
   }
 
   deliver(from: NodeId, channel: string, plain: unknown): void {
@@ -265,7 +265,7 @@ export class Peering implements ConnectionHost {
 
   #failed(peer: Peer, ending: Ending, failures: number): void {
     peer.ending = ending;
-    if (!this.#closed) this.#problems.failed(peer.id, peer.url, ending, failures);
+    if (!this.#closed) this.problems.failed(peer.id, peer.url, ending, failures);
   }
 
   #lost(peer: Peer, connection: Connection, ending: Ending): void {
@@ -275,7 +275,7 @@ export class Peering implements ConnectionHost {
     const upMs = this.options.clock.monotonic() - connection.upSinceMs;
     if (upMs >= this.options.deadAfterMs) {
       peer.backoff.reset();
-      this.#problems.solved(peer.id);
+      this.problems.solved(peer.id);
     }
     this.#failed(peer, ending, peer.backoff.attempt + 1);
     this.#tell('down', connection);

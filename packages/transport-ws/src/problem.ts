@@ -4,7 +4,7 @@
  * Each side knows half of it: whoever refuses knows why, whoever was refused hears the reason with
  * the end of the connection. Both tell, since people look at either.
  */
-import type { HandlerErrorListener, NodeId } from '@ds/transport';
+import type { HandlerErrorListener, NodeId, Rejection } from '@ds/transport';
 import { WebSocketTransportError } from './errors.ts';
 import type { RefusalReason } from './refusal.ts';
 
@@ -113,6 +113,20 @@ export class Problems {
       const who = peer === undefined ? 'a connection' : JSON.stringify(peer);
       const message = `refused ${who}: ${WORDS[reason]}`;
       return new WebSocketTransportError('WS_TRANSPORT_REFUSED', message, { peer, reason });
+    });
+  }
+
+  /**
+   * A channel could not decode a message. Reported once per channel and `scope`. Clients share one
+   * scope, because one token allows any number of names.
+   */
+  undecodable({ from: peer, channel, error: cause }: Rejection, scope: NodeId = peer): void {
+    this.#tell(scope, `channel ${channel}`, () => {
+      const message =
+        `cannot decode a message from ${JSON.stringify(peer)} on channel '${channel}' ` +
+        `(${cause instanceof Error ? cause.message : 'rejected'}): ` +
+        'check that both run compatible versions';
+      return new WebSocketTransportError('WS_TRANSPORT_UNDECODABLE', message, { peer, cause });
     });
   }
 

@@ -100,7 +100,11 @@ class Node implements WebSocketTransport {
       deliver: (from, channel, plain) => this.#table.deliver(from, channel, plain),
       drained: (peer) => this.#table.drain(peer),
     });
-    this.#table = new LoopbackTable(options, (peer) => this.#peering.connected(peer));
+    this.#table = new LoopbackTable(
+      options,
+      (peer) => this.#peering.connected(peer),
+      (rejection) => this.#peering.problems.undecodable(rejection),
+    );
   }
 
   async open(signal: AbortSignal | undefined): Promise<void> {

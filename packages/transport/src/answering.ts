@@ -6,7 +6,14 @@
 import type { Clock } from '@ds/clock';
 import { Answers } from './answers.ts';
 import { DeadlineTimer } from './deadline-timer.ts';
-import { errorFrame, type Frame, REFUSED, RESPONSE, type RequestFrame } from './request-frames.ts';
+import {
+  errorFrame,
+  type Frame,
+  MALFORMED,
+  REFUSED,
+  RESPONSE,
+  type RequestFrame,
+} from './request-frames.ts';
 import type { NodeId, SendResult, Unsubscribe } from './transport.ts';
 
 /** What a handler may know of the request it works on. */
@@ -94,7 +101,7 @@ export class Answering<Request, Response> {
     try {
       request = this.#options.decodeRequest(body);
     } catch {
-      this.answers.send(from, [REFUSED, id, 'the request is malformed']);
+      this.answers.send(from, [REFUSED, id, MALFORMED]);
       return;
     }
     const serving = new Serving(from, this.#options.clock.monotonic() + timeoutMs);

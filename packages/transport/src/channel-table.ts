@@ -22,6 +22,7 @@ import type {
   Channel,
   NodeId,
   PeerEvent,
+  Rejection,
   SendResult,
   TransportStatus,
   Unsubscribe,
@@ -38,12 +39,15 @@ export interface ChannelTableOptions {
    */
   readonly submit: (to: NodeId, channel: string, message: unknown, bytes: number) => SendResult;
   readonly onHandlerError?: HandlerErrorListener | undefined;
+  /** Called for each message that a channel's `decode` rejects. It must not throw. */
+  readonly onRejected?: ((rejection: Rejection) => void) | undefined;
 }
 
 const FIELDS: Fields<ChannelTableOptions> = {
   maxMessageBytes: needed(positive),
   submit: needed(callable),
   onHandlerError: callable,
+  onRejected: callable,
 };
 
 const CHANNEL_NAME = nameOf(64);
@@ -173,6 +177,7 @@ export class ChannelTable {
       // Hostile or outdated peers are normal. People see them by the count and the last case.
       this.#rejected += 1;
       this.#lastRejection = { from, channel: name, error };
+      this.#options.onRejected?.(this.#lastRejection);
       return;
     }
     this.#delivered += 1;

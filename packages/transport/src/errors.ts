@@ -15,7 +15,10 @@ export type TransportErrorCode =
   | 'REQUEST_REFUSED';
 
 export interface TransportErrorOptions extends ErrorOptions {
-  /** For `REQUEST_FAILED`: the code of the error that the peer's handler threw. */
+  /**
+   * For `REQUEST_FAILED`: the code of the error that the peer's handler threw. For
+   * `REQUEST_REFUSED`: `REQUEST_MALFORMED` if the peer could not decode the request.
+   */
   readonly remoteCode?: string | undefined;
 }
 

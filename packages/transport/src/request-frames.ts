@@ -21,6 +21,9 @@ export const DROPPED = 5;
 const MAX_ID_LENGTH = 32;
 const MAX_ERROR_TEXT = 1_000;
 
+/** The reason for refusing a request that cannot be decoded. Peers match it: never reword it. */
+export const MALFORMED = 'the request is malformed';
+
 export type RequestFrame = readonly [typeof REQUEST, id: string, timeoutMs: number, body: unknown];
 
 export type FailureFrame =
@@ -79,7 +82,9 @@ export function errorFrame(id: string, error: unknown): Frame {
 export function failureOf(from: NodeId, frame: FailureFrame): TransportError {
   switch (frame[0]) {
     case REFUSED:
-      return new TransportError('REQUEST_REFUSED', `'${from}' refused: ${frame[2]}`);
+      return new TransportError('REQUEST_REFUSED', `'${from}' refused: ${frame[2]}`, {
+        remoteCode: frame[2] === MALFORMED ? 'REQUEST_MALFORMED' : undefined,
+      });
     case DROPPED:
       return new TransportError(
         'REQUEST_INTERRUPTED',

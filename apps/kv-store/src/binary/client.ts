@@ -273,6 +273,10 @@ function unauthorized(cause: TransportError): KvError {
 
 function failureOf(error: TransportError): KvError {
   const options = { cause: error };
+  if (error.remoteCode === 'REQUEST_MALFORMED') {
+    const text = `${error.message}: check that client and node run compatible versions`;
+    return new KvError('KV_PROTOCOL', text, options);
+  }
   switch (error.code) {
     case 'REQUEST_UNREACHABLE':
       return new KvError('KV_UNREACHABLE', error.message, options);

@@ -12,6 +12,7 @@ import { encodeKnown, type Known } from '../sync/known.ts';
 import { sizeOfWhole } from '../sync/parts.ts';
 import { Replicator } from '../sync/replicator.ts';
 import type { SyncMessage } from '../sync/sync-message.ts';
+import { undecodableWarning } from '../sync/undecodable-warning.ts';
 import { originOf } from './origin.ts';
 import type { Presence } from './presence.ts';
 import type { RoomLog } from './room-log.ts';
@@ -72,6 +73,7 @@ export class HostedRoom {
     this.#roster = new Roster(clock, members, (to, message) => {
       this.#send(to, { room: name, ...message });
     });
+    const warn = undecodableWarning();
     this.#replicator = new Replicator({
       replicated: {
         known: (after) => log.document.known(after),
@@ -95,6 +97,7 @@ export class HostedRoom {
       clock,
       exchangeMs,
       onRejected: (from, error) => {
+        warn(from, error);
         const reason = error === FULL ? 'document-full' : 'forgotten';
         if (error !== FULL && error.code !== 'CRDT_FORGOTTEN') return;
         this.#send(from, { room: name, kind: 'refused', reason });

@@ -14,6 +14,7 @@ import { Replicator } from '../sync/replicator.ts';
 import type { Replicated } from '../sync/replicator-options.ts';
 import type { SyncMessage } from '../sync/sync-message.ts';
 import { Tally } from '../sync/tally.ts';
+import { undecodableWarning } from '../sync/undecodable-warning.ts';
 import { Lobby } from './lobby.ts';
 import { originOf, SERVER } from './origin.ts';
 import { People } from './people.ts';
@@ -105,6 +106,7 @@ export class Room<P extends Presence = Presence> {
   #tell: (event: { readonly kind: 'up' | 'down'; readonly peer: string }) => void = () => {};
   /** A change is from the server. */
   #isTold = false;
+  readonly #warnUndecodable: (from: string, error: CrdtError) => void = undecodableWarning();
   #problem: RoomProblem | undefined;
   readonly #status: Status<RoomStatus<P>>;
   readonly #people: People<P> | undefined;
@@ -288,7 +290,9 @@ export class Room<P extends Presence = Presence> {
     else this.#show();
   }
 
-  #rejected(server: string, { code, replica }: CrdtError): void {
+  #rejected(server: string, error: CrdtError): void {
+    const { code, replica } = error;
+    if (code === 'CRDT_MALFORMED') this.#warnUndecodable(server, error);
     if (code === 'CRDT_FORGOTTEN' || code === 'CRDT_FORMAT') this.#refused(server, 'forgotten');
     if (code !== 'CRDT_REPLICA_TAKEN') return;
     if (replica === SERVER) this.#problem = problemOf('another-document');

@@ -64,7 +64,10 @@ export interface ReplicatorOptions {
   readonly onApplied?: () => void;
   /** Called with all that a peer knows, as `Text.forget` asks for. @default nothing */
   readonly onReport?: (from: string, known: Known) => void;
-  /** Called with what a peer sent that could not be applied. @default nothing: it is counted */
+  /**
+   * Called when a peer's message could not be applied.
+   * @default a console warning for the first message that cannot be decoded
+   */
   readonly onRejected?: (from: string, error: CrdtError) => void;
 }
 

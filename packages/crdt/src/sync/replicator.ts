@@ -32,6 +32,7 @@ import { decodeKnown, encodeKnown, type Known } from './known.ts';
 import { Parts } from './parts.ts';
 import { checkReplicatorOptions, type ReplicatorOptions } from './replicator-options.ts';
 import type { SyncMessage } from './sync-message.ts';
+import { undecodableWarning } from './undecodable-warning.ts';
 
 interface Peer {
   /** How much it is thought to know of the replicas of which it lacks something. */
@@ -65,7 +66,7 @@ export class Replicator {
   readonly #options: Required<Omit<ReplicatorOptions, 'onApplied' | 'onReport' | 'onRejected'>>;
   readonly #onApplied: (() => void) | undefined;
   readonly #onReport: ((from: string, known: Known) => void) | undefined;
-  readonly #onRejected: ((from: string, error: CrdtError) => void) | undefined;
+  readonly #onRejected: (from: string, error: CrdtError) => void;
   readonly #peers: Map<string, Peer> = new Map();
   readonly #parts: Parts;
   /** What was known here when last looked, and how many changes that are. */
@@ -92,7 +93,7 @@ export class Replicator {
     checkReplicatorOptions(options);
     const { replicated, channel, neighbours, clock = systemClock } = options;
     const { batchMs = 20, exchangeMs = 1000, maxUpdateBytes = 2 ** 18 } = options;
-    const { onApplied, onReport, onRejected } = options;
+    const { onApplied, onReport, onRejected = undecodableWarning() } = options;
     this.#options = { replicated, channel, neighbours, clock, batchMs, exchangeMs, maxUpdateBytes };
     this.#parts = new Parts(channel, maxUpdateBytes);
     this.#onApplied = onApplied;
@@ -270,7 +271,7 @@ export class Replicator {
       if (!(error instanceof CrdtError)) throw error;
       if (this.#asksEarlier(from, error)) return;
       this.#rejected += 1;
-      this.#onRejected?.(from, error);
+      this.#onRejected(from, error);
       this.#contradict(from, peer, error);
     }
   }
