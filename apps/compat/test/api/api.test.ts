@@ -1,0 +1,40 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { ACCEPTED_BREAKS } from './accepted-breaks.ts';
+import type { Break } from './comparison.ts';
+import { findBreaks } from './program.ts';
+import { RECORDED_CHECKOUT, RECORDED_RELEASE, ROOT } from './releases.ts';
+import { readReports, recordReport } from './report.ts';
+
+if (RECORDED_RELEASE !== undefined) await recordReport(RECORDED_RELEASE, RECORDED_CHECKOUT);
+
+const reports = readReports();
+let breaks: Map<string, Break[]>;
+
+beforeAll(() => {
+  breaks = findBreaks(reports);
+}, 300_000);
+
+describe.each(reports)('the API of $release', ({ release }) => {
+  const accepted = ACCEPTED_BREAKS[release] ?? {};
+
+  test('has no breaks other than the accepted ones', () => {
+    const unexpected = breaks.get(release)!.filter(({ at }) => !Object.hasOwn(accepted, at));
+    expect(unexpected.map(({ at, why }) => `${at}: ${why}`)).toEqual([]);
+  });
+});
+
+describe.each(Object.entries(ACCEPTED_BREAKS))('the accepted breaks of %s', (release, accepted) => {
+  test('all still occur', () => {
+    const found = new Set(breaks.get(release)!.map(({ at }) => at));
+    expect(Object.keys(accepted).filter((at) => !found.has(at))).toEqual([]);
+  });
+
+  test('are all named in UPGRADING.md', () => {
+    const guide = readFileSync(join(ROOT, 'UPGRADING.md'), 'utf8');
+    expect([...new Set(Object.values(accepted))].filter((name) => !guide.includes(name))).toEqual(
+      [],
+    );
+  });
+});

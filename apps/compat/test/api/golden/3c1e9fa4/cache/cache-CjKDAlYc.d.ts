@@ -1,0 +1,78 @@
+import { t as PolicyName } from "./create-uTM16wfL.js";
+import { Clock } from "@ds/clock";
+type BatchLoader<K, V> = (keys: readonly K[], signal: AbortSignal) => Promise<ReadonlyMap<K, V>>;
+type RemovalCause = "evicted" | "expired" | "deleted" | "replaced";
+type RemovalListener<K, V> = (value: V, key: K, cause: RemovalCause) => void;
+interface CacheStatus {
+    readonly entries: number;
+    readonly weight: number;
+    readonly hits: number;
+    readonly misses: number;
+    readonly staleHits: number;
+    readonly loads: number;
+    readonly failedLoads: number;
+    readonly loading: number;
+    readonly meanLoadMs: number;
+    readonly p50LoadMs: number;
+    readonly p99LoadMs: number;
+    readonly removals: Readonly<Record<RemovalCause, number>>;
+}
+interface EntryOptions {
+    readonly ttlMs?: number | undefined;
+    readonly tags?: readonly string[] | undefined;
+}
+interface FetchOptions extends EntryOptions {
+    readonly signal?: AbortSignal | undefined;
+}
+interface LoadContext<V> {
+    readonly signal: AbortSignal;
+    readonly previous: V | undefined;
+    keep(options: EntryOptions): void;
+}
+type Loader<K, V> = (key: K, context: LoadContext<V>) => V | Promise<V>;
+interface CacheOptions<K, V> {
+    readonly maxEntries?: number;
+    readonly maxWeight?: number;
+    readonly weigh?: (value: V, key: K) => number;
+    readonly ttlMs?: number;
+    readonly sliding?: boolean;
+    readonly ttlJitter?: number;
+    readonly staleWhileRevalidateMs?: number;
+    readonly staleIfErrorMs?: number;
+    readonly refreshAheadMs?: number;
+    readonly earlyRefresh?: number;
+    readonly missingTtlMs?: number;
+    readonly loadTimeoutMs?: number;
+    readonly freeze?: boolean;
+    readonly policy?: PolicyName;
+    readonly onRemove?: RemovalListener<K, V>;
+    readonly clock?: Clock;
+    readonly random?: () => number;
+}
+declare class Cache<K, V> {
+    #private;
+    constructor(options: CacheOptions<K, V>);
+    get size(): number;
+    get(key: K): V | undefined;
+    set(key: K, value: V, options?: EntryOptions): boolean;
+    has(key: K): boolean;
+    peek(key: K): V | undefined;
+    remainingMs(key: K): number;
+    delete(key: K): boolean;
+    expire(key: K): boolean;
+    deleteTag(tag: string): number;
+    expireTag(tag: string): number;
+    clear(): void;
+    entries(): Generator<[
+        K,
+        V
+    ], void, undefined>;
+    [Symbol.iterator](): Generator<[
+        K,
+        V
+    ], void, undefined>;
+    fetch(key: K, load: Loader<K, V>, options?: FetchOptions): Promise<V>;
+    fetchMany(keys: Iterable<K>, load: BatchLoader<K, V>, options?: FetchOptions): Promise<Map<K, V>>;
+    status(): CacheStatus;
+}
+export { LoadContext as a, RemovalCause as c, FetchOptions as i, RemovalListener as l, CacheOptions as n, Loader as o, EntryOptions as r, CacheStatus as s, Cache as t, BatchLoader as u };

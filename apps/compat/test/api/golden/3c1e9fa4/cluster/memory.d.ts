@@ -1,0 +1,15 @@
+import { n as Cluster, r as ClusterClient } from "./cluster-CCXDfngA.js";
+import { Clock } from "@ds/clock";
+import { MemoryNetwork } from "@ds/transport/memory";
+interface MemoryClusterOptions {
+    readonly members?: readonly string[] | undefined;
+    readonly clock?: Clock | undefined;
+}
+interface MemoryCluster extends AsyncDisposable {
+    readonly members: Readonly<Record<string, Cluster>>;
+    readonly network: MemoryNetwork;
+    connect(): ClusterClient;
+    close(): Promise<void>;
+}
+declare function openMemoryCluster(options?: MemoryClusterOptions): Promise<MemoryCluster>;
+export { MemoryCluster, MemoryClusterOptions, openMemoryCluster };

@@ -1,0 +1,1 @@
+import { Reader } from "@ds/storage";

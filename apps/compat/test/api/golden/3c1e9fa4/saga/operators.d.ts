@@ -1,0 +1,18 @@
+import { o as Sagas } from "./sagas-DcY4SyHT.js";
+interface OperatorOptions {
+    readonly sagas: Pick<Sagas, keyof Sagas>;
+    readonly token: string;
+}
+interface IncomingRequest extends AsyncIterable<Uint8Array> {
+    readonly method?: string | undefined;
+    readonly headers: {
+        readonly authorization?: string | undefined;
+    };
+}
+interface OutgoingResponse {
+    writeHead(status: number, headers: Record<string, string>): unknown;
+    end(body: string): unknown;
+}
+declare function operatorPage(options: OperatorOptions): (request: IncomingRequest, response: OutgoingResponse) => void;
+declare function operatorFetch(options: OperatorOptions): (request: Request) => Promise<Response>;
+export { type IncomingRequest, type OperatorOptions, type OutgoingResponse, operatorFetch, operatorPage };

@@ -1,0 +1,31 @@
+import { C as StoreMachineOptions, S as StoreMachine, _ as StagedSnapshot, a as RaftNodeOptions, d as LogBase, g as SnapshotStage, h as RecoveredLog, i as RaftNode, j as LogEntry, l as WaitOptions, m as RaftLog, p as LogWrite } from "./node-DdOz_yyG.js";
+import { Clock } from "@ds/clock";
+import { MemoryNetwork } from "@ds/transport/memory";
+interface MemoryClusterOptions {
+    readonly apply: StoreMachineOptions["apply"];
+    readonly members?: readonly string[];
+    readonly clock?: Clock;
+    readonly node?: Partial<Omit<RaftNodeOptions, "self" | "members" | "transport" | "clock" | "log" | "machine">>;
+}
+interface MemoryCluster extends AsyncDisposable {
+    readonly network: MemoryNetwork;
+    readonly nodes: ReadonlyMap<string, RaftNode>;
+    readonly machines: ReadonlyMap<string, StoreMachine>;
+    join(id: string): Promise<RaftNode>;
+    leader(options?: WaitOptions): Promise<RaftNode>;
+    close(): Promise<void>;
+}
+declare function openMemoryCluster(options: MemoryClusterOptions): Promise<MemoryCluster>;
+declare class MemoryRaftLog implements RaftLog {
+    #private;
+    get bytes(): number;
+    recovered(): RecoveredLog;
+    write({ hardState, reset, entries, compact }: LogWrite): void;
+    read(firstIndex: number, lastIndex: number, maxBytes: number): LogEntry[];
+    sync(): Promise<void>;
+    stageSnapshot(base: LogBase): SnapshotStage;
+    stagedSnapshot(): StagedSnapshot | undefined;
+    discardSnapshot(): void;
+    close(): Promise<void>;
+}
+export { type MemoryCluster, type MemoryClusterOptions, MemoryRaftLog, openMemoryCluster };

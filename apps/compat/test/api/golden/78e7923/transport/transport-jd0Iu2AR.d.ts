@@ -1,0 +1,42 @@
+type NodeId = string;
+type SendResult = "queued" | "saturated" | "unreachable";
+type Unsubscribe = () => void;
+interface PeerEvent {
+    readonly kind: "up" | "down";
+    readonly peer: NodeId;
+    readonly incarnation: number;
+}
+interface DroppedCounts {
+    readonly rejected: number;
+    readonly noChannel: number;
+}
+interface TransportStatus {
+    readonly self: NodeId;
+    readonly peers: readonly NodeId[];
+    readonly sent: number;
+    readonly delivered: number;
+    readonly dropped: DroppedCounts;
+    readonly lastRejection?: Rejection | undefined;
+}
+interface Rejection {
+    readonly from: NodeId;
+    readonly channel: string;
+    readonly error: unknown;
+}
+interface Channel<M> {
+    readonly name: string;
+    send(to: NodeId, message: M): SendResult;
+    onDrain(listener: (peer: NodeId) => void): Unsubscribe;
+    onMessage(handle: (from: NodeId, message: M) => void): Unsubscribe;
+    close(): void;
+}
+interface Transport {
+    readonly self: NodeId;
+    readonly maxMessageBytes: number;
+    channel<M>(name: string, decode: (plain: unknown) => M): Channel<M>;
+    peers(): Iterable<NodeId>;
+    onPeer(listener: (event: PeerEvent) => void): Unsubscribe;
+    status(): TransportStatus;
+    close(): Promise<void>;
+}
+export { Rejection as a, TransportStatus as c, PeerEvent as i, Unsubscribe as l, DroppedCounts as n, SendResult as o, NodeId as r, Transport as s, Channel as t };
