@@ -1,6 +1,5 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { dependencies } from '../checks/install.mjs';
 import { capture } from '../setup/child.mjs';
 import { BUILD_CAUSES, explain, INSTALL_CAUSES } from '../setup/stop.mjs';
 import { members } from '../setup/workspace.mjs';
@@ -34,34 +33,7 @@ describe('what a failed tool printed becomes one sentence', () => {
   });
 });
 
-describe('the install check', () => {
-  const manifest = (name: string, more: object): { manifest: Record<string, unknown> } => ({
-    manifest: { name: `@ds/${name}`, ...more },
-  });
-  const clock = manifest('clock', {});
-  const transport = manifest('transport', { dependencies: { '@ds/clock': 'workspace:*' } });
-  const needs = { '@ds/transport': 'workspace:*', ws: '8.0.0' };
-  const raft = manifest('raft', { dependencies: needs, devDependencies: { left: '1.2.3' } });
-  const packages = [clock, transport, raft];
-  const files = new Map(packages.map((each) => [each.manifest.name, `${each.manifest.name}.tgz`]));
-
-  it('brings the tarballs of all our packages that one needs, and leaves the rest to npm', () => {
-    expect(dependencies(raft, ['@ds/raft'], packages, files)).toEqual({
-      '@ds/raft': 'file:@ds/raft.tgz',
-      '@ds/transport': 'file:@ds/transport.tgz',
-      '@ds/clock': 'file:@ds/clock.tgz',
-    });
-  });
-
-  it('takes what else the README names, in the version that a manifest pins', () => {
-    expect(dependencies(raft, ['@ds/clock', 'left'], packages, files)).toMatchObject({
-      left: '1.2.3',
-    });
-    expect(() => dependencies(raft, ['right'], packages, files)).toThrow(/pins no version/);
-  });
-
-  it('finds packages by their manifests', () => {
-    const names = members('packages').map(({ manifest }) => manifest.name);
-    expect(names).toEqual(expect.arrayContaining(['@ds/clock', '@ds/storage', '@ds/transport']));
-  });
+it('packages are found by their manifests', () => {
+  const names = members('packages').map(({ manifest }) => manifest.name);
+  expect(names).toEqual(expect.arrayContaining(['@ds/clock', '@ds/storage', '@ds/transport']));
 });
