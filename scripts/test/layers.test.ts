@@ -4,7 +4,8 @@ import { type Layer, type Member, wrongArrows } from '../rules/layers.ts';
 import { members, ROOT } from '../rules/repository.ts';
 import { sourcesUnder } from '../rules/sources.ts';
 
-const all = members();
+// apps/compat consists of tests only.
+const all = members().filter(({ name }) => name !== '@ds/compat');
 
 describe('no wrong arrow leaves', () => {
   it.each(all.map((member) => [member.name, member] as const))('%s', (_name, member) => {

@@ -1,4 +1,4 @@
-// Runs before every test file. Fixes fast-check's seed, so that a commit always gets the same cases.
+// Runs before every test file. Fixes fast-check's seed, so a commit always gets the same cases.
 import fc from 'fast-check';
 
 const { DS_SEED, DS_FIRST_SEED } = process.env;

@@ -159,7 +159,9 @@ function readMachineFile(
   const directory = directories.find((each) => fileSystem.list(each).includes(MACHINE_FILE));
   if (directory === undefined) return undefined;
   const path = `${directory}/${MACHINE_FILE}`;
-  const name = new TextDecoder().decode(readWholeFile(fileSystem, path)).trim();
+  // An editor may have added a byte order mark.
+  const decoder = new TextDecoder('utf-8', { ignoreBOM: false });
+  const name = decoder.decode(readWholeFile(fileSystem, path)).trim();
   if (Object.hasOwn(MACHINES, name)) return name as MachineName;
   throw unsupported(path, `must contain custom, coordination or kv-store, got '${name}'`);
 }
