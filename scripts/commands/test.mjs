@@ -8,6 +8,7 @@ import { handOver } from '../setup/child.mjs';
 import { pnpmCommand } from '../setup/pnpm.mjs';
 import { Stop } from '../setup/stop.mjs';
 import { members, ROOT, readJson } from '../setup/workspace.mjs';
+import { environmentHash } from '../testing/environment.mjs';
 import { countResults, reportPath, summaryLine } from '../testing/report.mjs';
 
 const CHECKS = ['lint', 'typecheck', 'boundaries'];
@@ -88,7 +89,9 @@ async function runTasks(selection) {
   const flags = ['--continue=dependencies-successful', '--summarize', '--log-order=grouped'];
   const concurrency = `--concurrency=${availableParallelism()}`;
   const turbo = pnpmCommand(['exec', 'turbo', 'run', ...selection, ...flags, concurrency]);
-  const code = await handOver(...turbo, { cwd: ROOT });
+  // The test tasks hash every DS_* variable.
+  const env = { DS_ENVIRONMENT: environmentHash() };
+  const code = await handOver(...turbo, { cwd: ROOT, env });
   if (!existsSync(RUN_SUMMARIES)) return [{ task: 'turbo', ok: false }];
 
   const { tasks } = readJson(join(RUN_SUMMARIES, readdirSync(RUN_SUMMARIES)[0]));

@@ -9,6 +9,8 @@ import { members, ROOT } from './workspace.mjs';
 
 const FLAGS = [
   '--frozen-lockfile',
+  // The commands need the devDependencies, even where npm is configured with `production=true`.
+  '--prod=false',
   '--reporter=append-only',
   // Replaces modules from another store, such as another user's, without asking.
   '--config.confirm-modules-purge=false',
