@@ -21,6 +21,8 @@ export interface Scan {
   readonly root: string;
   /** The root and every directory below it, parents before children. */
   readonly directories: readonly ScannedDirectory[];
+  /** Reports a file that could not be examined. */
+  skip(path: string, reason: string): void;
   /** Custom compression codecs of LSM trees. */
   readonly codecs?: readonly BlockCodec[] | undefined;
   /** The kind of all stand-alone B+trees, if the user has stated it. */

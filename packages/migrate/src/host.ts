@@ -6,7 +6,7 @@ import { readStart } from '@ds/storage/engine';
 export interface Listing {
   readonly files: readonly string[];
   readonly directories: readonly string[];
-  /** Symbolic links to directories, which a migration does not follow. */
+  /** Symbolic links, which a migration does not follow. */
   readonly links: readonly string[];
 }
 

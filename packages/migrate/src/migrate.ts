@@ -68,7 +68,7 @@ export interface UnitReport {
 
 export interface MigrateReport {
   readonly units: readonly UnitReport[];
-  /** Subdirectories that were not searched. */
+  /** Subdirectories, files and symbolic links that were not searched. */
   readonly skipped: readonly SkippedPath[];
 }
 
@@ -110,7 +110,8 @@ export async function migrateWith(
     const directories = tree.directories.filter(({ path }) => !unsettled.has(path));
     // Converting the rest would split a cluster whose other members are still unsettled.
     const isBlocked = units.some(({ status }) => status === 'failed');
-    const scan = { fileSystem, root, directories, codecs, btreeKind };
+    const skip = (path: string, reason: string): void => void tree.skipped.push({ path, reason });
+    const scan = { fileSystem, root, directories, skip, codecs, btreeKind };
     for (const unit of isBlocked ? [] : await detect(converters, scan)) {
       const about = { kind: unit.kind, paths: pathsOf(unit) };
       try {

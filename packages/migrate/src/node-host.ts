@@ -2,7 +2,7 @@
 import * as fs from 'node:fs';
 import { sep } from 'node:path';
 import { nodeFileSystem } from '@ds/storage/node';
-import { child, type Host, portHost } from './host.ts';
+import { type Host, portHost } from './host.ts';
 import { acquireOldLock } from './old-lock.ts';
 
 export function nodeHost(): Host {
@@ -17,9 +17,7 @@ export function nodeHost(): Host {
       return {
         files: names((entry) => entry.isFile()),
         directories: names((entry) => entry.isDirectory()),
-        links: names(
-          (entry) => entry.isSymbolicLink() && isDirectory(child(directory, entry.name)),
-        ),
+        links: names((entry) => entry.isSymbolicLink()),
       };
     },
     removeTree: (directory) => fs.rmSync(directory, { recursive: true, force: true }),

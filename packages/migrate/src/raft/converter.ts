@@ -137,7 +137,8 @@ function readMember(
     readMachineFile(fileSystem, paths) ?? detectMachine({ log, snapshot, records: store?.entries });
   if (name === undefined) {
     const remedy = `Write custom, coordination or kv-store to the file ${path}/${MACHINE_FILE}`;
-    throw unsupported(path, `does not show which state machine wrote it. ${remedy}`);
+    const hint = log ? '' : ', or run ds-migrate on a directory that also contains its Raft log';
+    throw unsupported(path, `does not show which state machine wrote it. ${remedy}${hint}`);
   }
   const machine = MACHINES[name];
   function* records(): Generator<Entry> {

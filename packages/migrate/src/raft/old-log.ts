@@ -61,9 +61,13 @@ interface Segment {
   readonly header: SegmentHeader | undefined;
 }
 
-/** Whether a file starts like a version 1 segment. The checksum is not checked. */
+/** Whether a file is a version 1 segment, even if its magic or the rest of its header is damaged. */
 export function isOldSegment(bytes: Uint8Array): boolean {
-  return hasMagic(bytes, SEGMENT_MAGIC);
+  if (hasMagic(bytes, SEGMENT_MAGIC)) return true;
+  if (bytes.length < HEADER_BYTES) return false;
+  const repaired = Uint8Array.from(bytes.subarray(0, HEADER_BYTES));
+  repaired.set(new TextEncoder().encode(`${SEGMENT_MAGIC}\0\0\0\x01`));
+  return readOwner(repaired) !== undefined;
 }
 
 function hasMagic(bytes: Uint8Array, magic: string): boolean {

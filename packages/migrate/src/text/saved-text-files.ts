@@ -1,19 +1,37 @@
 /** Finds files that hold a saved text of release 78e7923, whatever their names. */
 import { join } from 'node:path';
 import { compareBytes, type FileSystem } from '@ds/storage';
-import type { Converter, Unit } from '../converter.ts';
+import type { Converter, Scan, Unit } from '../converter.ts';
 import { MigrateError } from '../errors.ts';
 import { HEADER_BYTES, isOldFormat, readArchive } from './archive.ts';
 import { convertSavedText, loadText } from './saved-text.ts';
 
 export const savedTextConverter: Converter = {
-  detect: ({ fileSystem, directories }) =>
-    directories.flatMap(({ path, files }) =>
-      files
-        .filter((name) => isOldFormat(read(fileSystem, join(path, name), HEADER_BYTES)))
-        .map((name) => unitOf(path, name)),
+  detect: (scan) =>
+    scan.directories.flatMap(({ path, files }) =>
+      files.filter((name) => isOldText(scan, join(path, name))).map((name) => unitOf(path, name)),
     ),
 };
+
+/** Why an unrelated file may fail to open, by the code of the system error. */
+const SKIP_REASONS = new Map([
+  ['EACCES', 'permission denied'],
+  ['EPERM', 'permission denied'],
+  ['ENOENT', 'deleted during the search'],
+]);
+
+/** Every file is examined, so one that cannot be opened must not stop the migration. */
+function isOldText({ fileSystem, skip }: Scan, path: string): boolean {
+  try {
+    return isOldFormat(read(fileSystem, path, HEADER_BYTES));
+  } catch (error) {
+    const { cause } = error as { cause?: NodeJS.ErrnoException };
+    const reason = SKIP_REASONS.get(cause?.code ?? '');
+    if (reason === undefined) throw error;
+    skip(path, reason);
+    return false;
+  }
+}
 
 function unitOf(directory: string, name: string): Unit {
   const path = join(directory, name);

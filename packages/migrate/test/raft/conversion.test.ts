@@ -140,6 +140,14 @@ describe('a kv-store cluster', () => {
     await store.close();
   });
 
+  test('a log whose only segment has a damaged magic is reported as corrupt', async () => {
+    const fileSystem = (await goldenDisk('kv-store')).fileSystem();
+    const name = '0000000000000003.log';
+    const segment = readWholeFile(fileSystem, `${ROOT}/n2/raft/${name}`);
+    await writeFile(fileSystem, `/alone/${name}`, segment.fill(0x5a, 0, 4));
+    await expect(convert(fileSystem, '/alone')).rejects.toMatchObject({ code: 'MIGRATE_CORRUPT' });
+  });
+
   test('a corrupt log leaves every member unconverted', async () => {
     const disk = await goldenDisk('kv-store');
     disk.flipBit({ path: `${ROOT}/n2/raft/0000000000000003.log`, position: 1100 });
