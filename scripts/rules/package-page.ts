@@ -1,5 +1,5 @@
 /** What a user sees of a package before its code: its manifest and its README. */
-import { codeBlocks, installedNames, registryNames } from '../checks/example.mjs';
+import { codeBlocks, installedNames, registryNames, runnableExamples } from '../checks/example.mjs';
 import { importsOf } from './imports.ts';
 import { packageOf } from './layers.ts';
 import type { Fault } from './sources.ts';
@@ -18,19 +18,17 @@ export interface PackagePage {
   readonly readme: string;
   /** The source of src/errors.ts, where there is one. */
   readonly errors?: string | undefined;
+  /** The text of docs/errors.md, if it exists. */
+  readonly errorsPage?: string | undefined;
 }
 
-const MAX_EXAMPLE_LINES = 10;
-const SECTIONS = [/install/i, /guarantee/i, /error/i, /how it works/i, /reference/i];
-
-export function pageFaults({ folder, manifest, readme, errors = '' }: PackagePage): Fault[] {
+export function pageFaults(page: PackagePage): Fault[] {
+  const { folder, manifest, readme, errors = '', errorsPage = '' } = page;
   return [
     ...manifestFaults(manifest).map((wrong) => `${folder}/package.json: ${wrong}`),
     ...[
-      ...sectionFaults(readme),
-      ...exampleFaults(readme),
-      ...errorFaults(readme, errors),
-      ...linkFaults(readme),
+      ...openingFaults(readme),
+      ...errorFaults(readme + errorsPage, errors),
       ...installFaults(readme),
       ...registryFaults(readme),
     ].map((wrong) => `${folder}/README.md: ${wrong}`),
@@ -55,45 +53,19 @@ function manifestFaults(manifest: PackagePage['manifest']): string[] {
   return faults;
 }
 
-/** One sentence under the title, then the sections in the order in which a reader needs them. */
-function sectionFaults(readme: string): string[] {
+function openingFaults(readme: string): string[] {
   const faults: string[] = [];
-  if (!/^# @ds\/[\w-]+\n+[^\n#`].*[.:!]\n/.test(readme)) faults.push('no sentence under the title');
-  const headings = headingsOf(readme).filter(({ level }) => level === 2);
-  let after = -1;
-  for (const section of SECTIONS) {
-    const index = headings.findIndex(({ text }, place) => place > after && section.test(text));
-    if (index < 0) faults.push(`no section ${section.source}, or not in its place`);
-    else after = index;
-  }
+  if (!/^# @ds\/[\w-]+\n+[^\n#`]/.test(readme)) faults.push('no sentence under the title');
+  if (runnableExamples(readme).length === 0) faults.push('no runnable example in a `ts` block');
   return faults;
 }
 
-function exampleFaults(readme: string): string[] {
-  const first = codeBlocks(readme).find(({ info }) => info === 'ts');
-  if (!first) return ['no example in a `ts` block'];
-  const lines = first.code.split('\n').filter((line: string) => line.trim() !== '').length;
-  return lines > MAX_EXAMPLE_LINES
-    ? [`the first example has ${lines} lines, more than ${MAX_EXAMPLE_LINES}`]
-    : [];
-}
-
-/** Users look an error up by its code, so every code is a heading. */
-function errorFaults(readme: string, errors: string): string[] {
-  const codes = new Set(
-    [...errors.matchAll(/'([A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+)'/g)].map(([, c]) => c),
-  );
-  const headings = headingsOf(readme).map(({ text }) => text);
-  return [...codes]
-    .filter((code) => !headings.some((text) => text.includes(`${code}`)))
-    .map((code) => `no heading for the error ${code}`);
-}
-
-/** The registry shows this page without the repository, so relative links would be broken. */
-function linkFaults(readme: string): string[] {
-  return [...withoutCode(readme).matchAll(/\]\((?!#|https?:)([^)\s]+)\)/g)].map(
-    ([, target]) => `a link to ${target}, which the package's page on a registry does not have`,
-  );
+/** Users look errors up by code, so each code needs a heading or a table row. */
+function errorFaults(pages: string, errors: string): string[] {
+  const codes = [...errors.matchAll(/'([A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+)'/g)].map(([, code]) => code);
+  return [...new Set(codes)]
+    .filter((code) => !new RegExp(`^(#+ .*|\\| *\`?)${code}\\b`, 'm').test(pages))
+    .map((code) => `no entry for ${code}, here or in docs/errors.md`);
 }
 
 /**
@@ -121,16 +93,4 @@ function registryFaults(readme: string): string[] {
     faults.push('does not say that the packages are "not on a public registry yet"');
   }
   return faults;
-}
-
-function withoutCode(readme: string): string {
-  return readme.replace(/^```.*?^```/gms, '').replace(/`[^`\n]*`/g, '');
-}
-
-function headingsOf(readme: string): { level: number; text: string }[] {
-  const prose = readme.replace(/^```.*?^```/gms, '');
-  return [...prose.matchAll(/^(#+) (.+)$/gm)].map(([, marks = '', text = '']) => ({
-    level: marks.length,
-    text,
-  }));
 }

@@ -32,6 +32,7 @@ export function packagePages(): PackagePage[] {
       manifest: manifest as PackageManifest,
       readme: readFileSync(join(dir, 'README.md'), 'utf8'),
       errors: readIfThere(join(dir, 'src/errors.ts')),
+      errorsPage: readIfThere(join(dir, 'docs/errors.md')),
     }));
 }
 

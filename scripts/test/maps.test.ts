@@ -1,19 +1,24 @@
 /** The pages that lead a newcomer name what is there, all of it. */
+import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { publicPackages, ROOT } from '../setup/workspace.mjs';
 
 const page = (name: string): string => readFileSync(join(ROOT, name), 'utf8');
 
-it.each(['README.md', 'ARCHITECTURE.md', 'CONTRIBUTING.md'])(
-  'every link of %s leads to a file',
-  (name) => {
-    const targets = [...page(name).matchAll(/\]\((?!https?:|#)([^)#]+)/g)].map(([, to = '']) => to);
-    expect(targets.length).toBeGreaterThan(0);
-    expect(targets.filter((to) => !existsSync(join(ROOT, to)))).toEqual([]);
-  },
-);
+it('every relative link in the docs points to a file', () => {
+  const listed = execFileSync('git', ['ls-files', '*.md'], { cwd: ROOT, encoding: 'utf8' });
+  const names = listed.split('\n').filter((name) => name && existsSync(join(ROOT, name)));
+  expect(names).toContain('README.md');
+  const broken = names.flatMap((name) => {
+    const prose = page(name).replace(/^```.*?^```|`[^`\n]*`/gms, '');
+    return [...prose.matchAll(/\]\((?!https?:|#)([^)#]+)/g)]
+      .filter(([, target = '']) => !existsSync(join(ROOT, dirname(name), target)))
+      .map(([, target]) => `${name}: ${target}`);
+  });
+  expect(broken).toEqual([]);
+});
 
 it('README.md lists every package, and ARCHITECTURE.md gives each its layer', () => {
   const names = publicPackages().map(({ name }) => name);

@@ -42,15 +42,8 @@ describe('a fault in how a package presents itself is found', () => {
 
   it.each([
     ['no sentence', withReadme('Consensus for all.\n', '')],
-    ['no install section', withReadme('## Install', '')],
-    ['no guarantees', withReadme('## Guarantees', '')],
-    ['sections out of order', withReadme('## References\n', '').readme],
-    ['a heading only inside code', withReadme('## References', '```\n## References\n```')],
     ['no example', withReadme('```ts', '```js')],
-    ['a long example', withReadme('console.log(raft);\n', 'console.log(raft);\n'.repeat(10))],
     ['an error without a heading', withReadme('### `RAFT_NOT_LEADER`', '')],
-    ['a link into the repository', withReadme('Ask another.', 'See [this](docs/leader.md).')],
-    ['a picture', withReadme('Ask another.', '![Leader](leader.svg)')],
     ['an import not installed', withReadme("'@ds/raft';", "'@ds/raft/memory';\nimport 'ws';")],
     ['an install from the registry', withReadme('npm run pack -- raft', 'npm i @ds/raft')],
     ['no word on the registry', withReadme('not on a public registry yet', 'great')],
@@ -61,7 +54,6 @@ describe('a fault in how a package presents itself is found', () => {
     ['browserSafe unsaid', { ...GOOD, manifest: { ...GOOD.manifest, ds: {} } }],
     ['no reason', { ...GOOD, manifest: { ...GOOD.manifest, ds: { browserSafe: false } } }],
   ])('%s', (_what, page) => {
-    const bad = typeof page === 'string' ? { ...GOOD, readme: page } : page;
-    expect(pageFaults(bad)).toHaveLength(1);
+    expect(pageFaults(page)).toHaveLength(1);
   });
 });
