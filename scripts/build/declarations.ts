@@ -11,7 +11,8 @@ import { dts } from 'rolldown-plugin-dts';
 export async function writeDeclarations(sources: readonly string[]): Promise<void> {
   const bundle = await rolldown({
     input: [...sources],
-    external: /^[^./]/,
+    // The internal package is not installed with the others, so its types are inlined.
+    external: (id) => /^[^./]/.test(id) && id !== '@ds/arguments',
     plugins: dts({ oxc: true, emitDtsOnly: true, tsconfig: false }),
   });
   const { output } = await bundle.generate({ format: 'es' });
@@ -20,12 +21,6 @@ export async function writeDeclarations(sources: readonly string[]): Promise<voi
   for (const chunk of output) {
     if (chunk.type !== 'chunk') throw new Error(`${chunk.fileName} is no declaration`);
     const { fileName } = chunk;
-    // It is bundled, not installed, so its users' compilers would not find it.
-    if (chunk.code.includes('"@ds/arguments"')) {
-      throw new Error(
-        `${fileName} would show a type of @ds/arguments: name one of the package's own`,
-      );
-    }
     // Neither an older `lib` setting nor a project without Node's types has these names.
     const usesDisposal = /\b(Async)?Disposable\b|\bSymbol\.(asyncD|d)ispose\b/.test(chunk.code);
     const code = (usesDisposal ? '/// <reference lib="esnext.disposable" />\n' : '') + chunk.code;

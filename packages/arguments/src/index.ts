@@ -1,4 +1,3 @@
-export { isErrorOf } from './any-copy.ts';
 export { checkFunctions, checkList, checkNames, got, insist, insistOnOwn } from './brief.ts';
 export {
   argument,
@@ -10,6 +9,7 @@ export {
   show,
   unknownKey,
 } from './check.ts';
+export { CodedError } from './coded-error.ts';
 export { checkConditions } from './conditions.ts';
 export { jsonText } from './json.ts';
 export {
@@ -32,4 +32,5 @@ export {
 } from './kinds.ts';
 export { eitherSignal, offAbort, onAbort, orAborted } from './on-abort.ts';
 export { checkOperation, refusePromise } from './promises.ts';
+export { type Coverage, type RuleTest, registerRules, unsupported } from './rule-tests.ts';
 export { tell } from './tell.ts';

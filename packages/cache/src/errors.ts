@@ -1,4 +1,4 @@
-import { isErrorOf } from '@ds/arguments';
+import { CodedError } from '@ds/arguments';
 
 export type CacheErrorCode =
   | 'CACHE_REENTRANT'
@@ -14,9 +14,9 @@ export type CacheErrorCode =
  * What can go wrong while a value is loaded or written; errors of your own functions pass through
  * unchanged.
  */
-export class CacheError extends Error {
+export class CacheError extends CodedError<CacheErrorCode> {
+  protected static override readonly codePrefix = 'CACHE_';
   override readonly name = 'CacheError';
-  readonly code: CacheErrorCode;
   /** With `CACHE_UNWRITTEN`: the changes that are not in the database. */
   readonly unwritten: readonly { readonly key: unknown; readonly value: unknown }[];
 
@@ -25,16 +25,7 @@ export class CacheError extends Error {
     message: string,
     { unwritten = [], ...options }: ErrorOptions & Partial<Pick<CacheError, 'unwritten'>> = {},
   ) {
-    super(message, options);
-    this.code = code;
+    super(code, message, options);
     this.unwritten = unwritten;
-  }
-
-  /** Also true for errors of another copy of this package, which `require` loads beside `import`. */
-  static override [Symbol.hasInstance]<E>(
-    this: { readonly prototype: E },
-    value: unknown,
-  ): value is E {
-    return isErrorOf(this, value, 'CACHE_');
   }
 }

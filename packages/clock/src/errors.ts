@@ -1,4 +1,4 @@
-import { isErrorOf } from '@ds/arguments';
+import { CodedError } from '@ds/arguments';
 
 /** What can go wrong with a clock, by code; the README has a heading for each. */
 export type ClockErrorCode =
@@ -13,20 +13,7 @@ export type ClockErrorCode =
   | 'CLOCK_UNCERTAIN';
 
 /** The error of every clock here; match on `code`. */
-export class ClockError extends Error {
+export class ClockError extends CodedError<ClockErrorCode> {
+  protected static override readonly codePrefix = 'CLOCK_';
   override readonly name = 'ClockError';
-  readonly code: ClockErrorCode;
-
-  constructor(code: ClockErrorCode, message: string) {
-    super(message);
-    this.code = code;
-  }
-
-  /** Also true for errors of another copy of this package, which `require` loads beside `import`. */
-  static override [Symbol.hasInstance]<E>(
-    this: { readonly prototype: E },
-    value: unknown,
-  ): value is E {
-    return isErrorOf(this, value, 'CLOCK_');
-  }
 }

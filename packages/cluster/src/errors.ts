@@ -1,4 +1,4 @@
-import { isErrorOf } from '@ds/arguments';
+import { CodedError } from '@ds/arguments';
 
 /** What can go wrong, by code; the README has a heading for each. */
 export type ClusterErrorCode =
@@ -14,23 +14,14 @@ export interface ClusterErrorOptions extends ErrorOptions {
 }
 
 /** Match on `code`. What the parts below throw comes through: `RaftError`, `StorageError`. */
-export class ClusterError extends Error {
+export class ClusterError extends CodedError<ClusterErrorCode> {
+  protected static override readonly codePrefix = 'CLUSTER_';
   override readonly name = 'ClusterError';
-  readonly code: ClusterErrorCode;
   readonly version: number | undefined;
 
   constructor(code: ClusterErrorCode, message: string, options: ClusterErrorOptions = {}) {
-    super(message, options);
-    this.code = code;
+    super(code, message, options);
     this.version = options.version;
-  }
-
-  /** True for errors of any copy of this package: `require` loads another one than `import`. */
-  static override [Symbol.hasInstance]<E>(
-    this: { readonly prototype: E },
-    value: unknown,
-  ): value is E {
-    return isErrorOf(this, value, 'CLUSTER_');
   }
 }
 

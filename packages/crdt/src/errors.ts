@@ -1,4 +1,4 @@
-import { isErrorOf } from '@ds/arguments';
+import { CodedError } from '@ds/arguments';
 
 /** What can go wrong, by code; the README has a heading for each. */
 export type CrdtErrorCode =
@@ -17,9 +17,9 @@ export interface Parting {
 }
 
 /** The error of everything here that reads bytes or talks to peers; match on `code`. */
-export class CrdtError extends Error {
+export class CrdtError extends CodedError<CrdtErrorCode> {
+  protected static override readonly codePrefix = 'CRDT_';
   override readonly name = 'CrdtError';
-  readonly code: CrdtErrorCode;
   /** With `CRDT_REPLICA_TAKEN`: the id that two copies use. */
   readonly replica: number | undefined;
   /** With `CRDT_REPLICA_TAKEN`: an edit that each of the two has made otherwise. */
@@ -32,19 +32,10 @@ export class CrdtError extends Error {
     message: string,
     { replica, sequence, isFirst = false, ...options }: ErrorOptions & Partial<Parting> = {},
   ) {
-    super(message, options);
-    this.code = code;
+    super(code, message, options);
     this.replica = replica;
     this.sequence = sequence;
     this.isFirst = isFirst;
-  }
-
-  /** Also true for errors of another copy of this package, which `require` loads beside `import`. */
-  static override [Symbol.hasInstance]<E>(
-    this: { readonly prototype: E },
-    value: unknown,
-  ): value is E {
-    return isErrorOf(this, value, 'CRDT_');
   }
 }
 

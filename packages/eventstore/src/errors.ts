@@ -1,4 +1,4 @@
-import { isErrorOf } from '@ds/arguments';
+import { CodedError } from '@ds/arguments';
 
 /** What can go wrong with events, by code; the README has a heading for each. */
 export type EventStoreErrorCode =
@@ -17,27 +17,18 @@ export interface EventStoreErrorOptions extends ErrorOptions {
 }
 
 /** The error of this package; match on `code`. */
-export class EventStoreError extends Error {
+export class EventStoreError extends CodedError<EventStoreErrorCode> {
+  protected static override readonly codePrefix = 'EVENTSTORE_';
   override readonly name = 'EventStoreError';
-  readonly code: EventStoreErrorCode;
   readonly stream: string | undefined;
   readonly version: number | undefined;
   readonly projection: string | undefined;
 
   constructor(code: EventStoreErrorCode, message: string, options: EventStoreErrorOptions = {}) {
-    super(message, options);
-    this.code = code;
+    super(code, message, options);
     this.stream = options.stream;
     this.version = options.version;
     this.projection = options.projection;
-  }
-
-  /** True for errors of any copy of this package: `require` loads another one than `import`. */
-  static override [Symbol.hasInstance]<E>(
-    this: { readonly prototype: E },
-    value: unknown,
-  ): value is E {
-    return isErrorOf(this, value, 'EVENTSTORE_');
   }
 }
 

@@ -1,4 +1,4 @@
-import { isErrorOf } from '@ds/arguments';
+import { CodedError } from '@ds/arguments';
 
 /** What can go wrong with a journal, by code; the README has a heading for each. */
 export type JournalErrorCode =
@@ -16,25 +16,16 @@ export interface JournalErrorOptions extends ErrorOptions {
 }
 
 /** The error of every journal; match on `code`. */
-export class JournalError extends Error {
+export class JournalError extends CodedError<JournalErrorCode> {
+  protected static override readonly codePrefix = 'JOURNAL_';
   override readonly name = 'JournalError';
-  readonly code: JournalErrorCode;
   readonly stream: string | undefined;
   readonly version: number | undefined;
 
   constructor(code: JournalErrorCode, message: string, options: JournalErrorOptions = {}) {
-    super(message, options);
-    this.code = code;
+    super(code, message, options);
     this.stream = options.stream;
     this.version = options.version;
-  }
-
-  /** True for errors of any copy of this package: `require` loads another one than `import`. */
-  static override [Symbol.hasInstance]<E>(
-    this: { readonly prototype: E },
-    value: unknown,
-  ): value is E {
-    return isErrorOf(this, value, 'JOURNAL_');
   }
 }
 

@@ -1,3 +1,5 @@
+import { CodedError } from '@ds/arguments';
+
 /** The reasons why a migration fails; the README gives the remedy for each. */
 export type MigrateErrorCode =
   | 'MIGRATE_NOT_A_DIRECTORY'
@@ -14,15 +16,14 @@ export interface MigrateErrorOptions {
 }
 
 /** A failure to convert old data. */
-export class MigrateError extends Error {
+export class MigrateError extends CodedError<MigrateErrorCode> {
+  protected static override readonly codePrefix = 'MIGRATE_';
   override readonly name = 'MigrateError';
-  readonly code: MigrateErrorCode;
   /** The file or directory concerned, if the data is in files. */
   readonly path: string | undefined;
 
   constructor(code: MigrateErrorCode, message: string, options: MigrateErrorOptions = {}) {
-    super(message, options.cause === undefined ? undefined : { cause: options.cause });
-    this.code = code;
+    super(code, message, options.cause === undefined ? undefined : { cause: options.cause });
     this.path = options.path;
   }
 }

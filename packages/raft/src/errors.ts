@@ -1,4 +1,4 @@
-import { isErrorOf } from '@ds/arguments';
+import { CodedError } from '@ds/arguments';
 
 /** What can go wrong, by code; the README has a heading for each. */
 export type RaftErrorCode =
@@ -49,9 +49,9 @@ export interface RaftErrorOptions extends ErrorOptions {
 }
 
 /** The one error of this package; match on `code`. */
-export class RaftError extends Error {
+export class RaftError extends CodedError<RaftErrorCode> {
+  protected static override readonly codePrefix = 'RAFT_';
   override readonly name = 'RaftError';
-  readonly code: RaftErrorCode;
   readonly leaderHint: string | undefined;
   readonly retryAfterMs: number | undefined;
   readonly refusal: ChangeRefusal | undefined;
@@ -59,20 +59,11 @@ export class RaftError extends Error {
   readonly offset: number | undefined;
 
   constructor(code: RaftErrorCode, message: string, options: RaftErrorOptions = {}) {
-    super(message, options);
-    this.code = code;
+    super(code, message, options);
     this.leaderHint = options.leaderHint;
     this.retryAfterMs = options.retryAfterMs;
     this.refusal = options.refusal;
     this.path = options.path;
     this.offset = options.offset;
-  }
-
-  /** Also true for errors of another copy of this package, which `require` loads beside `import`. */
-  static override [Symbol.hasInstance]<E>(
-    this: { readonly prototype: E },
-    value: unknown,
-  ): value is E {
-    return isErrorOf(this, value, 'RAFT_');
   }
 }

@@ -1,4 +1,4 @@
-import { isErrorOf } from '@ds/arguments';
+import { CodedError } from '@ds/arguments';
 
 /** Why a call was not made, by code; the README has a heading for each. */
 export type ResilienceErrorCode =
@@ -13,22 +13,13 @@ export interface ResilienceErrorOptions extends ErrorOptions {
 }
 
 /** The call was refused here, and never reached whom it was for. Match on `code`. */
-export class ResilienceError extends Error {
+export class ResilienceError extends CodedError<ResilienceErrorCode> {
+  protected static override readonly codePrefix = 'RESILIENCE_';
   override readonly name = 'ResilienceError';
-  readonly code: ResilienceErrorCode;
   readonly retryAfterMs: number | undefined;
 
   constructor(code: ResilienceErrorCode, message: string, options: ResilienceErrorOptions = {}) {
-    super(message, options);
-    this.code = code;
+    super(code, message, options);
     this.retryAfterMs = options.retryAfterMs;
-  }
-
-  /** True for errors of any copy of this package: `require` loads another one than `import`. */
-  static override [Symbol.hasInstance]<E>(
-    this: { readonly prototype: E },
-    value: unknown,
-  ): value is E {
-    return isErrorOf(this, value, 'RESILIENCE_');
   }
 }

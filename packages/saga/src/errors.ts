@@ -1,4 +1,4 @@
-import { isErrorOf } from '@ds/arguments';
+import { CodedError } from '@ds/arguments';
 
 /** What can go wrong with sagas, by code; the README has a heading for each. */
 export type SagaErrorCode =
@@ -21,24 +21,15 @@ export interface SagaErrorOptions extends ErrorOptions {
 }
 
 /** The error of this package; match on `code`. */
-export class SagaError extends Error {
+export class SagaError extends CodedError<SagaErrorCode> {
+  protected static override readonly codePrefix = 'SAGA_';
   override readonly name = 'SagaError';
-  readonly code: SagaErrorCode;
   readonly id: string | undefined;
   readonly step: string | undefined;
 
   constructor(code: SagaErrorCode, message: string, options: SagaErrorOptions = {}) {
-    super(message, options);
-    this.code = code;
+    super(code, message, options);
     this.id = options.id;
     this.step = options.step;
-  }
-
-  /** True for errors of any copy of this package: `require` loads another one than `import`. */
-  static override [Symbol.hasInstance]<E>(
-    this: { readonly prototype: E },
-    value: unknown,
-  ): value is E {
-    return isErrorOf(this, value, 'SAGA_');
   }
 }

@@ -1,4 +1,4 @@
-import { argument, isErrorOf, text } from '@ds/arguments';
+import { argument, CodedError, text } from '@ds/arguments';
 
 /**
  * A step throws this to say: nothing has happened, and trying again is useless.
@@ -7,19 +7,12 @@ import { argument, isErrorOf, text } from '@ds/arguments';
  * So other errors are retried, and when the saga turns back, that step is compensated as well. A
  * step that has refused is not.
  */
-export class Refusal extends Error {
+export class Refusal extends CodedError<'REFUSED'> {
+  protected static override readonly codePrefix = 'REFUSED';
   override readonly name = 'Refusal';
   /** Tells a refusal from any other error, also between two copies of this package. */
-  readonly code = 'REFUSED';
 
   constructor(message: string, options?: ErrorOptions) {
-    super(argument('Refusal: the message', message, text), options);
-  }
-
-  static override [Symbol.hasInstance]<E>(
-    this: { readonly prototype: E },
-    value: unknown,
-  ): value is E {
-    return isErrorOf(this, value, 'REFUSED');
+    super('REFUSED', argument('Refusal: the message', message, text), options);
   }
 }

@@ -1,4 +1,4 @@
-import { isErrorOf } from '@ds/arguments';
+import { CodedError } from '@ds/arguments';
 
 /** What can go wrong in a simulation, by code; the README has a heading for each. */
 export type SimulationErrorCode =
@@ -27,9 +27,9 @@ export interface SimulationErrorOptions extends ErrorOptions {
 }
 
 /** The one error of this package; match on `code`. Its message names what the fields hold. */
-export class SimulationError extends Error {
+export class SimulationError extends CodedError<SimulationErrorCode> {
+  protected static override readonly codePrefix = 'SIM_';
   override readonly name = 'SimulationError';
-  readonly code: SimulationErrorCode;
   /** The seed of the world concerned: running it again replays the failure. */
   readonly seed: number | undefined;
   /** The node concerned. */
@@ -40,19 +40,10 @@ export class SimulationError extends Error {
   readonly property: string | undefined;
 
   constructor(code: SimulationErrorCode, message: string, options: SimulationErrorOptions = {}) {
-    super(message, options);
-    this.code = code;
+    super(code, message, options);
     this.seed = options.seed;
     this.node = options.node;
     this.atMs = options.atMs;
     this.property = options.property;
-  }
-
-  /** Also true for errors of another copy of this package, which `require` loads beside `import`. */
-  static override [Symbol.hasInstance]<E>(
-    this: { readonly prototype: E },
-    value: unknown,
-  ): value is E {
-    return isErrorOf(this, value, 'SIM_');
   }
 }

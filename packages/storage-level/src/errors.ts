@@ -4,7 +4,7 @@
  * The original error is the `cause`, with its own code, path and offset. The other codes of Level
  * (`LEVEL_DECODE_ERROR`, `LEVEL_ITERATOR_BUSY`, ...) come from abstract-level.
  */
-import { isErrorOf } from '@ds/arguments';
+import { CodedError } from '@ds/arguments';
 import { StorageError, type StorageErrorCode } from '@ds/storage';
 
 /** What this package adds to Level's own errors; the README has a heading for each. */
@@ -20,23 +20,14 @@ export type StoreLevelErrorCode =
   | 'LEVEL_ABORTED';
 
 /** An error with a code of Level; `cause` is the `StorageError` where there is one. */
-export class StoreLevelError extends Error {
+export class StoreLevelError extends CodedError<StoreLevelErrorCode> {
+  protected static override readonly codePrefix = 'LEVEL_';
   override readonly name: string;
-  readonly code: StoreLevelErrorCode;
 
   constructor(code: StoreLevelErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
+    super(code, message, options);
     // The name that the web gives to an aborted operation, and Level too.
     this.name = code === 'LEVEL_ABORTED' ? 'AbortError' : 'StoreLevelError';
-    this.code = code;
-  }
-
-  /** Also true for errors of another copy of this package, which `require` loads beside `import`. */
-  static override [Symbol.hasInstance]<E>(
-    this: { readonly prototype: E },
-    value: unknown,
-  ): value is E {
-    return isErrorOf(this, value, 'LEVEL_');
   }
 }
 

@@ -9,6 +9,8 @@
  * functions that bring such a failure about, the abilities. A rule whose ability is missing is not
  * registered; its title is listed in `uncovered`, so that you know what was not checked.
  */
+
+export type { Coverage } from '@ds/arguments';
 export {
   type FileSystemAbilities,
   type FileSystemConformance,
@@ -21,4 +23,3 @@ export {
   type KeyValueStoreUnderTest,
   keyValueStoreConformance,
 } from './conformance/key-value-store-suite.ts';
-export type { Coverage } from './conformance/rule-test.ts';

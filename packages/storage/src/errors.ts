@@ -1,4 +1,4 @@
-import { isErrorOf } from '@ds/arguments';
+import { CodedError } from '@ds/arguments';
 
 /** What can go wrong with files and engines, by code; the README has a heading for each. */
 export type StorageErrorCode =
@@ -30,27 +30,16 @@ export interface StorageErrorOptions extends ErrorOptions {
 }
 
 /** The error of every file system and every engine behind these ports; match on `code`. */
-export class StorageError extends Error {
+export class StorageError extends CodedError<StorageErrorCode> {
+  protected static override readonly codePrefix = 'STORAGE_';
   override readonly name = 'StorageError';
-  readonly code: StorageErrorCode;
   readonly path: string | undefined;
   readonly offset: number | undefined;
 
   constructor(code: StorageErrorCode, message: string, options: StorageErrorOptions = {}) {
-    super(message, options);
-    this.code = code;
+    super(code, message, options);
     this.path = options.path;
     this.offset = options.offset;
-  }
-
-  /**
-   * Also true for errors of another copy of this package, which `require` loads beside `import`.
-   */
-  static override [Symbol.hasInstance]<E>(
-    this: { readonly prototype: E },
-    value: unknown,
-  ): value is E {
-    return isErrorOf(this, value, 'STORAGE_');
   }
 }
 

@@ -1,4 +1,4 @@
-import { isErrorOf } from '@ds/arguments';
+import { CodedError } from '@ds/arguments';
 import type { NodeId } from '@ds/transport';
 import type { RefusalReason } from './refusal.ts';
 
@@ -17,9 +17,9 @@ export interface WebSocketTransportErrorOptions extends ErrorOptions {
 }
 
 /** The one error of this package; match on `code`. Sending throws `TransportError` instead. */
-export class WebSocketTransportError extends Error {
+export class WebSocketTransportError extends CodedError<WebSocketTransportErrorCode> {
+  protected static override readonly codePrefix = 'WS_TRANSPORT_';
   override readonly name = 'WebSocketTransportError';
-  readonly code: WebSocketTransportErrorCode;
   /** Whom the problem is with, where that is known. */
   readonly peer: NodeId | undefined;
   /** Why one side refused the other, if it did. */
@@ -30,17 +30,8 @@ export class WebSocketTransportError extends Error {
     message: string,
     { peer, reason, ...options }: WebSocketTransportErrorOptions = {},
   ) {
-    super(message, options);
-    this.code = code;
+    super(code, message, options);
     this.peer = peer;
     this.reason = reason;
-  }
-
-  /** Also true for errors of another copy of this package, which `require` loads beside `import`. */
-  static override [Symbol.hasInstance]<E>(
-    this: { readonly prototype: E },
-    value: unknown,
-  ): value is E {
-    return isErrorOf(this, value, 'WS_TRANSPORT_');
   }
 }

@@ -1,4 +1,4 @@
-import { isErrorOf } from '@ds/arguments';
+import { CodedError } from '@ds/arguments';
 
 /** What can go wrong, by code; the README has a heading for each. */
 export type TransportErrorCode =
@@ -23,22 +23,13 @@ export interface TransportErrorOptions extends ErrorOptions {
 }
 
 /** The one error of this package; match on `code`. */
-export class TransportError extends Error {
+export class TransportError extends CodedError<TransportErrorCode> {
+  protected static override readonly codePrefix = 'TRANSPORT_';
   override readonly name = 'TransportError';
-  readonly code: TransportErrorCode;
   readonly remoteCode: string | undefined;
 
   constructor(code: TransportErrorCode, message: string, options: TransportErrorOptions = {}) {
-    super(message, options);
-    this.code = code;
+    super(code, message, options);
     this.remoteCode = options.remoteCode;
-  }
-
-  /** Also true for errors of another copy of this package, which `require` loads beside `import`. */
-  static override [Symbol.hasInstance]<E>(
-    this: { readonly prototype: E },
-    value: unknown,
-  ): value is E {
-    return isErrorOf(this, value, 'TRANSPORT_');
   }
 }

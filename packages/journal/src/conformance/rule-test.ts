@@ -1,4 +1,5 @@
 /** One test of one rule; it gets a fresh subject. */
+import type { RuleTest as SharedRuleTest } from '@ds/arguments';
 import type { Expectation } from '@ds/clock/conformance';
 import type { Journal, ReadOptions, Recorded } from '../journal.ts';
 
@@ -19,18 +20,7 @@ export interface Context {
   soon<T>(promise: Promise<T>): Promise<T>;
 }
 
-export interface RuleTest {
-  /** `rule N: ` and the property. */
-  readonly title: string;
-  /** The abilities without which the test has no meaning. */
-  readonly needs?: readonly (keyof Context)[];
-  run(context: Context): Promise<void>;
-}
-
-/** What a suite did not register, because the subject cannot be put through it. */
-export interface Coverage {
-  readonly uncovered: readonly string[];
-}
+export type RuleTest = SharedRuleTest<Context>;
 
 /** All that a reading without `follow` gives. */
 export async function readAll(

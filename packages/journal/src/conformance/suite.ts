@@ -1,5 +1,5 @@
 /** Runs the rules of the port on a journal. */
-import { checkFunctions } from '@ds/arguments';
+import { type Coverage, checkFunctions, registerRules } from '@ds/arguments';
 import { type Clock, systemClock } from '@ds/clock';
 import type { TestRunner } from '@ds/clock/conformance';
 import type { Journal } from '../journal.ts';
@@ -8,7 +8,7 @@ import { borderRules } from './border-rules.ts';
 import { followerRules } from './follower-rules.ts';
 import { modelRules } from './model-rules.ts';
 import { readingRules } from './reading-rules.ts';
-import type { Context, Coverage, RuleTest } from './rule-test.ts';
+import type { Context } from './rule-test.ts';
 
 export interface JournalUnderTest<Tx> {
   /** Open and empty. */
@@ -51,9 +51,7 @@ export function journalConformance<Subject extends JournalUnderTest<Tx>, Tx>(
   options: JournalConformance<Subject, Tx>,
 ): Coverage {
   checkFunctions('journalConformance', options, 'describe it expect create');
-  const { describe, it, create, seed = 1, steps = 500 } = options;
-  const isCovered = ({ needs = [] }: RuleTest): boolean =>
-    needs.every((need) => ABILITY[need]!(options as JournalAbilities<never, never>));
+  const { create, reopen, crash, ownNumbers, awaitsWith, seed = 1, steps = 500 } = options;
   const rules = [
     ...appendingRules,
     ...readingRules,
@@ -61,30 +59,12 @@ export function journalConformance<Subject extends JournalUnderTest<Tx>, Tx>(
     ...borderRules,
     ...modelRules(seed, steps),
   ];
-  describe('a journal', () => {
-    for (const rule of rules.filter(isCovered)) {
-      it(rule.title, async () => {
-        const subject = await create();
-        try {
-          await rule.run(contextOf(subject, options));
-        } finally {
-          await subject.close();
-        }
-      });
-    }
+  const capabilities = { reopen, crash, add: ownNumbers, wait: awaitsWith === true || undefined };
+  return registerRules(options, 'a journal', rules, capabilities, async () => {
+    const subject = await create();
+    return { context: contextOf(subject, options), close: () => subject.close() };
   });
-  return { uncovered: rules.filter((rule) => !isCovered(rule)).map(({ title }) => title) };
 }
-
-/** By which ability a part of the context works. */
-const ABILITY: {
-  [Part in keyof Context]?: (abilities: JournalAbilities<never, never>) => boolean;
-} = {
-  reopen: ({ reopen }) => reopen !== undefined,
-  crash: ({ crash }) => crash !== undefined,
-  add: ({ ownNumbers }) => ownNumbers !== undefined,
-  wait: ({ awaitsWith }) => awaitsWith === true,
-};
 
 function contextOf<Subject extends JournalUnderTest<Tx>, Tx>(
   subject: Subject,

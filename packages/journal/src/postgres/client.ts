@@ -1,5 +1,4 @@
 /** What the journal asks of `pg`, and transactions on it. Any client with the same methods will do. */
-import { isErrorOf } from '@ds/arguments';
 import { JournalError } from '../errors.ts';
 
 export interface PostgresResult {
@@ -81,7 +80,7 @@ export async function transact<Client extends PostgresClient, T>(
     }
     if (error instanceof Undone) return error.result as T;
     if (error instanceof Refusal) throw error.error;
-    if (isErrorOf(JournalError, error, 'JOURNAL_')) throw error;
+    if (error instanceof JournalError) throw error;
     throw failed(error, isUncertain);
   } finally {
     if (client !== undefined) giveBack(client, isBroken);

@@ -2,9 +2,10 @@
  * What a file system owes the next process: rules 3, 5 and 6 of the port, and the table of what is
  * durable when.
  */
+
+import type { RuleTest } from '@ds/arguments';
 import { contentOf, type FileSystemContext, put, sameBytes } from './file-system-rules.ts';
 import { ascii, codeOf, hex, pattern, rejectedCode, thrownBy, thrownCode } from './observe.ts';
-import type { RuleTest } from './rule-test.ts';
 
 /** What a power cut destroys is random. Tests that need the worst case cut the power this often. */
 const CRASHES = 12;

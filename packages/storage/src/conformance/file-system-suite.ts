@@ -1,9 +1,10 @@
 /** Runs the rules of the FileSystem port on a file system. */
+
+import { type Coverage, checkFunctions, registerRules, unsupported } from '@ds/arguments';
 import type { TestRunner } from '@ds/clock/conformance';
 import type { FileSystem } from '../file-system.ts';
 import { durabilityTests } from './file-system-durability.ts';
 import { type FileSystemContext, fileSystemTests } from './file-system-rules.ts';
-import { absent, type Coverage, register } from './rule-test.ts';
 
 export interface FileSystemUnderTest {
   readonly fileSystem: FileSystem;
@@ -41,7 +42,8 @@ export function fileSystemConformance<Subject extends FileSystemUnderTest>(
 ): Coverage {
   const { expect, create, crash, failNextDatasync, fill, lockAndDie, secondView } = options ?? {};
   const abilities = { crash, failNextDatasync, fill, lockAndDie, secondView };
-  return register<FileSystemContext>(
+  checkFunctions('the suite of a file system', options, 'describe it expect create');
+  return registerRules<FileSystemContext>(
     options,
     'a file system',
     [...fileSystemTests, ...durabilityTests],
@@ -56,11 +58,11 @@ export function fileSystemConformance<Subject extends FileSystemUnderTest>(
           fileSystem,
           at: (name) => `${root}/${name}`,
           root,
-          crash: async () => (crash ?? absent('crash'))(subject),
-          failNextDatasync: () => (failNextDatasync ?? absent('failNextDatasync'))(subject),
-          fill: async () => (fill ?? absent('fill'))(subject),
-          lockAndDie: async (path) => (lockAndDie ?? absent('lockAndDie'))(subject, path),
-          secondView: async () => (secondView ?? absent('secondView'))(subject),
+          crash: async () => (crash ?? unsupported('crash'))(subject),
+          failNextDatasync: () => (failNextDatasync ?? unsupported('failNextDatasync'))(subject),
+          fill: async () => (fill ?? unsupported('fill'))(subject),
+          lockAndDie: async (path) => (lockAndDie ?? unsupported('lockAndDie'))(subject, path),
+          secondView: async () => (secondView ?? unsupported('secondView'))(subject),
         },
       };
     },

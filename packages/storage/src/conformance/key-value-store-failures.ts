@@ -1,4 +1,6 @@
 /** How an engine closes, and behaves after failures: rules 9 and 10 of the port. */
+
+import type { RuleTest } from '@ds/arguments';
 import type { KeyValueStore } from '../key-value-store.ts';
 import {
   CRASHES,
@@ -9,7 +11,6 @@ import {
   texts,
 } from './key-value-store-writes.ts';
 import { ascii, codeOf, hex, later, pattern, rejectedCode, thrownCode } from './observe.ts';
-import type { RuleTest } from './rule-test.ts';
 
 export const failureTests: readonly RuleTest<KeyValueStoreContext>[] = [
   {

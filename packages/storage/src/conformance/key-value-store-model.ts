@@ -3,12 +3,13 @@
  * every step. The keys are few, short and made of the bytes that go wrong most (0x00, 0x7f, 0x80,
  * 0xff), many of them prefixes of others, some as long as the engine allows.
  */
+
+import type { RuleTest } from '@ds/arguments';
 import { compareBytes } from '../bytes.ts';
 import { withinBounds } from '../key-range.ts';
 import type { Batch, Bounds, Entry, Operation, Reader, Snapshot } from '../key-value-store.ts';
 import type { KeyValueStoreContext } from './key-value-store-writes.ts';
 import { hex, pattern } from './observe.ts';
-import type { RuleTest } from './rule-test.ts';
 import { seeded } from './seeded.ts';
 
 /** Sorted by key; never changed in place, so that a snapshot is the array itself. */

@@ -1,4 +1,6 @@
 /** Runs the rules of the KeyValueStore port on an engine. */
+
+import { type Coverage, checkFunctions, registerRules, unsupported } from '@ds/arguments';
 import type { TestRunner } from '@ds/clock/conformance';
 import type { KeyValueStore } from '../key-value-store.ts';
 import { argumentTests } from './key-value-store-arguments.ts';
@@ -6,7 +8,6 @@ import { failureTests } from './key-value-store-failures.ts';
 import { modelTests } from './key-value-store-model.ts';
 import { readingTests } from './key-value-store-reads.ts';
 import { type KeyValueStoreContext, writingTests } from './key-value-store-writes.ts';
-import { absent, type Coverage, register } from './rule-test.ts';
 
 export interface KeyValueStoreUnderTest {
   /** Open and empty. */
@@ -56,7 +57,8 @@ export function keyValueStoreConformance<Subject extends KeyValueStoreUnderTest>
     seed = 1,
     steps = 3_000,
   } = options ?? {};
-  return register<KeyValueStoreContext>(
+  checkFunctions('the suite of a key-value store', options, 'describe it expect create');
+  return registerRules<KeyValueStoreContext>(
     options,
     'a key-value store',
     [
@@ -74,10 +76,10 @@ export function keyValueStoreConformance<Subject extends KeyValueStoreUnderTest>
         context: {
           expect,
           store: subject.store,
-          reopen: async () => (reopen ?? absent('reopen'))(subject),
-          crash: async () => (crash ?? absent('crash'))(subject),
-          failNextSync: () => (failNextSync ?? absent('failNextSync'))(subject),
-          corrupt: async () => (corrupt ?? absent('corrupt'))(subject),
+          reopen: async () => (reopen ?? unsupported('reopen'))(subject),
+          crash: async () => (crash ?? unsupported('crash'))(subject),
+          failNextSync: () => (failNextSync ?? unsupported('failNextSync'))(subject),
+          corrupt: async () => (corrupt ?? unsupported('corrupt'))(subject),
         },
       };
     },

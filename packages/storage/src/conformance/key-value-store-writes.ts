@@ -1,4 +1,6 @@
 /** What an engine owes those who write: rules 1 to 4 of the port. */
+
+import type { RuleTest } from '@ds/arguments';
 import type { Expectation } from '@ds/clock/conformance';
 import type {
   Batch,
@@ -9,7 +11,6 @@ import type {
   Reader,
 } from '../key-value-store.ts';
 import { ascii, hex, later, pattern, rejectedCode } from './observe.ts';
-import type { RuleTest } from './rule-test.ts';
 
 export interface KeyValueStoreContext {
   readonly store: KeyValueStore;

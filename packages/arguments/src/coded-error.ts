@@ -1,0 +1,26 @@
+/**
+ * The base of every package's error class: an error with a `code` to match on.
+ *
+ * A program that loads a package through both `import` and `require` has two copies of each class.
+ * `instanceof` recognises errors of either copy by their name and the prefix of their code.
+ */
+export abstract class CodedError<Code extends string> extends Error {
+  /** The prefix of all codes of a subclass, such as `STORAGE_`. */
+  protected static readonly codePrefix: string;
+  readonly code: Code;
+
+  constructor(code: Code, message: string, options?: ErrorOptions) {
+    super(message, options);
+    this.code = code;
+  }
+
+  static override [Symbol.hasInstance]<E>(
+    this: { readonly prototype: E },
+    value: unknown,
+  ): value is E {
+    if (Function.prototype[Symbol.hasInstance].call(this, value)) return true;
+    const { name, codePrefix } = this as unknown as typeof CodedError;
+    if (!(value instanceof Error) || value.name !== name) return false;
+    return String((value as { code?: unknown }).code).startsWith(codePrefix);
+  }
+}
