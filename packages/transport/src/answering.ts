@@ -3,9 +3,9 @@
  *
  * Invariant: a request is run once, however often it arrives while it runs.
  */
+import { DeadlineTimer } from '@ds/arguments';
 import type { Clock } from '@ds/clock';
 import { Answers } from './answers.ts';
-import { DeadlineTimer } from './deadline-timer.ts';
 import {
   errorFrame,
   type Frame,
@@ -126,7 +126,7 @@ export class Answering<Request, Response> {
   }
 
   close(reason: unknown): void {
-    this.#timer.rest();
+    this.#timer.cancel();
     for (const serving of this.#serving.values()) serving.abort(reason);
     this.#serving.clear();
   }
@@ -145,7 +145,7 @@ export class Answering<Request, Response> {
 
   #forget(key: string): boolean {
     const known = this.#serving.delete(key);
-    if (this.#serving.size === 0) this.#timer.rest();
+    if (this.#serving.size === 0) this.#timer.cancel();
     return known;
   }
 

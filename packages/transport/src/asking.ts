@@ -6,6 +6,7 @@
  */
 import {
   checkOptions,
+  DeadlineTimer,
   type Fields,
   flag,
   needed,
@@ -16,7 +17,6 @@ import {
   unknownKey,
 } from '@ds/arguments';
 import type { Clock } from '@ds/clock';
-import { DeadlineTimer } from './deadline-timer.ts';
 import { TransportError } from './errors.ts';
 import { copyPlain } from './plain.ts';
 import { CANCEL, type FailureFrame, type Frame, failureOf, REQUEST } from './request-frames.ts';
@@ -189,7 +189,7 @@ export class Asking {
   }
 
   close(reason: TransportError): void {
-    this.#timer.rest();
+    this.#timer.cancel();
     for (const pending of this.#pending.values()) pending.reject(reason);
     this.#pending.clear();
     this.#unsent.clear();
@@ -207,7 +207,7 @@ export class Asking {
   #forget(id: string): void {
     this.#pending.delete(id);
     this.#unsent.delete(id);
-    if (this.#pending.size === 0) this.#timer.rest();
+    if (this.#pending.size === 0) this.#timer.cancel();
   }
 
   #expire(now: number): number {

@@ -10,6 +10,7 @@
  * A failed write, sync or apply ends this node's part in the group: what reached the disk is then
  * unknown, and a member that guesses is worse than one that is missing.
  */
+import { DeadlineTimer } from '@ds/arguments';
 import type { Clock } from '@ds/clock';
 import type { Channel, NodeId, Unsubscribe } from '@ds/transport';
 import { RaftCore } from '../core/core.ts';
@@ -51,7 +52,6 @@ import {
 } from './refusals.ts';
 import { noRoom, Shortage } from './shortage.ts';
 import { Suspension } from './suspension.ts';
-import { WakeUp } from './wake-up.ts';
 import { Watch } from './watch.ts';
 
 const NOTHING = new Uint8Array(0);
@@ -80,7 +80,7 @@ export class RaftDriver {
   #flushing = false;
   #flushDue = false;
   readonly #suspension: Suspension;
-  readonly #wakeUp: WakeUp;
+  readonly #timer: DeadlineTimer;
   readonly #watch: Watch;
   readonly #sync: LogSync;
   readonly #feed: MachineFeed;
@@ -155,10 +155,11 @@ export class RaftDriver {
       fail,
     });
     this.#suspension = new Suspension(clock);
-    this.#wakeUp = new WakeUp({
-      clock,
-      deadline: () => this.core.deadline,
-      due: (nowMs) => step({ kind: 'time', nowMs, random: random() }),
+    this.#timer = new DeadlineTimer(clock, (nowMs) => {
+      if (nowMs < this.core.deadline) return this.core.deadline;
+      // The flush that follows this step sets the next deadline.
+      step({ kind: 'time', nowMs, random: random() });
+      return Number.POSITIVE_INFINITY;
     });
     this.#watch = this.#watched();
     this.#subscriptions = this.#listen();
@@ -342,7 +343,7 @@ export class RaftDriver {
       }
       this.#noticeChange();
       if (this.#conditions.size > 0) this.#conditions.check();
-      this.#wakeUp.set();
+      if (this.#state === 'open') this.#timer.set(this.core.deadline);
     } catch (error) {
       this.#fail(error);
     } finally {
@@ -428,7 +429,7 @@ export class RaftDriver {
 
   #stop(state: 'failed' | 'closed', reason: RaftError): void {
     this.#state = state;
-    this.#wakeUp.stop();
+    this.#timer.cancel();
     this.#shortage.stop();
     this.#watch.stop();
     this.#acquaintance.stop();

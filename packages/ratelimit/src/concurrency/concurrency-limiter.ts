@@ -9,6 +9,7 @@ import {
   answersAtOnce,
   checkOperation,
   checkOptions,
+  DeadlineTimer,
   type Fields,
   needed,
   object,
@@ -19,7 +20,7 @@ import {
   signal as signalKind,
   wholeNumber,
 } from '@ds/arguments';
-import { type Clock, systemClock, type Timer } from '@ds/clock';
+import { type Clock, systemClock } from '@ds/clock';
 import { ask } from '../ask.ts';
 import { RateLimitError } from '../errors.ts';
 import { Aimd, type AimdOptions } from './aimd.ts';
@@ -94,8 +95,7 @@ export class ConcurrencyLimiter {
   readonly #line: WaitingLine<Waiter>;
   #running = 0;
   #shed = 0;
-  #timer: Timer | undefined;
-  #timerDueMs = 0;
+  readonly #timer: DeadlineTimer;
 
   constructor(options: ConcurrencyLimiterOptions) {
     const checked = checkOptions('ConcurrencyLimiter', options, FIELDS);
@@ -112,6 +112,10 @@ export class ConcurrencyLimiter {
       throw new TypeError("ConcurrencyLimiter: the option adaptive is for limit: 'adaptive'");
     }
     this.#clock = clock;
+    this.#timer = new DeadlineTimer(this.#clock, () => {
+      this.#admit();
+      return Infinity;
+    });
     this.#given = limit;
     this.#aimd = new Aimd(adaptive);
     this.#line = new WaitingLine({ maxWaiting, patienceMs, targetMs });
@@ -201,16 +205,8 @@ export class ConcurrencyLimiter {
   }
 
   #keepTime(): void {
-    const nowMs = this.#clock.monotonic();
-    const dueMs = this.#line.expiresAtMs(nowMs);
-    if (this.#timer && this.#timerDueMs <= dueMs && dueMs !== Infinity) return;
-    this.#timer?.cancel();
-    this.#timer = undefined;
-    if (dueMs === Infinity) return;
-    this.#timerDueMs = dueMs;
-    this.#timer = this.#clock.setTimer(Math.max(0, dueMs - nowMs), () => {
-      this.#timer = undefined;
-      this.#admit();
-    });
+    const dueMs = this.#line.expiresAtMs(this.#clock.monotonic());
+    if (dueMs === Infinity) this.#timer.cancel();
+    else this.#timer.set(dueMs);
   }
 }

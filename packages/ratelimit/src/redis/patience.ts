@@ -3,7 +3,8 @@
  *
  * All waits are alike, so they end in the order in which they began, and one timer serves them all.
  */
-import type { Clock, Timer } from '@ds/clock';
+import { DeadlineTimer } from '@ds/arguments';
+import type { Clock } from '@ds/clock';
 
 interface Wait {
   readonly endsAtMs: number;
@@ -18,13 +19,14 @@ export class Patience {
   readonly #timeoutMs: number;
   readonly #retryMs: number;
   readonly #waits = new Set<Wait>();
-  #timer: Timer | undefined;
+  readonly #timer: DeadlineTimer;
   #away: { readonly cause: unknown; retryAtMs: number } | undefined;
 
   constructor(clock: Clock, timeoutMs: number, retryMs: number) {
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
     this.#retryMs = retryMs;
+    this.#timer = new DeadlineTimer(clock, (nowMs) => this.#endWaits(nowMs));
   }
 
   get isAway(): boolean {
@@ -46,7 +48,7 @@ export class Patience {
     return new Promise((resolve, reject) => {
       const wait: Wait = { endsAtMs: nowMs + this.#timeoutMs, end: reject };
       this.#waits.add(wait);
-      this.#keepTime(nowMs);
+      this.#timer.set(wait.endsAtMs);
       ask().then(
         (answer) => {
           this.#waits.delete(wait);
@@ -66,23 +68,14 @@ export class Patience {
     this.#away = { cause, retryAtMs: this.#clock.monotonic() + this.#retryMs };
   }
 
-  #keepTime(nowMs: number): void {
-    const [first] = this.#waits;
-    if (this.#timer || !first) return;
-    this.#timer = this.#clock.setTimer(Math.max(0, first.endsAtMs - nowMs), () => {
-      this.#timer = undefined;
-      this.#endWaits(this.#clock.monotonic());
-    });
-  }
-
-  #endWaits(nowMs: number): void {
+  #endWaits(nowMs: number): number {
     for (const wait of this.#waits) {
-      if (wait.endsAtMs > nowMs) break;
+      if (wait.endsAtMs > nowMs) return wait.endsAtMs;
       this.#waits.delete(wait);
       const error = new Error(`no answer within ${this.#timeoutMs} ms`);
       this.#leave(error);
       wait.end(error);
     }
-    this.#keepTime(nowMs);
+    return Number.POSITIVE_INFINITY;
   }
 }

@@ -5,6 +5,7 @@
  * nothing due, and is set again. Without any deadline there is no timer, so none keeps a program
  * alive. Cost: O(1) to set and cancel one, O(n) each time that the timer fires.
  */
+import { DeadlineTimer } from '@ds/arguments';
 import type { Clock, Timer } from '@ds/clock';
 
 class Deadline implements Timer {
@@ -26,48 +27,35 @@ class Deadline implements Timer {
 export class Deadlines {
   readonly #clock: Clock;
   readonly #pending = new Set<Deadline>();
-  #timer: Timer | undefined;
-  #nextMs = Number.POSITIVE_INFINITY;
+  readonly #timer: DeadlineTimer;
 
   constructor(clock: Clock) {
     this.#clock = clock;
+    this.#timer = new DeadlineTimer(clock, (nowMs) => this.#expire(nowMs));
   }
 
   set(delayMs: number, fire: () => void): Timer {
     const deadline = new Deadline(this, this.#clock.monotonic() + delayMs, fire);
     this.#pending.add(deadline);
-    if (deadline.atMs < this.#nextMs) this.#follow(deadline.atMs);
+    this.#timer.set(deadline.atMs);
     return deadline;
   }
 
   remove(deadline: Deadline): void {
-    if (this.#pending.delete(deadline) && this.#pending.size === 0) this.#rest();
+    if (this.#pending.delete(deadline) && this.#pending.size === 0) this.#timer.cancel();
   }
 
-  #rest(): void {
-    this.#timer?.cancel();
-    this.#timer = undefined;
-    this.#nextMs = Number.POSITIVE_INFINITY;
-  }
-
-  #follow(atMs: number): void {
-    this.#timer?.cancel();
-    this.#nextMs = atMs;
-    const leftMs = Math.max(0, atMs - this.#clock.monotonic());
-    this.#timer = this.#clock.setTimer(leftMs, () => this.#look());
-  }
-
-  #look(): void {
-    this.#rest();
-    const nowMs = this.#clock.monotonic();
+  #expire(nowMs: number): number {
     let nextMs = Number.POSITIVE_INFINITY;
     const due: Deadline[] = [];
     for (const deadline of this.#pending) {
       if (deadline.atMs <= nowMs) due.push(deadline);
       else nextMs = Math.min(nextMs, deadline.atMs);
     }
-    if (nextMs < this.#nextMs) this.#follow(nextMs);
+    // Armed before the callbacks run, because they may cancel the remaining deadlines or throw.
+    this.#timer.set(nextMs);
     for (const deadline of due) if (this.#pending.delete(deadline)) deadline.fire();
-    if (this.#pending.size === 0) this.#rest();
+    if (this.#pending.size === 0) this.#timer.cancel();
+    return Number.POSITIVE_INFINITY;
   }
 }

@@ -1,0 +1,47 @@
+/**
+ * Serves many deadlines with one timer, armed for the earliest.
+ *
+ * If that deadline is cancelled or postponed, the timer stays armed: it fires, finds nothing due,
+ * and is rearmed. Cost: a deadline later than the armed one takes one comparison.
+ */
+
+/** The subset of `Clock` in `@ds/clock`, which this package cannot import. */
+interface TimerSource {
+  monotonic(): number;
+  setTimer(delayMs: number, fire: () => void): { cancel(): void };
+}
+
+export class DeadlineTimer {
+  readonly #clock: TimerSource;
+  readonly #expire: (nowMs: number) => number;
+  #timer: { cancel(): void } | undefined;
+  #deadlineMs = Number.POSITIVE_INFINITY;
+
+  /**
+   * @param expire handles the deadlines due at `nowMs`, possibly none, and returns the next
+   *   deadline or `Infinity`. It may also call {@link set}.
+   */
+  constructor(clock: TimerSource, expire: (nowMs: number) => number) {
+    this.#clock = clock;
+    this.#expire = expire;
+  }
+
+  /** Schedules `expire` for the monotonic time `deadlineMs`, unless it is scheduled earlier. */
+  set(deadlineMs: number): void {
+    if (deadlineMs >= this.#deadlineMs) return;
+    this.#timer?.cancel();
+    this.#deadlineMs = deadlineMs;
+    const delayMs = Math.max(0, deadlineMs - this.#clock.monotonic());
+    this.#timer = this.#clock.setTimer(delayMs, () => {
+      this.#deadlineMs = Number.POSITIVE_INFINITY;
+      this.set(this.#expire(this.#clock.monotonic()));
+    });
+  }
+
+  /** Disarms the timer until the next {@link set}, so that it cannot keep the process alive. */
+  cancel(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    this.#deadlineMs = Number.POSITIVE_INFINITY;
+  }
+}
