@@ -11,6 +11,7 @@ export {
 } from './check.ts';
 export { CodedError } from './coded-error.ts';
 export { checkConditions } from './conditions.ts';
+export { crc32 } from './crc32.ts';
 export { DeadlineTimer } from './deadline-timer.ts';
 export { jsonText } from './json.ts';
 export {

@@ -8,8 +8,8 @@
  * be those that are here. Invariant: nothing is applied that follows on events of one copy where
  * those of another are known.
  */
+import { crc32 } from '@ds/arguments';
 import { ByteReader, ByteWriter, readWord, writeWord } from '../bytes.ts';
-import { checksum } from '../checksum.ts';
 import { ADVICE, forgotten, malformed, type Parting, replicaTaken } from '../errors.ts';
 import { exceeds } from '../sync/known.ts';
 import { BEGINNING, EventGraph, isSame } from '../text/event-graph.ts';
@@ -104,9 +104,9 @@ function pastOf(commits: Commits, events: readonly EventName[]): number | undefi
   for (const { replica, sequence } of events) {
     const index = commits.indexOf(commits.graph.eventOf(replica, sequence));
     if (index < 0) return undefined;
-    writeWord(sums, checksum(commits.bytesOf(index)));
+    writeWord(sums, crc32(commits.bytesOf(index)));
   }
-  return checksum(sums.view());
+  return crc32(sums.view());
 }
 
 export class Inbox {

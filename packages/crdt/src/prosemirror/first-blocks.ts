@@ -5,8 +5,8 @@
  * made under a name that depends on nothing but what they are: both make the same blocks, write in
  * the same title, and their words come together in one line.
  */
+import { crc32 } from '@ds/arguments';
 import type { Node, Schema } from 'prosemirror-model';
-import { checksum } from '../checksum.ts';
 import { Document } from '../document/document.ts';
 import type { DocumentSchema } from '../document/options.ts';
 import { SERVER } from '../rooms/origin.ts';
@@ -30,7 +30,7 @@ export function firstBlocks(names: readonly string[], schema: Schema): Uint8Arra
       const blocks = names.reduce<unknown>((at, name) => (at as Fields)[name], draft);
       (blocks as BlocksDraft).push(...page.children.map(given));
     });
-  return make(1 + (checksum(make(1)) >>> 1));
+  return make(1 + (crc32(make(1)) >>> 1));
 }
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -7,8 +7,8 @@
  * Invariants: parts of different updates are never mixed, for each names the sum of its whole; for
  * each peer it keeps only bytes that the peer has really sent, and at most `MAX_BYTES`.
  */
+import { crc32 } from '@ds/arguments';
 import { ByteReader, ByteWriter } from '../bytes.ts';
-import { checksum } from '../checksum.ts';
 import { CrdtError, malformed } from '../errors.ts';
 import type { SyncChannel } from './replicator-options.ts';
 
@@ -50,7 +50,7 @@ export class Parts {
 
   /** Sends the first part, the others when they are asked for. */
   send(to: string, update: Uint8Array): void {
-    const outgoing = { sum: checksum(update), update };
+    const outgoing = { sum: crc32(update), update };
     this.#outgoing.set(to, outgoing);
     this.#sendPart(to, outgoing, 0);
   }
@@ -89,7 +89,7 @@ export class Parts {
     }
     this.#incoming.delete(from);
     const whole = received.take();
-    if (whole.length > size || checksum(whole) !== sum) throw malformed('parts do not fit');
+    if (whole.length > size || crc32(whole) !== sum) throw malformed('parts do not fit');
     return whole;
   }
 

@@ -7,8 +7,8 @@
  * Cost: O(length) of an update that was known already; of one that is new O(1) for each event that
  * it follows on.
  */
+import { crc32 } from '@ds/arguments';
 import { ByteWriter } from '../bytes.ts';
-import { checksum } from '../checksum.ts';
 import type { Parting } from '../errors.ts';
 import type { History } from './history.ts';
 import { endBefore, missingFor } from './names.ts';
@@ -50,7 +50,7 @@ export function pastOf({ graph, log }: History, events: readonly EventName[]): n
       }
     }
   }
-  return checksum(writer.view());
+  return crc32(writer.view());
 }
 
 /** Finds out from the segments of one update whether copies share an id. */

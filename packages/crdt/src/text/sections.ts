@@ -1,6 +1,6 @@
 /** The parts of what is saved: sections under a checksum, made of columns that are compressed. */
+import { crc32 } from '@ds/arguments';
 import { ByteReader, type ByteWriter, readWord, writeWord } from '../bytes.ts';
-import { checksum } from '../checksum.ts';
 import { malformed } from '../errors.ts';
 import { compress, decompress } from './compression.ts';
 import { MAX_EVENTS } from './update.ts';
@@ -10,12 +10,12 @@ const NOTHING: Uint8Array = new Uint8Array(0);
 export function writeSection(writer: ByteWriter, section: Uint8Array): void {
   writer.integer(section.length);
   writer.bytes(section);
-  writeWord(writer, checksum(section));
+  writeWord(writer, crc32(section));
 }
 
 export function readSection(reader: ByteReader): ByteReader {
   const section = reader.bytes(reader.atMost(reader.remaining, 'a length'));
-  if (readWord(reader) !== checksum(section)) throw malformed('a checksum is wrong');
+  if (readWord(reader) !== crc32(section)) throw malformed('a checksum is wrong');
   return new ByteReader(section);
 }
 

@@ -1,0 +1,42 @@
+/**
+ * CRC-32 (IEEE 802.3, reflected polynomial 0xEDB88320), as in zlib and PNG.
+ *
+ * Cost: slicing-by-8 (Kounavis and Berry, 2008), one step per 8 bytes, no allocation.
+ */
+const TABLES = /* @__PURE__ */ makeTables();
+
+/** Returns the unsigned CRC-32 of `bytes[start, end)`. `seed` continues an earlier checksum. */
+export function crc32(bytes: Uint8Array, start = 0, end: number = bytes.length, seed = 0): number {
+  const tables = TABLES;
+  let crc = ~seed;
+  let at = start;
+  for (; at + 8 <= end; at += 8) {
+    crc ^= bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
+    crc =
+      tables[0x700 + (crc & 0xff)]! ^
+      tables[0x600 + ((crc >>> 8) & 0xff)]! ^
+      tables[0x500 + ((crc >>> 16) & 0xff)]! ^
+      tables[0x400 + (crc >>> 24)]! ^
+      tables[0x300 + bytes[at + 4]!]! ^
+      tables[0x200 + bytes[at + 5]!]! ^
+      tables[0x100 + bytes[at + 6]!]! ^
+      tables[bytes[at + 7]!]!;
+  }
+  for (; at < end; at += 1) crc = tables[(crc ^ bytes[at]!) & 0xff]! ^ (crc >>> 8);
+  return ~crc >>> 0;
+}
+
+/** Entry `256 * k + b` is the CRC remainder of byte `b` followed by `k` zero bytes. */
+function makeTables(): Int32Array {
+  const tables = new Int32Array(8 * 256);
+  for (let index = 0; index < 256; index += 1) {
+    let crc = index;
+    for (let bit = 0; bit < 8; bit += 1) crc = (crc >>> 1) ^ (crc & 1 ? 0xedb88320 : 0);
+    tables[index] = crc;
+  }
+  for (let index = 256; index < tables.length; index += 1) {
+    const before = tables[index - 256]!;
+    tables[index] = (before >>> 8) ^ tables[before & 0xff]!;
+  }
+  return tables;
+}
