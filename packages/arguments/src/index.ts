@@ -1,4 +1,5 @@
 export { checkFunctions, checkList, checkNames, got, insist, insistOnOwn } from './brief.ts';
+export { ByteReader, ByteWriter, grow, varintBytes, writeVarint } from './bytes.ts';
 export {
   argument,
   checkOptions,

@@ -8,8 +8,7 @@
  * its high half, the version in its low one.
  */
 import { insist } from '@ds/arguments';
-import { ByteReader } from './byte-reader.ts';
-import { ByteWriter } from './byte-writer.ts';
+import { ClockReader, ClockWriter } from './bytes.ts';
 import { CausalContext, checkContext, MAX_LOOSE_DOTS } from './causal-context.ts';
 import { compareDots, type Dot } from './dot.ts';
 import { checkVersion, DottedVersionVector } from './dotted-version-vector.ts';
@@ -26,17 +25,17 @@ const CAUSAL_CONTEXT = 0x61;
 
 export function encodeVersionVector(vector: VersionVector): Uint8Array {
   checkVector(vector);
-  const writer = new ByteWriter(VERSION_VECTOR);
+  const writer = new ClockWriter(VERSION_VECTOR);
   writer.integer(vector.size);
   for (const [id, counter] of vector) {
     writer.string(id);
     writer.integer(counter);
   }
-  return writer.finish();
+  return writer.take();
 }
 
 export function decodeVersionVector(bytes: Uint8Array): VersionVector {
-  const reader = new ByteReader(bytes, VERSION_VECTOR);
+  const reader = new ClockReader(bytes, VERSION_VECTOR);
   const entries: [string, number][] = [];
   let last = '';
   for (let left = reader.count(MAX_REPLICAS, 3); left > 0; left -= 1) {
@@ -46,40 +45,40 @@ export function decodeVersionVector(bytes: Uint8Array): VersionVector {
     entries.push([id, counter]);
     last = id;
   }
-  reader.end();
+  reader.finish();
   return VersionVector.from(entries);
 }
 
 export function encodeLamport(timestamp: LamportTimestamp): Uint8Array {
   const { time, id } = checkLamport(timestamp);
-  const writer = new ByteWriter(LAMPORT_TIMESTAMP);
+  const writer = new ClockWriter(LAMPORT_TIMESTAMP);
   writer.integer(checkCounter(time));
   writer.string(checkReplicaId(id));
-  return writer.finish();
+  return writer.take();
 }
 
 export function decodeLamport(bytes: Uint8Array): LamportTimestamp {
-  const reader = new ByteReader(bytes, LAMPORT_TIMESTAMP);
+  const reader = new ClockReader(bytes, LAMPORT_TIMESTAMP);
   const timestamp = { time: reader.integer(), id: reader.string(MAX_ID_BYTES) };
-  reader.end();
+  reader.finish();
   return timestamp;
 }
 
 export function encodeDottedVersionVector(version: DottedVersionVector): Uint8Array {
   checkVersion(version);
-  const writer = new ByteWriter(DOTTED_VERSION_VECTOR);
+  const writer = new ClockWriter(DOTTED_VERSION_VECTOR);
   writer.string(version.dot.id);
   writer.integer(version.dot.counter);
   writer.blob(encodeVersionVector(version.context));
-  return writer.finish();
+  return writer.take();
 }
 
 export function decodeDottedVersionVector(bytes: Uint8Array): DottedVersionVector {
-  const reader = new ByteReader(bytes, DOTTED_VERSION_VECTOR);
+  const reader = new ClockReader(bytes, DOTTED_VERSION_VECTOR);
   const dot = { id: reader.string(MAX_ID_BYTES), counter: reader.integer() };
   const context = decodeVersionVector(reader.blob(bytes.length));
   if (context.covers(dot.id, dot.counter)) reader.refuse('a dot that its context covers');
-  reader.end();
+  reader.finish();
   return DottedVersionVector.from(dot, context);
 }
 
@@ -90,7 +89,7 @@ export function encodeSiblingSet<V>(
 ): Uint8Array {
   checkSiblings(set);
   insist(typeof encodeValue === 'function', 'encodeValue has to be a function');
-  const writer = new ByteWriter(SIBLING_SET);
+  const writer = new ClockWriter(SIBLING_SET);
   writer.integer(set.entries.length);
   for (const { id, counter, values } of set.entries) {
     writer.string(id);
@@ -98,7 +97,7 @@ export function encodeSiblingSet<V>(
     writer.integer(values.length);
     for (const value of values) writer.blob(encodeValue(value));
   }
-  return writer.finish();
+  return writer.take();
 }
 
 /** @param decodeValue reads one value from its bytes, a view, and throws when they are not valid */
@@ -107,7 +106,7 @@ export function decodeSiblingSet<V>(
   decodeValue: (bytes: Uint8Array) => V,
 ): SiblingSet<V> {
   insist(typeof decodeValue === 'function', 'decodeValue has to be a function');
-  const reader = new ByteReader(bytes, SIBLING_SET);
+  const reader = new ClockReader(bytes, SIBLING_SET);
   const entries: SiblingEntry<V>[] = [];
   let last = '';
   let siblings = 0;
@@ -121,7 +120,7 @@ export function decodeSiblingSet<V>(
     last = id;
     siblings += count;
   }
-  reader.end();
+  reader.finish();
   return SiblingSet.from(entries);
 }
 
@@ -134,7 +133,7 @@ export function encodeCausalContext(context: CausalContext): Uint8Array {
     if (dots) dots.push(dot);
     else loose.set(dot.id, [dot]);
   }
-  const writer = new ByteWriter(CAUSAL_CONTEXT);
+  const writer = new ClockWriter(CAUSAL_CONTEXT);
   writer.blob(encodeVersionVector(vector));
   writer.integer(loose.size);
   for (const id of [...loose.keys()].sort()) {
@@ -147,11 +146,11 @@ export function encodeCausalContext(context: CausalContext): Uint8Array {
       last = counter;
     }
   }
-  return writer.finish();
+  return writer.take();
 }
 
 export function decodeCausalContext(bytes: Uint8Array): CausalContext {
-  const reader = new ByteReader(bytes, CAUSAL_CONTEXT);
+  const reader = new ClockReader(bytes, CAUSAL_CONTEXT);
   const vector = decodeVersionVector(reader.blob(bytes.length));
   const context = new CausalContext(vector);
   let last = '';
@@ -171,6 +170,6 @@ export function decodeCausalContext(bytes: Uint8Array): CausalContext {
     }
     left -= dots;
   }
-  reader.end();
+  reader.finish();
   return context;
 }

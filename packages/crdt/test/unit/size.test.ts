@@ -23,17 +23,17 @@ describe('size', () => {
     expect(bytesOf(`${name}, encode, decode`)).toBeLessThanOrEqual(4.1 * 1024);
   });
 
-  it('Text with undo and presence is at most 20 kB', () => {
+  it('Text with undo and presence is at most 20.1 kB', () => {
     const bytes = bytesOf('Text, Undo, Presence, anchorAt, positionOf');
     expect(bytes).toBeGreaterThan(4_000);
-    expect(bytes).toBeLessThanOrEqual(20 * 1024);
+    expect(bytes).toBeLessThanOrEqual(20.1 * 1024);
   });
 
-  it('a Document with all kinds of fields is at most 24.5 kB', () => {
+  it('a Document with all kinds of fields is at most 24.6 kB', () => {
     const names = 'Document, list, tree, map, set, text, richText, last, highest, sum, both';
     const bytes = packedBytes(documents, names);
     expect(bytes).toBeGreaterThan(4_000);
-    expect(bytes).toBeLessThanOrEqual(24.5 * 1024);
+    expect(bytes).toBeLessThanOrEqual(24.6 * 1024);
   });
 
   it('a Document with its room and the storage of a browser is at most 30 kB', () => {

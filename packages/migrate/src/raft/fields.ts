@@ -1,24 +1,11 @@
 /** Big-endian and LEB128 fields, as the formats of `@ds/raft` use them. */
+import { ByteReader } from '@ds/arguments';
 
 /** Reads fields in order. Every method throws a `RangeError` if the input ends early. */
-export class FieldReader {
-  readonly #bytes: Uint8Array;
-  #offset: number;
-
-  constructor(bytes: Uint8Array, offset = 0) {
-    this.#bytes = bytes;
-    this.#offset = offset;
-  }
-
-  get remaining(): number {
-    return this.#bytes.length - this.#offset;
-  }
-
-  /** Returns a view of the input. */
-  bytes(length: number = this.remaining): Uint8Array {
-    if (length > this.remaining) throw new RangeError('a field is truncated');
-    this.#offset += length;
-    return this.#bytes.subarray(this.#offset - length, this.#offset);
+export class FieldReader extends ByteReader {
+  /** Returns a view of the input, by default all that remains. */
+  override bytes(length: number = this.remaining): Uint8Array {
+    return super.bytes(length);
   }
 
   /** An unsigned big-endian integer of `width` bytes. */
@@ -26,21 +13,8 @@ export class FieldReader {
     return safe(this.bytes(width).reduce((value, byte) => value * 256 + byte, 0));
   }
 
-  varint(): number {
-    for (let value = 0, scale = 1; ; scale *= 128) {
-      const byte = this.uint(1);
-      value = safe(value + (byte & 0x7f) * scale);
-      if (byte < 0x80) return value;
-    }
-  }
-
   text(length: number): string {
     return new TextDecoder('utf-8', { ignoreBOM: true }).decode(this.bytes(length));
-  }
-
-  /** Throws unless the whole input was read. */
-  end(): void {
-    if (this.remaining > 0) throw new RangeError(`${this.remaining} trailing bytes`);
   }
 }
 

@@ -54,14 +54,14 @@ const coordination: Machine = {
       check(kind <= 5, `unknown command ${kind}`);
       command = concat([BATCH_COMMAND - 1 + kind], varint(number));
     }
-    reader.end();
+    reader.finish();
     return command;
   },
 
   answer(bytes) {
     const reader = new FieldReader(bytes);
     const [status, number] = [reader.uint(1), reader.uint(8)];
-    reader.end();
+    reader.finish();
     check(status <= 4, `unknown status ${status}`);
     if (status === 0) return concat([ANSWER.ok], varint(number));
     if (status === 1) return concat([ANSWER.conflict], varint(number), varint(0));
@@ -86,7 +86,7 @@ const coordination: Machine = {
       else if (key[0] === SPACE.clock && key.length === 1) {
         converted = [...pair(), ...varint(leasedKeys)];
       } else check(key[0] === SPACE.expiry && key.length === 17, 'unknown key');
-      reader.end();
+      reader.finish();
       return { key, value: concat(converted) };
     };
   },
@@ -107,12 +107,12 @@ const kvStore: Machine = {
     check(format === 1 && status <= 2, 'unknown outcome');
     let answer: Uint8Array = Uint8Array.of(ANSWER.malformed);
     if (status === 0) {
-      answer = concat([ANSWER.ok], varint(reader.varint()), reader.bytes(reader.varint()));
+      answer = concat([ANSWER.ok], varint(reader.integer()), reader.bytes(reader.integer()));
     } else if (status === 1) {
-      const [operation, version] = [reader.varint(), reader.varint()];
+      const [operation, version] = [reader.integer(), reader.integer()];
       answer = concat([ANSWER.conflict], varint(version), varint(operation));
     }
-    reader.end();
+    reader.finish();
     return answer;
   },
 
@@ -121,7 +121,7 @@ const kvStore: Machine = {
     ({ key, value }) => {
       check(key.length >= 1 && key.length <= MAX_KEY_BYTES, `a key of ${key.length} bytes`);
       const reader = new FieldReader(value);
-      const version = checkIndex(reader.varint(), appliedIndex);
+      const version = checkIndex(reader.integer(), appliedIndex);
       const noLease = 0;
       return {
         key: concat([SPACE.key], key),

@@ -41,7 +41,7 @@ export function convertConfiguration(bytes: Uint8Array, clusterId: string): Conf
     Array.from({ length: reader.uint(1) }, () => reader.text(reader.uint(1)));
   const autoLeave = reader.uint(1) === 1;
   const lists = { voters: ids(), outgoing: ids(), learners: ids(), learnersNext: ids() };
-  reader.end();
+  reader.finish();
   const members = membersOf(lists);
   const places = Object.fromEntries(
     members.map((id) => [

@@ -1,4 +1,5 @@
 /** The primitives of the text formats: LEB128 integers, zigzag integers and WTF-8 strings. */
+import { ByteReader as BaseReader, ByteWriter as BaseWriter } from '@ds/arguments';
 import { MigrateError } from '../errors.ts';
 
 /** The largest sequence number, position or length. */
@@ -12,45 +13,15 @@ export function malformed(problem: string, cause?: unknown): MigrateError {
 }
 
 /** Reads untrusted bytes; every read is bounds-checked. */
-export class ByteReader {
-  readonly #bytes: Uint8Array;
-  #position = 0;
-
-  constructor(bytes: Uint8Array) {
-    this.#bytes = bytes;
-  }
-
-  get remaining(): number {
-    return this.#bytes.length - this.#position;
-  }
-
-  byte(): number {
-    const value = this.#bytes[this.#position];
-    if (value === undefined) throw malformed('unexpected end of data');
-    this.#position += 1;
+export class ByteReader extends BaseReader {
+  override integer(maximum: number = Number.MAX_SAFE_INTEGER): number {
+    const value = super.integer();
+    if (!(value <= maximum)) throw malformed(`an integer exceeds ${maximum}`);
     return value;
   }
 
-  /** Returns a view of the next `count` bytes. */
-  bytes(count: number): Uint8Array {
-    if (count > this.remaining) throw malformed('unexpected end of data');
-    this.#position += count;
-    return this.#bytes.subarray(this.#position - count, this.#position);
-  }
-
-  integer(maximum: number = Number.MAX_SAFE_INTEGER): number {
-    let value = 0;
-    for (let factor = 1; ; factor *= 0x80) {
-      const next = this.byte();
-      if (next === 0 && factor > 1) throw malformed('an integer is not in its shortest form');
-      value += (next & 0x7f) * factor;
-      if (!(value <= maximum)) throw malformed(`an integer exceeds ${maximum}`);
-      if (next < 0x80) return value;
-    }
-  }
-
   /** Reads a position difference. */
-  signed(): number {
+  override signed(): number {
     const value = this.integer(2 * MAX_EVENTS + 2);
     return value % 2 === 0 ? value / 2 : -(value + 1) / 2;
   }
@@ -69,9 +40,8 @@ export class ByteReader {
     return text + String.fromCodePoint(...points);
   }
 
-  /** Throws unless all bytes were read. */
-  finish(): void {
-    if (this.remaining > 0) throw malformed(`${this.remaining} trailing bytes`);
+  protected override error(problem: string): Error {
+    return malformed(problem);
   }
 
   #codePoint(): number {
@@ -91,34 +61,7 @@ export class ByteReader {
   }
 }
 
-export class ByteWriter {
-  #bytes: Uint8Array = new Uint8Array(64);
-  #length = 0;
-
-  get length(): number {
-    return this.#length;
-  }
-
-  byte(value: number): void {
-    if (this.#length === this.#bytes.length) {
-      const larger = new Uint8Array(2 * this.#length);
-      larger.set(this.#bytes);
-      this.#bytes = larger;
-    }
-    this.#bytes[this.#length] = value;
-    this.#length += 1;
-  }
-
-  integer(value: number): void {
-    let rest = value;
-    for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) this.byte((rest % 0x80) | 0x80);
-    this.byte(rest);
-  }
-
-  signed(value: number): void {
-    this.integer(value < 0 ? -2 * value - 1 : 2 * value);
-  }
-
+export class ByteWriter extends BaseWriter {
   /** Writes WTF-8: `TextEncoder` would replace the unpaired surrogates that edits can leave. */
   text(text: string): void {
     for (const character of text) {
@@ -130,10 +73,5 @@ export class ByteWriter {
         this.byte(0x80 | ((point >> (6 * rest)) & 0x3f));
       }
     }
-  }
-
-  /** Returns a copy of the bytes written. */
-  finish(): Uint8Array {
-    return this.#bytes.slice(0, this.#length);
   }
 }

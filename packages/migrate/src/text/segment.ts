@@ -56,7 +56,7 @@ export class UpdateWriter {
   base(bytes: Uint8Array): void {
     this.#writer.byte(BASE);
     this.#writer.integer(bytes.length);
-    for (const byte of bytes) this.#writer.byte(byte);
+    this.#writer.bytes(bytes);
   }
 
   segment(segment: Segment): void {
@@ -72,7 +72,7 @@ export class UpdateWriter {
   }
 
   finish(): Uint8Array {
-    return this.#writer.finish();
+    return this.#writer.view().slice();
   }
 
   /** Writes the first `count` events of a segment. */

@@ -185,7 +185,7 @@ it('strings survive encoding, including unpaired surrogates', () => {
     const text = String.fromCharCode(...units);
     const writer = new ByteWriter();
     writer.text(text);
-    expect(new ByteReader(writer.finish()).text(text.length)).toBe(text);
+    expect(new ByteReader(writer.take()).text(text.length)).toBe(text);
   });
   fc.assert(property, { seed: SEED });
 });

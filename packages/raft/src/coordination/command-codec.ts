@@ -11,12 +11,12 @@
  *
  * The first byte is the format, 2, and the kind, in hexadecimal. Kinds of operations: 1 put (has a
  * value), 2 delete, 3 check. Conditions: 0 none, 1 `version` (has a version), 2 `exists`,
- * 3 `absent`, 4 none, but a put looks whether there was a value. Numbers are as in varint.ts.
+ * 3 `absent`, 4 none, but a put looks whether there was a value. Numbers are LEB128 varints.
  *
  * Invariants: what decodes encodes to the same bytes. Decoding trusts nothing, reads each byte once
  * and allocates no more than the input is long; keys and values are views of the input.
  */
-import { type Cursor, readBytes, readVarint, varintBytes, writeVarint } from '../varint.ts';
+import { ByteReader, varintBytes, writeVarint } from '@ds/arguments';
 
 /** The longest key. Every member must read a command the same way, so no option changes it. */
 export const MAX_KEY_BYTES = 1_024;
@@ -156,7 +156,7 @@ function writeOperation(target: Uint8Array, start: number, operation: DecodedOpe
 /** The command that `bytes` spell; nothing for anything else. */
 export function decodeCommand(bytes: Uint8Array): DecodedCommand | undefined {
   try {
-    return readCommand({ bytes, at: 1 });
+    return readCommand(bytes);
   } catch {
     // Encoding checked it, so only a peer of another version or a hostile one gets here.
     return undefined;
@@ -164,20 +164,20 @@ export function decodeCommand(bytes: Uint8Array): DecodedCommand | undefined {
 }
 
 /** @throws {RangeError} for what is no command. */
-function readCommand(cursor: Cursor): DecodedCommand {
-  const { bytes } = cursor;
+function readCommand(bytes: Uint8Array): DecodedCommand {
+  const reader = new ByteReader(bytes, 1);
   const kind = KINDS[bytes[0]! - FORMAT];
   if (!kind) throw new RangeError('a command of no known kind');
   if (kind === 'apply') {
-    const count = readVarint(cursor);
+    const count = reader.integer();
     if (count > 1) throw new RangeError('more than one check');
-    const check = count === 1 ? readOperation(cursor) : undefined;
+    const check = count === 1 ? readOperation(reader) : undefined;
     if (check && check.type !== 'check') throw new RangeError('another operation than a check');
-    return { kind, command: bytes.subarray(cursor.at), check };
+    return { kind, command: reader.bytes(reader.remaining), check };
   }
-  const number = readVarint(cursor);
-  const command = kind === 'batch' ? readBatch(cursor, number) : leaseCommand(kind, number);
-  if (cursor.at !== bytes.length) throw new RangeError('bytes too many');
+  const number = reader.integer();
+  const command = kind === 'batch' ? readBatch(reader, number) : leaseCommand(kind, number);
+  reader.finish();
   return command;
 }
 
@@ -187,30 +187,29 @@ function leaseCommand(kind: LeaseCommand['kind'], number: number): LeaseCommand 
   return { kind, lease: number };
 }
 
-function readBatch(cursor: Cursor, lease: number): Batch {
-  const count = readVarint(cursor);
+function readBatch(reader: ByteReader, lease: number): Batch {
+  const count = reader.integer();
   if (count < 1 || count > MAX_OPERATIONS) throw new RangeError('a count out of range');
   const operations: DecodedOperation[] = [];
-  for (let i = 0; i < count; i += 1) operations.push(readOperation(cursor));
+  for (let i = 0; i < count; i += 1) operations.push(readOperation(reader));
   return { kind: 'batch', operations, lease: lease === 0 ? undefined : lease };
 }
 
-function readOperation(cursor: Cursor): DecodedOperation {
-  const tag = cursor.bytes[cursor.at] ?? 0;
-  cursor.at += 1;
+function readOperation(reader: ByteReader): DecodedOperation {
+  const tag = reader.byte();
   const type = TYPES[tag & 15];
   if (!type) throw new RangeError('an operation of no known kind');
   const look = (type === 'put' && tag >> 4 === LOOK) || undefined;
-  const condition = look ? undefined : readCondition(cursor, tag >> 4);
-  const key = readBytes(cursor, readVarint(cursor));
+  const condition = look ? undefined : readCondition(reader, tag >> 4);
+  const key = reader.bytes(reader.integer());
   if (key.length < 1 || key.length > MAX_KEY_BYTES) throw new RangeError('a key of bad length');
   if (type !== 'put') return { type, key, condition };
-  return { type, key, value: readBytes(cursor, readVarint(cursor)), condition, look };
+  return { type, key, value: reader.bytes(reader.integer()), condition, look };
 }
 
-function readCondition(cursor: Cursor, kind: number): Condition | undefined {
+function readCondition(reader: ByteReader, kind: number): Condition | undefined {
   if (kind === 0) return undefined;
   const type = CONDITIONS[kind];
   if (!type) throw new RangeError('a condition of no known kind');
-  return type === 'version' ? { type, version: readVarint(cursor) } : { type };
+  return type === 'version' ? { type, version: reader.integer() } : { type };
 }

@@ -7,10 +7,9 @@
  *     3 to 5                               refusals that say no more
  *
  * Found, one byte for each operation: 0 nobody looked, 1 there was a value, 2 there was none.
- * Numbers are as in varint.ts. Decoding trusts nothing.
+ * Numbers are LEB128 varints. Decoding trusts nothing.
  */
-import { argument, bytes as bytesKind } from '@ds/arguments';
-import { type Cursor, readVarint, varintBytes, writeVarint } from '../varint.ts';
+import { argument, ByteReader, bytes as bytesKind, varintBytes, writeVarint } from '@ds/arguments';
 import { MAX_OPERATIONS } from './command-codec.ts';
 
 /**
@@ -77,25 +76,25 @@ function begun(kind: number, number: number, more: number): Uint8Array {
 export function decodeAnswer(bytes: Uint8Array): CoordinationAnswer {
   argument('decodeAnswer: the answer', bytes, bytesKind);
   try {
-    return readAnswer({ bytes, at: 1 });
+    return readAnswer(bytes);
   } catch (cause) {
     throw new TypeError('decodeAnswer: no coordination machine has answered this', { cause });
   }
 }
 
-function readAnswer(cursor: Cursor): CoordinationAnswer {
-  const { bytes } = cursor;
+function readAnswer(bytes: Uint8Array): CoordinationAnswer {
+  const reader = new ByteReader(bytes, 1);
   const refusal = REFUSALS[bytes[0]! - FIRST_REFUSAL];
   if (refusal !== undefined && bytes.length === 1) return { status: refusal, number: 0 };
-  const number = readVarint(cursor);
+  const number = reader.integer();
   switch (bytes[0]) {
     case DONE:
-      return { status: 'ok', number, found: readFound(bytes.subarray(cursor.at)) };
+      return { status: 'ok', number, found: readFound(reader.bytes(reader.remaining)) };
     case OWN:
-      return { status: 'ok', number, result: bytes.slice(cursor.at) };
+      return { status: 'ok', number, result: bytes.slice(bytes.length - reader.remaining) };
     case CONFLICT: {
-      const operation = readVarint(cursor);
-      if (cursor.at === bytes.length) return { status: 'conflict', number, operation };
+      const operation = reader.integer();
+      if (reader.remaining === 0) return { status: 'conflict', number, operation };
     }
   }
   throw new RangeError('an answer of no known kind');

@@ -1,6 +1,6 @@
 /**
  * How a coordination machine spells what it keeps. Its keys begin with a byte that says what they
- * are; numbers in keys are u64, so that they sort, and in values as in varint.ts:
+ * are; numbers in keys are u64, so that they sort, and in values LEB128 varints:
  *
  *     'k' <key>                     version | lease, or 0 | value
  *     'l' <lease>                   time in ms | when it ends
@@ -9,9 +9,9 @@
  *     't'                           now | number of leases | number of keys that hang on them
  *     00 ...                        what the machine's own `apply` keeps, if it has one
  */
+import { ByteReader, varintBytes, writeVarint } from '@ds/arguments';
 import type { Bounds } from '@ds/storage';
 import { readU64, writeU64 } from '../big-endian.ts';
-import { type Cursor, readVarint, varintBytes, writeVarint } from '../varint.ts';
 
 export const SPACE = { key: 0x6b, lease: 0x6c, expiry: 0x65, attached: 0x61 } as const;
 export const TALLY_KEY: Uint8Array = Uint8Array.of(0x74);
@@ -40,10 +40,10 @@ export function encodeRecord({ value, version, lease = 0 }: CoordinationRecord):
 
 /** The value is a view of `bytes`. */
 export function decodeRecord(bytes: Uint8Array): CoordinationRecord {
-  const cursor: Cursor = { bytes, at: 0 };
-  const version = readVarint(cursor);
-  const lease = readVarint(cursor);
-  return { value: bytes.subarray(cursor.at), version, lease: lease === 0 ? undefined : lease };
+  const reader = new ByteReader(bytes);
+  const version = reader.integer();
+  const lease = reader.integer();
+  return { value: reader.bytes(reader.remaining), version, lease: lease === 0 ? undefined : lease };
 }
 
 export function encodeNumbers(...numbers: readonly number[]): Uint8Array {
@@ -54,9 +54,9 @@ export function encodeNumbers(...numbers: readonly number[]): Uint8Array {
 }
 
 export function decodeNumbers(bytes: Uint8Array): number[] {
-  const cursor: Cursor = { bytes, at: 0 };
+  const reader = new ByteReader(bytes);
   const numbers: number[] = [];
-  while (cursor.at < bytes.length) numbers.push(readVarint(cursor));
+  while (reader.remaining > 0) numbers.push(reader.integer());
   return numbers;
 }
 

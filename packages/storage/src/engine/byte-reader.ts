@@ -42,7 +42,8 @@ export class ByteReader {
     for (let scale = 1; ; scale *= 128) {
       const byte = this.u8();
       value += (byte & 0x7f) * scale;
-      if (value > Number.MAX_SAFE_INTEGER) throw this.corrupt('a number is too large');
+      // Negated to reject NaN too, which a long run of 0x80 produces once `scale` overflows.
+      if (!(value <= Number.MAX_SAFE_INTEGER)) throw this.corrupt('a number is too large');
       if (byte < 0x80) return value;
     }
   }

@@ -4,6 +4,8 @@
  *
  * Cost: amortised O(1) per byte; the buffer is reused after `clear`.
  */
+import { grow, writeVarint } from '@ds/arguments';
+
 export class ByteWriter {
   bytes: Uint8Array;
   length = 0;
@@ -19,10 +21,7 @@ export class ByteWriter {
   /** Makes room for `count` more bytes, so that they can be set in place. */
   reserve(count: number): void {
     const needed = this.length + count;
-    if (needed <= this.bytes.length) return;
-    const grown = new Uint8Array(Math.max(needed, this.bytes.length * 2));
-    grown.set(this.bytes.subarray(0, this.length));
-    this.bytes = grown;
+    if (needed > this.bytes.length) this.bytes = grow(this.bytes, needed);
   }
 
   u8(value: number): void {
@@ -44,7 +43,7 @@ export class ByteWriter {
 
   varint(value: number): void {
     this.reserve(8);
-    this.length = setVarint(this.bytes, this.length, value);
+    this.length = writeVarint(this.bytes, this.length, value);
   }
 
   /** Appends `source[start, end)`. */
@@ -108,10 +107,5 @@ export function getU64(bytes: Uint8Array, at: number): number {
 
 /** Writes `value` at `at`, with at most 8 bytes of room; returns the position after it. */
 export function setVarint(bytes: Uint8Array, at: number, value: number): number {
-  let rest = value;
-  let end = at;
-  for (; rest > 0x7fff_ffff; rest = Math.floor(rest / 128)) bytes[end++] = (rest % 128) | 0x80;
-  for (; rest > 0x7f; rest >>>= 7) bytes[end++] = (rest & 0x7f) | 0x80;
-  bytes[end++] = rest;
-  return end;
+  return writeVarint(bytes, at, value);
 }
