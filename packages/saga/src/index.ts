@@ -6,7 +6,7 @@ export {
   type Reaction,
 } from './choreography/choreography.ts';
 export type { Ending, RecordedError, SagaEvent } from './core/history.ts';
-export type { State } from './core/place.ts';
+export type { State } from './core/index-entry.ts';
 export { type SagaOptions, saga } from './definition/builder.ts';
 export { type Progressed, type StepProgress, toMermaid } from './definition/mermaid.ts';
 export type {

@@ -6,12 +6,12 @@ import { type Journal, openJournal } from '@ds/journal';
 import { type CaughtBug, hunt, type SoakOptions } from '@ds/sim';
 import type { Transaction } from '@ds/storage';
 import { Events } from '../src/choreography/events.ts';
-import { Members } from '../src/core/members.ts';
-import type { Place, State } from '../src/core/place.ts';
+import type { IndexState, State } from '../src/core/index-entry.ts';
+import { WorkerLiveness } from '../src/core/worker-liveness.ts';
 import { ActiveRun } from '../src/driver/active-run.ts';
-import { Agenda } from '../src/driver/agenda.ts';
+import { DueSagaScanner } from '../src/driver/due-scanner.ts';
+import { SagaExecutor } from '../src/driver/executor.ts';
 import type { RunIndex } from '../src/driver/run-index.ts';
-import { Workshop } from '../src/driver/workshop.ts';
 import type { SagasOptions } from '../src/index.ts';
 import { runCrashes } from './simulation/crashes.ts';
 import { runEnsemble } from './simulation/ensemble.ts';
@@ -57,33 +57,33 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
   'two who ask for a saga at the same time are each given their own': {
     patch: () =>
-      replaced(Workshop.prototype, 'tell', () => {
-        return function (this: Workshop<Transaction>, id, event) {
+      replaced(SagaExecutor.prototype, 'submit', () => {
+        return function (this: SagaExecutor<Transaction>, id, event) {
           return new ActiveRun(this, id).tell((core) => [event(core)]);
         };
       }),
   },
   'a sleeping saga that was only asked something never wakes up': {
     patch: () =>
-      replaced(Workshop.prototype, 'released', (released) => {
-        return function (this: Workshop<Transaction>, run) {
+      replaced(SagaExecutor.prototype, 'released', (released) => {
+        return function (this: SagaExecutor<Transaction>, run) {
           released.call(this, run, Number.POSITIVE_INFINITY);
         };
       }),
   },
   'sagas that wait for room are forgotten': {
-    patch: () => replaced(Agenda.prototype, 'missed', () => () => {}),
+    patch: () => replaced(DueSagaScanner.prototype, 'missed', () => () => {}),
   },
   'a program takes over the sagas of another one that lives': {
-    patch: () => replaced(Members.prototype, 'keeperOf', () => () => undefined),
+    patch: () => replaced(WorkerLiveness.prototype, 'currentOwnerOf', () => () => undefined),
     isOfTwo: true,
   },
   'nobody inherits the sagas of a program that died': {
-    patch: () => replaced(Members.prototype, 'orphans', () => () => []),
+    patch: () => replaced(WorkerLiveness.prototype, 'orphans', () => () => []),
     isOfTwo: true,
   },
   'who works on a saga is not told that somebody else has written to it': {
-    patch: () => replaced(Workshop.prototype, 'letterAbout', () => () => undefined),
+    patch: () => replaced(SagaExecutor.prototype, 'letterAbout', () => () => undefined),
     isOfTwo: true,
   },
   'a saga that continues as new loses the signals that it has not read': {
@@ -160,7 +160,7 @@ function early({ store, clock }: SagasOptions): Journal {
 
 /** Takes sagas of one state for such that wait for a signal. */
 function misplaced(index: RunIndex<Transaction>, state: State): RunIndex<Transaction> {
-  const change = (place: Place): Place =>
+  const change = (place: IndexState): IndexState =>
     place.state === state ? { state: 'waiting', atMs: 0 } : place;
   return altered(index, {
     move: (tx, id, from, to) => index.move(tx, id, from && change(from), change(to)),

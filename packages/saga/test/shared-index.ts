@@ -1,6 +1,6 @@
 /** An index in a store that several programs reach, as a database would keep it. */
 import type { KeyValueStore, Transaction } from '@ds/storage';
-import type { Place } from '../src/core/place.ts';
+import type { IndexState } from '../src/core/index-entry.ts';
 import { type Entry, type ListOptions, StoreIndex } from '../src/driver/run-index.ts';
 
 const encoder = new TextEncoder();
@@ -14,7 +14,7 @@ export class SharedIndex extends StoreIndex {
     this.#store = store;
   }
 
-  override move(tx: Transaction, id: string, from: Place | undefined, to: Place): void {
+  override move(tx: Transaction, id: string, from: IndexState | undefined, to: IndexState): void {
     super.move(tx, id, from, to);
     tx.put(encoder.encode(`owner of ${id}`), encoder.encode(to.owner ?? ''));
   }

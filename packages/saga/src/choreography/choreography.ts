@@ -90,7 +90,7 @@ export function choreography<Input = void>(
   return new Builder(name, version, timeoutMs, []) as never;
 }
 
-export function isEnsemble(saga: Definition): saga is Ensemble {
+export function isChoreography(saga: Definition): saga is Ensemble {
   return 'services' in saga;
 }
 

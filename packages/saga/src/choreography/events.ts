@@ -10,7 +10,7 @@
  */
 import type { Journal, StreamWrite } from '@ds/journal';
 import type { Definition } from '../definition/steps.ts';
-import { isConflict } from '../driver/histories.ts';
+import { isConflict } from '../driver/history-store.ts';
 import { Refusal } from '../refusal.ts';
 
 export const EVENTS = 'saga-event';

@@ -3,7 +3,7 @@
  * started, each step shows how far it has come.
  */
 import { argument, kind } from '@ds/arguments';
-import { isEnsemble, type Service } from '../choreography/choreography.ts';
+import { isChoreography, type Service } from '../choreography/choreography.ts';
 import { sagaKind } from './builder.ts';
 import type { Definition, Node, Sequence } from './steps.ts';
 
@@ -51,7 +51,7 @@ export function toMermaid(saga: Definition, status?: Progressed): string {
     status === undefined ? { steps: {} } : argument('toMermaid: status', status, progressKind);
   const drawing = new Drawing(steps);
   drawing.line(`start(("${saga.name}"))`);
-  const ends = isEnsemble(saga)
+  const ends = isChoreography(saga)
     ? drawing.services(saga.services, direction === 'backward')
     : drawing.sequence(saga.steps, '', [{ from: 'start', label: '' }]);
   if (ends.length > 0) drawing.line('done((" "))');

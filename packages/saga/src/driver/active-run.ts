@@ -21,17 +21,17 @@
 import type { Clock, Timer } from '@ds/clock';
 import type { StreamWrite } from '@ds/journal';
 import type { Action, Effect } from '../core/actions.ts';
-import { consequenceOf, mostAttempts, ResultError, recorded } from '../core/consequence.ts';
+import { decideOnFailure, maxAttempts, ResultError, recorded } from '../core/failure-policy.ts';
 import type { SagaEvent } from '../core/history.ts';
-import { pass } from '../core/passage.ts';
-import { isSamePlace, type Place, placeOf } from '../core/place.ts';
+import { type IndexState, indexStateOf, isSameIndexState } from '../core/index-entry.ts';
+import { advance } from '../core/internal-transitions.ts';
 import type { RunCore } from '../core/run-core.ts';
 import { recordable } from '../plain.ts';
 import { Refusal } from '../refusal.ts';
 import { Attempt, type AttemptListener } from './attempt.ts';
+import { MAX_TIMER_MS } from './constants.ts';
 import type { Deadlines } from './deadlines.ts';
-import { type Histories, isConflict, isPassing } from './histories.ts';
-import { MAX_TIMER_MS } from './patience.ts';
+import { type HistoryStore, isConflict, isTransient } from './history-store.ts';
 import type { RunIndex } from './run-index.ts';
 import { faultOf, transacting } from './transaction.ts';
 
@@ -43,11 +43,11 @@ export interface Host<Tx> {
   readonly name: string;
   /** True when no further step is to begin. */
   readonly isClosing: boolean;
-  readonly histories: Histories<Tx>;
+  readonly histories: HistoryStore<Tx>;
   readonly index: RunIndex<Tx>;
   readonly deadlines: Deadlines;
   /** All that the saga has told so far is durable. */
-  wrote(core: RunCore, place: Place): void;
+  wrote(core: RunCore, place: IndexState): void;
   /** Tells the program that works on the saga, if it is another one, that there is news. */
   letterAbout(core: RunCore): StreamWrite | undefined;
   /** Whether there is room for one more that runs steps. If not, it is taken up later. */
@@ -77,7 +77,7 @@ export class ActiveRun<Tx> implements AttemptListener {
   #core: RunCore | undefined;
   #version = 0;
   #isStale = false;
-  #place: Place | undefined;
+  #place: IndexState | undefined;
   #news: News[] = [];
   readonly #attempts = new Map<string, Attempt>();
   #timer: Timer | undefined;
@@ -92,7 +92,7 @@ export class ActiveRun<Tx> implements AttemptListener {
   }
 
   /** Where the saga stands; undefined while that is about to change. */
-  get settled(): { readonly core: RunCore; readonly place: Place } | undefined {
+  get settled(): { readonly core: RunCore; readonly place: IndexState } | undefined {
     const [core, place] = [this.#core, this.#place];
     return this.#life === 'idle' && core && place ? { core, place } : undefined;
   }
@@ -148,14 +148,14 @@ export class ActiveRun<Tx> implements AttemptListener {
         this.#isStale = false;
         read = await histories.replay(this.id);
       } catch (error) {
-        if (!isAgain || !isPassing(error) || this.#life !== 'loading') return this.#stop(error);
+        if (!isAgain || !isTransient(error) || this.#life !== 'loading') return this.#stop(error);
         await histories.pause(error);
       }
     }
     if (this.#life !== 'loading') return;
     this.#core = read.core;
     this.#version = read.version;
-    this.#place = placeOf(read.core);
+    this.#place = indexStateOf(read.core);
     this.#life = 'idle';
     this.#turn();
   }
@@ -194,7 +194,7 @@ export class ActiveRun<Tx> implements AttemptListener {
         news.reject?.(error);
       }
     }
-    if (this.#isOwn) events.push(...pass(core, Math.floor(this.#host.clock.now())));
+    if (this.#isOwn) events.push(...advance(core, Math.floor(this.#host.clock.now())));
     if (events.length > 0) return void this.#write(core, events, heard);
     this.#life = 'idle';
     for (const { resolve } of heard) resolve?.();
@@ -203,11 +203,11 @@ export class ActiveRun<Tx> implements AttemptListener {
 
   async #write(core: RunCore, events: readonly SagaEvent[], heard: readonly News[]): Promise<void> {
     const { histories, index } = this.#host;
-    const place = placeOf(core);
+    const place = indexStateOf(core);
     const move = (tx: Tx): void | Promise<void> => index.move(tx, this.id, this.#place, place);
     const options = {
-      with: isSamePlace(place, this.#place) ? undefined : move,
-      letters: this.#letters(core),
+      with: isSameIndexState(place, this.#place) ? undefined : move,
+      notifications: this.#letters(core),
     };
     try {
       this.#version = await histories.append(this.id, this.#version, events, options);
@@ -255,7 +255,7 @@ export class ActiveRun<Tx> implements AttemptListener {
     // Nor is it known whether an append has counted whose answer was lost. The history tells.
     if (this.#life !== 'writing') this.#stop(error);
     else if (isConflict(error)) void this.#load();
-    else if (isPassing(error)) void this.#host.histories.pause(error).then(() => this.#load());
+    else if (isTransient(error)) void this.#host.histories.pause(error).then(() => this.#load());
     else this.#stop(error);
   }
 
@@ -320,7 +320,7 @@ export class ActiveRun<Tx> implements AttemptListener {
 
   #begin(action: Effect): void {
     const { step, attempts } = action;
-    if (attempts < mostAttempts(action, this.#core!.isPastPivot)) {
+    if (attempts < maxAttempts(action, this.#core!.isPastPivot)) {
       const { round } = this.#core!;
       const attempt = new Attempt(this.id, round, action, this.#host.deadlines, this);
       this.#attempts.set(keyOf(round, action), attempt);
@@ -367,12 +367,12 @@ export class ActiveRun<Tx> implements AttemptListener {
     const { histories, index } = this.#host;
     const { do: what, step } = action;
     this.#life = 'writing';
-    let place: Place | undefined;
+    let place: IndexState | undefined;
     const kept = { type: what === 'run' ? 'ended' : 'compensated', step } as const;
     const transaction = transacting<Tx>(action, index.isAsynchronous === true, (tx, result) => {
       // If the commit fails after this, the history is read again.
       core.apply(result === undefined ? kept : { ...kept, result });
-      place = placeOf(core);
+      place = indexStateOf(core);
       const moved = index.move(tx, this.id, this.#place, place);
       // That of an earlier round is not to stay.
       const isKept = result !== undefined || core.round > 1;
@@ -407,7 +407,7 @@ export class ActiveRun<Tx> implements AttemptListener {
     const nowMs = this.#host.clock.now();
     const draw = this.#host.random();
     const isElsewhere = this.#host.index.isAsynchronous;
-    const what = consequenceOf({ action, error, isPastPivot, isElsewhere, nowMs, draw });
+    const what = decideOnFailure({ action, error, isPastPivot, isElsewhere, nowMs, draw });
     const failed = { step, error: recorded(error), ...what };
     if (action.do === 'compensate') return { type: 'compensation-failed', ...failed };
     const refused = error instanceof Refusal ? { refused: true as const } : {};

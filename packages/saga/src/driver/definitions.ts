@@ -6,8 +6,7 @@
  * longer fit.
  */
 import type { Journal } from '@ds/journal';
-import { outlineOf } from '../definition/outline.ts';
-import type { Definition } from '../definition/steps.ts';
+import type { Definition, Node, Sequence } from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
 
 export class Definitions {
@@ -52,18 +51,18 @@ export class Definitions {
 
   /** @throws {SagaError} `SAGA_DEFINITION_CHANGED` */
   async check<Tx>(journal: Journal<Tx>): Promise<void> {
-    for (const each of this.#known.values()) await checkOutline(journal, each);
+    for (const each of this.#known.values()) await checkSignature(journal, each);
   }
 }
 
-async function checkOutline<Tx>(journal: Journal<Tx>, definition: Definition): Promise<void> {
+async function checkSignature<Tx>(journal: Journal<Tx>, definition: Definition): Promise<void> {
   const stream = `saga-outline/${definition.name}/${definition.version}`;
-  const now = outlineOf(definition.steps);
+  const now = signatureOf(definition.steps);
   const record = { type: 'outlined', data: { steps: now }, id: 'outline' };
-  const before = await firstOutline(journal, stream);
+  const before = await storedSignature(journal, stream);
   // Under one id, so that of two programs that begin together one is the first.
   if (before === undefined) await journal.append([{ stream, records: [record] }]);
-  const kept = before ?? (await firstOutline(journal, stream)) ?? now;
+  const kept = before ?? (await storedSignature(journal, stream)) ?? now;
   const difference = differenceOf(kept, now);
   if (difference === '') return;
   const title = titleOf(definition);
@@ -72,7 +71,7 @@ async function checkOutline<Tx>(journal: Journal<Tx>, definition: Definition): P
   throw new SagaError('SAGA_DEFINITION_CHANGED', message);
 }
 
-async function firstOutline<Tx>(
+async function storedSignature<Tx>(
   journal: Journal<Tx>,
   stream: string,
 ): Promise<readonly string[] | undefined> {
@@ -97,4 +96,38 @@ export function differenceOf(before: readonly string[], after: readonly string[]
 
 function titleOf({ name, version }: Pick<Definition, 'name' | 'version'>): string {
   return `saga '${name}' version ${version}`;
+}
+
+/**
+ * The steps of a saga as lines of text: the structure that its histories depend on. Functions,
+ * timeouts and retry policies are not part of it, and may change within a version.
+ */
+function signatureOf(steps: Sequence, indent = ''): string[] {
+  return steps.flatMap((node) => [indent + lineOf(node), ...innerLines(node, `${indent}  `)]);
+}
+
+function innerLines(node: Node, indent: string): string[] {
+  if (node.kind === 'saga') return signatureOf(node.steps, indent);
+  if (node.kind !== 'parallel' && node.kind !== 'choice') return [];
+  return Object.entries(node.branches).flatMap(([name, branch]) => {
+    return [`${indent}branch ${name}`, ...signatureOf(branch, `${indent}  `)];
+  });
+}
+
+function lineOf(node: Node): string {
+  switch (node.kind) {
+    case 'parallel':
+      return 'parallel';
+    case 'step':
+    case 'transaction': {
+      const title = `${node.isPivot ? 'pivot' : node.kind} ${node.name}`;
+      return node.compensate ? `${title}, can be undone` : title;
+    }
+    case 'signal':
+      return `signal ${node.name}${node.timeoutMs === undefined ? '' : ', with a timeout'}`;
+    case 'again':
+      return node.name;
+    default:
+      return `${node.kind} ${node.name}`;
+  }
 }

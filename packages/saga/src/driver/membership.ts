@@ -1,12 +1,12 @@
 /**
  * This program among those that share the journal: it says that it is alive, hears of the others,
- * and inherits the sagas of those that are not. See `core/members.ts`.
+ * and inherits the sagas of those that are not. See `core/worker-liveness.ts`.
  */
 import type { Clock, Timer } from '@ds/clock';
 import type { Journal, Recorded, StreamWrite } from '@ds/journal';
-import { type MemberEvent, Members } from '../core/members.ts';
-import { isConflict } from './histories.ts';
-import { RETRY_MS } from './patience.ts';
+import { type MemberEvent, WorkerLiveness } from '../core/worker-liveness.ts';
+import { RETRY_MS } from './constants.ts';
+import { isConflict } from './history-store.ts';
 
 export interface MembershipOptions<Tx> {
   readonly journal: Journal<Tx>;
@@ -35,7 +35,7 @@ const CLEAR_EVERY = 30;
 export class Membership<Tx> {
   readonly #options: MembershipOptions<Tx>;
   readonly #closing = new AbortController();
-  #members: Members;
+  #members: WorkerLiveness;
   /** When each program has last said that it is alive. */
   readonly #heardAtMs = new Map<string, number>();
   #names = '';
@@ -45,7 +45,7 @@ export class Membership<Tx> {
 
   constructor(options: MembershipOptions<Tx>) {
     this.#options = options;
-    this.#members = new Members('', options.sagas);
+    this.#members = new WorkerLiveness('', options.sagas);
   }
 
   get name(): string {
@@ -67,13 +67,13 @@ export class Membership<Tx> {
   }
 
   /** Another program that looks after the sagas of this one; undefined when there is none. */
-  keeperOf(owner: string | undefined): string | undefined {
-    const keeper = owner === undefined ? undefined : this.#members.keeperOf(owner);
+  currentOwnerOf(owner: string | undefined): string | undefined {
+    const keeper = owner === undefined ? undefined : this.#members.currentOwnerOf(owner);
     return keeper === this.name ? undefined : keeper;
   }
 
   /** To be appended together with what was added to the saga. */
-  letterTo(keeper: string, id: string): StreamWrite {
+  notificationFor(keeper: string, id: string): StreamWrite {
     const records = [{ type: 'told', data: { id } }];
     return { stream: streamOf(keeper), expectedVersion: 'exists', records };
   }
@@ -102,7 +102,7 @@ export class Membership<Tx> {
 
   async #enrol(): Promise<void> {
     const { newName, sagas } = this.#options;
-    this.#members = new Members(await newName(), sagas);
+    this.#members = new WorkerLiveness(await newName(), sagas);
     await this.#say({ type: 'joined', sagas }, 0);
   }
 
@@ -148,7 +148,7 @@ export class Membership<Tx> {
       try {
         if (this.#members.isDisplaced) await this.#enrol();
         // From the beginning: there is little, and what is known may have a gap.
-        else this.#members = new Members(this.name, sagas);
+        else this.#members = new WorkerLiveness(this.name, sagas);
         for await (const page of journal.read({ category: CATEGORY, follow: true, signal })) {
           for (const record of page) this.#hear(record);
           if (!this.#members.hasJoined) continue;

@@ -11,17 +11,17 @@ import {
 import { type Clock, systemClock } from '@ds/clock';
 import { type Journal, openJournal } from '@ds/journal';
 import type { KeyValueStore, Transaction } from '@ds/storage';
-import { isEnsemble } from '../choreography/choreography.ts';
+import { isChoreography } from '../choreography/choreography.ts';
 import { Events } from '../choreography/events.ts';
 import { Listeners } from '../choreography/listeners.ts';
 import { type SagaRules, sagaRules } from '../core/rules.ts';
 import { sagaKind } from '../definition/builder.ts';
 import type { Definition } from '../definition/steps.ts';
 import { Definitions } from './definitions.ts';
-import { Histories } from './histories.ts';
+import { SagaExecutor } from './executor.ts';
+import { HistoryStore } from './history-store.ts';
 import { type RunIndex, StoreIndex } from './run-index.ts';
 import { Sagas } from './sagas.ts';
-import { Workshop } from './workshop.ts';
 
 export interface SagasOptions<Tx = Transaction> {
   /**
@@ -99,7 +99,7 @@ export async function openWith<Tx>(
   const given = checkOptions('openSagas', options as SagasOptions, SAGAS_FIELDS);
   const { store, sagas, clock = systemClock, random = Math.random } = given;
   const { maxRunning = 1_000, keepEndedMs = 30 * 86_400_000, leaseMs = 15_000 } = given;
-  const ensembles = sagas.filter(isEnsemble);
+  const ensembles = sagas.filter(isChoreography);
   const definitions = new Definitions(sagas.flatMap((each) => partsOf(each, () => journal)));
   if (store === undefined && (given.journal === undefined || given.index === undefined)) {
     throw new TypeError('openSagas needs a store, or a journal and an index');
@@ -112,12 +112,12 @@ export async function openWith<Tx>(
   inUse.add(journal);
   const index = given.index ?? new StoreIndex(store!);
   const services = new Set(ensembles.flatMap((each) => each.services.map(({ name }) => name)));
-  const histories = new Histories({ journal, index, definitions, clock, rules, services });
+  const histories = new HistoryStore({ journal, index, definitions, clock, rules, services });
   const shared = store ? undefined : { journal, leaseMs, sagas: definitions.titles };
   const limits = { maxRunning, keepEndedMs };
-  const workshop = new Workshop({ histories, index, clock, random, ...limits, shared });
+  const executor = new SagaExecutor({ histories, index, clock, random, ...limits, shared });
   let listeners: Listeners<Transaction> | undefined;
-  const opened = new Sagas(workshop, definitions, index, async () => {
+  const opened = new Sagas(executor, definitions, index, async () => {
     await listeners?.close();
     inUse.delete(journal);
     if (given.journal === undefined) await journal.close();
@@ -125,11 +125,11 @@ export async function openWith<Tx>(
   });
   try {
     await definitions.check(journal);
-    await workshop.open();
+    await executor.open();
     const onTrouble = (error: unknown): void => {
-      histories.trouble = error;
+      histories.lastError = error;
     };
-    const tell = workshop.tell.bind(workshop);
+    const tell = executor.submit.bind(executor);
     listeners = new Listeners({ ensembles, journal, clock, sagas: opened, tell, onTrouble });
   } catch (error) {
     await opened.close();
@@ -155,7 +155,7 @@ function checkJournal({ journal, store }: SagasOptions): void {
 
 /** A choreography is a saga for the whole, and one for each service that this program runs. */
 function partsOf(saga: Definition, journal: () => Journal): readonly Definition[] {
-  if (!isEnsemble(saga)) return [saga];
+  if (!isChoreography(saga)) return [saga];
   const events = new Events(journal, saga);
   const own = saga.services.filter(({ reaction }) => reaction !== undefined);
   return [saga.whole(events), ...own.map((service) => saga.part(service, events))];

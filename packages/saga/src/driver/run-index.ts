@@ -6,9 +6,9 @@
  * sleeper is to read one key, however many there are.
  */
 import type { KeyValueStore, Transaction } from '@ds/storage';
-import { type Place, STATES, type State } from '../core/place.ts';
+import { type IndexState, STATES, type State } from '../core/index-entry.ts';
 
-export interface Entry extends Place {
+export interface Entry extends IndexState {
   readonly id: string;
 }
 
@@ -34,7 +34,7 @@ export interface RunIndex<Tx> {
    * Called within the commit of what has happened to the saga.
    * @param from where it stood; undefined when it has just begun
    */
-  move(tx: Tx, id: string, from: Place | undefined, to: Place): void | Promise<void>;
+  move(tx: Tx, id: string, from: IndexState | undefined, to: IndexState): void | Promise<void>;
   /** Forgets a saga that has ended, and what its transactions have returned. */
   remove(entry: Entry): Promise<void>;
   /**
@@ -71,7 +71,7 @@ export class StoreIndex implements RunIndex<Transaction> {
     this.#store = store;
   }
 
-  move(tx: Transaction, id: string, from: Place | undefined, to: Place): void {
+  move(tx: Transaction, id: string, from: IndexState | undefined, to: IndexState): void {
     if (from) tx.delete(entryKey(from, id));
     tx.put(entryKey(to, id), EMPTY);
   }
@@ -117,7 +117,7 @@ function key(text: string): Uint8Array {
   return bytes;
 }
 
-function entryKey({ state, atMs }: Place, id: string): Uint8Array {
+function entryKey({ state, atMs }: IndexState, id: string): Uint8Array {
   const name = encoder.encode(id);
   const bytes = new Uint8Array(ID_AT + name.length);
   const high = Math.floor(atMs / TWO_TO_32);

@@ -2,7 +2,7 @@
 import { argument, kind } from '@ds/arguments';
 import type { Action } from '../core/actions.ts';
 import type { Ending, RecordedError, SagaEvent } from '../core/history.ts';
-import { placeOf, type State } from '../core/place.ts';
+import { indexStateOf, type State } from '../core/index-entry.ts';
 import { RunCore } from '../core/run-core.ts';
 import { sagaKind } from '../definition/builder.ts';
 import type { StepProgress } from '../definition/mermaid.ts';
@@ -38,7 +38,7 @@ export function statusOf(core: RunCore): RunStatus {
     id,
     saga: definition.name,
     version: definition.version,
-    state: placeOf(core).state,
+    state: indexStateOf(core).state,
     ...{ direction, ending, cause, round, startedAtMs, input, results },
     steps: progressOf(core),
     parked: core.next().flatMap((each) => {

@@ -15,8 +15,8 @@ import {
 import type { Transaction } from '@ds/storage';
 import { ACT } from '../choreography/choreography.ts';
 import type { SagaEvent } from '../core/history.ts';
-import { stepsIn } from '../core/passage.ts';
-import type { State } from '../core/place.ts';
+import type { State } from '../core/index-entry.ts';
+import { stepsIn } from '../core/internal-transitions.ts';
 import type { RunCore } from '../core/run-core.ts';
 import { sagaKind } from '../definition/builder.ts';
 import type { Typed } from '../definition/saga.ts';
@@ -24,10 +24,10 @@ import { type Definition, isEndless, type SignalNode } from '../definition/steps
 import { SagaError } from '../errors.ts';
 import { atOnce, isSame, recordable } from '../plain.ts';
 import type { Definitions } from './definitions.ts';
+import type { SagaExecutor } from './executor.ts';
 import type { Entry, RunIndex } from './run-index.ts';
 import { type RunStatus, statusOf } from './run-status.ts';
 import { type NextTime, Schedule } from './schedule.ts';
-import type { Workshop } from './workshop.ts';
 
 /** A saga that was started. */
 export interface Run<Results> {
@@ -102,7 +102,7 @@ const LIST: Fields<ListOptions> = {
 
 /** See `openSagas`. */
 export class Sagas<Tx = Transaction> implements AsyncDisposable {
-  readonly #workshop: Workshop<Tx>;
+  readonly #executor: SagaExecutor<Tx>;
   readonly #definitions: Definitions;
   readonly #index: RunIndex<Tx>;
   readonly #release: () => Promise<void>;
@@ -110,12 +110,12 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   #closing: Promise<void> | undefined;
 
   constructor(
-    workshop: Workshop<Tx>,
+    executor: SagaExecutor<Tx>,
     definitions: Definitions,
     index: RunIndex<Tx>,
     release: () => Promise<void>,
   ) {
-    this.#workshop = workshop;
+    this.#executor = executor;
     this.#definitions = definitions;
     this.#index = index;
     this.#release = release;
@@ -138,10 +138,10 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     this.#checkOpen();
     const { name, version } = saga;
     const definition = this.#definitions.get(name, version, id);
-    const atMs = Math.floor(this.#workshop.clock.now());
-    const by = this.#workshop.name;
+    const atMs = Math.floor(this.#executor.clock.now());
+    const by = this.#executor.name;
     const started: SagaEvent = { type: 'started', saga: name, version, input: copy, atMs, by };
-    const isNew = await this.#workshop.begin(definition, id, started);
+    const isNew = await this.#executor.begin(definition, id, started);
     if (!isNew) await this.#checkSame(id, definition, copy);
     return { id, result: (options?: WaitOptions) => this.result(id, options) as never };
   }
@@ -174,10 +174,10 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
         if ((error as SagaError).code !== 'SAGA_ID_TAKEN') throw error;
       }
     };
-    const { clock, histories } = this.#workshop;
+    const { clock, histories } = this.#executor;
     const sinceMs = await histories.scheduledSince(name);
     const onTrouble = (error: unknown): void => {
-      histories.trouble = error;
+      histories.lastError = error;
     };
     const schedule = new Schedule({ clock, next, sinceMs, start, onTrouble });
     this.#checkOpen();
@@ -191,7 +191,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
 
   async #checkSame(id: string, definition: Definition, input: unknown): Promise<void> {
     const { name, version, steps } = definition;
-    for await (const { event } of this.#workshop.histories.read(id)) {
+    for await (const { event } of this.#executor.histories.read(id)) {
       if (event.type !== 'started' || event.saga !== name) break;
       const { firstInput = event.input } = event;
       // One that continues as new takes the newest version by itself.
@@ -211,7 +211,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     argument('result: the id', id, idKind);
     const { signal } = checkOptions('result', options, WAIT);
     this.#checkOpen();
-    return this.#workshop.result(id, signal);
+    return this.#executor.result(id, signal);
   }
 
   /**
@@ -275,12 +275,12 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   /** For an operator: ends a parked saga as it is, with nothing more done or undone. */
   async giveUp(id: string, reason = 'an operator gave it up'): Promise<void> {
     argument('giveUp: the reason', reason, text);
-    const atMs = Math.floor(this.#workshop.clock.now());
+    const atMs = Math.floor(this.#executor.clock.now());
     const event = { type: 'abandoned', reason, atMs } as const;
     try {
       await this.#answer('giveUp', id, () => event);
     } catch (error) {
-      const isLeft = error instanceof SagaError && (await this.#workshop.giveUpStranded(id, event));
+      const isLeft = error instanceof SagaError && (await this.#executor.giveUpStranded(id, event));
       if (!isLeft) throw error;
     }
   }
@@ -290,7 +290,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     argument('show: the id', id, idKind);
     this.#checkOpen();
     // Not from memory: another program may have gone on with it.
-    return statusOf((await this.#workshop.histories.replay(id)).core);
+    return statusOf((await this.#executor.histories.replay(id)).core);
   }
 
   /** All that has happened to a saga, or what is new of it. */
@@ -298,7 +298,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     argument('history: the id', id, idKind);
     const { after = 0 } = checkOptions('history', options, { after: wholeNumber(0) });
     this.#checkOpen();
-    for await (const { event, record } of this.#workshop.histories.read(id, after)) {
+    for await (const { event, record } of this.#executor.histories.read(id, after)) {
       yield { ...event, number: record.version, recordedAt: record.recordedAt };
     }
   }
@@ -312,8 +312,8 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
 
   /** For people and tests. `trouble`: why histories cannot be written at the moment. */
   status(): { readonly running: number; readonly trouble: unknown } {
-    const { running, histories } = this.#workshop;
-    return { running, trouble: histories.trouble };
+    const { running, histories } = this.#executor;
+    return { running, trouble: histories.lastError };
   }
 
   /**
@@ -323,7 +323,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   async close(options?: CloseOptions): Promise<void> {
     const { graceMs = 5_000 } = checkOptions('close', options, { graceMs: number(0) });
     for (const schedule of this.#schedules) schedule.stop();
-    this.#closing ??= this.#workshop.close(graceMs).then(this.#release);
+    this.#closing ??= this.#executor.close(graceMs).then(this.#release);
     await this.#closing;
   }
 
@@ -343,7 +343,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     argument(`${who}: the id`, id, idKind);
     this.#checkOpen();
     try {
-      await this.#workshop.tell(id, event);
+      await this.#executor.submit(id, event);
     } catch (error) {
       const isLate = error instanceof SagaError && error.code === 'SAGA_HISTORY_MISMATCH';
       throw isLate ? new SagaError('SAGA_NOT_POSSIBLE', error.message, { id }) : error;

@@ -3,7 +3,7 @@
  * happens to the program, and nothing has to be remembered but when the schedule began.
  */
 import type { Clock, Timer } from '@ds/clock';
-import { MAX_TIMER_MS, RETRY_MS } from './patience.ts';
+import { MAX_TIMER_MS, RETRY_MS } from './constants.ts';
 
 /** The first time after `afterMs`, by the wall clock; null when there is none. */
 export type NextTime = (afterMs: number) => number | Date | null | undefined;

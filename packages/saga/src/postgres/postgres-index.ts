@@ -7,7 +7,7 @@
  */
 import { type Kind, kind } from '@ds/arguments';
 import type { PostgresClient, PostgresPool } from '@ds/journal/postgres';
-import type { Place } from '../core/place.ts';
+import type { IndexState } from '../core/index-entry.ts';
 import type { Entry, ListOptions, RunIndex } from '../driver/run-index.ts';
 
 export const schemaName: Kind<string> = kind(
@@ -64,7 +64,7 @@ class PostgresIndex implements RunIndex<PostgresClient> {
   }
 
   /** Those of one transaction that come in the same turn share a statement. */
-  move(tx: PostgresClient, id: string, _: Place | undefined, to: Place): Promise<void> {
+  move(tx: PostgresClient, id: string, _: IndexState | undefined, to: IndexState): Promise<void> {
     let moving = this.#moving.get(tx);
     if (moving === undefined) {
       const moves: Entry[] = [];

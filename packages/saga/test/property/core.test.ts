@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Action } from '../../src/core/actions.ts';
 import type { SagaEvent } from '../../src/core/history.ts';
-import { pass } from '../../src/core/passage.ts';
+import { advance } from '../../src/core/internal-transitions.ts';
 import { RunCore } from '../../src/core/run-core.ts';
 import { build, drawPlan, wayOf } from '../simulation/plan.ts';
 
@@ -56,7 +56,7 @@ it('whatever comes of its steps, a saga ends, in order, and as its history says'
     const begun = new Set<string>();
     while (core.ending === undefined) {
       expect(history.length).toBeLessThan(2_000);
-      history.push(...pass(core, 1));
+      history.push(...advance(core, 1));
       const actions = core.next();
       for (const action of actions) {
         if (action.do !== 'run') continue;

@@ -19,7 +19,7 @@ interface Waiting<Tx> {
 /** More would be too long for one statement, if each saga wrote what a saga may at most. */
 const MAX_GROUP = 200;
 
-export class SharedCommits<Tx> {
+export class GroupCommit<Tx> {
   readonly #journal: Journal<Tx>;
   #waiting: Waiting<Tx>[] = [];
   #isBusy = false;

@@ -12,7 +12,7 @@ export type State = 'ready' | 'asleep' | 'waiting' | 'parked' | 'ended';
 
 export const STATES: readonly State[] = ['ready', 'asleep', 'waiting', 'parked', 'ended'];
 
-export interface Place {
+export interface IndexState {
   readonly state: State;
   /** When it started, is to wake up, or ended; 0 where that does not matter. */
   readonly atMs: number;
@@ -21,7 +21,7 @@ export interface Place {
 }
 
 /** A parked step holds up the sleeps of other branches, too: an operator is to look at it first. */
-export function placeOf(core: RunCore): Place {
+export function indexStateOf(core: RunCore): IndexState {
   const { owner } = core;
   if (core.ending !== undefined) return { state: 'ended', atMs: core.endedAtMs, owner };
   let atMs = Number.POSITIVE_INFINITY;
@@ -38,6 +38,6 @@ export function placeOf(core: RunCore): Place {
     : { state: 'waiting', atMs: 0, owner };
 }
 
-export function isSamePlace(a: Place | undefined, b: Place | undefined): boolean {
+export function isSameIndexState(a: IndexState | undefined, b: IndexState | undefined): boolean {
   return a?.state === b?.state && a?.atMs === b?.atMs && a?.owner === b?.owner;
 }

@@ -1,9 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { type MemberEvent, Members } from '../../src/core/members.ts';
+import { type MemberEvent, WorkerLiveness } from '../../src/core/worker-liveness.ts';
 
 /** What a program makes of the journal, in which each line is who speaks and what. */
-function heard(sagas: readonly string[], ...lines: readonly [string, MemberEvent][]): Members {
-  const members = new Members('me', sagas);
+function heard(
+  sagas: readonly string[],
+  ...lines: readonly [string, MemberEvent][]
+): WorkerLiveness {
+  const members = new WorkerLiveness('me', sagas);
   const versions = new Map<string, number>();
   for (const [name, event] of [['me', { type: 'joined', sagas }] as const, ...lines]) {
     const version = (versions.get(name) ?? 0) + 1;
@@ -17,7 +20,7 @@ const joined: [string, MemberEvent] = ['other', { type: 'joined', sagas: ['order
 const times = (count: number): [string, MemberEvent][] => {
   return Array.from({ length: count }, () => ['me', { type: 'alive' }]);
 };
-const orphansOf = (members: Members): string[] => members.orphans().map(({ name }) => name);
+const orphansOf = (members: WorkerLiveness): string[] => members.orphans().map(({ name }) => name);
 
 describe('a program that shares a journal', () => {
   it('inherits from one that was silent while it has spoken itself for a lease', () => {
@@ -35,7 +38,7 @@ describe('a program that shares a journal', () => {
     const mine: [string, MemberEvent] = ['other', { type: 'inherited', by: 'me' }];
     const members = heard(['order 2'], joined, left, mine);
     expect([orphansOf(members), members.names]).toEqual([[], ['me', 'other']]);
-    expect(members.keeperOf('other')).toBe('me');
+    expect(members.currentOwnerOf('other')).toBe('me');
   });
 
   it('leaves sagas that it does not know to one that does, for a while', () => {

@@ -7,14 +7,14 @@ import { duration } from '../definition/builder.ts';
 import type { Node, Sequence } from '../definition/steps.ts';
 import { atOnce, recordable } from '../plain.ts';
 import type { Action } from './actions.ts';
-import { consequenceOf, recorded } from './consequence.ts';
+import { decideOnFailure, recorded } from './failure-policy.ts';
 import type { SagaEvent } from './history.ts';
 import type { RunCore } from './run-core.ts';
 
 type Begin = Extract<Action, { readonly do: 'begin' }>;
 
 /** Takes the saga as far as it gets without an effect; returns what has happened on the way. */
-export function pass(core: RunCore, nowMs: number): SagaEvent[] {
+export function advance(core: RunCore, nowMs: number): SagaEvent[] {
   const events: SagaEvent[] = [];
   for (;;) {
     let event: SagaEvent | undefined;
@@ -62,7 +62,7 @@ function begin(action: Begin, core: RunCore, nowMs: number): SagaEvent {
     const name = node.kind === 'parallel' ? '' : node.name;
     const { message } = recorded(error);
     const described = { name: 'Error', message: `${node.kind} '${name}' failed: ${message}` };
-    return { type: 'failed', step, error: described, ...consequenceOf(failure) };
+    return { type: 'failed', step, error: described, ...decideOnFailure(failure) };
   }
 }
 

@@ -11,12 +11,12 @@ import { RunCore } from '../core/run-core.ts';
 import type { Definition } from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
 import { frozenCopy } from '../plain.ts';
+import { RETRY_MS } from './constants.ts';
 import type { Definitions } from './definitions.ts';
-import { RETRY_MS } from './patience.ts';
+import { GroupCommit, type Together } from './group-commit.ts';
 import type { RunIndex } from './run-index.ts';
-import { SharedCommits, type Together } from './shared-commits.ts';
 
-export interface HistoriesOptions<Tx> {
+export interface HistoryStoreOptions<Tx> {
   readonly journal: Journal<Tx>;
   readonly index: RunIndex<Tx>;
   readonly definitions: Definitions;
@@ -31,7 +31,7 @@ export interface TogetherWith<Tx> {
   /** What it throws, the append rejects with. */
   readonly with?: Together<Tx> | undefined;
   /** What others are told by it. */
-  readonly letters?: readonly StreamWrite[] | undefined;
+  readonly notifications?: readonly StreamWrite[] | undefined;
   /** Whether `with` must not be called a second time, should the journal be away. */
   readonly once?: boolean | undefined;
 }
@@ -39,24 +39,24 @@ export interface TogetherWith<Tx> {
 const IDLE = 'saga-idle';
 
 /** One event, and where it lies. */
-export interface Lived {
+export interface RecordedEvent {
   readonly event: SagaEvent;
   readonly record: Recorded;
 }
 
-export class Histories<Tx> {
+export class HistoryStore<Tx> {
   /** What the journal said last, if it does not take what has happened. */
-  trouble: unknown;
+  lastError: unknown;
   /** Nobody waits any more: what the journal does not take now is given up. */
   isClosed = false;
-  readonly #options: HistoriesOptions<Tx>;
+  readonly #options: HistoryStoreOptions<Tx>;
   /** An embedded journal has them itself. */
-  readonly #commits: SharedCommits<Tx> | undefined;
+  readonly #commits: GroupCommit<Tx> | undefined;
 
-  constructor(options: HistoriesOptions<Tx>) {
+  constructor(options: HistoryStoreOptions<Tx>) {
     this.#options = options;
     const { journal, index } = options;
-    this.#commits = index.isAsynchronous ? new SharedCommits(journal) : undefined;
+    this.#commits = index.isAsynchronous ? new GroupCommit(journal) : undefined;
   }
 
   /** A saga to which nothing has happened yet. */
@@ -96,7 +96,7 @@ export class Histories<Tx> {
     id: string,
     version: number,
     events: readonly SagaEvent[],
-    { with: together, letters = [], once = false }: TogetherWith<Tx> = {},
+    { with: together, notifications = [], once = false }: TogetherWith<Tx> = {},
   ): Promise<number> {
     const records = events.map(({ type, ...data }) => ({ type, data }));
     const write = { stream: streamOf(id), expectedVersion: version, records };
@@ -110,16 +110,16 @@ export class Histories<Tx> {
     const change = together && withIt;
     for (;;) {
       try {
-        const commits = letters.length > 0 || once ? undefined : this.#commits;
+        const commits = notifications.length > 0 || once ? undefined : this.#commits;
         const newVersion = commits
           ? await commits.append(write, change)
-          : await this.#appendAlone([write, ...letters], change);
-        this.trouble = undefined;
+          : await this.#appendAlone([write, ...notifications], change);
+        this.lastError = undefined;
         const start = events.findIndex(({ type }) => type === 'started');
         if (start >= 0 && version + start > 0) this.#clearBefore(id, version + start + 1);
         return newVersion;
       } catch (error) {
-        if (isRefused || once || this.isClosed || !isPassing(error)) throw error;
+        if (isRefused || once || this.isClosed || !isTransient(error)) throw error;
         await this.pause(error);
       }
     }
@@ -138,8 +138,8 @@ export class Histories<Tx> {
   }
 
   /** Waits before something is tried again that this has kept from happening. */
-  pause(trouble: unknown): Promise<void> {
-    this.trouble = trouble;
+  pause(error: unknown): Promise<void> {
+    this.lastError = error;
     return new Promise((resolve) => this.#options.clock.setTimer(RETRY_MS, resolve));
   }
 
@@ -177,14 +177,14 @@ export class Histories<Tx> {
    * All that has happened to a saga; where it has continued as new, since then.
    * @param after leaves out so many events; where there are fewer, it is another saga by now
    */
-  async *read(id: string, after = 0): AsyncGenerator<Lived> {
+  async *read(id: string, after = 0): AsyncGenerator<RecordedEvent> {
     let seen = after;
     const options = { stream: streamOf(id), ...(after > 0 && { after }) };
     try {
       for await (const page of this.#options.journal.read(options)) {
         for (const record of page) {
           seen = record.version;
-          yield await this.#lived(id, record);
+          yield await this.#decode(id, record);
         }
       }
     } catch (error) {
@@ -222,7 +222,7 @@ export class Histories<Tx> {
       try {
         for await (const page of this.#options.journal.read(options)) {
           for (const record of page) {
-            const { event } = await this.#lived(id, record);
+            const { event } = await this.#decode(id, record);
             core = this.#apply(core, event, id);
           }
           yield core!;
@@ -243,7 +243,7 @@ export class Histories<Tx> {
     return next;
   }
 
-  async #lived(id: string, record: Recorded): Promise<Lived> {
+  async #decode(id: string, record: Recorded): Promise<RecordedEvent> {
     const event = { type: record.type, ...(record.data as object) } as SagaEvent;
     const isKept = event.type === 'ended' && event.kept;
     const result = isKept ? { result: await this.#options.index.result(id, event.step) } : {};
@@ -273,7 +273,7 @@ function isRemoved(error: unknown): boolean {
 }
 
 /** Worth trying again: a full disk, or whatever comes between a program and its database. */
-export function isPassing(error: unknown): boolean {
+export function isTransient(error: unknown): boolean {
   if (error instanceof JournalError) {
     // An engine that has failed stays so until it is opened again; a database comes back.
     const isAway = error.code === 'JOURNAL_FAILED' && !(error.cause instanceof StorageError);

@@ -7,10 +7,10 @@
  * saga is looked at once for each time that it had to wait, however many there are.
  */
 import type { Clock, Timer } from '@ds/clock';
-import { MAX_TIMER_MS, RETRY_MS } from './patience.ts';
+import { MAX_TIMER_MS, RETRY_MS } from './constants.ts';
 import type { Entry, RunIndex } from './run-index.ts';
 
-export interface AgendaOptions<Tx> {
+export interface DueSagaScannerOptions<Tx> {
   readonly index: RunIndex<Tx>;
   readonly clock: Clock;
   /** The programs whose sagas count; undefined for all. */
@@ -19,15 +19,15 @@ export interface AgendaOptions<Tx> {
   readonly room: () => number;
   readonly isWorkedOn: (id: string) => boolean;
   /** Resolves when the saga takes up room, or has turned out to need none. */
-  readonly takeUp: (entry: Entry) => Promise<void>;
+  readonly resume: (entry: Entry) => Promise<void>;
   readonly onTrouble: (error: unknown) => void;
 }
 
 /** Entries that are read in one go. */
 const PAGE = 1_000;
 
-export class Agenda<Tx> {
-  readonly #options: AgendaOptions<Tx>;
+export class DueSagaScanner<Tx> {
+  readonly #options: DueSagaScannerOptions<Tx>;
   /** The way through the index, as far as it has come. */
   #way: AsyncIterator<Entry> | undefined;
   #hasMissed = true;
@@ -36,7 +36,7 @@ export class Agenda<Tx> {
   #wakeAtMs = Number.POSITIVE_INFINITY;
   #isClosed = false;
 
-  constructor(options: AgendaOptions<Tx>) {
+  constructor(options: DueSagaScannerOptions<Tx>) {
     this.#options = options;
   }
 
@@ -101,10 +101,10 @@ export class Agenda<Tx> {
   }
 
   async #fill(): Promise<void> {
-    const { room, takeUp } = this.#options;
+    const { room, resume } = this.#options;
     try {
       while (this.#isWorthALook()) {
-        await Promise.all((await this.#next(room())).map(takeUp));
+        await Promise.all((await this.#next(room())).map(resume));
       }
     } catch (error) {
       this.#way = undefined;

@@ -45,7 +45,7 @@ const MISSED = 4;
  */
 const LONG_MISSED = 4 * MISSED;
 
-export class Members {
+export class WorkerLiveness {
   readonly self: string;
   readonly #sagas: ReadonlySet<string>;
   readonly #members = new Map<string, Member>();
@@ -101,7 +101,7 @@ export class Members {
   }
 
   /** Who looks after the sagas of this program; undefined when nobody does. */
-  keeperOf(name: string): string | undefined {
+  currentOwnerOf(name: string): string | undefined {
     const keeper = this.#members.get(name)?.heir ?? name;
     return this.#isAlive(keeper) ? keeper : undefined;
   }
@@ -109,7 +109,7 @@ export class Members {
   /** Those whose sagas nobody looks after, and this program can. */
   orphans(): readonly { readonly name: string; readonly version: number }[] {
     return [...this.#members.values()].filter(({ name, heardAt, heir, sagas }) => {
-      if (this.keeperOf(name) !== undefined) return false;
+      if (this.currentOwnerOf(name) !== undefined) return false;
       const lastHeardAt = Math.max(heardAt, this.#members.get(heir ?? name)?.heardAt ?? 0);
       const isLost = this.#spoken - lastHeardAt >= LONG_MISSED;
       return isLost || sagas.every((saga) => this.#sagas.has(saga));

@@ -25,7 +25,7 @@ export interface Failure {
   readonly draw: number;
 }
 
-export function consequenceOf(failure: Failure): Consequence {
+export function decideOnFailure(failure: Failure): Consequence {
   const { action, error, isPastPivot, isElsewhere, nowMs, draw } = failure;
   if (action.do === 'settle') return { verdict: 'compensate' };
   const canTurnBack = action.do !== 'compensate' && !isPastPivot;
@@ -35,7 +35,7 @@ export function consequenceOf(failure: Failure): Consequence {
   }
   const { node, attempts } = action;
   const policy: RetryPolicy = action.do === 'run' ? node.retry : {};
-  if (attempts + 1 < mostAttempts(action, isPastPivot, isElsewhere) && isWorthIt(policy, error)) {
+  if (attempts + 1 < maxAttempts(action, isPastPivot, isElsewhere) && isWorthIt(policy, error)) {
     const { initialMs = INITIAL_MS, maxMs = MAX_MS } = policy;
     const boundMs = exponentialMs(initialMs, maxMs, 2, attempts);
     return { verdict: 'retry', atMs: Math.ceil(nowMs + fullJitterMs(boundMs, draw)) };
@@ -45,7 +45,7 @@ export function consequenceOf(failure: Failure): Consequence {
 }
 
 /** How often this is tried at most, those attempts included that a crash has cut off. */
-export function mostAttempts(action: Effect, isPastPivot: boolean, isElsewhere = false): number {
+export function maxAttempts(action: Effect, isPastPivot: boolean, isElsewhere = false): number {
   const { node } = action;
   if (action.do === 'compensate') return PERSISTENT_ATTEMPTS;
   const canTurnBack = !isPastPivot && !node.isPivot;

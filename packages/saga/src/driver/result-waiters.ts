@@ -3,22 +3,22 @@
  * Otherwise its history is followed for them: another program may bring it to its end.
  */
 import { offAbort, onAbort } from '@ds/arguments';
-import { type Place, placeOf } from '../core/place.ts';
+import { type IndexState, indexStateOf } from '../core/index-entry.ts';
 import type { RunCore } from '../core/run-core.ts';
 import { SagaError } from '../errors.ts';
-import { type Histories, isPassing } from './histories.ts';
+import { type HistoryStore, isTransient } from './history-store.ts';
 
 interface Waiter {
   readonly resolve: (results: unknown) => void;
   readonly reject: (error: unknown) => void;
 }
 
-export class Waiters<Tx> {
-  readonly #histories: Histories<Tx>;
+export class ResultWaiters<Tx> {
+  readonly #histories: HistoryStore<Tx>;
   readonly #waiting = new Map<string, Set<Waiter>>();
   readonly #followed = new Map<string, AbortController>();
 
-  constructor(histories: Histories<Tx>) {
+  constructor(histories: HistoryStore<Tx>) {
     this.#histories = histories;
   }
 
@@ -56,10 +56,11 @@ export class Waiters<Tx> {
   async #follow(id: string, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       try {
-        for await (const core of this.#histories.follow(id, signal)) this.tell(core, placeOf(core));
+        for await (const core of this.#histories.follow(id, signal))
+          this.notify(core, indexStateOf(core));
       } catch (error) {
         if (signal.aborted) return;
-        if (isPassing(error)) await this.#histories.pause(error);
+        if (isTransient(error)) await this.#histories.pause(error);
         else this.fail(id, error);
       }
     }
@@ -73,9 +74,10 @@ export class Waiters<Tx> {
   }
 
   /** Answers them if the saga has come to an end, or to a stop. */
-  tell(core: RunCore, place: Place): void {
+  notify(core: RunCore, indexState: IndexState): void {
     const waiters = this.#waiting.get(core.id);
-    if (waiters === undefined || (core.ending === undefined && place.state !== 'parked')) return;
+    if (waiters === undefined || (core.ending === undefined && indexState.state !== 'parked'))
+      return;
     this.#forget(core.id);
     for (const { resolve, reject } of waiters) {
       if (core.ending === 'completed') resolve(core.results);

@@ -1,10 +1,10 @@
 /** Forgets sagas that ended long ago: some at a time, now and then. Their ids are free again. */
 import type { Clock } from '@ds/clock';
-import type { Histories } from './histories.ts';
+import type { HistoryStore } from './history-store.ts';
 import type { Entry, RunIndex } from './run-index.ts';
 
-export interface ExpiryOptions<Tx> {
-  readonly histories: Histories<Tx>;
+export interface RetentionOptions<Tx> {
+  readonly histories: HistoryStore<Tx>;
   readonly index: RunIndex<Tx>;
   readonly clock: Clock;
   readonly keepEndedMs: number;
@@ -16,12 +16,12 @@ export interface ExpiryOptions<Tx> {
 const AT_ONCE = 1_000;
 const EVERY_MS = 10_000;
 
-export class Expiry<Tx> {
-  readonly #options: ExpiryOptions<Tx>;
+export class Retention<Tx> {
+  readonly #options: RetentionOptions<Tx>;
   readonly #removals = new Map<string, Promise<boolean>>();
   #nextMs = 0;
 
-  constructor(options: ExpiryOptions<Tx>) {
+  constructor(options: RetentionOptions<Tx>) {
     this.#options = options;
   }
 
@@ -51,7 +51,7 @@ export class Expiry<Tx> {
       const [next] = await index.list({ ...ended, limit: 1 });
       this.#nextMs = Math.max((next?.atMs ?? nowMs) + keepEndedMs, nowMs + EVERY_MS);
     } catch (error) {
-      histories.trouble = error;
+      histories.lastError = error;
     }
   }
 

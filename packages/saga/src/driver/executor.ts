@@ -6,21 +6,21 @@
 import type { Clock } from '@ds/clock';
 import type { StreamWrite } from '@ds/journal';
 import type { SagaEvent } from '../core/history.ts';
-import { type Place, STATES } from '../core/place.ts';
+import { type IndexState, STATES } from '../core/index-entry.ts';
 import type { RunCore } from '../core/run-core.ts';
 import type { Definition } from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
 import { ActiveRun, type Host } from './active-run.ts';
-import { Agenda } from './agenda.ts';
 import { Deadlines } from './deadlines.ts';
-import { Expiry } from './expiry.ts';
-import { type Histories, isPassing, type Lived } from './histories.ts';
+import { DueSagaScanner } from './due-scanner.ts';
+import { type HistoryStore, isTransient, type RecordedEvent } from './history-store.ts';
 import { Membership, type MembershipOptions } from './membership.ts';
+import { ResultWaiters } from './result-waiters.ts';
+import { Retention } from './retention.ts';
 import type { Entry, RunIndex } from './run-index.ts';
-import { Waiters } from './waiters.ts';
 
-export interface WorkshopOptions<Tx> {
-  readonly histories: Histories<Tx>;
+export interface SagaExecutorOptions<Tx> {
+  readonly histories: HistoryStore<Tx>;
   readonly index: RunIndex<Tx>;
   readonly clock: Clock;
   readonly random: () => number;
@@ -30,10 +30,10 @@ export interface WorkshopOptions<Tx> {
   readonly shared?: Pick<MembershipOptions<Tx>, 'journal' | 'leaseMs' | 'sagas'> | undefined;
 }
 
-const STRANDED: Place = { state: 'parked', atMs: 0 };
+const STRANDED: IndexState = { state: 'parked', atMs: 0 };
 
-export class Workshop<Tx> implements Host<Tx> {
-  readonly histories: Histories<Tx>;
+export class SagaExecutor<Tx> implements Host<Tx> {
+  readonly histories: HistoryStore<Tx>;
   readonly index: RunIndex<Tx>;
   readonly clock: Clock;
   readonly random: () => number;
@@ -45,9 +45,9 @@ export class Workshop<Tx> implements Host<Tx> {
   readonly #runs = new Map<string, ActiveRun<Tx>>();
   /** Those of them that may run steps. */
   readonly #admitted = new Set<ActiveRun<Tx>>();
-  readonly #waiters: Waiters<Tx>;
-  readonly #agenda: Agenda<Tx>;
-  readonly #expiry: Expiry<Tx>;
+  readonly #waiters: ResultWaiters<Tx>;
+  readonly #agenda: DueSagaScanner<Tx>;
+  readonly #expiry: Retention<Tx>;
   /** Only where there may be other programs. */
   readonly #membership: Membership<Tx> | undefined;
   #name = '';
@@ -58,7 +58,7 @@ export class Workshop<Tx> implements Host<Tx> {
   #hasLost = false;
   #emptied: (() => void) | undefined;
 
-  constructor(options: WorkshopOptions<Tx>) {
+  constructor(options: SagaExecutorOptions<Tx>) {
     const { histories, index, clock, random, maxRunning, shared } = options;
     this.histories = histories;
     this.index = index;
@@ -66,18 +66,18 @@ export class Workshop<Tx> implements Host<Tx> {
     this.random = random;
     this.deadlines = new Deadlines(clock);
     this.#maxRunning = maxRunning;
-    this.#waiters = new Waiters(histories);
+    this.#waiters = new ResultWaiters(histories);
     const owners = (): readonly string[] | undefined => this.#membership?.names;
     const onTrouble = (error: unknown): void => {
-      histories.trouble = error;
+      histories.lastError = error;
     };
     this.#membership = shared && new Membership({ ...shared, ...this.#memberOptions(), onTrouble });
-    this.#expiry = new Expiry({ ...options, owners });
-    this.#agenda = new Agenda({
+    this.#expiry = new Retention({ ...options, owners });
+    this.#agenda = new DueSagaScanner({
       ...{ index, clock, owners, onTrouble },
       room: () => maxRunning - this.#admitted.size,
       isWorkedOn: (id) => this.#admitted.has(this.#runs.get(id)!),
-      takeUp: (entry) => this.#takeUp(entry),
+      resume: (entry) => this.#takeUp(entry),
     });
   }
 
@@ -151,7 +151,7 @@ export class Workshop<Tx> implements Host<Tx> {
   }
 
   /** Adds to a saga's history what somebody outside has decided. */
-  tell(id: string, event: (core: RunCore) => SagaEvent): Promise<void> {
+  submit(id: string, event: (core: RunCore) => SagaEvent): Promise<void> {
     const run = this.#runs.get(id) ?? this.#enter(id);
     return run.tell((core) => [...this.#takingOver(core), event(core)]);
   }
@@ -161,7 +161,7 @@ export class Workshop<Tx> implements Host<Tx> {
     const result = this.#waiters.wait(id, signal);
     const run = this.#runs.get(id);
     if (run === undefined) this.#waiters.follow(id);
-    else if (run.settled) this.#waiters.tell(run.settled.core, run.settled.place);
+    else if (run.settled) this.#waiters.notify(run.settled.core, run.settled.place);
     return result;
   }
 
@@ -201,8 +201,8 @@ export class Workshop<Tx> implements Host<Tx> {
     return true;
   }
 
-  wrote(core: RunCore, place: Place): void {
-    this.#waiters.tell(core, place);
+  wrote(core: RunCore, place: IndexState): void {
+    this.#waiters.notify(core, place);
   }
 
   released(run: ActiveRun<Tx>, wakeAtMs: number): void {
@@ -213,7 +213,7 @@ export class Workshop<Tx> implements Host<Tx> {
   }
 
   stopped(run: ActiveRun<Tx>, error: unknown): void {
-    if (!isPassing(error)) this.#waiters.fail(run.id, error);
+    if (!isTransient(error)) this.#waiters.fail(run.id, error);
     if (run.mayHaveRun) this.#hasLost = true;
     this.#forget(run);
   }
@@ -233,15 +233,15 @@ export class Workshop<Tx> implements Host<Tx> {
   }
 
   letterAbout({ id, owner }: RunCore): StreamWrite | undefined {
-    const keeper = this.#membership?.keeperOf(owner);
-    return keeper === undefined ? undefined : this.#membership!.letterTo(keeper, id);
+    const keeper = this.#membership?.currentOwnerOf(owner);
+    return keeper === undefined ? undefined : this.#membership!.notificationFor(keeper, id);
   }
 
   /** Before anything else: from here on the appends of the former owner are refused. */
   #takingOver({ owner, ending, stranded }: RunCore): readonly SagaEvent[] {
     if (owner === this.name || ending !== undefined) return [];
     // Where its owner cannot go on with it, whoever can is welcome.
-    if (!stranded && this.#membership?.keeperOf(owner)) return [];
+    if (!stranded && this.#membership?.currentOwnerOf(owner)) return [];
     return [{ type: 'resumed', atMs: this.#ranUntilMs(owner), by: this.name }];
   }
 
@@ -278,10 +278,10 @@ export class Workshop<Tx> implements Host<Tx> {
    * @returns false when it was not left for that reason
    */
   async giveUpStranded(id: string, event: SagaEvent & { readonly atMs: number }): Promise<boolean> {
-    let last: Lived | undefined;
+    let last: RecordedEvent | undefined;
     for await (const each of this.histories.read(id)) last = each;
     if (last?.event.type !== 'stranded') return false;
-    const ended: Place = { state: 'ended', atMs: event.atMs, owner: this.name };
+    const ended: IndexState = { state: 'ended', atMs: event.atMs, owner: this.name };
     await this.histories.append(id, last.record.version, [event], {
       with: (tx) => this.index.move(tx, id, STRANDED, ended),
     });
