@@ -11,6 +11,7 @@ import { WorkerLiveness } from '../src/core/worker-liveness.ts';
 import { ActiveRun } from '../src/driver/active-run.ts';
 import { DueSagaScanner } from '../src/driver/due-scanner.ts';
 import { SagaExecutor } from '../src/driver/executor.ts';
+import { Membership } from '../src/driver/membership.ts';
 import type { RunIndex } from '../src/driver/run-index.ts';
 import type { SagasOptions } from '../src/index.ts';
 import { runCrashes } from './simulation/crashes.ts';
@@ -57,17 +58,24 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
   'two who ask for a saga at the same time are each given their own': {
     patch: () =>
-      replaced(SagaExecutor.prototype, 'submit', () => {
+      replaced(SagaExecutor.prototype, 'submit', (submit) => {
         return function (this: SagaExecutor<Transaction>, id, event) {
-          return new ActiveRun(this, id).tell((core) => [event(core)]);
+          const putBack = replaced(SagaExecutor.prototype, 'find', () => () => undefined);
+          try {
+            return submit.call(this, id, event);
+          } finally {
+            putBack();
+          }
         };
       }),
   },
   'a sleeping saga that was only asked something never wakes up': {
     patch: () =>
-      replaced(SagaExecutor.prototype, 'released', (released) => {
-        return function (this: SagaExecutor<Transaction>, run) {
-          released.call(this, run, Number.POSITIVE_INFINITY);
+      replaced(ActiveRun.prototype, 'suspend', (suspend) => {
+        return function (this: ActiveRun<Transaction>, wakeAtMs) {
+          const outcome = suspend.call(this, wakeAtMs);
+          if (outcome?.type !== 'unloaded') return outcome;
+          return { ...outcome, wakeAtMs: Number.POSITIVE_INFINITY };
         };
       }),
   },
@@ -83,7 +91,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     isOfTwo: true,
   },
   'who works on a saga is not told that somebody else has written to it': {
-    patch: () => replaced(SagaExecutor.prototype, 'letterAbout', () => () => undefined),
+    patch: () => replaced(Membership.prototype, 'notificationFor', () => () => undefined),
     isOfTwo: true,
   },
   'a saga that continues as new loses the signals that it has not read': {

@@ -1,22 +1,26 @@
 /**
- * A saga in memory: connects its core to the steps' functions and to the journal.
+ * One saga in memory: connects its core to the step functions and to the journal.
  *
- *     loading ──▶ idle ◀──▶ writing ──▶ over
+ * A run never advances itself and does not know the executor. The executor calls it and acts on the
+ * `RunOutcome` it returns. Asynchronous work (a read, an append, an attempt, a timer) ends in one
+ * call of `report`, with an outcome of the same type.
+ *
+ *     loading ──▶ idle ◀──▶ writing ──▶ unloaded
  *        ▲                     │
- *        └── the history has changed, or nobody knows whether the append has counted
+ *        └── the history has changed, or the result of the append is unknown
  *
  * Invariants:
- *  1. A program has one of these for a saga, from the first question about it until it is `over`.
- *     Then nothing is told to it any more. So no two read one history, or run its steps.
- *  2. News is judged in `idle` alone: by a core that is as the history is.
- *  3. A function is called only when all that led to it is durable, and only by the program that
- *     the history names as the saga's owner.
- *  4. One append at a time, each expecting the version that the last one left. When somebody else
- *     has written to the history, the append is refused, and what was news is judged again.
+ *  1. A worker has one run per saga, from the first request until it is `unloaded`, and submits
+ *     nothing to it afterwards. So no two runs read one history or execute its steps.
+ *  2. Pending events are produced only in `idle`, from a core that matches the history.
+ *  3. A function is called only when every event that led to it is durable, and only by the worker
+ *     that the history names as the saga's owner.
+ *  4. One append is in flight at a time, and expects the version that the previous one left. After
+ *     a conflict the history is reloaded and the pending events are produced again.
  *  5. A step is never called while a call of it is running.
  *
- * What happens during an append goes into the next one. A saga that has nothing running leaves the
- * memory: its history and its place in the index are all that is needed to go on.
+ * Events that arrive during an append go into the next one. A saga with no running attempt is
+ * unloaded: its history and its index entry are enough to resume it.
  */
 import type { Clock, Timer } from '@ds/clock';
 import type { StreamWrite } from '@ds/journal';
@@ -32,69 +36,84 @@ import { Attempt, type AttemptListener } from './attempt.ts';
 import { MAX_TIMER_MS } from './constants.ts';
 import type { Deadlines } from './deadlines.ts';
 import { type HistoryStore, isConflict, isTransient } from './history-store.ts';
+import type { Ownership } from './membership.ts';
 import type { RunIndex } from './run-index.ts';
 import { faultOf, transacting } from './transaction.ts';
 
-/** What a saga needs of the program that it runs in. */
-export interface Host<Tx> {
+export interface RunDependencies<Tx> {
   readonly clock: Clock;
   readonly random: () => number;
-  /** Tells this program from all others, in the histories. */
-  readonly name: string;
-  /** True when no further step is to begin. */
-  readonly isClosing: boolean;
   readonly histories: HistoryStore<Tx>;
   readonly index: RunIndex<Tx>;
   readonly deadlines: Deadlines;
-  /** All that the saga has told so far is durable. */
-  wrote(core: RunCore, place: IndexState): void;
-  /** Tells the program that works on the saga, if it is another one, that there is news. */
-  letterAbout(core: RunCore): StreamWrite | undefined;
-  /** Whether there is room for one more that runs steps. If not, it is taken up later. */
-  admit(run: ActiveRun<Tx>): boolean;
-  /** It needs no memory any more, at least until that time. */
-  released(run: ActiveRun<Tx>, wakeAtMs: number): void;
-  /** Its history could not be read or written, and so it has stopped. */
-  stopped(run: ActiveRun<Tx>, error: unknown): void;
+  readonly ownership: Pick<Ownership, 'name' | 'notificationFor'>;
 }
 
-/** What follows from the saga as it stands; nothing where there is nothing to add. */
-export type Judge = (core: RunCore) => readonly SagaEvent[];
+/** A saga whose core matches its durable history. */
+interface Committed {
+  readonly core: RunCore;
+  readonly indexState: IndexState;
+}
 
-/** Something that has happened, and who waits until it is durable. */
-interface News {
-  readonly judge: Judge;
+/** The executor's next move. A method returns `undefined` when a later `report` will follow. */
+export type RunOutcome =
+  /** Something has changed: call `advance`. */
+  | { readonly type: 'ready' }
+  /** An append is durable: call `advance`, or `yield` after the start of a new round. */
+  | ({ readonly type: 'committed'; readonly isNewRound: boolean } & Committed)
+  /** All events are durable: `start` the due effects that are admitted, then call `suspend`. */
+  | { readonly type: 'runnable'; readonly due: readonly Effect[]; readonly wakeAtMs: number }
+  /** The run is finished. The saga must be resumed at `wakeAtMs`, if that is finite. */
+  | { readonly type: 'unloaded'; readonly wakeAtMs: number }
+  /** The run is finished because its history could not be read or written. */
+  | { readonly type: 'failed'; readonly error: unknown };
+
+/** Derives the events to append from the current state of a saga; possibly none. */
+export type EventProducer = (core: RunCore) => readonly SagaEvent[];
+
+/** `resolve` is called when the events are durable, `reject` when they cannot be applied. */
+interface PendingEvent {
+  readonly produce: EventProducer;
   readonly resolve?: () => void;
   readonly reject?: (error: unknown) => void;
 }
 
 const NOTHING: readonly SagaEvent[] = [];
+const READY: RunOutcome = { type: 'ready' };
+const NEVER = Number.POSITIVE_INFINITY;
 
 export class ActiveRun<Tx> implements AttemptListener {
   readonly id: string;
-  readonly #host: Host<Tx>;
-  #life: 'loading' | 'idle' | 'writing' | 'over';
+  readonly #deps: RunDependencies<Tx>;
+  readonly #report: (outcome: RunOutcome) => void;
+  #state: 'loading' | 'idle' | 'writing' | 'unloaded';
   #core: RunCore | undefined;
   #version = 0;
   #isStale = false;
-  #place: IndexState | undefined;
-  #news: News[] = [];
+  #indexState: IndexState | undefined;
+  #pending: PendingEvent[] = [];
   readonly #attempts = new Map<string, Attempt>();
   #timer: Timer | undefined;
 
-  /** @param blank for a saga that is to begin; without it, the history is read first */
-  constructor(host: Host<Tx>, id: string, blank?: RunCore) {
-    this.#host = host;
+  /** @param blank the core of a new saga; without it, the history is read first */
+  constructor(
+    deps: RunDependencies<Tx>,
+    id: string,
+    report: (outcome: RunOutcome) => void,
+    blank?: RunCore,
+  ) {
+    this.#deps = deps;
     this.id = id;
+    this.#report = report;
     this.#core = blank;
-    this.#life = blank ? 'idle' : 'loading';
+    this.#state = blank ? 'idle' : 'loading';
     if (blank === undefined) void this.#load();
   }
 
-  /** Where the saga stands; undefined while that is about to change. */
-  get settled(): { readonly core: RunCore; readonly place: IndexState } | undefined {
-    const [core, place] = [this.#core, this.#place];
-    return this.#life === 'idle' && core && place ? { core, place } : undefined;
+  /** Undefined while a read or an append is in flight. */
+  get committed(): Committed | undefined {
+    const [core, indexState] = [this.#core, this.#indexState];
+    return this.#state === 'idle' && core && indexState ? { core, indexState } : undefined;
   }
 
   /** Whether steps may have run of which the history does not tell. */
@@ -102,208 +121,210 @@ export class ActiveRun<Tx> implements AttemptListener {
     return this.#core !== undefined;
   }
 
-  /** Does what can be done now. */
-  go(): void {
-    this.#turn();
+  /** Queues events for the next `advance`. */
+  enqueue(pending: PendingEvent): void {
+    this.#pending.push(pending);
   }
 
-  /**
-   * Adds what somebody outside has decided, as soon as the history is known. Rejects with what
-   * `judge` throws, and when its events cannot follow.
-   */
-  tell(judge: Judge): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#hear({ judge, resolve, reject });
-    });
-  }
-
-  /** Somebody else has added to the history. */
-  refresh(): void {
+  /** Another worker has appended to the history: the next `advance` reloads it. */
+  invalidate(): void {
     this.#isStale = true;
-    this.#turn();
+  }
+
+  /** Appends the pending events and the transitions that follow, or else returns the due effects. */
+  advance(): RunOutcome | undefined {
+    if (this.#state !== 'idle') return;
+    if (this.#isStale) return void this.#load();
+    // The saga's own functions may submit events re-entrantly; those wait for the next advance.
+    this.#state = 'writing';
+    const core = this.#core!;
+    const events: SagaEvent[] = [];
+    const applied: PendingEvent[] = [];
+    for (const pending of this.#pending.splice(0)) {
+      try {
+        for (const event of pending.produce(core)) {
+          core.apply(event);
+          events.push(event);
+        }
+        applied.push(pending);
+      } catch (error) {
+        // The result of a step fails to apply only if an operator has skipped the step.
+        pending.reject?.(error);
+      }
+    }
+    if (this.#isOwn) events.push(...advance(core, Math.floor(this.#deps.clock.now())));
+    if (events.length > 0) return void this.#write(core, events, applied);
+    this.#state = 'idle';
+    for (const { resolve } of applied) resolve?.();
+    return this.#isOwn && core.ending === undefined ? this.#plan(core) : this.#unload(NEVER);
+  }
+
+  /** Executes a due effect, unless it is already running. */
+  start(action: Effect): void {
+    const core = this.#core!;
+    const { step, attempts, node } = action;
+    if (node.kind === 'transaction') return void this.#transact(core, action);
+    const key = keyOf(core.round, action);
+    if (this.#attempts.has(key)) return;
+    if (attempts < maxAttempts(action, core.isPastPivot)) {
+      this.#attempts.set(key, new Attempt(this.id, core.round, action, this.#deps.deadlines, this));
+      return;
+    }
+    // The step itself may be crashing the process, so it is not retried indefinitely.
+    const error = new Error(`the program ended while it ran, after ${attempts} attempts`);
+    this.#enqueueIfOwner(() => this.#failure(step, error));
+  }
+
+  /** Waits for the running attempts or until `wakeAtMs`. With none running, the run is unloaded. */
+  suspend(wakeAtMs: number): RunOutcome | undefined {
+    if (this.#state !== 'idle') return;
+    if (this.#pending.length > 0) return READY;
+    if (this.#attempts.size === 0) return this.#unload(wakeAtMs);
+    if (wakeAtMs < NEVER) this.#wakeIn(Math.max(0, Math.ceil(wakeAtMs - this.#deps.clock.now())));
+  }
+
+  /** Yields to the event loop between rounds, so that a saga that never waits starves no other. */
+  yield(isClosing: boolean): RunOutcome | undefined {
+    if (this.#state !== 'idle') return;
+    // Callers that submitted events during the append still need a response.
+    if (isClosing && this.#pending.length === 0) return this.#unload(NEVER);
+    this.#wakeIn(1);
   }
 
   /** Ends what is running as a crash would: it runs again when the saga is opened again. */
   halt(reason: unknown): void {
-    this.#life = 'over';
+    this.#state = 'unloaded';
     this.#timer?.cancel();
     this.#forgetAttempts(reason);
-    for (const { reject } of this.#news.splice(0)) reject?.(reason);
+    for (const { reject } of this.#pending.splice(0)) reject?.(reason);
   }
 
   get #isOwn(): boolean {
-    return this.#core!.owner === this.#host.name;
+    return this.#core!.owner === this.#deps.ownership.name;
   }
 
   /** Reads the history, and goes on from where it ends. */
   async #load(): Promise<void> {
-    if (this.#life === 'over') return;
-    const { histories } = this.#host;
+    if (this.#state === 'unloaded') return;
+    const { histories } = this.#deps;
     // Who has only asked can ask again. What has begun here must not be lost.
     const isAgain = this.#core !== undefined;
-    this.#life = 'loading';
+    this.#state = 'loading';
     let read: Awaited<ReturnType<typeof histories.replay>> | undefined;
     while (read === undefined) {
       try {
         this.#isStale = false;
         read = await histories.replay(this.id);
       } catch (error) {
-        if (!isAgain || !isTransient(error) || this.#life !== 'loading') return this.#stop(error);
+        if (!isAgain || !isTransient(error) || this.#state !== 'loading') return this.#stop(error);
         await histories.pause(error);
       }
     }
-    if (this.#life !== 'loading') return;
+    if (this.#state !== 'loading') return;
     this.#core = read.core;
     this.#version = read.version;
-    this.#place = indexStateOf(read.core);
-    this.#life = 'idle';
-    this.#turn();
-  }
-
-  #hear(news: News): void {
-    this.#news.push(news);
-    this.#turn();
+    this.#indexState = indexStateOf(read.core);
+    this.#state = 'idle';
+    this.#report(READY);
   }
 
   /** What has come of this program's own work; that of a former owner does not count any more. */
-  #note(event: () => SagaEvent | undefined): void {
-    const judge = (): readonly SagaEvent[] => {
-      const noted = this.#isOwn ? event() : undefined;
-      return noted ? [noted] : NOTHING;
+  #enqueueIfOwner(event: () => SagaEvent | undefined): void {
+    const produce = (): readonly SagaEvent[] => {
+      const produced = this.#isOwn ? event() : undefined;
+      return produced ? [produced] : NOTHING;
     };
-    this.#news.push({ judge });
+    this.#pending.push({ produce });
   }
 
-  #turn(): void {
-    if (this.#life !== 'idle') return;
-    if (this.#isStale) return void this.#load();
-    // The saga's own functions may ask for something meanwhile: that is news for the next turn.
-    this.#life = 'writing';
-    const core = this.#core!;
-    const events: SagaEvent[] = [];
-    const heard: News[] = [];
-    for (const news of this.#news.splice(0)) {
-      try {
-        for (const event of news.judge(core)) {
-          core.apply(event);
-          events.push(event);
-        }
-        heard.push(news);
-      } catch (error) {
-        // Of the saga's own steps only those come too late that an operator has skipped.
-        news.reject?.(error);
-      }
-    }
-    if (this.#isOwn) events.push(...advance(core, Math.floor(this.#host.clock.now())));
-    if (events.length > 0) return void this.#write(core, events, heard);
-    this.#life = 'idle';
-    for (const { resolve } of heard) resolve?.();
-    this.#act();
-  }
-
-  async #write(core: RunCore, events: readonly SagaEvent[], heard: readonly News[]): Promise<void> {
-    const { histories, index } = this.#host;
-    const place = indexStateOf(core);
-    const move = (tx: Tx): void | Promise<void> => index.move(tx, this.id, this.#place, place);
+  async #write(
+    core: RunCore,
+    events: readonly SagaEvent[],
+    applied: readonly PendingEvent[],
+  ): Promise<void> {
+    const { histories, index } = this.#deps;
+    const indexState = indexStateOf(core);
+    const move = (tx: Tx): void | Promise<void> =>
+      index.move(tx, this.id, this.#indexState, indexState);
     const options = {
-      with: isSameIndexState(place, this.#place) ? undefined : move,
-      notifications: this.#letters(core),
+      with: isSameIndexState(indexState, this.#indexState) ? undefined : move,
+      notifications: this.#notifications(core),
     };
     try {
       this.#version = await histories.append(this.id, this.#version, events, options);
     } catch (error) {
-      return this.#fail(error, heard);
+      return this.#fail(error, applied);
     }
-    this.#place = place;
-    for (const { resolve } of heard) resolve?.();
-    this.#host.wrote(core, place);
+    this.#indexState = indexState;
+    for (const { resolve } of applied) resolve?.();
     const isNewRound = core.round > 1 && events.some(({ type }) => type === 'started');
-    if (isNewRound) this.#breathe();
-    else this.#rest();
+    this.#afterWrite({ type: 'committed', core, indexState, isNewRound });
   }
 
-  #letters(core: RunCore): readonly StreamWrite[] {
+  #notifications(core: RunCore): readonly StreamWrite[] {
     const isGivenUp = core.ending === 'abandoned';
-    const news = this.#isOwn ? undefined : this.#host.letterAbout(core);
+    const toOwner = this.#isOwn ? undefined : this.#deps.ownership.notificationFor(core);
     const farewell = isGivenUp ? core.definition.farewell?.(this.id) : undefined;
-    return [news ?? [], farewell ?? []].flat();
+    return [toOwner ?? [], farewell ?? []].flat();
   }
 
-  /** Between two rounds others have their turn, also where the saga never waits. */
-  #breathe(): void {
-    if (this.#life !== 'writing') return;
+  #afterWrite(outcome: RunOutcome): void {
+    if (this.#state === 'writing') this.#state = 'idle';
+    this.#report(outcome);
+  }
+
+  #wakeIn(delayMs: number): void {
     this.#timer?.cancel();
-    // Who has told it something during the append still waits for an answer.
-    if (this.#host.isClosing && this.#news.length === 0) {
-      this.#leave(Number.POSITIVE_INFINITY);
-      return;
-    }
-    this.#life = 'idle';
-    this.#timer = this.#host.clock.setTimer(1, () => this.#turn());
+    this.#timer = this.#deps.clock.setTimer(Math.min(MAX_TIMER_MS, delayMs), () =>
+      this.#report(READY),
+    );
   }
 
-  /** Nothing is being written any more. */
-  #rest(): void {
-    if (this.#life !== 'writing') return;
-    this.#life = 'idle';
-    this.#turn();
-  }
-
-  /** @param heard what is judged again when somebody else was quicker */
-  #fail(error: unknown, heard: readonly News[] = []): void {
-    this.#news.unshift(...heard);
+  /** @param applied produced again after the history has been reloaded */
+  #fail(error: unknown, applied: readonly PendingEvent[] = []): void {
+    this.#pending.unshift(...applied);
     // Nor is it known whether an append has counted whose answer was lost. The history tells.
-    if (this.#life !== 'writing') this.#stop(error);
+    if (this.#state !== 'writing') this.#stop(error);
     else if (isConflict(error)) void this.#load();
-    else if (isTransient(error)) void this.#host.histories.pause(error).then(() => this.#load());
+    else if (isTransient(error)) void this.#deps.histories.pause(error).then(() => this.#load());
     else this.#stop(error);
   }
 
   #stop(error: unknown): void {
-    const wasOver = this.#life === 'over';
+    const wasUnloaded = this.#state === 'unloaded';
     this.halt(error);
-    if (!wasOver) this.#host.stopped(this, error);
+    if (!wasUnloaded) this.#report({ type: 'failed', error });
   }
 
-  /** All that has happened is durable: begins what can be done now. */
-  #act(): void {
-    const core = this.#core!;
-    if (!this.#isOwn || core.ending !== undefined) {
-      this.#leave(Number.POSITIVE_INFINITY);
-      return;
-    }
-    const nowMs = this.#host.clock.now();
-    let wakeAtMs = Number.POSITIVE_INFINITY;
+  /** Aborts the steps that must settle, and collects the due effects. */
+  #plan(core: RunCore): RunOutcome {
+    const nowMs = this.#deps.clock.now();
+    const due: Effect[] = [];
+    let wakeAtMs = NEVER;
     let transaction: Effect | undefined;
     for (const action of core.next()) {
       if (action.do === 'settle') this.#settle(action);
       else if (action.do === 'wait') wakeAtMs = Math.min(wakeAtMs, action.atMs ?? wakeAtMs);
       else if (action.do === 'run' || action.do === 'compensate') {
         if (action.atMs > nowMs) wakeAtMs = Math.min(wakeAtMs, action.atMs);
-        else if (this.#host.isClosing || !this.#host.admit(this)) continue;
         else if (action.node.kind === 'transaction') transaction ??= action;
-        else if (!this.#attempts.has(keyOf(core.round, action))) this.#begin(action);
+        else due.push(action);
       }
     }
-    if (transaction) void this.#transact(core, transaction);
-    else if (this.#news.length > 0) this.#turn();
-    else if (this.#attempts.size === 0) this.#leave(wakeAtMs);
-    else if (wakeAtMs < Number.POSITIVE_INFINITY) {
-      this.#timer?.cancel();
-      const delayMs = Math.min(MAX_TIMER_MS, Math.ceil(wakeAtMs - nowMs));
-      this.#timer = this.#host.clock.setTimer(delayMs, () => this.#turn());
-    }
+    // A transaction is an append, so there is at most one, and it starts last.
+    if (transaction) due.push(transaction);
+    return { type: 'runnable', due, wakeAtMs };
   }
 
-  #leave(wakeAtMs: number): void {
-    this.#life = 'over';
+  #unload(wakeAtMs: number): RunOutcome {
+    this.#state = 'unloaded';
     this.#timer?.cancel();
     // Only where there is one to tell: making an error costs as much as a step.
     if (this.#attempts.size > 0) {
       const what = this.#isOwn ? 'the saga has ended' : 'another program goes on with the saga';
       this.#forgetAttempts(new DOMException(what, 'AbortError'));
     }
-    this.#host.released(this, wakeAtMs);
+    return { type: 'unloaded', wakeAtMs };
   }
 
   #forgetAttempts(reason: unknown): void {
@@ -315,25 +336,12 @@ export class ActiveRun<Tx> implements AttemptListener {
     const reason = new DOMException('the saga has turned back', 'AbortError');
     const attempt = this.#attempts.get(keyOf(this.#core!.round, { do: 'run', step: action.step }));
     if (attempt) attempt.stop(reason);
-    else this.#note(() => this.#failure(action.step, reason));
-  }
-
-  #begin(action: Effect): void {
-    const { step, attempts } = action;
-    if (attempts < maxAttempts(action, this.#core!.isPastPivot)) {
-      const { round } = this.#core!;
-      const attempt = new Attempt(this.id, round, action, this.#host.deadlines, this);
-      this.#attempts.set(keyOf(round, action), attempt);
-      return;
-    }
-    // It may be what ends the program: so it is not tried for ever.
-    const error = new Error(`the program ended while it ran, after ${attempts} attempts`);
-    this.#note(() => this.#failure(step, error));
+    else this.#enqueueIfOwner(() => this.#failure(action.step, reason));
   }
 
   ended(attempt: Attempt, value: unknown): void {
     const { do: what, step } = attempt.action;
-    this.#over(attempt, () => {
+    this.#attemptFinished(attempt, () => {
       if (what === 'compensate') return { type: 'compensated', step };
       try {
         return { type: 'ended', step, result: recordable('what it returned', value) };
@@ -344,36 +352,36 @@ export class ActiveRun<Tx> implements AttemptListener {
   }
 
   failed(attempt: Attempt, error: unknown): void {
-    this.#over(attempt, () => this.#failure(attempt.action.step, error));
+    this.#attemptFinished(attempt, () => this.#failure(attempt.action.step, error));
   }
 
   stuck(attempt: Attempt): void {
     const { step, node } = attempt.action;
-    this.#noteOf(attempt, () => this.#stuck(step, node.timeoutMs));
+    this.#enqueueForAttempt(attempt, () => this.#stuck(step, node.timeoutMs));
   }
 
-  #over(attempt: Attempt, event: () => SagaEvent | undefined): void {
+  #attemptFinished(attempt: Attempt, event: () => SagaEvent | undefined): void {
     this.#attempts.delete(keyOf(attempt.round, attempt.action));
-    this.#noteOf(attempt, event);
+    this.#enqueueForAttempt(attempt, event);
   }
 
   /** An operator may have skipped a step that hangs: the next round has a call of its own. */
-  #noteOf({ round }: Attempt, event: () => SagaEvent | undefined): void {
-    this.#note(() => (round === this.#core!.round ? event() : undefined));
-    this.#turn();
+  #enqueueForAttempt({ round }: Attempt, event: () => SagaEvent | undefined): void {
+    this.#enqueueIfOwner(() => (round === this.#core!.round ? event() : undefined));
+    this.#report(READY);
   }
 
   async #transact(core: RunCore, action: Effect): Promise<void> {
-    const { histories, index } = this.#host;
+    const { histories, index } = this.#deps;
     const { do: what, step } = action;
-    this.#life = 'writing';
-    let place: IndexState | undefined;
+    this.#state = 'writing';
+    let indexState: IndexState | undefined;
     const kept = { type: what === 'run' ? 'ended' : 'compensated', step } as const;
     const transaction = transacting<Tx>(action, index.isAsynchronous === true, (tx, result) => {
       // If the commit fails after this, the history is read again.
       core.apply(result === undefined ? kept : { ...kept, result });
-      place = indexStateOf(core);
-      const moved = index.move(tx, this.id, this.#place, place);
+      indexState = indexStateOf(core);
+      const moved = index.move(tx, this.id, this.#indexState, indexState);
       // That of an earlier round is not to stay.
       const isKept = result !== undefined || core.round > 1;
       return isKept ? [moved, index.keepResult(tx, this.id, step, result)] : [moved];
@@ -382,19 +390,19 @@ export class ActiveRun<Tx> implements AttemptListener {
     try {
       const options = { with: transaction.run, once: true };
       this.#version = await histories.append(this.id, this.#version, [event], options);
-      this.#place = place;
+      this.#indexState = indexState;
     } catch (error) {
       if (transaction.thrown === undefined) {
         // The core is ahead of the history then, which is read again.
         const fault = faultOf(error);
         if (fault === undefined) return this.#fail(error);
-        this.#note(() => this.#failure(step, fault));
+        this.#enqueueIfOwner(() => this.#failure(step, fault));
         return void this.#load();
       }
       const { error: cause } = transaction.thrown;
-      this.#note(() => this.#failure(step, cause));
+      this.#enqueueIfOwner(() => this.#failure(step, cause));
     }
-    this.#rest();
+    this.#afterWrite(READY);
   }
 
   /** What a failed attempt comes to, as things stand now. */
@@ -404,9 +412,9 @@ export class ActiveRun<Tx> implements AttemptListener {
       return undefined;
     }
     const { isPastPivot } = this.#core!;
-    const nowMs = this.#host.clock.now();
-    const draw = this.#host.random();
-    const isElsewhere = this.#host.index.isAsynchronous;
+    const nowMs = this.#deps.clock.now();
+    const draw = this.#deps.random();
+    const isElsewhere = this.#deps.index.isAsynchronous;
     const what = decideOnFailure({ action, error, isPastPivot, isElsewhere, nowMs, draw });
     const failed = { step, error: recorded(error), ...what };
     if (action.do === 'compensate') return { type: 'compensation-failed', ...failed };

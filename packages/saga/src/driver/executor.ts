@@ -1,20 +1,26 @@
 /**
- * The sagas that this program works on. Each has one `ActiveRun` for as long as anybody here deals
- * with it, and whoever comes meanwhile is handed the same one. The memory holds those that run, at
- * most `maxRunning`, and those that were just asked; the others are an entry in the index.
+ * Owns and drives the sagas that this worker has in memory: one `ActiveRun` per saga, shared by all
+ * concurrent requests. At most `maxRunning` of them execute steps; sagas that are neither running
+ * nor being addressed exist only as a history and an index entry.
+ *
+ * Every step passes through `#drive`, which calls the run and acts on its outcome.
  */
 import type { Clock } from '@ds/clock';
-import type { StreamWrite } from '@ds/journal';
 import type { SagaEvent } from '../core/history.ts';
 import { type IndexState, STATES } from '../core/index-entry.ts';
 import type { RunCore } from '../core/run-core.ts';
 import type { Definition } from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
-import { ActiveRun, type Host } from './active-run.ts';
+import {
+  ActiveRun,
+  type EventProducer,
+  type RunDependencies,
+  type RunOutcome,
+} from './active-run.ts';
 import { Deadlines } from './deadlines.ts';
 import { DueSagaScanner } from './due-scanner.ts';
 import { type HistoryStore, isTransient, type RecordedEvent } from './history-store.ts';
-import { Membership, type MembershipOptions } from './membership.ts';
+import { Membership, type MembershipOptions, type Ownership, SoleOwnership } from './membership.ts';
 import { ResultWaiters } from './result-waiters.ts';
 import { Retention } from './retention.ts';
 import type { Entry, RunIndex } from './run-index.ts';
@@ -32,118 +38,90 @@ export interface SagaExecutorOptions<Tx> {
 
 const STRANDED: IndexState = { state: 'parked', atMs: 0 };
 
-export class SagaExecutor<Tx> implements Host<Tx> {
+export class SagaExecutor<Tx> {
   readonly histories: HistoryStore<Tx>;
-  readonly index: RunIndex<Tx>;
   readonly clock: Clock;
-  readonly random: () => number;
-  readonly deadlines: Deadlines;
-  isClosing = false;
-
+  readonly #deps: RunDependencies<Tx>;
   readonly #maxRunning: number;
-  /** Every saga that this program deals with at the moment, whatever for. */
+  /** Every saga in memory. */
   readonly #runs = new Map<string, ActiveRun<Tx>>();
-  /** Those of them that may run steps. */
+  /** The runs that may execute steps. */
   readonly #admitted = new Set<ActiveRun<Tx>>();
   readonly #waiters: ResultWaiters<Tx>;
-  readonly #agenda: DueSagaScanner<Tx>;
-  readonly #expiry: Retention<Tx>;
-  /** Only where there may be other programs. */
-  readonly #membership: Membership<Tx> | undefined;
-  #name = '';
-  /** When the program before this one was last heard of, in a store that belongs to one at a time. */
-  #formerEndMs = 0;
-  #formerIdle: string | undefined;
-  /** Whether a saga has stopped before all that had happened to it was written. */
+  readonly #scanner: DueSagaScanner<Tx>;
+  readonly #retention: Retention<Tx>;
+  readonly #ownership: Ownership;
+  #isClosing = false;
+  /** Whether a run has failed before all of its events were written. */
   #hasLost = false;
   #emptied: (() => void) | undefined;
 
   constructor(options: SagaExecutorOptions<Tx>) {
     const { histories, index, clock, random, maxRunning, shared } = options;
     this.histories = histories;
-    this.index = index;
     this.clock = clock;
-    this.random = random;
-    this.deadlines = new Deadlines(clock);
     this.#maxRunning = maxRunning;
     this.#waiters = new ResultWaiters(histories);
-    const owners = (): readonly string[] | undefined => this.#membership?.names;
-    const onTrouble = (error: unknown): void => {
-      histories.lastError = error;
-    };
-    this.#membership = shared && new Membership({ ...shared, ...this.#memberOptions(), onTrouble });
-    this.#expiry = new Retention({ ...options, owners });
-    this.#agenda = new DueSagaScanner({
+    const onTrouble = histories.recordError;
+    const newName = (): Promise<string> => this.#newName();
+    const ownership: Ownership = shared
+      ? new Membership({
+          ...{ ...shared, clock, newName, onTrouble },
+          isNeeded: (name) => this.#ownsSagas(name),
+          onChange: () => {
+            // A worker that has a new name unloads the sagas it owned under the old one.
+            this.#driveAll();
+            void this.#scanner.wake();
+          },
+          onTold: (id) => this.#reload(id),
+        })
+      : new SoleOwnership(histories, newName);
+    this.#ownership = ownership;
+    this.#deps = { histories, index, clock, random, ownership, deadlines: new Deadlines(clock) };
+    const owners = (): readonly string[] | undefined => ownership.names;
+    this.#retention = new Retention({ ...options, owners });
+    this.#scanner = new DueSagaScanner({
       ...{ index, clock, owners, onTrouble },
       room: () => maxRunning - this.#admitted.size,
       isWorkedOn: (id) => this.#admitted.has(this.#runs.get(id)!),
-      resume: (entry) => this.#takeUp(entry),
+      resume: (entry) => this.#resume(entry),
     });
   }
 
-  #memberOptions() {
-    const { clock, index } = this;
-    const isNeeded = async (name: string): Promise<boolean> => {
-      const options = { owners: [name], limit: 1 };
-      for (const state of STATES) {
-        if ((await index.list({ state, ...options })).length > 0) return true;
-      }
-      return false;
-    };
-    const onChange = (): void => {
-      // One that has another name now goes on with nothing that it did under the old one.
-      for (const run of [...this.#runs.values()]) run.go();
-      void this.#agenda.wake();
-    };
-    const onTold = (id: string): void => {
-      const run = this.#runs.get(id);
-      run?.refresh();
-      // What is wrong with it was told to whoever has written.
-      (run ?? this.#enter(id)).tell((core) => this.#takingOver(core)).catch(() => {});
-    };
-    return { clock, newName: () => this.#newName(), isNeeded, onChange, onTold };
-  }
-
-  /** Where the journal ended tells it from those before, chance from one that begins with it. */
-  async #newName(): Promise<string> {
-    const { position = 0 } = (await this.histories.last()) ?? {};
-    return `${position}.${Math.floor(this.random() * 2 ** 32)}`;
-  }
-
   get name(): string {
-    return this.#membership?.name ?? this.#name;
+    return this.#ownership.name;
   }
 
   get running(): number {
     return this.#admitted.size;
   }
 
-  /** Takes up what was left, and from then on whatever is due. */
+  /** The run of a saga that is in memory. */
+  find(id: string): ActiveRun<Tx> | undefined {
+    return this.#runs.get(id);
+  }
+
+  /** Resumes unfinished sagas, and from then on those that become due. */
   async open(): Promise<void> {
-    if (this.#membership) await this.#membership.join();
-    else {
-      this.#formerEndMs = (await this.histories.last())?.recordedAt ?? 0;
-      this.#formerIdle = await this.histories.lastIdle();
-      this.#name = await this.#newName();
-    }
-    await this.#expiry.look();
-    await this.#agenda.wake();
+    await this.#ownership.join();
+    await this.#retention.look();
+    await this.#scanner.wake();
   }
 
   /** Writes the first record of a saga's history, and goes on. False when the id is taken. */
   async begin(definition: Definition, id: string, started: SagaEvent): Promise<boolean> {
-    await this.#expiry.freed(id);
+    await this.#retention.freed(id);
     for (;;) {
-      const run = this.#runs.get(id) ?? this.#enter(id, this.histories.blank(definition, id));
+      const run = this.find(id) ?? this.#load(id, this.histories.blank(definition, id));
       let isNew = false;
       try {
-        await run.tell((core) => {
+        await this.#submitTo(run, (core) => {
           isNew = !core.hasStarted;
           return isNew ? [started] : [];
         });
         return isNew;
       } catch (error) {
-        if (!(error instanceof SagaError) || this.isClosing) throw error;
+        if (!(error instanceof SagaError) || this.#isClosing) throw error;
         // Somebody had just asked for it when there was none. All else is wrong with an old one.
         if (error.code !== 'SAGA_NOT_FOUND') return false;
       }
@@ -152,24 +130,24 @@ export class SagaExecutor<Tx> implements Host<Tx> {
 
   /** Adds to a saga's history what somebody outside has decided. */
   submit(id: string, event: (core: RunCore) => SagaEvent): Promise<void> {
-    const run = this.#runs.get(id) ?? this.#enter(id);
-    return run.tell((core) => [...this.#takingOver(core), event(core)]);
+    const run = this.find(id) ?? this.#load(id);
+    return this.#submitTo(run, (core) => [...this.#takingOver(core), event(core)]);
   }
 
   /** What its steps have returned, wherever it is worked on. */
   result(id: string, signal: AbortSignal | undefined): Promise<unknown> {
     const result = this.#waiters.wait(id, signal);
-    const run = this.#runs.get(id);
+    const run = this.find(id);
     if (run === undefined) this.#waiters.follow(id);
-    else if (run.settled) this.#waiters.notify(run.settled.core, run.settled.place);
+    else if (run.committed) this.#waiters.notify(run.committed.core, run.committed.indexState);
     return result;
   }
 
   /** Begins no step, lets those that run end for so long, and stops the others as a crash would. */
   async close(graceMs: number): Promise<void> {
-    this.isClosing = true;
-    const filled = this.#agenda.close();
-    for (const run of [...this.#runs.values()]) run.go();
+    this.#isClosing = true;
+    const filled = this.#scanner.close();
+    this.#driveAll();
     if (this.#runs.size > 0) {
       await new Promise<void>((resolve) => {
         const timer = this.clock.setTimer(graceMs, resolve);
@@ -179,43 +157,65 @@ export class SagaExecutor<Tx> implements Host<Tx> {
         };
       });
     }
-    this.histories.isClosed = true;
+    this.histories.close();
     const closed = new SagaError('SAGA_CLOSED', 'these sagas are closed; open them again');
     const isCutOff = this.#hasLost || this.#runs.size > 0;
     for (const run of this.#runs.values()) run.halt(closed);
     this.#runs.clear();
     this.#waiters.failAll(closed);
     await filled;
-    if (this.#membership) await this.#membership.close(isCutOff);
-    // Where this fails, the next program takes for cut off what was about to run.
-    else if (!isCutOff && this.#name !== '')
-      await this.histories.leaveIdle(this.#name).catch(() => {});
+    await this.#ownership.close(isCutOff);
   }
 
-  admit(run: ActiveRun<Tx>): boolean {
+  /** Acts on the outcomes of a run until it has to wait or is finished. */
+  #drive(run: ActiveRun<Tx>, first = run.advance()): void {
+    let outcome = first;
+    while (outcome !== undefined) outcome = this.#handle(run, outcome);
+  }
+
+  #handle(run: ActiveRun<Tx>, outcome: RunOutcome): RunOutcome | undefined {
+    switch (outcome.type) {
+      case 'ready':
+        return run.advance();
+      case 'committed':
+        this.#waiters.notify(outcome.core, outcome.indexState);
+        return outcome.isNewRound ? run.yield(this.#isClosing) : run.advance();
+      case 'runnable':
+        for (const effect of outcome.due) if (this.#admit(run)) run.start(effect);
+        return run.suspend(outcome.wakeAtMs);
+      case 'unloaded':
+        this.#forget(run);
+        this.#scanner.wakeBy(outcome.wakeAtMs);
+        this.#scanner.fill();
+        return void this.#retention.look();
+      case 'failed':
+        if (!isTransient(outcome.error)) this.#waiters.fail(run.id, outcome.error);
+        if (run.mayHaveRun) this.#hasLost = true;
+        return void this.#forget(run);
+    }
+  }
+
+  #driveAll(): void {
+    for (const run of [...this.#runs.values()]) this.#drive(run);
+  }
+
+  /** Resolves when the events are durable. Rejects if `produce` throws or they cannot be applied. */
+  #submitTo(run: ActiveRun<Tx>, produce: EventProducer): Promise<void> {
+    return new Promise((resolve, reject) => {
+      run.enqueue({ produce, resolve, reject });
+      this.#drive(run);
+    });
+  }
+
+  /** Whether the run may start a step. If `maxRunning` is reached, the scanner resumes it later. */
+  #admit(run: ActiveRun<Tx>): boolean {
+    if (this.#isClosing) return false;
     if (this.#admitted.size >= this.#maxRunning && !this.#admitted.has(run)) {
-      this.#agenda.missed();
+      this.#scanner.missed();
       return false;
     }
     this.#admitted.add(run);
     return true;
-  }
-
-  wrote(core: RunCore, place: IndexState): void {
-    this.#waiters.notify(core, place);
-  }
-
-  released(run: ActiveRun<Tx>, wakeAtMs: number): void {
-    this.#forget(run);
-    this.#agenda.wakeBy(wakeAtMs);
-    this.#agenda.fill();
-    void this.#expiry.look();
-  }
-
-  stopped(run: ActiveRun<Tx>, error: unknown): void {
-    if (!isTransient(error)) this.#waiters.fail(run.id, error);
-    if (run.mayHaveRun) this.#hasLost = true;
-    this.#forget(run);
   }
 
   #forget(run: ActiveRun<Tx>): void {
@@ -226,50 +226,66 @@ export class SagaExecutor<Tx> implements Host<Tx> {
   }
 
   /** @param blank of a saga that may be new; else its history is read first */
-  #enter(id: string, blank?: RunCore): ActiveRun<Tx> {
-    const run = new ActiveRun<Tx>(this, id, blank);
+  #load(id: string, blank?: RunCore): ActiveRun<Tx> {
+    const run: ActiveRun<Tx> = new ActiveRun(
+      this.#deps,
+      id,
+      (next) => this.#drive(run, next),
+      blank,
+    );
     this.#runs.set(id, run);
     return run;
   }
 
-  letterAbout({ id, owner }: RunCore): StreamWrite | undefined {
-    const keeper = this.#membership?.currentOwnerOf(owner);
-    return keeper === undefined ? undefined : this.#membership!.notificationFor(keeper, id);
+  /** Another worker has appended to the history of a saga that this one is responsible for. */
+  #reload(id: string): void {
+    this.find(id)?.invalidate();
+    const run = this.find(id) ?? this.#load(id);
+    // The worker that appended has already received any error about this saga.
+    this.#submitTo(run, (core) => this.#takingOver(core)).catch(() => {});
+  }
+
+  /** The journal position sets it apart from earlier workers, the random part from concurrent ones. */
+  async #newName(): Promise<string> {
+    const { position = 0 } = (await this.histories.last()) ?? {};
+    return `${position}.${Math.floor(this.#deps.random() * 2 ** 32)}`;
+  }
+
+  async #ownsSagas(name: string): Promise<boolean> {
+    for (const state of STATES) {
+      if ((await this.#deps.index.list({ state, owners: [name], limit: 1 })).length > 0)
+        return true;
+    }
+    return false;
   }
 
   /** Before anything else: from here on the appends of the former owner are refused. */
   #takingOver({ owner, ending, stranded }: RunCore): readonly SagaEvent[] {
     if (owner === this.name || ending !== undefined) return [];
     // Where its owner cannot go on with it, whoever can is welcome.
-    if (!stranded && this.#membership?.currentOwnerOf(owner)) return [];
-    return [{ type: 'resumed', atMs: this.#ranUntilMs(owner), by: this.name }];
+    if (!stranded && this.#ownership.currentOwnerOf(owner)) return [];
+    return [{ type: 'resumed', atMs: this.#ownership.ranUntilMs(owner), by: this.name }];
   }
 
-  /** A step that was due later has not begun: its attempt is still to come. */
-  #ranUntilMs(owner: string | undefined): number {
-    if (this.#membership) return this.#membership.ranUntilMs(owner);
-    return owner === this.#formerIdle ? -1 : this.#formerEndMs;
-  }
-
-  async #takeUp(entry: Entry): Promise<void> {
-    const run = this.#runs.get(entry.id) ?? this.#enter(entry.id);
+  async #resume(entry: Entry): Promise<void> {
+    const run = this.find(entry.id) ?? this.#load(entry.id);
     try {
-      await run.tell((core) => this.#takingOver(core));
+      await this.#submitTo(run, (core) => this.#takingOver(core));
     } catch (error) {
-      if (this.isClosing) return;
+      if (this.#isClosing) return;
       if (!(error instanceof SagaError)) throw error;
-      await this.#strand(entry, error);
+      await this.#parkUnrunnable(entry, error);
     }
   }
 
   /** Nobody here can go on with it: leaves it to an operator, with a sentence. */
-  async #strand(entry: Entry, { message, code }: SagaError): Promise<void> {
+  async #parkUnrunnable(entry: Entry, { message, code }: SagaError): Promise<void> {
     const { id } = entry;
     // It has ended and was forgotten since the index was read.
     if (code === 'SAGA_NOT_FOUND') return;
     const version = await this.histories.version(id);
     await this.histories.append(id, version, [{ type: 'stranded', reason: message }], {
-      with: (tx) => this.index.move(tx, id, entry, { ...STRANDED, owner: this.name }),
+      with: (tx) => this.#deps.index.move(tx, id, entry, { ...STRANDED, owner: this.name }),
     });
   }
 
@@ -283,7 +299,7 @@ export class SagaExecutor<Tx> implements Host<Tx> {
     if (last?.event.type !== 'stranded') return false;
     const ended: IndexState = { state: 'ended', atMs: event.atMs, owner: this.name };
     await this.histories.append(id, last.record.version, [event], {
-      with: (tx) => this.index.move(tx, id, STRANDED, ended),
+      with: (tx) => this.#deps.index.move(tx, id, STRANDED, ended),
     });
     return true;
   }

@@ -48,7 +48,7 @@ export class HistoryStore<Tx> {
   /** What the journal said last, if it does not take what has happened. */
   lastError: unknown;
   /** Nobody waits any more: what the journal does not take now is given up. */
-  isClosed = false;
+  #isClosed = false;
   readonly #options: HistoryStoreOptions<Tx>;
   /** An embedded journal has them itself. */
   readonly #commits: GroupCommit<Tx> | undefined;
@@ -57,6 +57,16 @@ export class HistoryStore<Tx> {
     this.#options = options;
     const { journal, index } = options;
     this.#commits = index.isAsynchronous ? new GroupCommit(journal) : undefined;
+  }
+
+  /** Keeps a background failure for `Sagas.status`. */
+  readonly recordError = (error: unknown): void => {
+    this.lastError = error;
+  };
+
+  /** From now on, a failed append is not retried. */
+  close(): void {
+    this.#isClosed = true;
   }
 
   /** A saga to which nothing has happened yet. */
@@ -119,7 +129,7 @@ export class HistoryStore<Tx> {
         if (start >= 0 && version + start > 0) this.#clearBefore(id, version + start + 1);
         return newVersion;
       } catch (error) {
-        if (isRefused || once || this.isClosed || !isTransient(error)) throw error;
+        if (isRefused || once || this.#isClosed || !isTransient(error)) throw error;
         await this.pause(error);
       }
     }

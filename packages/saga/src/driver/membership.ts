@@ -4,9 +4,63 @@
  */
 import type { Clock, Timer } from '@ds/clock';
 import type { Journal, Recorded, StreamWrite } from '@ds/journal';
+import type { RunCore } from '../core/run-core.ts';
 import { type MemberEvent, WorkerLiveness } from '../core/worker-liveness.ts';
 import { RETRY_MS } from './constants.ts';
-import { isConflict } from './history-store.ts';
+import { type HistoryStore, isConflict } from './history-store.ts';
+
+/** This worker's identity, and its view of the owners of sagas. */
+export interface Ownership {
+  /** Identifies this worker in the histories. */
+  readonly name: string;
+  /** The workers whose sagas this one is responsible for; undefined for all. */
+  readonly names?: readonly string[];
+  /** Resolves when the name and the other workers are known. */
+  join(): Promise<void>;
+  /** The other worker that is now responsible for the sagas of `owner`, if there is one. */
+  currentOwnerOf(owner: string | undefined): string | undefined;
+  /** The write that notifies a saga's current owner of an append, if that is another worker. */
+  notificationFor(core: RunCore): StreamWrite | undefined;
+  /** Until when `owner` may have run steps; -1 if it let all of them finish. */
+  ranUntilMs(owner: string | undefined): number;
+  /** Leaves the sagas to other or later workers. `isCutOff`: whether steps were interrupted. */
+  close(isCutOff: boolean): Promise<void>;
+}
+
+/** Ownership in an embedded store, which only one worker has open at a time. */
+export class SoleOwnership<Tx> implements Ownership {
+  name = '';
+  readonly #histories: HistoryStore<Tx>;
+  readonly #newName: () => Promise<string>;
+  /** The time of the previous worker's last record. */
+  #formerEndMs = 0;
+  #formerIdle: string | undefined;
+
+  constructor(histories: HistoryStore<Tx>, newName: () => Promise<string>) {
+    this.#histories = histories;
+    this.#newName = newName;
+  }
+
+  async join(): Promise<void> {
+    this.#formerEndMs = (await this.#histories.last())?.recordedAt ?? 0;
+    this.#formerIdle = await this.#histories.lastIdle();
+    this.name = await this.#newName();
+  }
+
+  currentOwnerOf(): undefined {}
+
+  notificationFor(): undefined {}
+
+  /** A step that was due later never started, so it has not used up an attempt. */
+  ranUntilMs(owner: string | undefined): number {
+    return owner === this.#formerIdle ? -1 : this.#formerEndMs;
+  }
+
+  async close(isCutOff: boolean): Promise<void> {
+    // If this fails, the next worker counts the steps that were due as interrupted.
+    if (!isCutOff && this.name !== '') await this.#histories.leaveIdle(this.name).catch(() => {});
+  }
+}
 
 export interface MembershipOptions<Tx> {
   readonly journal: Journal<Tx>;
@@ -32,7 +86,7 @@ const KEPT_LEASES = 20;
 /** After how many words it introduces itself again, and clears away what is old. */
 const CLEAR_EVERY = 30;
 
-export class Membership<Tx> {
+export class Membership<Tx> implements Ownership {
   readonly #options: MembershipOptions<Tx>;
   readonly #closing = new AbortController();
   #members: WorkerLiveness;
@@ -52,12 +106,10 @@ export class Membership<Tx> {
     return this.#members.self;
   }
 
-  /** Those whose sagas this program looks after. */
   get names(): readonly string[] {
     return this.#members.names;
   }
 
-  /** Resolves when it is known who else is there. */
   async join(): Promise<void> {
     await this.#enrol();
     await new Promise<void>((resolve) => {
@@ -66,37 +118,32 @@ export class Membership<Tx> {
     this.#speakLater();
   }
 
-  /** Another program that looks after the sagas of this one; undefined when there is none. */
   currentOwnerOf(owner: string | undefined): string | undefined {
-    const keeper = owner === undefined ? undefined : this.#members.currentOwnerOf(owner);
-    return keeper === this.name ? undefined : keeper;
+    const current = owner === undefined ? undefined : this.#members.currentOwnerOf(owner);
+    return current === this.name ? undefined : current;
   }
 
-  /** To be appended together with what was added to the saga. */
-  notificationFor(keeper: string, id: string): StreamWrite {
+  notificationFor({ id, owner }: RunCore): StreamWrite | undefined {
+    const current = this.currentOwnerOf(owner);
+    if (current === undefined) return undefined;
     const records = [{ type: 'told', data: { id } }];
-    return { stream: streamOf(keeper), expectedVersion: 'exists', records };
+    return { stream: streamOf(current), expectedVersion: 'exists', records };
   }
 
-  /** Until when another program may have run steps; -1 when it has let them all end. */
   ranUntilMs(owner: string | undefined): number {
     if (owner !== undefined && this.#members.isIdle(owner)) return -1;
     return this.#heardAtMs.get(owner!) ?? Math.floor(this.#options.clock.now());
   }
 
-  /**
-   * Leaves its sagas to the others, or to the next program that joins.
-   * @param isCutOff whether steps are still running
-   */
   async close(isCutOff: boolean): Promise<void> {
     this.#closing.abort();
     this.#timer?.cancel();
     await this.#following;
     // Who does not hear it finds out later, so this waits for no database that is away.
     const { clock, onTrouble } = this.#options;
-    const patience = new AbortController();
-    const timer = clock.setTimer(RETRY_MS, () => patience.abort());
-    await this.#say({ type: 'left', isCutOff }, 'exists', patience.signal).catch(onTrouble);
+    const timeout = new AbortController();
+    const timer = clock.setTimer(RETRY_MS, () => timeout.abort());
+    await this.#say({ type: 'left', isCutOff }, 'exists', timeout.signal).catch(onTrouble);
     timer.cancel();
   }
 

@@ -126,9 +126,7 @@ export async function openWith<Tx>(
   try {
     await definitions.check(journal);
     await executor.open();
-    const onTrouble = (error: unknown): void => {
-      histories.lastError = error;
-    };
+    const onTrouble = histories.recordError;
     const tell = executor.submit.bind(executor);
     listeners = new Listeners({ ensembles, journal, clock, sagas: opened, tell, onTrouble });
   } catch (error) {

@@ -51,7 +51,7 @@ export class Retention<Tx> {
       const [next] = await index.list({ ...ended, limit: 1 });
       this.#nextMs = Math.max((next?.atMs ?? nowMs) + keepEndedMs, nowMs + EVERY_MS);
     } catch (error) {
-      histories.lastError = error;
+      histories.recordError(error);
     }
   }
 

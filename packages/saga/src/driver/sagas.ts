@@ -176,9 +176,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     };
     const { clock, histories } = this.#executor;
     const sinceMs = await histories.scheduledSince(name);
-    const onTrouble = (error: unknown): void => {
-      histories.lastError = error;
-    };
+    const onTrouble = histories.recordError;
     const schedule = new Schedule({ clock, next, sinceMs, start, onTrouble });
     this.#checkOpen();
     schedule.begin();
