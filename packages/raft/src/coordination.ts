@@ -13,26 +13,26 @@ export {
   type MapOperation,
 } from './coordination/command-codec.ts';
 export {
-  type CoordinationAnswer,
-  type CoordinationStatus,
-  decodeAnswer,
-  type Found,
-} from './coordination/coordination-answers.ts';
-export {
   type CoordinationCommand,
   type CoordinationOperation,
   encodeCommand,
   type Fence,
-} from './coordination/coordination-commands.ts';
+} from './coordination/commands.ts';
+export { type Execute, type Lease, type LeaseOptions, openLease } from './coordination/lease.ts';
+export { acquireLock, type HeldLock, type LockOptions } from './coordination/lock.ts';
+export type { CoordinationEvent } from './coordination/map.ts';
+export type { CoordinationReader, EntriesOptions } from './coordination/reader.ts';
+export type { CoordinationRecord } from './coordination/records.ts';
+export {
+  type CoordinationAnswer,
+  type CoordinationStatus,
+  decodeAnswer,
+  type Found,
+} from './coordination/results.ts';
 export {
   type CoordinationMachine,
   type CoordinationMachineOptions,
   type CoordinationSnapshot,
   openCoordinationMachine,
-} from './coordination/coordination-machine.ts';
-export type { CoordinationEvent } from './coordination/coordination-map.ts';
-export type { CoordinationReader, EntriesOptions } from './coordination/coordination-reader.ts';
-export type { CoordinationRecord } from './coordination/coordination-records.ts';
-export { type Execute, type Lease, type LeaseOptions, openLease } from './coordination/lease.ts';
-export { acquireLock, type HeldLock, type LockOptions } from './coordination/lock.ts';
+} from './coordination/state-machine.ts';
 export { LeaseClock, type LeaseClockOptions } from './deprecated.ts';

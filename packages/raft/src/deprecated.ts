@@ -1,13 +1,13 @@
 /** Names that earlier releases exported from `@ds/raft/coordination`. */
 import type { Clock } from '@ds/clock';
-import type { CoordinationMachine } from './coordination/coordination-machine.ts';
 import {
   INTERVAL_MS,
   leaseClockOf,
   LeaseClock as RunningClock,
 } from './coordination/lease-clock.ts';
 import { MAX_ADVANCE_MS } from './coordination/lease-table.ts';
-import type { RaftNode } from './driver/node.ts';
+import type { CoordinationMachine } from './coordination/state-machine.ts';
+import type { RaftNode } from './node/node.ts';
 
 /** @deprecated See {@link LeaseClock}. */
 export interface LeaseClockOptions {

@@ -67,3 +67,50 @@ export class RaftError extends CodedError<RaftErrorCode> {
     this.offset = options.offset;
   }
 }
+
+/** The part of the core's state that determines a leader hint. */
+interface Leadership {
+  readonly leader: string | undefined;
+  readonly transferringTo: string | undefined;
+}
+
+export function notLeader(core: Leadership): RaftError {
+  const leaderHint = core.transferringTo ?? core.leader;
+  const text = leaderHint === undefined ? 'no leader is known' : `'${leaderHint}' leads`;
+  return new RaftError('RAFT_NOT_LEADER', `this node does not lead: ${text}`, { leaderHint });
+}
+
+export function overloaded(what: string, retryAfterMs: number): RaftError {
+  return new RaftError('RAFT_OVERLOADED', `too many ${what} are waiting`, { retryAfterMs });
+}
+
+/** What is in the log may be committed by others, and is not applied here. */
+export function unwritableDiskError(): RaftError {
+  const text = 'this member cannot write to its disk: the command may or may not be applied';
+  return new RaftError('RAFT_UNCERTAIN', text);
+}
+
+export function diskFullError(): RaftError {
+  const text = 'there is no room on the disk: nothing was appended';
+  return new RaftError('RAFT_OVERLOADED', text, { retryAfterMs: 1_000 });
+}
+
+/** What is here and what the leader has cannot both be what the group has decided. */
+export function contradicted(leader: string): RaftError {
+  const text =
+    `'${leader}' leads without entries that are committed here: an older copy of some member's ` +
+    'directory was put back, or a group was divided, and the members hold different data; stop ' +
+    'them, see which data counts, and remove and add again the members that have other';
+  return new RaftError('RAFT_CORRUPT', text);
+}
+
+/** The node has stopped for `cause`. */
+export function failed(cause: unknown): RaftError {
+  const text = `the node stopped taking part: ${messageOf(cause)}`;
+  return new RaftError('RAFT_FAILED', text, { cause });
+}
+
+/** What was thrown, in words. */
+export function messageOf(thrown: unknown): string {
+  return (thrown as Error | undefined)?.message ?? String(thrown);
+}

@@ -6,21 +6,8 @@ export {
   type ContinueAloneOptions,
   type ContinuedAlone,
   continueAlone,
-} from './driver/continue-alone.ts';
-export type { RaftDiagnostics } from './driver/diagnostics.ts';
-export type {
-  CloseOptions,
-  PeerStatus,
-  ProposeOptions,
-  RaftNode,
-  RaftNodeOptions,
-  RaftRole,
-  RaftStatus,
-  RaftTransport,
-  ReadOptions,
-  WaitOptions,
-} from './driver/node.ts';
-export { openRaftNode } from './driver/open-node.ts';
+} from './driver/identity/force-new-cluster.ts';
+export type { RaftDiagnostics } from './driver/monitoring/diagnostics.ts';
 export {
   type ChangeRefusal,
   RaftError,
@@ -40,12 +27,25 @@ export type {
   StagedSnapshot,
   TermRun,
 } from './log/raft-log.ts';
-export type { ApplyResult, MachineSnapshot, StateMachine } from './machine/state-machine.ts';
+export type { Configuration, MemberChange } from './members/configuration.ts';
+export type { PlacedConfiguration } from './members/configuration-history.ts';
+export type {
+  CloseOptions,
+  PeerStatus,
+  ProposeOptions,
+  RaftNode,
+  RaftNodeOptions,
+  RaftRole,
+  RaftStatus,
+  RaftTransport,
+  ReadOptions,
+  WaitOptions,
+} from './node/node.ts';
+export { openRaftNode } from './node/open-node.ts';
+export type { ApplyResult, MachineSnapshot, StateMachine } from './state-machine/state-machine.ts';
 export {
   openStoreMachine,
   type StoreMachine,
   type StoreMachineOptions,
   type StoreMachineSnapshot,
-} from './machine/store-machine.ts';
-export type { Configuration, MemberChange } from './members/configuration.ts';
-export type { PlacedConfiguration } from './members/configuration-history.ts';
+} from './state-machine/store-machine.ts';

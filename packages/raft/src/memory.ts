@@ -1,7 +1,8 @@
 /** A log and a whole group in memory: for tests, demos and benchmarks. */
+
+export { MemoryRaftLog } from './log/memory-log.ts';
 export {
   type MemoryCluster,
   type MemoryClusterOptions,
   openMemoryCluster,
-} from './driver/memory-cluster.ts';
-export { MemoryRaftLog } from './log/memory-log.ts';
+} from './node/memory-cluster.ts';

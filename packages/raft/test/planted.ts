@@ -5,11 +5,11 @@
  */
 
 import type { KeyValueStore } from '@ds/storage';
-import { raftRules } from '../src/core/rules.ts';
+import { raftRules } from '../src/core/safety-rules.ts';
 import type { StoreMachineOptions } from '../src/index.ts';
-import type { Changes } from '../src/machine/changes.ts';
-import { KeyValueMachine } from '../src/machine/store-machine.ts';
 import type { Configuration } from '../src/members/configuration.ts';
+import { KeyValueMachine } from '../src/state-machine/store-machine.ts';
+import type { WriteSet } from '../src/state-machine/write-set.ts';
 import { LogViolation } from './log/log-model.ts';
 import { sweepLog, WORKLOAD_ACTIONS } from './log/log-sweep.ts';
 import { type PlantedLogBug, plantedLogs } from './log/planted-logs.ts';
@@ -24,7 +24,7 @@ export interface PlantedBug extends Planted {
 class ForgetfulMachine extends KeyValueMachine {
   protected override applyEntry(
     entry: Parameters<KeyValueMachine['apply']>[0][number],
-    changes: Changes,
+    changes: WriteSet,
   ): ReturnType<KeyValueMachine['applyEntry']> {
     return super.applyEntry({ ...entry, tag: undefined }, changes);
   }
@@ -217,8 +217,8 @@ export async function hunt(bug: PlantedBug, options: PlantedOptions): Promise<Ca
     found.push({ seeds, shrunk: await shrinkSchedule(run, planted, options.enough) });
     const withoutBug = await replay(run.settings, found.at(-1)!.shrunk.actions, {});
     if (withoutBug !== undefined) throw withoutBug;
-    const isShort = found.at(-1)!.shrunk.actions.length <= MAX_EVENTS;
-    if (isShort || found.length === MAX_SHRUNK) break;
+    const isDiskFull = found.at(-1)!.shrunk.actions.length <= MAX_EVENTS;
+    if (isDiskFull || found.length === MAX_SHRUNK) break;
   }
   const [first] = found;
   if (first === undefined) return { name, caught: false, seeds: options.seeds, events: 0 };

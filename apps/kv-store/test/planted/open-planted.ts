@@ -2,9 +2,9 @@
 import { openRaftLog, type RaftLog, type RaftNode, type StateMachine } from '@ds/raft';
 import { type CoordinationMachine, openCoordinationMachine } from '@ds/raft/coordination';
 // @boundaries-ignore as above
-import { type Rules, raftRules } from '../../../../packages/raft/src/core/rules.ts';
+import { type Rules, raftRules } from '../../../../packages/raft/src/core/safety-rules.ts';
 // @boundaries-ignore a seam that raft keeps for planted bugs, and does not publish
-import { openWithRules } from '../../../../packages/raft/src/driver/open-node.ts';
+import { openWithRules } from '../../../../packages/raft/src/node/open-node.ts';
 import { KvNode } from '../../src/kv-node.ts';
 import { openEngine } from '../../src/open-engine.ts';
 import type { OpenKvNodeOptions } from '../../src/open-kv-node.ts';

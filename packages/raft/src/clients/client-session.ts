@@ -9,7 +9,7 @@
  */
 import { argument, wholeNumber } from '@ds/arguments';
 import type { SessionTag } from '../log/entry.ts';
-import { MAX_UNACKNOWLEDGED } from '../machine/sessions.ts';
+import { MAX_UNACKNOWLEDGED } from '../state-machine/sessions.ts';
 
 const ID = wholeNumber(1);
 

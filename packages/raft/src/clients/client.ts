@@ -28,12 +28,11 @@ import {
 import { type Clock, sleep, systemClock } from '@ds/clock';
 import { Backoff, type BackoffOptions } from '@ds/resilience';
 import { type NodeId, Requests, type Transport, TransportError } from '@ds/transport';
-import type { RaftNode } from '../driver/node.ts';
-import { Problems } from '../driver/problems.ts';
-import { messageOf } from '../driver/refusals.ts';
-import { RaftError } from '../errors.ts';
-import { clock as clockKind, nodeId, transport as transportKind, WAIT } from '../kinds.ts';
+import { OperatorAlerts } from '../driver/monitoring/alerts.ts';
+import { messageOf, RaftError } from '../errors.ts';
 import { MAX_COUNT } from '../log/entry.ts';
+import type { RaftNode } from '../node/node.ts';
+import { clock as clockKind, nodeId, transport as transportKind, WAIT } from '../validators.ts';
 import {
   type Addressed,
   type ClientRequest,
@@ -59,7 +58,7 @@ export interface RaftClientOptions {
    * For a member: where clients come in who are none, on a transport of their own. They have to
    * reach one member only, since each asks the leader for them.
    */
-  readonly door?: ClientsDoor | undefined;
+  readonly door?: ProxyOptions | undefined;
   /** @default systemClock */
   readonly clock?: Clock;
   /** A number in [0, 1). @default Math.random */
@@ -78,7 +77,7 @@ export interface RaftClientOptions {
 }
 
 /** See {@link ServeClientsOptions}. */
-export type ClientsDoor = Pick<ServeClientsOptions, 'transport' | 'query'>;
+export type ProxyOptions = Pick<ServeClientsOptions, 'transport' | 'query'>;
 
 export interface CallOptions {
   /** Ends the waiting; whether a command is applied is then unknown. */
@@ -94,7 +93,7 @@ const FIELDS: Fields<RaftClientOptions> = {
   servers: needed(arrayOf(nodeId)),
   transport: needed(transportKind),
   member: object<RaftNode>('a RaftNode', 'propose', 'readIndex', 'registerSession', 'status'),
-  door: object<ClientsDoor>('{ transport, query }', 'query'),
+  door: object<ProxyOptions>('{ transport, query }', 'query'),
   clock: clockKind,
   random: callable,
   timeoutMs: positive,
@@ -106,7 +105,7 @@ const FIELDS: Fields<RaftClientOptions> = {
 const QUERY: Fields<QueryOptions> = { ...WAIT, maxStalenessMs: number(0) };
 
 /** Longer than an election takes, and whatever else passes by itself. */
-const PATIENCE_MS = 10_000;
+const ALERT_AFTER_MS = 10_000;
 
 /** Requests that the transport did not take were never sent. */
 const NOT_SENT: ReadonlySet<string> = new Set(['REQUEST_UNREACHABLE', 'REQUEST_SATURATED']);
@@ -122,7 +121,7 @@ export class RaftClient {
   #session: Promise<ClientSession> | undefined;
   /** Whose members have answered so far; 0 before any has. */
   #group = 0;
-  readonly #problems: Problems;
+  readonly #alerts: OperatorAlerts;
   /** Why the latest attempt came to nothing. */
   #failure: unknown;
 
@@ -142,14 +141,14 @@ export class RaftClient {
     this.#server = first;
     const { self } = transport;
     const warn = (problem: string): void => console.warn(`@ds/raft: ${self}: ${problem}`);
-    this.#problems = new Problems({ self, onProblem: options.onProblem ?? warn });
+    this.#alerts = new OperatorAlerts({ self, onProblem: options.onProblem ?? warn });
     const codecs = { decodeRequest, decodeResponse };
     const common = { clock, name, ...codecs, ...(random && { random }) };
     this.#requests = new Requests<unknown, unknown>({ transport, ...common });
     if (member) serveOn(this.#requests, { node: member, transport, query: refuseQuery });
     if (member === undefined || door === undefined) return;
     this.#served = new Requests<unknown, unknown>({ transport: door.transport, ...common });
-    const askLeader = this.#askLeader.bind(this);
+    const askLeader = this.#requestFromLeader.bind(this);
     serveOn(this.#served, { node: member, ...door, askLeader });
   }
 
@@ -174,7 +173,7 @@ export class RaftClient {
       const sequence = session.take();
       if (session.isFull && this.#session === opened) this.#session = undefined;
       try {
-        const answer = await this.#until(
+        const answer = await this.#retryUntilFinal(
           () => ({ kind: 'propose', command, tag: session.tag(sequence) }),
           signal,
         );
@@ -199,7 +198,7 @@ export class RaftClient {
     const { signal, maxStalenessMs: givenMs = 0 } = checkOptions('query', options, QUERY);
     const maxStalenessMs = Math.min(Math.floor(givenMs), MAX_COUNT);
     const request: ClientRequest = { kind: 'query', query, maxStalenessMs };
-    const { response } = await this.#until(() => request, signal);
+    const { response } = await this.#retryUntilFinal(() => request, signal);
     if (response.kind !== 'result') throw new TypeError(`a query was answered ${response.kind}`);
     return response.result;
   }
@@ -213,13 +212,13 @@ export class RaftClient {
 
   /** For all who wait for a session: no caller's signal ends it. */
   async #register(): Promise<ClientSession> {
-    const { response } = await this.#until(() => ({ kind: 'register' }), undefined);
+    const { response } = await this.#retryUntilFinal(() => ({ kind: 'register' }), undefined);
     if (response.kind !== 'session') throw new TypeError(`registered as ${response.kind}`);
     return new ClientSession(response.session);
   }
 
   /** Asks until there is an answer that trying again would not change. */
-  async #until(
+  async #retryUntilFinal(
     request: () => ClientRequest,
     signal: AbortSignal | undefined,
   ): Promise<{ readonly response: ClientResponse; readonly maybeApplied: boolean }> {
@@ -231,51 +230,51 @@ export class RaftClient {
     for (;;) {
       ended.throwIfAborted();
       const asked = this.#server;
-      const response = await this.#ask(asked, request(), ended);
+      const response = await this.#request(asked, request(), ended);
       switch (response.kind) {
         case 'session':
         case 'result':
         case 'expired':
-          this.#problems.solved('servers');
+          this.#alerts.clear('servers');
           return { response, maybeApplied };
         case 'refused':
           throw new RaftError('RAFT_REFUSED', response.reason);
         case 'too-large':
           throw new RaftError('RAFT_ANSWER_TOO_LARGE', response.reason);
         case 'other-group':
-          this.#turnTo(asked, undefined);
+          this.#switchServer(asked, undefined);
           throw otherGroup(asked);
         case 'not-leader':
           // A hint is worth an attempt at once.
-          if (this.#turnTo(asked, response.leader)) continue;
+          if (this.#switchServer(asked, response.leader)) continue;
           break;
         case 'overloaded':
           break;
         case 'not-sent':
-          this.#turnTo(asked, undefined);
+          this.#switchServer(asked, undefined);
           break;
         case 'uncertain':
           maybeApplied = true;
-          this.#turnTo(asked, undefined);
+          this.#switchServer(asked, undefined);
       }
-      if (this.#clock.monotonic() - startedMs >= PATIENCE_MS) this.#complain();
+      if (this.#clock.monotonic() - startedMs >= ALERT_AFTER_MS) this.#alertUnavailable();
       await sleep(this.#clock, backoff.nextMs(), ended);
     }
   }
 
-  #complain(): void {
+  #alertUnavailable(): void {
     const { servers, member } = this.#options;
     // Members serve one another by themselves.
     const toServe = member ? '' : `, and ${servers.join(', ')} have to call serveClients`;
     const why = this.#failure === undefined ? 'no leader' : messageOf(this.#failure);
-    this.#problems.tell(
+    this.#alerts.raise(
       'servers',
-      `calls have waited for ${PATIENCE_MS / 1_000} seconds: a majority of the group has to be ` +
+      `calls have waited for ${ALERT_AFTER_MS / 1_000} seconds: a majority of the group has to be ` +
         `up${toServe} (last: ${why})`,
     );
   }
 
-  async #ask(
+  async #request(
     server: NodeId,
     request: ClientRequest,
     signal: AbortSignal,
@@ -297,17 +296,17 @@ export class RaftClient {
     }
   }
 
-  async #askLeader(
+  async #requestFromLeader(
     leader: NodeId,
     request: ClientRequest,
     signal: AbortSignal,
   ): Promise<ClientResponse> {
-    const response = await this.#ask(leader, request, signal);
+    const response = await this.#request(leader, request, signal);
     return response.kind === 'not-sent' ? { kind: 'not-leader', leader: undefined } : response;
   }
 
   /** Asks `leader` next, or another server than `asked`. Returns whether it is worth a try now. */
-  #turnTo(asked: NodeId, leader: NodeId | undefined): boolean {
+  #switchServer(asked: NodeId, leader: NodeId | undefined): boolean {
     // Another call may have found out more meanwhile.
     if (this.#server !== asked) return true;
     if (leader !== undefined && leader !== asked) {

@@ -11,10 +11,9 @@ import {
 import { type Clock, systemClock } from '@ds/clock';
 import { type NodeId, Requests, type Transport } from '@ds/transport';
 import { MESSAGE_OVERHEAD_BYTES } from '../core/message.ts';
-import type { RaftNode } from '../driver/node.ts';
-import { messageOf } from '../driver/refusals.ts';
-import { RaftError } from '../errors.ts';
-import { clock as clockKind, transport as transportKind } from '../kinds.ts';
+import { messageOf, RaftError } from '../errors.ts';
+import type { RaftNode } from '../node/node.ts';
+import { clock as clockKind, transport as transportKind } from '../validators.ts';
 import {
   type Addressed,
   type ClientRequest,
@@ -100,12 +99,12 @@ export function serveOn(
       if (leader !== undefined) response = await askLeader(leader, body, signal);
       if (response.kind === 'not-leader') response = { kind: 'not-leader', leader: undefined };
     }
-    return encodeResponse({ group, body: fitting(response, transport.maxMessageBytes) });
+    return encodeResponse({ group, body: limitSize(response, transport.maxMessageBytes) });
   });
 }
 
 /** The response, unless it takes more than a message. */
-function fitting(response: ClientResponse, maxMessageBytes: number): ClientResponse {
+function limitSize(response: ClientResponse, maxMessageBytes: number): ClientResponse {
   if (response.kind !== 'result') return response;
   const [bytes, limit] = [response.result.length, maxMessageBytes - MESSAGE_OVERHEAD_BYTES];
   if (bytes <= limit) return response;
@@ -133,14 +132,14 @@ async function answer(
     }
   } catch (error) {
     // Any other error is a mistake in the request or in `query`: trying again would not help.
-    if (!(error instanceof RaftError)) return { kind: 'refused', reason: shown(error) };
+    if (!(error instanceof RaftError)) return { kind: 'refused', reason: truncatedMessage(error) };
     const response = refusal(error);
     if (response === undefined) throw error;
     return response;
   }
 }
 
-function shown(error: unknown): string {
+function truncatedMessage(error: unknown): string {
   return messageOf(error).slice(0, MAX_REASON_LENGTH).toWellFormed();
 }
 
@@ -157,7 +156,7 @@ function refusal(error: RaftError): ClientResponse | undefined {
     case 'RAFT_SESSION_STALE':
       return { kind: 'expired' };
     case 'RAFT_REFUSED':
-      return { kind: 'refused', reason: shown(error.cause ?? error) };
+      return { kind: 'refused', reason: truncatedMessage(error.cause ?? error) };
     default:
       return undefined;
   }

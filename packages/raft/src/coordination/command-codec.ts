@@ -95,7 +95,7 @@ export function encodeCommand(command: DecodedCommand): Uint8Array {
     case 'apply': {
       const { check, command: own } = command;
       const start = check === undefined ? 2 : 2 + operationBytes(check);
-      const target = begun(command.kind, start + own.length);
+      const target = allocateWithHeader(command.kind, start + own.length);
       if (check !== undefined) {
         target[1] = 1;
         writeOperation(target, 2, check);
@@ -111,19 +111,19 @@ export function encodeCommand(command: DecodedCommand): Uint8Array {
 function encodeBatch({ kind, operations, lease = 0 }: Batch): Uint8Array {
   let bytes = 1 + varintBytes(lease) + varintBytes(operations.length);
   for (const operation of operations) bytes += operationBytes(operation);
-  const target = begun(kind, bytes);
+  const target = allocateWithHeader(kind, bytes);
   let at = writeVarint(target, writeVarint(target, 1, lease), operations.length);
   for (const operation of operations) at = writeOperation(target, at, operation);
   return target;
 }
 
 function encodeNumber(kind: DecodedCommand['kind'], value: number): Uint8Array {
-  const target = begun(kind, 1 + varintBytes(value));
+  const target = allocateWithHeader(kind, 1 + varintBytes(value));
   writeVarint(target, 1, value);
   return target;
 }
 
-function begun(kind: DecodedCommand['kind'], bytes: number): Uint8Array {
+function allocateWithHeader(kind: DecodedCommand['kind'], bytes: number): Uint8Array {
   const target = new Uint8Array(bytes);
   target[0] = FORMAT + KINDS.indexOf(kind);
   return target;

@@ -8,9 +8,9 @@
  */
 import type { Clock, Timer } from '@ds/clock';
 import type { Unsubscribe } from '@ds/transport';
-import type { RaftNode } from '../driver/node.ts';
 import { RaftError } from '../errors.ts';
-import { encodeCommand } from './coordination-commands.ts';
+import type { RaftNode } from '../node/node.ts';
+import { encodeCommand } from './commands.ts';
 
 export interface LeaseClockOptions {
   readonly node: RaftNode;
@@ -43,7 +43,7 @@ export class LeaseClock {
   readonly #unsubscribe: Unsubscribe;
   #timer: Timer | undefined;
   /** When this member last said what time it is, or began to lead. */
-  #saidMs = 0;
+  #lastAdvanceMs = 0;
 
   constructor(options: LeaseClockOptions, tuning?: LeaseClockTuning) {
     this.#options = options;
@@ -67,23 +67,23 @@ export class LeaseClock {
     this.#timer?.cancel();
     this.#timer = undefined;
     if (!leads) return;
-    this.#saidMs = this.#options.clock.monotonic();
+    this.#lastAdvanceMs = this.#options.clock.monotonic();
     this.#wait();
   }
 
   #wait(): void {
     const intervalMs = this.tuning?.intervalMs ?? INTERVAL_MS;
-    this.#timer = this.#options.clock.setTimer(intervalMs, () => this.#say());
+    this.#timer = this.#options.clock.setTimer(intervalMs, () => this.#proposeAdvance());
   }
 
-  #say(): void {
+  #proposeAdvance(): void {
     const { clock, leases, node } = this.#options;
-    const elapsedMs = Math.floor(clock.monotonic() - this.#saidMs);
+    const elapsedMs = Math.floor(clock.monotonic() - this.#lastAdvanceMs);
     const timer = this.#timer;
     const over = (isSaid: boolean): void => {
       // Unless this member has stopped leading meanwhile, and perhaps begun anew.
       if (this.#timer !== timer) return;
-      if (isSaid) this.#saidMs += elapsedMs;
+      if (isSaid) this.#lastAdvanceMs += elapsedMs;
       this.#wait();
     };
     const say = async (): Promise<void> => {

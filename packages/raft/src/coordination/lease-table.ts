@@ -15,11 +15,11 @@ import {
   dueAt,
   encodeNumbers,
   KEY_OVERHEAD_BYTES,
+  LEASE_TOTALS_KEY,
   leaseIn,
   numbered,
   SPACE,
-  TALLY_KEY,
-} from './coordination-records.ts';
+} from './records.ts';
 
 /** The longest lease: a day. */
 export const MAX_TTL_MS = 86_400_000;
@@ -40,7 +40,7 @@ export interface LeaseLimits {
   readonly maxLeasedKeys: number;
 }
 
-export interface Tally {
+export interface LeaseTotals {
   /** The log's own time, in ms. */
   readonly now: number;
   readonly leases: number;
@@ -48,14 +48,14 @@ export interface Tally {
   readonly keys: number;
 }
 
-export function decodeTally(bytes: Uint8Array | undefined): Tally {
+export function decodeLeaseTotals(bytes: Uint8Array | undefined): LeaseTotals {
   const [now = 0, leases = 0, keys = 0] = decodeNumbers(bytes ?? NOTHING);
   return { now, leases, keys };
 }
 
 export class LeaseTable {
   readonly #limits: LeaseLimits;
-  #tally: Tally | undefined;
+  #totals: LeaseTotals | undefined;
 
   constructor(limits: LeaseLimits) {
     this.#limits = limits;
@@ -63,12 +63,12 @@ export class LeaseTable {
 
   /** After changes that do not count: the store knows better. */
   forget(): void {
-    this.#tally = undefined;
+    this.#totals = undefined;
   }
 
-  tally(transaction: Transaction): Tally {
-    this.#tally ??= decodeTally(transaction.get(TALLY_KEY));
-    return this.#tally;
+  tally(transaction: Transaction): LeaseTotals {
+    this.#totals ??= decodeLeaseTotals(transaction.get(LEASE_TOTALS_KEY));
+    return this.#totals;
   }
 
   has(transaction: Transaction, lease: number): boolean {
@@ -144,8 +144,8 @@ export class LeaseTable {
     return ttlMs;
   }
 
-  #count(transaction: Transaction, tally: Tally): void {
-    this.#tally = tally;
-    transaction.put(TALLY_KEY, encodeNumbers(tally.now, tally.leases, tally.keys));
+  #count(transaction: Transaction, tally: LeaseTotals): void {
+    this.#totals = tally;
+    transaction.put(LEASE_TOTALS_KEY, encodeNumbers(tally.now, tally.leases, tally.keys));
   }
 }

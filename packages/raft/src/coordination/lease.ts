@@ -11,10 +11,10 @@
 import { callable, checkOptions, type Fields, needed, orAborted, wholeNumber } from '@ds/arguments';
 import { type Clock, deadline, sleep, systemClock, type Timer } from '@ds/clock';
 import { RaftError } from '../errors.ts';
-import { clock as clockKind, WAIT } from '../kinds.ts';
-import { type CoordinationAnswer, decodeAnswer } from './coordination-answers.ts';
-import { type CoordinationCommand, encodeCommand } from './coordination-commands.ts';
+import { clock as clockKind, WAIT } from '../validators.ts';
+import { type CoordinationCommand, encodeCommand } from './commands.ts';
 import { MAX_TTL_MS } from './lease-table.ts';
+import { type CoordinationAnswer, decodeAnswer } from './results.ts';
 
 /** Has a command applied once, and resolves with the machine's answer. */
 export type Execute = (
@@ -55,21 +55,25 @@ export async function openLease(
   const { execute, ttlMs = 10_000, clock } = checkOptions('openLease', options, LEASE_FIELDS);
   const { signal } = checkOptions('openLease', waiting, WAIT);
   const time = new LeaseTime(clock ?? systemClock, ttlMs);
-  const granted = await ask(execute, { kind: 'grant', ttlMs }, signal);
+  const granted = await executeCommand(execute, { kind: 'grant', ttlMs }, signal);
   if (granted.status !== 'ok') {
     throw new RaftError('RAFT_OVERLOADED', 'there are too many leases', { retryAfterMs: ttlMs });
   }
   if (time.leftMs < ttlMs / 2) {
     // The group was away for a while. The lease began when it came back: how long ago is not known.
     const since = time.now();
-    const kept = await ask(execute, { kind: 'keep-alive', lease: granted.number }, signal);
+    const kept = await executeCommand(
+      execute,
+      { kind: 'keep-alive', lease: granted.number },
+      signal,
+    );
     if (kept.status === 'ok') time.beginAt(since);
   }
-  return new KeptLease(execute, time, granted.number);
+  return new RenewingLease(execute, time, granted.number);
 }
 
 /** One command and its answer; an abort ends the waiting. */
-export async function ask(
+export async function executeCommand(
   execute: Execute,
   command: CoordinationCommand,
   signal: AbortSignal | undefined,
@@ -109,7 +113,7 @@ class LeaseTime {
   }
 }
 
-class KeptLease implements Lease {
+class RenewingLease implements Lease {
   readonly id: number;
   readonly #execute: Execute;
   readonly #time: LeaseTime;
@@ -145,7 +149,7 @@ class KeptLease implements Lease {
     // Best effort: what is not told to the group while the lease lasts has ended by itself.
     const end = deadline(this.#time.clock, leftMs);
     const revoke = { kind: 'revoke', lease: this.id } as const;
-    await ask(this.#execute, revoke, end.signal).catch(() => {});
+    await executeCommand(this.#execute, revoke, end.signal).catch(() => {});
     end[Symbol.dispose]();
   }
 
@@ -158,7 +162,7 @@ class KeptLease implements Lease {
       await sleep(clock, ttlMs / 3, signal).catch(() => {});
       if (signal.aborted) return;
       const since = this.#time.now();
-      const answer = await ask(this.#execute, keepAlive, signal).catch(() => undefined);
+      const answer = await executeCommand(this.#execute, keepAlive, signal).catch(() => undefined);
       if (answer?.status === 'ok') this.#time.beginAt(since);
       if (answer?.status === 'no-lease') this.#lose();
     }

@@ -25,18 +25,18 @@ import { type Clock, sleep, systemClock } from '@ds/clock';
 import { Backoff } from '@ds/resilience';
 import type { Unsubscribe } from '@ds/transport';
 import { RaftError } from '../errors.ts';
-import { WAIT } from '../kinds.ts';
-import type { CoordinationAnswer } from './coordination-answers.ts';
-import { keyBytes } from './coordination-commands.ts';
-import type { CoordinationMachine } from './coordination-machine.ts';
+import { WAIT } from '../validators.ts';
+import { keyBytes } from './commands.ts';
 import {
-  ask,
   type Execute,
+  executeCommand,
   LEASE_FIELDS,
   type Lease,
   type LeaseOptions,
   openLease,
 } from './lease.ts';
+import type { CoordinationAnswer } from './results.ts';
+import type { CoordinationMachine } from './state-machine.ts';
 import { type Text, text } from './text.ts';
 
 export interface LockOptions extends LeaseOptions {
@@ -100,12 +100,12 @@ export async function acquireLock(
   try {
     for (;;) {
       // It is watched before the group is asked: it may be free again before the answer is here.
-      const freed = new Freed(given.machine, key);
+      const freed = new DeletionWaiter(given.machine, key);
       try {
         // No signal ends this: what the group has given has to be given back.
-        const asked = ask(execute, put, undefined);
+        const asked = executeCommand(execute, put, undefined);
         const { status, number } = await orAborted(asked, signal).catch((error) => {
-          giveBack(asked, held, lease);
+          releaseLateLock(asked, held, lease);
           throw error;
         });
         // Its holder may think that the lease lasts: the group knows better.
@@ -131,7 +131,7 @@ export async function acquireLock(
 }
 
 /** For a lock that comes when its caller has given up waiting. */
-function giveBack(
+function releaseLateLock(
   asked: Promise<CoordinationAnswer>,
   held: (token: number) => Lock,
   lease: Lease,
@@ -145,7 +145,7 @@ function giveBack(
 }
 
 /** Waits for a key to be deleted, where there is a machine to see it by; else just for a while. */
-class Freed {
+class DeletionWaiter {
   readonly #deleted = new AbortController();
   readonly #unsubscribe: Unsubscribe | undefined;
 
@@ -171,7 +171,7 @@ class Freed {
   }
 }
 
-interface Holding {
+interface LockState {
   readonly execute: Execute;
   readonly clock: Clock;
   readonly random: () => number;
@@ -183,11 +183,11 @@ interface Holding {
 
 class Lock implements HeldLock {
   readonly token: number;
-  readonly #holding: Holding;
+  readonly #holding: LockState;
   readonly #lost = new AbortController();
   #releasing: Promise<void> | undefined;
 
-  constructor(holding: Holding) {
+  constructor(holding: LockState) {
     this.#holding = holding;
     this.token = holding.token;
     const { lost } = holding.lease;
@@ -223,7 +223,7 @@ class Lock implements HeldLock {
     // Nobody can have the lock before this is known, for as long as the lease is kept alive.
     const backoff = new Backoff({ ...POLLING, random });
     while (!lease.lost.aborted) {
-      const answer = await ask(execute, remove, lease.lost).catch(() => undefined);
+      const answer = await executeCommand(execute, remove, lease.lost).catch(() => undefined);
       if (answer) return;
       await sleep(clock, backoff.nextMs(), lease.lost).catch(() => {});
     }

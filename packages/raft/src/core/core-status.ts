@@ -2,9 +2,7 @@
 import type { NodeId } from '@ds/transport';
 import type { Configuration } from '../members/configuration.ts';
 import type { ProgressState } from './progress.ts';
-import type { RaftState } from './raft-state.ts';
-
-export type RaftRole = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
+import type { RaftRole, RaftState } from './raft-state.ts';
 
 /** What a leader knows of a follower. */
 export interface PeerStatus {

@@ -25,8 +25,9 @@
 import type { NodeId } from '@ds/transport';
 import type { LogPosition } from '../log/raft-log.ts';
 import type { Configuration } from '../members/configuration.ts';
-import { receiveApplied, takeApply } from './applying.ts';
-import { type CoreStatus, type RaftRole, statusOf } from './core-status.ts';
+import { receiveApplied, takeApply } from './apply.ts';
+import { type CoreStatus, statusOf } from './core-status.ts';
+import { missingCommittedEntry } from './durable-watermarks.ts';
 import {
   campaign,
   checkQuorum,
@@ -38,12 +39,12 @@ import {
 } from './election.ts';
 import type { RaftEvent, Ready } from './events.ts';
 import { acknowledge, receiveAppend, receiveHeartbeat } from './follower.ts';
-import { noticeSlowDisk, transfer } from './hand-over.ts';
-import { beat } from './heartbeat.ts';
-import { missingIn } from './holdings.ts';
-import { found, settleConfiguration } from './membership.ts';
+import { periodicHeartbeat } from './heartbeat.ts';
+import { detectSlowDisk, transfer } from './leadership-transfer.ts';
+import { bootstrap, settleConfiguration } from './membership.ts';
 import type { RaftMessage } from './message.ts';
-import { type CoreOptions, Effects, invariant, RaftState } from './raft-state.ts';
+import { receivePersisted, takeWrite } from './persistence.ts';
+import { type CoreOptions, Effects, invariant, type RaftRole, RaftState } from './raft-state.ts';
 import {
   advanceReads,
   readDeadline,
@@ -63,17 +64,16 @@ import {
   replicate,
 } from './replication.ts';
 import { enterTerm } from './role.ts';
-import { type Rules, raftRules } from './rules.ts';
+import { type Rules, raftRules } from './safety-rules.ts';
 import {
   compact,
   receiveRestored,
+  receiveSnapshotChunk,
   receiveSnapshotEnded,
-  receiveSnapshotPiece,
   receiveSnapshotResponse,
   receiveSnapshotSending,
   receiveStaged,
 } from './snapshot.ts';
-import { receivePersisted, takeWrite } from './writes.ts';
 
 export type { CoreStatus } from './core-status.ts';
 export type { CoreOptions } from './raft-state.ts';
@@ -146,8 +146,8 @@ export class RaftCore {
   }
 
   /** The room for entries, or for a piece of a snapshot, in a message that every member accepts. */
-  get roomBytes(): number {
-    return this.#raft.roomBytes;
+  get maxPayloadBytes(): number {
+    return this.#raft.maxPayloadBytes;
   }
 
   /** Who takes part, by this node's log. */
@@ -167,7 +167,7 @@ export class RaftCore {
 
   /** An entry that is known to be committed, and is not here. */
   get missing(): LogPosition | undefined {
-    return missingIn(this.#raft, this.#raft.end);
+    return missingCommittedEntry(this.#raft, this.#raft.end);
   }
 
   /** How far a follower's log is known to reach, while this node leads. */
@@ -217,8 +217,8 @@ export class RaftCore {
         raft.nowMs = Math.max(raft.nowMs, event.nowMs);
         receiveRead(raft, event.id);
         return;
-      case 'found':
-        found(raft, event.configuration);
+      case 'bootstrap':
+        bootstrap(raft, event.configuration);
         return;
       case 'resumed':
         raft.lease.suspend();
@@ -294,8 +294,8 @@ export class RaftCore {
       if (raft.transfer !== undefined && raft.nowMs >= raft.transfer.deadlineMs) {
         raft.transfer = undefined;
       }
-      noticeSlowDisk(raft);
-      if (raft.nowMs >= raft.heartbeatDueMs) beat(raft);
+      detectSlowDisk(raft);
+      if (raft.nowMs >= raft.heartbeatDueMs) periodicHeartbeat(raft);
       return;
     }
     retryReads(raft);
@@ -371,7 +371,7 @@ export class RaftCore {
         if (raft.leader === from && raft.role === 'follower') campaign(raft, true);
         return;
       case 'snapshot':
-        receiveSnapshotPiece(raft, from, message);
+        receiveSnapshotChunk(raft, from, message);
         return;
       case 'snapshot-response':
         receiveSnapshotResponse(raft, from, message);
@@ -421,7 +421,7 @@ function isEmpty(effects: Effects): boolean {
     effects.loads.length === 0 &&
     effects.snapshotsWanted.length === 0 &&
     effects.snapshotReplies.length === 0 &&
-    effects.snapshotPieces.length === 0 &&
+    effects.snapshotChunks.length === 0 &&
     effects.restore === undefined &&
     !effects.discardStaged
   );

@@ -10,11 +10,11 @@
  */
 import type { NodeId } from '@ds/transport';
 import type { LogPosition } from '../log/raft-log.ts';
-import { beat } from './heartbeat.ts';
-import { hasForgotten, learnHoldings, missingIn } from './holdings.ts';
-import { followProgress } from './members-in-force.ts';
-import { MAX_TERM, type RaftMessage, type Standing } from './message.ts';
-import { appendConfiguration, appendOwn } from './own-entries.ts';
+import { syncProgress } from './active-configuration.ts';
+import { hasRolledBack, mergeWatermarks, missingCommittedEntry } from './durable-watermarks.ts';
+import { periodicHeartbeat } from './heartbeat.ts';
+import { appendConfiguration, leaderAppend } from './leader-append.ts';
+import { MAX_TERM, type RaftMessage, type VoteMetadata } from './message.ts';
 import { invariant, type RaftState } from './raft-state.ts';
 import { becomeFollower, setRole } from './role.ts';
 
@@ -25,7 +25,11 @@ const MAX_SKIPPED_TERMS = 1_000;
 
 /** The election timer has run out, or the leader has asked for an election. */
 export function campaign(raft: RaftState, transfer: boolean): void {
-  if (raft.term >= MAX_TERM - 1 || !raft.mayStand || missingIn(raft, raft.end) !== undefined) {
+  if (
+    raft.term >= MAX_TERM - 1 ||
+    !raft.mayCampaign ||
+    missingCommittedEntry(raft, raft.end) !== undefined
+  ) {
     raft.resetElectionTimer();
     return;
   }
@@ -41,10 +45,10 @@ export function receivePreVote(raft: RaftState, from: NodeId, message: Message<'
     return;
   }
   if (raft.leaderIsAlive) return;
-  const granted = message.term > raft.term && hasAll(raft, message);
+  const granted = message.term > raft.term && isCandidateUpToDate(raft, message);
   // A grant answers for the term that was asked about, a refusal tells this node's own.
   const term = granted ? message.term : raft.term;
-  raft.sendWhenSettled(from, { kind: 'pre-vote-response', term, granted, ...standing(raft) });
+  raft.sendWhenSettled(from, { kind: 'pre-vote-response', term, granted, ...voteMetadata(raft) });
 }
 
 export function receivePreVoteResponse(
@@ -72,7 +76,7 @@ export function receiveVote(raft: RaftState, from: NodeId, message: Message<'vot
     (raft.role === 'follower' || raft.role === 'pre-candidate') &&
     (raft.leader === undefined || raft.leader === from) &&
     raft.rules.mayVote(raft.votedFor, from) &&
-    hasAll(raft, message);
+    isCandidateUpToDate(raft, message);
   if (granted) {
     if (raft.votedFor !== from) {
       raft.votedFor = from;
@@ -81,7 +85,7 @@ export function receiveVote(raft: RaftState, from: NodeId, message: Message<'vot
     raft.resetElectionTimer();
   }
   const { term } = raft;
-  raft.sendWhenSettled(from, { kind: 'vote-response', term, granted, ...standing(raft) });
+  raft.sendWhenSettled(from, { kind: 'vote-response', term, granted, ...voteMetadata(raft) });
 }
 
 export function receiveVoteResponse(
@@ -127,7 +131,7 @@ function becomePreCandidate(raft: RaftState): void {
     becomeCandidate(raft);
     return;
   }
-  const question = { kind: 'pre-vote', term: raft.term + 1, ...standing(raft) } as const;
+  const question = { kind: 'pre-vote', term: raft.term + 1, ...voteMetadata(raft) } as const;
   for (const peer of raft.peers) raft.send(peer, question);
 }
 
@@ -140,7 +144,7 @@ function becomeCandidate(raft: RaftState): void {
   raft.votes.clear();
   raft.resetElectionTimer();
   const { term, transferElection: transfer } = raft;
-  const question = { kind: 'vote', term, transfer, ...standing(raft) } as const;
+  const question = { kind: 'vote', term, transfer, ...voteMetadata(raft) } as const;
   // Deferred, since a voter must be able to trust that this candidate keeps its vote and its log:
   // the write that carries the vote comes after those of all entries so far.
   for (const peer of raft.peers) raft.sendWhenSettled(peer, question);
@@ -164,14 +168,14 @@ function becomeLeader(raft: RaftState): void {
   invariant(raft.hardStateSettled, 1, 'a leader whose own vote is not on disk');
   setRole(raft, 'leader');
   raft.leader = raft.self;
-  followProgress(raft);
+  syncProgress(raft);
   const { lastIndex, bytes } = raft.applying ?? { lastIndex: raft.appliedIndex, bytes: 0 };
   raft.unappliedBytes = bytes + raft.log.bytesBetween(lastIndex + 1, raft.log.lastIndex);
   // Paper section 8: what earlier leaders left uncommitted commits with the first own entry.
   // The first leader of all writes down who began the group, so that whoever joins learns it.
   if (raft.configurationIndex === 0) appendConfiguration(raft, raft.configuration);
-  else appendOwn(raft, { kind: 'no-op', command: new Uint8Array(0), tag: undefined });
-  beat(raft);
+  else leaderAppend(raft, { kind: 'no-op', command: new Uint8Array(0), tag: undefined });
+  periodicHeartbeat(raft);
 }
 
 function rejectOldTerm(
@@ -179,27 +183,30 @@ function rejectOldTerm(
   to: NodeId,
   kind: 'pre-vote-response' | 'vote-response',
 ): void {
-  raft.sendWhenSettled(to, { kind, term: raft.term, granted: false, ...standing(raft) });
+  raft.sendWhenSettled(to, { kind, term: raft.term, granted: false, ...voteMetadata(raft) });
 }
 
 /** What this node tells of itself and the others in every message of an election. */
-function standing({ end, holdings }: RaftState): Standing {
+function voteMetadata({ end, holdings }: RaftState): VoteMetadata {
   return { lastIndex: end.index, lastTerm: end.term, holdings };
 }
 
 /** Whether a candidate has all that this node has, and all that it knows to be committed. */
-function hasAll(raft: RaftState, { lastIndex, lastTerm, holdings }: Standing): boolean {
-  learnHoldings(raft, holdings);
+function isCandidateUpToDate(
+  raft: RaftState,
+  { lastIndex, lastTerm, holdings }: VoteMetadata,
+): boolean {
+  mergeWatermarks(raft, holdings);
   const end: LogPosition = { index: lastIndex, term: lastTerm };
-  return raft.rules.isUpToDate(end, raft.end) && missingIn(raft, end) === undefined;
+  return raft.rules.isUpToDate(end, raft.end) && missingCommittedEntry(raft, end) === undefined;
 }
 
 function takeVote(
   raft: RaftState,
   from: NodeId,
-  { granted, lastIndex, lastTerm, holdings }: Standing & { readonly granted: boolean },
+  { granted, lastIndex, lastTerm, holdings }: VoteMetadata & { readonly granted: boolean },
 ): void {
-  learnHoldings(raft, holdings);
+  mergeWatermarks(raft, holdings);
   raft.votes.set(from, { granted, end: { index: lastIndex, term: lastTerm } });
 }
 
@@ -209,9 +216,9 @@ function voteForSelf(raft: RaftState): void {
 
 /** Uses what all voters have told, the last one too. */
 function isElected(raft: RaftState): boolean {
-  if (missingIn(raft, raft.end) !== undefined) return false;
+  if (missingCommittedEntry(raft, raft.end) !== undefined) return false;
   return raft.rules.isElected(raft.configuration, (voter) => {
     const vote = raft.votes.get(voter);
-    return vote?.granted && !hasForgotten(raft, voter, vote.end);
+    return vote?.granted && !hasRolledBack(raft, voter, vote.end);
   });
 }

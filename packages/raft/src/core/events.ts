@@ -31,7 +31,7 @@ export type RaftEvent =
   /** Someone wants to read; `id` comes back in `Ready.reads`. */
   | { readonly kind: 'read'; readonly id: number; readonly nowMs: number }
   /** All who begin a new group have been found to be new: these are its voters. */
-  | { readonly kind: 'found'; readonly configuration: Configuration }
+  | { readonly kind: 'bootstrap'; readonly configuration: Configuration }
   /** The machine was suspended: more time may have passed than `nowMs` tells. */
   | { readonly kind: 'resumed' }
   /**
@@ -119,7 +119,7 @@ export interface Ready {
     readonly id: number;
     readonly offset: number;
   }[];
-  readonly snapshotPieces: readonly { readonly from: NodeId; readonly message: SnapshotMessage }[];
+  readonly snapshotChunks: readonly { readonly from: NodeId; readonly message: SnapshotMessage }[];
   /** The log has been reset to the staged snapshot, durably: restore the machine from it. */
   readonly restore: LogPosition | undefined;
   /** The staged snapshot is of no use. */

@@ -4,8 +4,8 @@
  * order.
  */
 import type { NodeId } from '@ds/transport';
-import { learnHoldings } from './holdings.ts';
-import { configurationMayDiffer, noteAppended } from './members-in-force.ts';
+import { onEntryAppended, refreshConfiguration } from './active-configuration.ts';
+import { mergeWatermarks } from './durable-watermarks.ts';
 import type { AppendMessage, Match, RaftMessage } from './message.ts';
 import type { RaftState } from './raft-state.ts';
 import { heardFromLeader } from './role.ts';
@@ -36,11 +36,11 @@ export function receiveAppend(raft: RaftState, from: NodeId, message: AppendMess
     }
     if (conflict <= log.lastIndex) {
       raft.truncateAfter(conflict - 1);
-      configurationMayDiffer(raft);
+      refreshConfiguration(raft);
     }
     for (let i = conflict - message.previousIndex - 1; i < entries.length; i += 1) {
       log.append(entries[i]!);
-      noteAppended(raft, entries[i]!);
+      onEntryAppended(raft, entries[i]!);
     }
   }
   if (raft.contradictedBy === from) raft.contradictedBy = undefined;
@@ -71,7 +71,7 @@ export function receiveHeartbeat(
   message: Extract<RaftMessage, { kind: 'heartbeat' }>,
 ): void {
   if (!heardFromLeader(raft, from)) return;
-  learnHoldings(raft, message.holdings);
+  mergeWatermarks(raft, message.holdings);
   followCommit(raft, message.commitIndex);
   raft.sendWhenSettled(from, {
     kind: 'heartbeat-response',
@@ -88,7 +88,7 @@ export function followCommit(raft: RaftState, leaderCommit: number): void {
   const commitIndex = Math.min(leaderCommit, raft.verifiedIndex);
   if (commitIndex <= raft.commitIndex) return;
   raft.commitIndex = commitIndex;
-  configurationMayDiffer(raft);
+  refreshConfiguration(raft);
 }
 
 /** The leader wants to know how far this log matches; up to `index` it does. */

@@ -2,14 +2,17 @@
  * How a leader shows that it leads, and asks how far its followers are: regularly, and whenever
  * reads want to know (thesis 6.4).
  */
-import type { Holding } from '../log/raft-log.ts';
-import { noteHoldings } from './holdings.ts';
+import type { DurableWatermark } from '../log/raft-log.ts';
+import { recordWatermarks } from './durable-watermarks.ts';
 import type { RaftState } from './raft-state.ts';
 
-const NONE: readonly Holding[] = [];
+const NONE: readonly DurableWatermark[] = [];
 
 /** Tells every follower that this node leads, what is committed, and what was sent. */
-export function broadcastHeartbeat(raft: RaftState, holdings: readonly Holding[] = NONE): void {
+export function broadcastHeartbeat(
+  raft: RaftState,
+  holdings: readonly DurableWatermark[] = NONE,
+): void {
   if (raft.options.leaseReads) {
     raft.reads.round += 1;
     raft.lease.sent(raft.reads.round, raft.nowMs);
@@ -31,9 +34,9 @@ export function broadcastHeartbeat(raft: RaftState, holdings: readonly Holding[]
  * The regular heartbeat: also lets every probe try again, and tells what is on whose disk. Those
  * for reads do not put it off: under steady reads a probe that was lost would never be sent again.
  */
-export function beat(raft: RaftState): void {
+export function periodicHeartbeat(raft: RaftState): void {
   raft.heartbeatDueMs = raft.nowMs + raft.options.heartbeatIntervalMs;
   for (const progress of raft.progress.values()) progress.probeSent = false;
-  noteHoldings(raft);
+  recordWatermarks(raft);
   broadcastHeartbeat(raft, raft.holdings);
 }

@@ -19,8 +19,8 @@ import {
   refused,
 } from '../members/configuration.ts';
 import { decodeConfiguration, encodeConfiguration } from '../members/configuration-codec.ts';
-import { resign } from './hand-over.ts';
-import { appendConfiguration } from './own-entries.ts';
+import { appendConfiguration } from './leader-append.ts';
+import { resign } from './leadership-transfer.ts';
 import type { RaftState } from './raft-state.ts';
 import { becomeFollower } from './role.ts';
 
@@ -51,7 +51,7 @@ export function changeMembers(
 }
 
 /** Begins a new group, or waits for one, unless this node has anything in its log by now. */
-export function found(raft: RaftState, configuration: Configuration): void {
+export function bootstrap(raft: RaftState, configuration: Configuration): void {
   if (raft.log.lastIndex > 0) return;
   becomeFollower(raft, undefined);
   const base = { index: 0, term: 0, configuration };

@@ -18,15 +18,15 @@ import {
   MAX_COUNT,
   type SessionTag,
 } from '../log/entry.ts';
-import type { Holding } from '../log/raft-log.ts';
+import type { DurableWatermark } from '../log/raft-log.ts';
 import type { Configuration } from '../members/configuration.ts';
 import { decodeConfiguration, encodeConfiguration } from '../members/configuration-codec.ts';
 
 /** What all say in an election: where their own log ends, and what is on whose disk. */
-export interface Standing {
+export interface VoteMetadata {
   readonly lastIndex: number;
   readonly lastTerm: number;
-  readonly holdings: readonly Holding[];
+  readonly holdings: readonly DurableWatermark[];
 }
 
 /** The last entry of a follower that is on its disk and matches the leader's. */
@@ -35,16 +35,16 @@ export interface Match {
   readonly matchTerm: number;
 }
 
-interface Answer extends Standing {
+interface VoteResponse extends VoteMetadata {
   readonly term: number;
   readonly granted: boolean;
 }
 
 export type RaftMessage =
-  | (Standing & { readonly kind: 'pre-vote'; readonly term: number })
-  | (Answer & { readonly kind: 'pre-vote-response' })
-  | (Answer & { readonly kind: 'vote-response' })
-  | (Standing & {
+  | (VoteMetadata & { readonly kind: 'pre-vote'; readonly term: number })
+  | (VoteResponse & { readonly kind: 'pre-vote-response' })
+  | (VoteResponse & { readonly kind: 'vote-response' })
+  | (VoteMetadata & {
       readonly kind: 'vote';
       readonly term: number;
       /** The leader asked for this election: do not wait for its time to run out. */
@@ -70,7 +70,7 @@ export type RaftMessage =
       /** The last entry sent to this follower so far. */
       readonly sentIndex: number;
       /** What is on whose disk; empty in heartbeats that reads cause. */
-      readonly holdings: readonly Holding[];
+      readonly holdings: readonly DurableWatermark[];
     }
   | (Match & {
       readonly kind: 'heartbeat-response';
@@ -121,18 +121,18 @@ export interface SnapshotMessage {
 }
 
 /** Which group a node belongs to, and which disk it has; 0 where there is none yet. */
-export interface Stamp {
+export interface SenderIdentity {
   readonly group: number;
   readonly disk: number;
 }
 
-const NOBODY: Stamp = { group: 0, disk: 0 };
+const NO_SENDER: SenderIdentity = { group: 0, disk: 0 };
 
 /** A message as plain data. */
 export type WireMessage = readonly (number | boolean | Uint8Array)[];
 
 /** The fields of a stamp: the last of each message. */
-export const STAMP_FIELDS = 2;
+export const SENDER_FIELDS = 2;
 
 const KINDS = [
   'pre-vote',
@@ -169,10 +169,13 @@ const HEAD_NO_OP = 3;
 const HEAD_CONFIGURATION = 4;
 const HEAD_CODES = 8;
 const NOTHING = new Uint8Array(0);
-const NO_HOLDINGS: readonly Holding[] = [];
+const NO_WATERMARKS: readonly DurableWatermark[] = [];
 
 /** The plain form of `message`. */
-export function encodeMessage(message: RaftMessage, { group, disk }: Stamp = NOBODY): WireMessage {
+export function encodeMessage(
+  message: RaftMessage,
+  { group, disk }: SenderIdentity = NO_SENDER,
+): WireMessage {
   const code = CODE[message.kind];
   const { term } = message;
   switch (message.kind) {
@@ -181,18 +184,27 @@ export function encodeMessage(message: RaftMessage, { group, disk }: Stamp = NOB
     case 'append-response':
       return [code, term, message.matchIndex, message.matchTerm, group, disk];
     case 'pre-vote':
-      return [code, term, ...standingOf(message), group, disk];
+      return [code, term, ...encodeVoteMetadata(message), group, disk];
     case 'vote':
-      return [code, term, message.transfer, ...standingOf(message), group, disk];
+      return [code, term, message.transfer, ...encodeVoteMetadata(message), group, disk];
     case 'pre-vote-response':
     case 'vote-response':
-      return [code, term, message.granted, ...standingOf(message), group, disk];
+      return [code, term, message.granted, ...encodeVoteMetadata(message), group, disk];
     case 'append-rejected':
       return [code, term, message.rejectedIndex, message.hintIndex, message.hintTerm, group, disk];
     case 'heartbeat': {
       const { commitIndex, round, sentIndex, holdings } = message;
       if (holdings.length === 0) return [code, term, commitIndex, round, sentIndex, group, disk];
-      return [code, term, commitIndex, round, sentIndex, ...flat(holdings), group, disk];
+      return [
+        code,
+        term,
+        commitIndex,
+        round,
+        sentIndex,
+        ...encodeWatermarks(holdings),
+        group,
+        disk,
+      ];
     }
     case 'heartbeat-response':
       return [
@@ -227,7 +239,7 @@ export function encodeMessage(message: RaftMessage, { group, disk }: Stamp = NOB
  * @throws {TypeError} for anything else.
  */
 export function decodeMessage(plain: readonly unknown[]): RaftMessage {
-  const fields = new Fields(plain, plain.length - STAMP_FIELDS);
+  const fields = new Fields(plain, plain.length - SENDER_FIELDS);
   const kind = KINDS[fields.integer(KINDS.length - 1)]!;
   const term = fields.integer(MAX_TERM);
   const message = decodeBody(kind, term, fields);
@@ -242,12 +254,12 @@ function decodeBody(kind: RaftMessage['kind'], term: number, f: Fields): RaftMes
     case 'append-response':
       return { kind, term, matchIndex: f.index(), matchTerm: f.integer(MAX_TERM) };
     case 'pre-vote':
-      return { kind, term, ...decodeStanding(f) };
+      return { kind, term, ...decodeVoteMetadata(f) };
     case 'vote':
-      return { kind, term, transfer: f.boolean(), ...decodeStanding(f) };
+      return { kind, term, transfer: f.boolean(), ...decodeVoteMetadata(f) };
     case 'pre-vote-response':
     case 'vote-response':
-      return { kind, term, granted: f.boolean(), ...decodeStanding(f) };
+      return { kind, term, granted: f.boolean(), ...decodeVoteMetadata(f) };
     case 'append-rejected':
       return {
         kind,
@@ -263,7 +275,7 @@ function decodeBody(kind: RaftMessage['kind'], term: number, f: Fields): RaftMes
         commitIndex: f.index(),
         round: f.index(),
         sentIndex: f.index(),
-        holdings: decodeHoldings(f),
+        holdings: decodeWatermarks(f),
       };
     case 'heartbeat-response':
       return {
@@ -298,22 +310,22 @@ function decodeBody(kind: RaftMessage['kind'], term: number, f: Fields): RaftMes
   }
 }
 
-function standingOf({ lastIndex, lastTerm, holdings }: Standing): number[] {
-  return [lastIndex, lastTerm, ...flat(holdings)];
+function encodeVoteMetadata({ lastIndex, lastTerm, holdings }: VoteMetadata): number[] {
+  return [lastIndex, lastTerm, ...encodeWatermarks(holdings)];
 }
 
-function flat(holdings: readonly Holding[]): number[] {
+function encodeWatermarks(holdings: readonly DurableWatermark[]): number[] {
   return holdings.flatMap(({ disk, index, term }) => [disk, index, term]);
 }
 
-function decodeStanding(f: Fields): Standing {
-  return { lastIndex: f.index(), lastTerm: f.integer(MAX_TERM), holdings: decodeHoldings(f) };
+function decodeVoteMetadata(f: Fields): VoteMetadata {
+  return { lastIndex: f.index(), lastTerm: f.integer(MAX_TERM), holdings: decodeWatermarks(f) };
 }
 
 /** All that is left of the message. */
-function decodeHoldings(f: Fields): readonly Holding[] {
-  if (f.done) return NO_HOLDINGS;
-  const holdings: Holding[] = [];
+function decodeWatermarks(f: Fields): readonly DurableWatermark[] {
+  if (f.done) return NO_WATERMARKS;
+  const holdings: DurableWatermark[] = [];
   while (!f.done) {
     holdings.push({ disk: f.index(), index: f.index(), term: f.integer(MAX_TERM) });
   }

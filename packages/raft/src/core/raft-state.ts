@@ -4,7 +4,13 @@
  */
 import type { NodeId } from '@ds/transport';
 import { RaftError } from '../errors.ts';
-import type { HardState, Holding, LogBase, LogPosition, RecoveredLog } from '../log/raft-log.ts';
+import type {
+  DurableWatermark,
+  HardState,
+  LogBase,
+  LogPosition,
+  RecoveredLog,
+} from '../log/raft-log.ts';
 import {
   type Configuration,
   commonMessageBytes,
@@ -16,14 +22,15 @@ import {
   ConfigurationHistory,
   type PlacedConfiguration,
 } from '../members/configuration-history.ts';
-import type { RaftRole } from './core-status.ts';
 import type { Outgoing, Ready, SequencedWrite } from './events.ts';
 import { Lease } from './lease.ts';
 import { LogView } from './log-view.ts';
 import { MESSAGE_OVERHEAD_BYTES, type RaftMessage } from './message.ts';
 import type { Progress } from './progress.ts';
 import { ReadQueue } from './read-queue.ts';
-import type { Rules, WriteRecord } from './rules.ts';
+import type { Rules, WriteRecord } from './safety-rules.ts';
+
+export type RaftRole = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
 export interface CoreOptions {
   readonly self: NodeId;
@@ -64,7 +71,7 @@ export class Effects implements Ready {
   reads: Ready['reads'] = NONE;
   snapshotsWanted: Ready['snapshotsWanted'] = NONE;
   snapshotReplies: Ready['snapshotReplies'] = NONE;
-  snapshotPieces: Ready['snapshotPieces'] = NONE;
+  snapshotChunks: Ready['snapshotChunks'] = NONE;
   restore: LogPosition | undefined;
   discardStaged = false;
 }
@@ -93,7 +100,7 @@ export class RaftState {
   /** What is to be written: for `takeWrite`. Term or vote have changed. */
   hardStateDirty = false;
   /** `holdings` have changed. They go along with the next write: nothing waits for them. */
-  holdingsToWrite = false;
+  watermarksDirty = false;
   /** The first entry that is not written yet. */
   unwrittenFrom: number;
   /** The log starts over after this position. */
@@ -112,7 +119,7 @@ export class RaftState {
   peers: readonly NodeId[] = [];
   isVoter = false;
   /** The room for entries, or for a piece of a snapshot, in a message that every member accepts. */
-  roomBytes: number = Number.POSITIVE_INFINITY;
+  maxPayloadBytes: number = Number.POSITIVE_INFINITY;
 
   // Volatile on all members.
   role: RaftRole = 'follower';
@@ -129,7 +136,7 @@ export class RaftState {
   snapshotsInstalled = 0;
   messagesRefused = 0;
   /** The last committed entry known to be on each member's disk. */
-  holdings: readonly Holding[];
+  holdings: readonly DurableWatermark[];
   /** A leader that lacked what is committed here, or that led beside another one. */
   contradictedBy: NodeId | undefined;
 
@@ -198,7 +205,7 @@ export class RaftState {
 
   /** The most entry bytes in one message, unless one entry alone is larger. */
   get maxBatchBytes(): number {
-    return Math.min(this.options.maxBatchBytes, this.roomBytes);
+    return Math.min(this.options.maxBatchBytes, this.maxPayloadBytes);
   }
 
   /** Where this node's log ends. */
@@ -259,7 +266,7 @@ export class RaftState {
    * to be committed. Such a one may be the only one with that entry, and so the only one who can be
    * elected: the two of them would wait for each other for ever (thesis 4.2.2).
    */
-  get mayStand(): boolean {
+  get mayCampaign(): boolean {
     if (this.isVoter) return true;
     const settled = this.configurations.at(this.commitIndex).index;
     return this.configurations.all.some(
@@ -273,25 +280,25 @@ export class RaftState {
   resetElectionTimer(): void {
     const { electionTimeoutMs, electionPriority } = this.options;
     const timeouts = 1 + this.random + 2 * (1 - electionPriority);
-    this.electionDeadlineMs = this.mayStand
+    this.electionDeadlineMs = this.mayCampaign
       ? this.nowMs + electionTimeoutMs * timeouts
       : Number.POSITIVE_INFINITY;
   }
 
   /** Finds the configuration that counts now. Returns whether it has changed. */
   updateConfiguration(): boolean {
-    const { index, configuration } = this.#inForce();
+    const { index, configuration } = this.#activeConfiguration();
     if (index === this.configurationIndex && configuration === this.configuration) return false;
     this.configuration = configuration;
     this.configurationIndex = index;
     this.members = membersOf(configuration);
     this.peers = this.members.filter((member) => member !== this.self);
     this.isVoter = isVoter(configuration, this.self);
-    this.roomBytes = commonMessageBytes(configuration) - MESSAGE_OVERHEAD_BYTES;
+    this.maxPayloadBytes = commonMessageBytes(configuration) - MESSAGE_OVERHEAD_BYTES;
     return true;
   }
 
-  #inForce(): PlacedConfiguration {
+  #activeConfiguration(): PlacedConfiguration {
     return this.rules.configurationInForce(this.configurations.all, this.commitIndex);
   }
 

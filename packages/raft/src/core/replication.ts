@@ -9,12 +9,12 @@
 import type { NodeId } from '@ds/transport';
 import { RaftError } from '../errors.ts';
 import { entryBytes, type LogEntry } from '../log/entry.ts';
+import { refreshConfiguration } from './active-configuration.ts';
 import type { Proposal, Proposed } from './events.ts';
-import { sendTimeoutNow } from './hand-over.ts';
-import { configurationMayDiffer } from './members-in-force.ts';
+import { leaderAppend } from './leader-append.ts';
+import { sendTimeoutNow } from './leadership-transfer.ts';
 import { changeMembers } from './membership.ts';
 import type { AppendMessage, RaftMessage } from './message.ts';
-import { appendOwn } from './own-entries.ts';
 import type { Progress } from './progress.ts';
 import { invariant, type RaftState } from './raft-state.ts';
 
@@ -44,7 +44,7 @@ export function propose(raft: RaftState, proposals: readonly Proposal[]): void {
       refusal = command;
       break;
     }
-    appendOwn(raft, { kind, command, tag });
+    leaderAppend(raft, { kind, command, tag });
     accepted += 1;
   }
   const proposed: Proposed = { proposals, accepted, firstIndex, term: raft.term, refusal };
@@ -239,5 +239,5 @@ export function advanceCommit(raft: RaftState): void {
   invariant(term !== undefined, 3, 'a majority holds entries that the leader does not');
   if (!raft.rules.mayCommit(term, raft.term)) return;
   raft.commitIndex = index;
-  configurationMayDiffer(raft);
+  refreshConfiguration(raft);
 }

@@ -2,8 +2,7 @@
  * Terms and roles (paper 5.1): which term this node is in, what it is there, and whom it follows.
  */
 import type { NodeId } from '@ds/transport';
-import type { RaftRole } from './core-status.ts';
-import type { RaftState } from './raft-state.ts';
+import type { RaftRole, RaftState } from './raft-state.ts';
 
 /** Moves on to `term`, in which nobody has this node's vote yet. */
 export function enterTerm(raft: RaftState, term: number): void {

@@ -9,13 +9,13 @@
  */
 import type { NodeId } from '@ds/transport';
 import type { LogBase, LogPosition } from '../log/raft-log.ts';
+import { refreshConfiguration } from './active-configuration.ts';
 import { oweAcknowledgement } from './follower.ts';
-import { configurationMayDiffer } from './members-in-force.ts';
 import type { RaftMessage, SnapshotMessage } from './message.ts';
 import { invariant, type RaftState } from './raft-state.ts';
 import { heardFromLeader } from './role.ts';
 
-export function receiveSnapshotPiece(
+export function receiveSnapshotChunk(
   raft: RaftState,
   from: NodeId,
   message: SnapshotMessage,
@@ -28,7 +28,7 @@ export function receiveSnapshotPiece(
   // While one snapshot is being restored the stage is taken; the sender will try again.
   if (raft.restoring !== undefined) return;
   const { effects } = raft;
-  effects.snapshotPieces = [...effects.snapshotPieces, { from, message }];
+  effects.snapshotChunks = [...effects.snapshotChunks, { from, message }];
 }
 
 export function receiveSnapshotResponse(
@@ -79,7 +79,7 @@ export function receiveStaged(raft: RaftState, base: LogBase): void {
     raft.effects.discardStaged = true;
   }
   raft.commitIndex = base.index;
-  configurationMayDiffer(raft);
+  refreshConfiguration(raft);
   oweAcknowledgement(raft, base.index);
 }
 

@@ -16,46 +16,46 @@ import type { Channel, NodeId, Unsubscribe } from '@ds/transport';
 import { RaftCore } from '../core/core.ts';
 import type { RaftEvent, Ready } from '../core/events.ts';
 import type { RaftMessage } from '../core/message.ts';
-import type { Rules } from '../core/rules.ts';
-import { RaftError } from '../errors.ts';
-import type { LogEntry } from '../log/entry.ts';
-import type { ApplyResult } from '../machine/state-machine.ts';
-import type { Configuration, MemberChange } from '../members/configuration.ts';
-import { Compaction } from '../snapshots/compaction.ts';
-import { SnapshotReceiver } from '../snapshots/snapshot-receiver.ts';
-import { SnapshotSender } from '../snapshots/snapshot-sender.ts';
-import { Acquaintance } from './acquaintance.ts';
-import { ChangeNotice } from './change-notice.ts';
-import { Conditions } from './conditions.ts';
-import { diagnostics } from './diagnostics.ts';
-import { LogSync } from './log-sync.ts';
-import { MachineFeed } from './machine-feed.ts';
-import { changeMembers } from './member-change.ts';
-import { MessageSender } from './message-sender.ts';
-import type { RaftStatus, ReadOptions } from './node.ts';
-import { lossToldBy, type OwnLog } from './older-copy.ts';
-import type { ResolvedOptions } from './options.ts';
-import { decodeParcel, type Parcel } from './parcel.ts';
-import { closeBoth } from './patience.ts';
-import { abortable, type PendingProposal, PendingProposals } from './pending-proposals.ts';
-import { PendingReads } from './pending-reads.ts';
-import { Problems } from './problems.ts';
+import type { Rules } from '../core/safety-rules.ts';
 import {
-  cannotWrite,
-  changeEnded,
   contradicted,
+  diskFullError,
   failed,
   messageOf,
   notLeader,
   overloaded,
-  overloadedDisk,
-} from './refusals.ts';
-import { noRoom, Shortage } from './shortage.ts';
-import { Suspension } from './suspension.ts';
-import { Watch } from './watch.ts';
+  RaftError,
+  unwritableDiskError,
+} from '../errors.ts';
+import type { LogEntry } from '../log/entry.ts';
+import type { Configuration, MemberChange } from '../members/configuration.ts';
+import type { RaftStatus, ReadOptions } from '../node/node.ts';
+import type { ResolvedOptions } from '../node/options.ts';
+import { Compaction } from '../snapshots/compaction.ts';
+import { SnapshotReceiver } from '../snapshots/snapshot-receiver.ts';
+import { SnapshotSender } from '../snapshots/snapshot-sender.ts';
+import type { ApplyResult } from '../state-machine/state-machine.ts';
+import { Bootstrap } from './discovery/bootstrap.ts';
+import { decodeEnvelope, type Envelope, MessageSender } from './envelope.ts';
+import { PeerIdentity } from './identity/peer-identity.ts';
+import { detectRollback, type LocalLog } from './identity/rollback-detection.ts';
+import { OperatorAlerts } from './monitoring/alerts.ts';
+import { ChangeEmitter } from './monitoring/change-emitter.ts';
+import { diagnostics } from './monitoring/diagnostics.ts';
+import { HealthMonitor } from './monitoring/health-monitor.ts';
+import { SuspendDetector } from './monitoring/suspend-detector.ts';
+import { ConditionWaiters } from './requests/condition-waiters.ts';
+import { changeMembers } from './requests/member-change.ts';
+import { abortable, type PendingProposal, PendingProposals } from './requests/pending-proposals.ts';
+import { PendingReads } from './requests/pending-reads.ts';
+import { Applier } from './storage/applier.ts';
+import { DiskFullRetry, diskFullMessage } from './storage/disk-full.ts';
+import { LogSync } from './storage/log-sync.ts';
 
 const NOTHING = new Uint8Array(0);
 const DONE = Promise.resolve();
+/** Longer than a sync takes on any working disk. */
+const CLOSE_TIMEOUT_MS = 15_000;
 
 export class RaftDriver {
   readonly self: NodeId;
@@ -64,26 +64,27 @@ export class RaftDriver {
   readonly #clock: Clock;
   readonly #channel: Channel<unknown>;
   readonly #messages: MessageSender;
-  readonly changes: ChangeNotice;
+  readonly changes: ChangeEmitter;
   readonly #subscriptions: Unsubscribe[];
   readonly #proposals = new PendingProposals();
   readonly #reads = new PendingReads();
-  readonly #conditions: Conditions = new Conditions();
-  readonly #ownLog: OwnLog;
-  readonly #problems: Problems;
-  readonly #shortage: Shortage;
-  readonly #acquaintance: Acquaintance;
+  readonly #conditions: ConditionWaiters = new ConditionWaiters();
+  readonly #localLog: LocalLog;
+  readonly #alerts: OperatorAlerts;
+  readonly #diskFull: DiskFullRetry;
+  readonly #identity: PeerIdentity;
+  readonly #bootstrap: Bootstrap;
   readonly #sender: SnapshotSender;
   readonly #receiver: SnapshotReceiver;
   #state: 'open' | 'failed' | 'closed' = 'open';
   #failure: unknown;
   #flushing = false;
   #flushDue = false;
-  readonly #suspension: Suspension;
+  readonly #suspendDetector: SuspendDetector;
   readonly #timer: DeadlineTimer;
-  readonly #watch: Watch;
+  readonly #healthMonitor: HealthMonitor;
   readonly #sync: LogSync;
-  readonly #feed: MachineFeed;
+  readonly #applier: Applier;
   readonly #compaction: Compaction;
 
   constructor(options: ResolvedOptions, rules: Rules) {
@@ -91,7 +92,7 @@ export class RaftDriver {
     this.#options = options;
     this.#clock = clock;
     this.self = self;
-    this.changes = new ChangeNotice(self, () => this.status());
+    this.changes = new ChangeEmitter(self, () => this.status());
     this.core = new RaftCore(
       {
         ...options,
@@ -103,21 +104,22 @@ export class RaftDriver {
       },
       rules,
     );
-    this.#channel = transport.channel<unknown>(options.channelName, decodeParcel);
+    this.#channel = transport.channel<unknown>(options.channelName, decodeEnvelope);
     this.#messages = new MessageSender(this.#channel);
     const send = (to: NodeId, message: RaftMessage): boolean => this.#send(to, message);
     const step = (event: RaftEvent): boolean => this.step(event);
     const fail = (error: unknown): void => this.#fail(error);
     const disk = log.recovered().hardState.disk ?? 0;
-    this.#ownLog = { ...options, core: this.core, disk, rules };
-    this.#problems = new Problems(options);
-    this.#shortage = new Shortage({ clock, problems: this.#problems });
-    this.#acquaintance = new Acquaintance({
+    this.#localLog = { ...options, core: this.core, disk, rules };
+    this.#alerts = new OperatorAlerts(options);
+    this.#diskFull = new DiskFullRetry({ clock, alerts: this.#alerts });
+    this.#identity = new PeerIdentity({ options, core: this.core, disk, alerts: this.#alerts });
+    this.#bootstrap = new Bootstrap({
       options,
       core: this.core,
-      problems: this.#problems,
-      disk,
-      greet: (to, greeting) => this.#messages.send(to, greeting, this.#acquaintance),
+      alerts: this.#alerts,
+      identity: this.#identity,
+      sendHello: (to, hello) => this.#messages.send(to, hello, this.#identity),
       step,
       end: fail,
       change: (changes) => this.changeMembers(changes, undefined),
@@ -127,7 +129,7 @@ export class RaftDriver {
       send,
       step,
       term: () => this.core.term,
-      roomBytes: () => this.core.roomBytes,
+      maxPayloadBytes: () => this.core.maxPayloadBytes,
       configurationAt: (index) => this.core.configurationAt(index),
       isNeeded: (peer) => this.core.needsSnapshot(peer),
     });
@@ -137,12 +139,12 @@ export class RaftDriver {
       term: () => this.core.term,
       isWanted: (position) => this.core.isWanted(position),
       staged: (base) => step({ kind: 'staged', base }),
-      full: (error) => this.#problems.tell(' snapshot', noRoom(error)),
+      full: (error) => this.#alerts.raise(' snapshot', diskFullMessage(error)),
       fail,
     });
     this.#compaction = new Compaction({ options, core: this.core, step, fail });
-    this.#sync = new LogSync({ self, clock, log, shortage: this.#shortage, step, fail });
-    this.#feed = new MachineFeed({
+    this.#sync = new LogSync({ self, clock, log, diskFull: this.#diskFull, step, fail });
+    this.#applier = new Applier({
       options,
       baseIndex: () => this.core.baseIndex,
       applied: (entries, results) => this.#applied(entries, results),
@@ -150,48 +152,41 @@ export class RaftDriver {
         this.#proposals.restored(position.index);
         step({ kind: 'restored', position });
       },
-      shortage: this.#shortage,
+      diskFull: this.#diskFull,
       step,
       fail,
     });
-    this.#suspension = new Suspension(clock);
+    this.#suspendDetector = new SuspendDetector(clock);
     this.#timer = new DeadlineTimer(clock, (nowMs) => {
       if (nowMs < this.core.deadline) return this.core.deadline;
       // The flush that follows this step sets the next deadline.
       step({ kind: 'time', nowMs, random: random() });
       return Number.POSITIVE_INFINITY;
     });
-    this.#watch = this.#watched();
-    this.#subscriptions = this.#listen();
-    this.#schedule();
-    this.#acquaintance.speak();
-  }
-
-  #watched(): Watch {
-    return new Watch({
-      options: this.#options,
-      clock: this.#clock,
+    this.#healthMonitor = new HealthMonitor({
+      options,
+      clock,
       core: this.core,
-      problems: this.#problems,
-      acquaintance: this.#acquaintance,
+      alerts: this.#alerts,
+      identity: this.#identity,
+      addresses: this.#bootstrap.addresses,
       syncing: () => this.#sync.settled,
-      isShort: () => this.#shortage.isShort,
-      stepAside: () => this.step({ kind: 'transfer', to: undefined }),
-      giveUp: () => this.#proposals.abandonAfter(this.core.appliedIndex, cannotWrite),
+      isDiskFull: () => this.#diskFull.isDiskFull,
+      transferLeadership: () => step({ kind: 'transfer', to: undefined }),
+      abandonProposals: () =>
+        this.#proposals.abandonAfter(this.core.appliedIndex, unwritableDiskError),
     });
-  }
-
-  #listen(): Unsubscribe[] {
-    const step = (event: RaftEvent): boolean => this.step(event);
-    return [
-      this.#channel.onMessage((from, parcel) => this.#receive(from, parcel as Parcel)),
+    this.#subscriptions = [
+      this.#channel.onMessage((from, envelope) => this.#receive(from, envelope as Envelope)),
       this.#channel.onDrain((peer) => step({ kind: 'reachable', peer })),
-      this.#options.transport.onPeer(({ kind, peer }) => {
+      transport.onPeer(({ kind, peer }) => {
         if (kind !== 'up') return;
         step({ kind: 'reachable', peer });
-        this.#acquaintance.meet(peer);
+        this.#bootstrap.onPeerConnected(peer);
       }),
     ];
+    this.#schedule();
+    this.#bootstrap.announce();
   }
 
   status(): RaftStatus {
@@ -202,9 +197,9 @@ export class RaftDriver {
     if (this.#state !== 'open') Object.assign(status, { role: 'follower', leader: undefined });
     return Object.assign(status, {
       state: this.#state,
-      messagesRefused: status.messagesRefused + this.#acquaintance.refused,
-      problem: this.#problems.latest,
-      applicants: this.#acquaintance.applicants,
+      messagesRefused: status.messagesRefused + this.#identity.rejectedMessages,
+      problem: this.#alerts.latest,
+      applicants: this.#bootstrap.applicants,
       pendingProposals: this.#proposals.size,
       pendingReads: this.#reads.size,
       failure: this.#state === 'failed' ? messageOf(this.#failure) : undefined,
@@ -215,14 +210,14 @@ export class RaftDriver {
   submit(pending: PendingProposal, signal: AbortSignal | undefined): void {
     this.checkOpen();
     signal?.throwIfAborted();
-    if (this.#shortage.isShort && this.core.role === 'leader') throw overloadedDisk();
+    if (this.#diskFull.isDiskFull && this.core.role === 'leader') throw diskFullError();
     this.#proposals.gather(pending, signal);
     this.#schedule();
   }
 
   /** Goes to the core at once and alone, so that a refusal concerns no other proposal. */
   #proposeChanges(asked: readonly MemberChange[], signal?: AbortSignal): Promise<Uint8Array> {
-    const changes = asked.map((change) => this.#acquaintance.introduce(change));
+    const changes = asked.map((change) => this.#bootstrap.withMemberInfo(change));
     return new Promise((resolve, reject) => {
       this.checkOpen();
       signal?.throwIfAborted();
@@ -243,8 +238,7 @@ export class RaftDriver {
       ...this.#options,
       core: this.core,
       conditions: this.#conditions,
-      promoting: this.#acquaintance.promoting,
-      notLeader: () => changeEnded(this.core),
+      promoting: this.#bootstrap.promoting,
       propose: (changes: readonly MemberChange[], signal?: AbortSignal) =>
         this.#proposeChanges(changes, signal),
     };
@@ -257,7 +251,7 @@ export class RaftDriver {
       signal?.throwIfAborted();
       const { contradictedBy } = this.core;
       if (contradictedBy !== undefined) throw contradicted(contradictedBy);
-      if (maxStalenessMs > 0) this.#lookAtClocks();
+      if (maxStalenessMs > 0) this.#checkSuspend();
       const freshMs = this.#clock.monotonic() - maxStalenessMs;
       if (maxStalenessMs > 0 && this.#reads.confirmedMs >= freshMs && !this.core.restoring) {
         return resolve(this.core.appliedIndex);
@@ -268,14 +262,33 @@ export class RaftDriver {
     });
   }
 
-  /** Takes no more part, then closes log and machine. */
+  /**
+   * Stops the node, then closes the log and the state machine.
+   * @throws {RaftError} `RAFT_FAILED` after `CLOSE_TIMEOUT_MS`, so that a hung disk cannot keep the
+   * process from exiting.
+   */
   async close(): Promise<void> {
     if (this.#state === 'open') {
       this.#flush();
       this.#stop('closed', new RaftError('RAFT_CLOSED', 'the node was closed'));
     }
-    const settled = () => Promise.all([this.#feed.settled, this.#sync.settled]);
-    await closeBoth({ ...this.#options, settled, hasFailed: () => this.#state === 'failed' });
+    const closing = this.#closeStorage();
+    await new Promise<void>((resolve, reject) => {
+      const timer = this.#clock.setTimer(CLOSE_TIMEOUT_MS, () => {
+        const text = `the disk has not answered for ${CLOSE_TIMEOUT_MS} ms: end the process without waiting`;
+        reject(new RaftError('RAFT_FAILED', text));
+      });
+      closing.then(resolve, reject).finally(() => timer.cancel());
+    });
+  }
+
+  /** Rejects if written data is not durable, unless the node has already reported a failure. */
+  async #closeStorage(): Promise<void> {
+    const { log, machine } = this.#options;
+    await Promise.all([this.#applier.settled, this.#sync.settled]);
+    const closed = await Promise.allSettled([machine.close(), log.close()]);
+    if (this.#state === 'failed') return;
+    for (const result of closed) if (result.status === 'rejected') throw result.reason;
   }
 
   checkOpen(): void {
@@ -285,24 +298,28 @@ export class RaftDriver {
 
   // --- Events in -------------------------------------------------------------------------------
 
-  #receive(from: NodeId, parcel: Parcel): void {
-    const { body: message } = parcel;
-    if (message.kind === 'greeting') this.#acquaintance.receive(from, message, parcel);
-    else if (this.#acquaintance.admits(from, parcel)) {
-      const loss = lossToldBy(message, this.#ownLog);
-      if (loss !== undefined) this.#fail(loss);
-      else this.step({ kind: 'message', from, message, nowMs: this.#clock.monotonic() });
+  #receive(from: NodeId, envelope: Envelope): void {
+    const { body: message } = envelope;
+    if (message.kind === 'greeting') {
+      this.#bootstrap.receive(from, message, envelope);
+      return;
     }
+    const verdict = this.#identity.check(from, envelope);
+    if (verdict !== 'accepted') this.#bootstrap.reply(from);
+    if (verdict === 'rejected') return;
+    const loss = detectRollback(message, this.#localLog);
+    if (loss !== undefined) this.#fail(loss);
+    else this.step({ kind: 'message', from, message, nowMs: this.#clock.monotonic() });
   }
 
   /** Returns whether the node still takes part. */
   step(event: RaftEvent): boolean {
-    const isTaken = this.#take(event);
+    const isTaken = this.#tryStep(event);
     if (isTaken) this.#schedule();
     return isTaken;
   }
 
-  #take(event: RaftEvent): boolean {
+  #tryStep(event: RaftEvent): boolean {
     if (this.#state !== 'open') return false;
     try {
       this.core.step(event);
@@ -330,7 +347,7 @@ export class RaftDriver {
     if (this.#state !== 'open' || this.#flushing) return;
     this.#flushing = true;
     try {
-      if (this.#options.leaseReads && this.core.role === 'leader') this.#lookAtClocks();
+      if (this.#options.leaseReads && this.core.role === 'leader') this.#checkSuspend();
       const gathered = this.#proposals.takeGathered();
       if (gathered.length > 0) this.core.step({ kind: 'propose', proposals: gathered });
       if (this.#reads.hasGathered) {
@@ -338,10 +355,10 @@ export class RaftDriver {
         this.core.step({ kind: 'read', id: this.#reads.takeGathered(nowMs), nowMs });
       }
       for (let ready = this.core.ready(); ready !== undefined; ready = this.core.ready()) {
-        this.#carryOut(ready);
+        this.#processReady(ready);
         if (this.#state !== 'open') return;
       }
-      this.#noticeChange();
+      this.#handleStateChange();
       if (this.#conditions.size > 0) this.#conditions.check();
       if (this.#state === 'open') this.#timer.set(this.core.deadline);
     } catch (error) {
@@ -352,13 +369,13 @@ export class RaftDriver {
   }
 
   /** After a suspension of this machine, what was fresh before may be stale. */
-  #lookAtClocks(): void {
-    if (!this.#suspension.wasSuspended()) return;
+  #checkSuspend(): void {
+    if (!this.#suspendDetector.wasSuspended()) return;
     this.core.step({ kind: 'resumed' });
     this.#reads.forgetConfirmed();
   }
 
-  #carryOut(ready: Ready): void {
+  #processReady(ready: Ready): void {
     const { log } = this.#options;
     // Messages first. Those that must wait for the write below are not handed out yet.
     for (const { to, message } of ready.messages) this.#send(to, message);
@@ -374,21 +391,21 @@ export class RaftDriver {
     const { write } = ready;
     if (write !== undefined) this.#sync.write(write);
     for (const { peer, firstIndex, lastIndex } of ready.loads) {
-      const maxBytes = Math.min(this.#options.maxBatchBytes, this.core.roomBytes);
+      const maxBytes = Math.min(this.#options.maxBatchBytes, this.core.maxPayloadBytes);
       const entries = log.read(firstIndex, lastIndex, maxBytes);
       this.core.step({ kind: 'loaded', peer, entries });
     }
     for (const { id, index } of ready.reads) this.#reads.resolve(id, index);
-    if (ready.apply !== undefined) this.#feed.apply(ready.apply);
+    if (ready.apply !== undefined) this.#applier.apply(ready.apply);
     if (ready.discardStaged) this.#compaction.discardStaged();
-    if (ready.restore !== undefined) this.#feed.restore(ready.restore);
+    if (ready.restore !== undefined) this.#applier.restore(ready.restore);
     for (const peer of ready.snapshotsWanted) this.#sender.start(peer);
     for (const reply of ready.snapshotReplies) this.#sender.receive(reply);
-    for (const { from, message } of ready.snapshotPieces) this.#receiver.receive(from, message);
+    for (const { from, message } of ready.snapshotChunks) this.#receiver.receive(from, message);
   }
 
   #send(to: NodeId, message: RaftMessage): boolean {
-    if (this.#messages.send(to, message, this.#acquaintance)) return true;
+    if (this.#messages.send(to, message, this.#identity)) return true;
     if (message.kind === 'append') this.step({ kind: 'undelivered', peer: to });
     return false;
   }
@@ -396,14 +413,14 @@ export class RaftDriver {
   #applied(entries: readonly LogEntry[], results: readonly ApplyResult[]): void {
     if (this.#state !== 'open') return;
     this.#proposals.applied(entries, results);
-    if (!this.#take({ kind: 'applied', index: entries[entries.length - 1]!.index })) return;
+    if (!this.#tryStep({ kind: 'applied', index: entries[entries.length - 1]!.index })) return;
     // If nobody waits for it, a flush would find nothing to do.
     const isAwaited = this.#reads.size + this.#conditions.size > 0;
     if (isAwaited || this.core.commitIndex > this.core.appliedIndex) this.#schedule();
     this.#compaction.afterApply(entries);
   }
 
-  #noticeChange(): void {
+  #handleStateChange(): void {
     const { role, term, leader, commitIndex } = this.core;
     if (role !== 'leader' || term !== this.#proposals.term) {
       this.#proposals.abandonAfter(commitIndex, () => {
@@ -412,8 +429,8 @@ export class RaftDriver {
       });
     }
     if (role !== 'leader') this.#sender.stop();
-    this.changes.look(this.core);
-    this.#acquaintance.look();
+    this.changes.update(this.core);
+    this.#bootstrap.update();
   }
 
   // --- Endings ---------------------------------------------------------------------------------
@@ -422,7 +439,7 @@ export class RaftDriver {
     if (this.#state !== 'open') return;
     this.#failure = cause;
     this.#stop('failed', failed(cause));
-    this.#problems.tell(this.self, failed(cause).message);
+    this.#alerts.raise(this.self, failed(cause).message);
     diagnostics.failure.publish({ node: this.self, error: cause });
     this.changes.emit();
   }
@@ -430,9 +447,9 @@ export class RaftDriver {
   #stop(state: 'failed' | 'closed', reason: RaftError): void {
     this.#state = state;
     this.#timer.cancel();
-    this.#shortage.stop();
-    this.#watch.stop();
-    this.#acquaintance.stop();
+    this.#diskFull.stop();
+    this.#healthMonitor.stop();
+    this.#bootstrap.stop();
     this.#sender.stop();
     this.#receiver.stop();
     for (const unsubscribe of this.#subscriptions) unsubscribe();

@@ -24,7 +24,6 @@ import { EntryWindow } from './entry-window.ts';
 import type { LogIndex } from './log-index.ts';
 import { segmentPath } from './log-names.ts';
 import { corrupt, type ReadLog, type Segment } from './log-recovery.ts';
-import type { LogRules } from './log-rules.ts';
 import type {
   LogBase,
   LogWrite,
@@ -33,6 +32,7 @@ import type {
   SnapshotStage,
   StagedSnapshot,
 } from './raft-log.ts';
+import type { LogRules } from './safety-rules.ts';
 import {
   baseRecordBytes,
   encodeSegmentHeader,
@@ -70,7 +70,7 @@ export class FileRaftLog implements RaftLog {
   /** The position that the last `synced` record names. */
   #announced: number;
   /** End of the last record that somebody may wait for. A `synced` record alone needs no sync. */
-  #worthy: number;
+  #needsSyncUpTo: number;
   #syncing: Promise<void> | undefined;
   #announcing: Timer | undefined;
   /**
@@ -87,7 +87,7 @@ export class FileRaftLog implements RaftLog {
     this.#segments = segments;
     this.#index = index;
     this.#synced = this.#end;
-    this.#worthy = this.#end;
+    this.#needsSyncUpTo = this.#end;
     this.#announced = 0;
     // Says that what was found is acknowledged from now on.
     this.#announce();
@@ -130,7 +130,7 @@ export class FileRaftLog implements RaftLog {
 
   sync(): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
-    if (this.#synced >= this.#worthy) return Promise.resolve();
+    if (this.#synced >= this.#needsSyncUpTo) return Promise.resolve();
     // What was written after the running sync began is not covered by it.
     this.#syncing = (this.#syncing ?? Promise.resolve()).then(() => this.#syncOnce());
     return this.#syncing;
@@ -196,7 +196,7 @@ export class FileRaftLog implements RaftLog {
     }
     this.#put();
     this.#announced = this.#synced;
-    this.#worthy = this.#end;
+    this.#needsSyncUpTo = this.#end;
     if (compact !== undefined || reset !== undefined || replaces) this.#forgottenAt = this.#end;
   }
 
@@ -256,7 +256,7 @@ export class FileRaftLog implements RaftLog {
   async #syncOnce(): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     const end = this.#end;
-    const worthy = this.#worthy;
+    const worthy = this.#needsSyncUpTo;
     const syncs = Array.from(this.#unsynced, (file) => file.datasync());
     this.#unsynced.clear();
     if (this.#directoryUnsynced) {
@@ -267,7 +267,7 @@ export class FileRaftLog implements RaftLog {
       await (syncs.length === 1 ? syncs[0] : Promise.all(syncs));
       this.#synced = end;
       // While more is waiting, the next write carries the announcement.
-      if (this.#worthy === worthy) this.#announceSoon();
+      if (this.#needsSyncUpTo === worthy) this.#announceSoon();
       if (this.#removing === undefined && this.#hasRemovable) this.#startRemoving();
     } catch (error) {
       throw this.#fail(error);
@@ -334,7 +334,7 @@ export class FileRaftLog implements RaftLog {
   get #hasRemovable(): boolean {
     const next = this.#segments[1];
     if (next === undefined || this.#forgottenAt > this.#synced) return false;
-    const needed = this.#index.firstPlace ?? this.#end;
+    const needed = this.#index.firstPosition ?? this.#end;
     return this.#settings.rules.mayRemove(next.start, needed, this.#synced);
   }
 
@@ -358,7 +358,7 @@ export class FileRaftLog implements RaftLog {
   async #close(): Promise<void> {
     try {
       // A failure in the background, as of a removal, is told here if nobody has met it before.
-      if (this.#synced < this.#worthy) await this.sync();
+      if (this.#synced < this.#needsSyncUpTo) await this.sync();
       await this.#removing;
       this.#announceNow();
     } finally {

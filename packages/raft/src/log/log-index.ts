@@ -47,7 +47,7 @@ export class LogIndex {
   }
 
   /** The place of the first entry after the base, or `undefined` when there is none. */
-  get firstPlace(): number | undefined {
+  get firstPosition(): number | undefined {
     return this.place(this.#base.index + 1);
   }
 

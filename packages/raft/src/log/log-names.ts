@@ -10,7 +10,7 @@ import type { FileSystem } from '@ds/storage';
 export const LOCK_NAME = 'raft-lock';
 
 /** Where a log lies, and which it is. */
-export interface LogPlace {
+export interface LogLocation {
   readonly directory: string;
   readonly logId: number;
 }
@@ -18,17 +18,17 @@ export interface LogPlace {
 const SEGMENT = /^raft-log-([0-9a-z]{1,10})-(\d{16})$/;
 const SNAPSHOT = /^raft-snapshot-([0-9a-z]{1,10})$/;
 
-export function segmentPath({ directory, logId }: LogPlace, sequence: number): string {
+export function segmentPath({ directory, logId }: LogLocation, sequence: number): string {
   return `${directory}/raft-log-${logId.toString(36)}-${String(sequence).padStart(16, '0')}`;
 }
 
 /** A whole snapshot that waits to be restored. */
-export function snapshotPath({ directory, logId }: LogPlace): string {
+export function snapshotPath({ directory, logId }: LogLocation): string {
   return `${directory}/raft-snapshot-${logId.toString(36)}`;
 }
 
 /** The sequences of the log's segments, ascending. */
-export function segmentsOf(fileSystem: FileSystem, { directory, logId }: LogPlace): number[] {
+export function segmentsOf(fileSystem: FileSystem, { directory, logId }: LogLocation): number[] {
   const own = logId.toString(36);
   return fileSystem.list(directory).flatMap((name) => {
     const [, id, sequence] = SEGMENT.exec(name) ?? [];

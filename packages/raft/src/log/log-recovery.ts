@@ -24,7 +24,7 @@ import { readFirstBytes } from '@ds/storage/engine';
 import { RaftError } from '../errors.ts';
 import { LogIndex } from './log-index.ts';
 import { segmentPath, segmentsOf } from './log-names.ts';
-import type { LogRules } from './log-rules.ts';
+import type { LogRules } from './safety-rules.ts';
 import {
   decodeRecord,
   decodeSegmentHeader,
@@ -36,7 +36,7 @@ import {
   syncedBefore,
 } from './segment-format.ts';
 
-interface Place {
+interface SegmentLocation {
   readonly path: string;
   readonly sequence: number;
   readonly start: number;
@@ -46,7 +46,7 @@ interface Place {
 }
 
 /** A file of the log; its records are the stream from `start` to `end`. */
-export interface Segment extends Place {
+export interface Segment extends SegmentLocation {
   readonly file: File;
 }
 
@@ -68,7 +68,7 @@ export interface ReadLog {
   readonly leftovers: readonly string[];
 }
 
-interface Found {
+interface FoundSegment {
   readonly path: string;
   readonly sequence: number;
   /** Reads the whole file. One at a time: a long log takes no more memory than a short one. */
@@ -88,7 +88,7 @@ export function readLog(options: ReadLogOptions): ReadLog | undefined {
   if (first === undefined) return undefined;
   if (first.header === undefined) throw corrupt(first.path, 0, 'its header is damaged');
   const index = new LogIndex(first.header);
-  const places: Place[] = [];
+  const places: SegmentLocation[] = [];
   let synced = first.header.start;
   let position = synced;
   let torn = false;
@@ -109,7 +109,7 @@ export function readLog(options: ReadLogOptions): ReadLog | undefined {
       torn = true;
     }
     // The stream breaks here: in this segment, or because it or one before it was only just begun.
-    judgeBreak(found.slice(i), isNext, position, rules);
+    classifyBreak(found.slice(i), isNext, position, rules);
     break;
   }
   if (!index.isComplete) throw corrupt(directory, undefined, 'segments are missing');
@@ -118,12 +118,12 @@ export function readLog(options: ReadLogOptions): ReadLog | undefined {
 }
 
 /** Where the segment after `found[i]` begins, if it is there and has a header. */
-function startOfNext(found: readonly Found[], i: number): number | undefined {
+function startOfNext(found: readonly FoundSegment[], i: number): number | undefined {
   const next = found[i + 1];
   return next?.sequence === found[i]!.sequence + 1 ? next.header?.start : undefined;
 }
 
-function openSegments(fileSystem: FileSystem, places: readonly Place[]): Segment[] {
+function openSegments(fileSystem: FileSystem, places: readonly SegmentLocation[]): Segment[] {
   const segments: Segment[] = [];
   try {
     for (const place of places) {
@@ -136,8 +136,12 @@ function openSegments(fileSystem: FileSystem, places: readonly Place[]): Segment
   }
 }
 
-function findSegments(fileSystem: FileSystem, directory: string, identity: Identity): Found[] {
-  const found: Found[] = [];
+function findSegments(
+  fileSystem: FileSystem,
+  directory: string,
+  identity: Identity,
+): FoundSegment[] {
+  const found: FoundSegment[] = [];
   const place = { directory, logId: identity.logId };
   for (const sequence of segmentsOf(fileSystem, place)) {
     const path = segmentPath(place, sequence);
@@ -168,7 +172,7 @@ function replay(
     const position = start + at - HEADER_BYTES;
     const end = position < limit ? recordEnd(bytes, at, position) : 0;
     if (end === 0) return { end: position, synced };
-    const record = takeIn(bytes, at, index, position);
+    const record = indexRecord(bytes, at, index, position);
     if (record === undefined) {
       throw corrupt(path, at, 'a valid record does not follow from those before it');
     }
@@ -178,7 +182,7 @@ function replay(
 }
 
 /** The record at `at`, taken into `index`; nothing when it cannot be. */
-function takeIn(
+function indexRecord(
   bytes: Uint8Array,
   at: number,
   index: LogIndex,
@@ -198,8 +202,8 @@ function takeIn(
  * Throws when a record behind the break tells that the break had been synced. `isNext`: the first
  * of `rest` is the segment that the stream breaks in or would go on in, not one after a gap.
  */
-function judgeBreak(
-  rest: readonly Found[],
+function classifyBreak(
+  rest: readonly FoundSegment[],
   isNext: boolean,
   position: number,
   rules: LogRules,
@@ -213,7 +217,7 @@ function judgeBreak(
     const bytes = read();
     for (let at = isBroken ? broken : HEADER_BYTES; at < bytes.length; at += 8) {
       const synced = syncedBefore(bytes, at, start + at - HEADER_BYTES);
-      if (synced === 0 || !rules.isDamage(position, synced)) continue;
+      if (synced === 0 || !rules.isCorruption(position, synced)) continue;
       if (isBroken) throw corrupt(path, broken, 'what was synced is damaged');
       throw corrupt(rest[0]!.path, undefined, 'it, or one before it, is damaged or missing');
     }

@@ -12,13 +12,13 @@ import {
   takeLock,
 } from '@ds/storage/engine';
 import { RaftError } from '../errors.ts';
-import { fileSystem as fileSystemKind, nodeId } from '../kinds.ts';
+import { fileSystem as fileSystemKind, nodeId } from '../validators.ts';
 import { FileRaftLog, type LogSettings } from './file-log.ts';
 import { LogIndex } from './log-index.ts';
 import { draftOf, isDraftName, isLogName, LOCK_NAME, logIdsIn, segmentPath } from './log-names.ts';
 import { type ReadLog, readLog, type Segment } from './log-recovery.ts';
-import { type LogRules, logRules } from './log-rules.ts';
 import type { LogPosition, RaftLog } from './raft-log.ts';
+import { type LogRules, logRules } from './safety-rules.ts';
 import {
   checkIdentity,
   encodeSegmentHeader,

@@ -26,8 +26,8 @@ export interface HardState {
   readonly votedFor: string | undefined;
   /** Tells this log from any other of its node; drawn by the first node that opens it. */
   readonly disk?: number | undefined;
-  /** What is known of all members' disks; see core/holdings.ts. */
-  readonly holdings?: readonly Holding[] | undefined;
+  /** What is known of all members' disks; see core/durable-watermarks.ts. */
+  readonly holdings?: readonly DurableWatermark[] | undefined;
 }
 
 /** A point of the log: everything up to it is in the state machine. */
@@ -37,7 +37,7 @@ export interface LogPosition {
 }
 
 /** A committed entry that a member has on its disk, and with it all before. */
-export interface Holding extends LogPosition {
+export interface DurableWatermark extends LogPosition {
   readonly disk: number;
 }
 

@@ -11,7 +11,7 @@ import { readU64, writeU64 } from '../big-endian.ts';
 import { RaftError } from '../errors.ts';
 import { decodeConfiguration, encodeConfiguration } from '../members/configuration-codec.ts';
 import type { LogEntry } from './entry.ts';
-import type { HardState, Holding, LogBase, LogPosition } from './raft-log.ts';
+import type { DurableWatermark, HardState, LogBase, LogPosition } from './raft-log.ts';
 
 /** Every file of a log begins with a header of this size, its checksum last. */
 export const HEADER_BYTES = 1024;
@@ -311,7 +311,7 @@ export function decodeRecord(bytes: Uint8Array, at: number): SegmentRecord | und
 
 function decodeHardState(bytes: Uint8Array, body: number): HardState {
   const count = readU64(bytes, body + 16);
-  const holdings: Holding[] = [];
+  const holdings: DurableWatermark[] = [];
   let at = body + 24;
   for (; holdings.length < count; at += 24) {
     const [disk, index, term] = [

@@ -20,7 +20,7 @@ import {
   type Identity,
 } from './segment-format.ts';
 
-const PIECE_HEAD_BYTES = 8;
+const CHUNK_HEADER_BYTES = 8;
 
 export interface SnapshotStagingOptions {
   readonly fileSystem: FileSystem;
@@ -41,7 +41,7 @@ export class SnapshotStaging {
     this.#options = options;
     this.#path = snapshotPath({ directory, logId: identity.logId });
     this.#partPath = draftOf(this.#path);
-    removeIfThere(fileSystem, this.#partPath);
+    removeIfExists(fileSystem, this.#partPath);
     if (!fileSystem.list(directory).some((name) => `${directory}/${name}` === this.#path)) return;
     const file = fileSystem.open(this.#path, { mode: 'read' });
     try {
@@ -58,7 +58,7 @@ export class SnapshotStaging {
   begin(base: LogBase): SnapshotStage {
     this.#stage?.abort();
     const { fileSystem, directory, identity } = this.#options;
-    removeIfThere(fileSystem, this.#partPath);
+    removeIfExists(fileSystem, this.#partPath);
     const file = fileSystem.open(this.#partPath, { mode: 'create' });
     const publish = async (): Promise<void> => {
       fileSystem.rename(this.#partPath, this.#path);
@@ -101,7 +101,7 @@ class FileStage implements SnapshotStage {
   readonly #file: File;
   readonly #publish: () => Promise<void>;
   #at = HEADER_BYTES;
-  #pieces = 0;
+  #chunkCount = 0;
   #state: 'open' | 'finishing' | 'dropped' = 'open';
   /** Fulfils when `finish`, if it was called, is over. */
   settled: Promise<unknown> | undefined;
@@ -147,14 +147,14 @@ class FileStage implements SnapshotStage {
   }
 
   #write(chunk: Uint8Array): void {
-    const piece = new Uint8Array(PIECE_HEAD_BYTES + chunk.length);
+    const piece = new Uint8Array(CHUNK_HEADER_BYTES + chunk.length);
     const view = new DataView(piece.buffer);
     view.setUint32(0, chunk.length);
-    view.setUint32(4, pieceChecksum(chunk, this.#pieces));
-    piece.set(chunk, PIECE_HEAD_BYTES);
+    view.setUint32(4, chunkChecksum(chunk, this.#chunkCount));
+    piece.set(chunk, CHUNK_HEADER_BYTES);
     this.#file.write(this.#at, piece);
     this.#at += piece.length;
-    this.#pieces += 1;
+    this.#chunkCount += 1;
   }
 }
 
@@ -181,7 +181,7 @@ function readConfiguration(file: File, path: string): Configuration {
 }
 
 function* readPieces(file: File, path: string): Generator<Uint8Array> {
-  const head = new Uint8Array(PIECE_HEAD_BYTES);
+  const head = new Uint8Array(CHUNK_HEADER_BYTES);
   const view = new DataView(head.buffer);
   const size = file.size();
   let at = HEADER_BYTES;
@@ -190,22 +190,22 @@ function* readPieces(file: File, path: string): Generator<Uint8Array> {
     const length = view.getUint32(0);
     if (length > size) throw corrupt(path, at, 'a piece is longer than the file');
     const data = new Uint8Array(length);
-    const isWhole = file.read(at + PIECE_HEAD_BYTES, data) === length;
-    if (!isWhole || pieceChecksum(data, piece) !== view.getUint32(4)) {
+    const isWhole = file.read(at + CHUNK_HEADER_BYTES, data) === length;
+    if (!isWhole || chunkChecksum(data, piece) !== view.getUint32(4)) {
       throw corrupt(path, at, 'a piece does not match its checksum');
     }
     if (length === 0) return;
     yield data;
-    at += PIECE_HEAD_BYTES + length;
+    at += CHUNK_HEADER_BYTES + length;
   }
 }
 
 /** Covers the piece's place among the others, so that exchanged pieces are noticed. */
-function pieceChecksum(data: Uint8Array, piece: number): number {
+function chunkChecksum(data: Uint8Array, piece: number): number {
   return crc32(data, 0, data.length, piece + 1);
 }
 
-function removeIfThere(fileSystem: FileSystem, path: string): void {
+function removeIfExists(fileSystem: FileSystem, path: string): void {
   try {
     fileSystem.remove(path);
   } catch (error) {

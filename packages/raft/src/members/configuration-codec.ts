@@ -18,9 +18,9 @@ import {
   type Configuration,
   type FormerGroup,
   MAX_MEMBERS,
+  memberInfo,
+  memberInfoTable,
   membersOf,
-  placeOf,
-  placesOf,
 } from './configuration.ts';
 
 /** The longest address, in bytes. */
@@ -40,7 +40,7 @@ export function encodeConfiguration(configuration: Configuration): Uint8Array {
   // An upper bound: a character takes at most three bytes, a member's place 17 and its address.
   let size = 1 + lists.length + 4 * 8;
   for (const list of lists) for (const id of list) size += 1 + 3 * id.length;
-  for (const id of members) size += 17 + 3 * placeOf(configuration, id).address.length;
+  for (const id of members) size += 17 + 3 * memberInfo(configuration, id).address.length;
   const bytes = new Uint8Array(size);
   let at = 0;
   const addText = (text: string): void => {
@@ -60,7 +60,7 @@ export function encodeConfiguration(configuration: Configuration): Uint8Array {
   const { group, former = { group: 0, index: 0, term: 0 } } = configuration;
   for (const value of [group, former.group, former.index, former.term]) addCount(value);
   for (const id of members) {
-    const { disk, address, maxMessageBytes } = placeOf(configuration, id);
+    const { disk, address, maxMessageBytes } = memberInfo(configuration, id);
     addCount(disk);
     addCount(maxMessageBytes);
     addText(address);
@@ -115,7 +115,7 @@ export function decodeConfiguration(bytes: Uint8Array): Configuration {
     former: formerOf(count(), count(), count()),
     places: {},
   };
-  const places = placesOf(membersOf(lists), () => {
+  const places = memberInfoTable(membersOf(lists), () => {
     const place = { disk: count(), maxMessageBytes: count(), address: text() };
     if (encoder.encode(place.address).length > MAX_ADDRESS_BYTES) throw new TypeError('too long');
     return place;

@@ -29,7 +29,7 @@ import { type ChangeRefusal, RaftError } from '../errors.ts';
 import type { VoterSets } from './quorum.ts';
 
 /** What the others know of a member beside its name. */
-export interface Place {
+export interface MemberInfo {
   /** Tells the member's disk from any other that is given its name. 0: not known yet. */
   readonly disk: number;
   /** Where its transport is reached: opaque to Raft, for the transport. Empty: not told. */
@@ -63,10 +63,10 @@ export interface Configuration extends VoterSets {
   readonly autoLeave: boolean;
   /** Tells this group from every other, whatever names they use. 0: not known yet. */
   readonly group: number;
-  /** The group that this one goes on for, since a person has said so (continue-alone.ts). */
+  /** The group that this one goes on for, since a person has said so (force-new-cluster.ts). */
   readonly former?: FormerGroup | undefined;
-  /** For those of whom something is known; see {@link placeOf}. */
-  readonly places: Readonly<Record<NodeId, Place>>;
+  /** For those of whom something is known; see {@link memberInfo}. */
+  readonly places: Readonly<Record<NodeId, MemberInfo>>;
 }
 
 /** One member's part in a change; of several for one member the last counts. */
@@ -110,26 +110,26 @@ export function initialConfiguration(
   };
 }
 
-const NOWHERE: Place = { disk: 0, address: '', maxMessageBytes: 0 };
+const UNKNOWN_MEMBER: MemberInfo = { disk: 0, address: '', maxMessageBytes: 0 };
 
 /**
  * Draws what tells a disk, or a group, from every other. It is small on purpose. It stands in each
  * message, and beside a larger number JavaScript engines keep all numbers there, and each index and
  * term that is read from them, as floating-point numbers with memory of their own.
  */
-export function drawIdentity(random: () => number): number {
+export function randomId(random: () => number): number {
   return 1 + Math.floor(random() * (2 ** 30 - 1));
 }
 
 /** What is known of a member. */
-export function placeOf({ places }: Pick<Configuration, 'places'>, id: NodeId): Place {
-  return Object.hasOwn(places, id) ? places[id]! : NOWHERE;
+export function memberInfo({ places }: Pick<Configuration, 'places'>, id: NodeId): MemberInfo {
+  return Object.hasOwn(places, id) ? places[id]! : UNKNOWN_MEMBER;
 }
 
 /** The places that are known, each once and in the order of their members. */
-export function placesOf(
+export function memberInfoTable(
   members: readonly NodeId[],
-  of: (id: NodeId) => Place,
+  of: (id: NodeId) => MemberInfo,
 ): Configuration['places'] {
   const all = members.map((id) => [id, of(id)] as const);
   return Object.fromEntries(all.filter(([, { disk, address }]) => disk > 0 || address !== ''));
@@ -212,7 +212,10 @@ export function leaveJoint(configuration: Configuration): Configuration {
     former,
     places: configuration.places,
   };
-  return { ...left, places: placesOf(membersOf(left), (id) => placeOf(configuration, id)) };
+  return {
+    ...left,
+    places: memberInfoTable(membersOf(left), (id) => memberInfo(configuration, id)),
+  };
 }
 
 /**
@@ -267,13 +270,17 @@ function applied(
     autoLeave,
     group: configuration.group,
     former: configuration.former,
-    places: placesOf(members, (id) => moved(id, configuration, changes)),
+    places: memberInfoTable(members, (id) => moved(id, configuration, changes)),
   };
 }
 
 /** Where a member is after `changes`. */
-function moved(id: NodeId, configuration: Configuration, changes: readonly MemberChange[]): Place {
-  let { disk, address, maxMessageBytes } = placeOf(configuration, id);
+function moved(
+  id: NodeId,
+  configuration: Configuration,
+  changes: readonly MemberChange[],
+): MemberInfo {
+  let { disk, address, maxMessageBytes } = memberInfo(configuration, id);
   for (const change of changes) {
     if (change.id !== id || change.type === 'remove') continue;
     if (change.disk !== undefined && change.disk > 0) {
@@ -290,14 +297,14 @@ function moved(id: NodeId, configuration: Configuration, changes: readonly Membe
     maxMessageBytes = change.maxMessageBytes ?? maxMessageBytes;
     const neededBytes = commonMessageBytes(configuration);
     if (change.maxMessageBytes !== undefined && maxMessageBytes < neededBytes) {
-      throw refused('small-messages', takesTooLittle(id, maxMessageBytes, neededBytes));
+      throw refused('small-messages', limitTooSmallMessage(id, maxMessageBytes, neededBytes));
     }
   }
   return { disk, address, maxMessageBytes };
 }
 
 /** Why a node cannot be a member: its transport would refuse what is in the log. */
-export function takesTooLittle(id: NodeId, takenBytes: number, neededBytes: number): string {
+export function limitTooSmallMessage(id: NodeId, takenBytes: number, neededBytes: number): string {
   return (
     `'${id}' takes messages of up to ${takenBytes} bytes, and the group's have up to ` +
     `${neededBytes}: raise the maxMessageBytes of its transport`

@@ -8,9 +8,9 @@
 import { isShortage } from '@ds/storage';
 import type { RaftCore } from '../core/core.ts';
 import type { RaftEvent } from '../core/events.ts';
-import { diagnostics } from '../driver/diagnostics.ts';
-import type { ResolvedOptions } from '../driver/options.ts';
+import { diagnostics } from '../driver/monitoring/diagnostics.ts';
 import { entryBytes, type LogEntry } from '../log/entry.ts';
+import type { ResolvedOptions } from '../node/options.ts';
 
 export interface CompactionOptions {
   readonly options: ResolvedOptions;

@@ -22,7 +22,7 @@ export interface SnapshotReceiverOptions {
   readonly fail: (error: unknown) => void;
 }
 
-interface Arriving {
+interface IncomingSnapshot {
   readonly name: string;
   readonly stage: SnapshotStage;
   finishing: boolean;
@@ -30,7 +30,7 @@ interface Arriving {
 
 export class SnapshotReceiver {
   readonly #context: SnapshotReceiverOptions;
-  #arriving: Arriving | undefined;
+  #incoming: IncomingSnapshot | undefined;
 
   constructor(context: SnapshotReceiverOptions) {
     this.#context = context;
@@ -49,22 +49,22 @@ export class SnapshotReceiver {
   #take(from: NodeId, message: SnapshotMessage): void {
     const { id, term, index, indexTerm, configuration, offset, data, last } = message;
     const name = JSON.stringify([from, term, id, index, indexTerm]);
-    if (this.#arriving?.finishing) return;
-    if (this.#arriving?.name !== name) {
+    if (this.#incoming?.finishing) return;
+    if (this.#incoming?.name !== name) {
       // The middle of something unknown: the leader is told to start over.
       if (offset > 0) {
         this.#answer(from, id, 0);
         return;
       }
-      this.#arriving?.stage.abort();
+      this.#incoming?.stage.abort();
       const stage = this.#context.log.stageSnapshot({ index, term: indexTerm, configuration });
-      this.#arriving = { name, stage, finishing: false };
+      this.#incoming = { name, stage, finishing: false };
     }
-    const { stage } = this.#arriving!;
+    const { stage } = this.#incoming!;
     if (offset === stage.bytes) {
       if (data.length > 0) stage.append(data);
       if (last) {
-        this.#finish(this.#arriving!, from, message);
+        this.#finish(this.#incoming!, from, message);
         return;
       }
     }
@@ -72,32 +72,32 @@ export class SnapshotReceiver {
   }
 
   stop(): void {
-    if (this.#arriving?.finishing === false) this.#arriving.stage.abort();
-    this.#arriving = undefined;
+    if (this.#incoming?.finishing === false) this.#incoming.stage.abort();
+    this.#incoming = undefined;
   }
 
-  #finish(arriving: Arriving, from: NodeId, message: SnapshotMessage): void {
+  #finish(incoming: IncomingSnapshot, from: NodeId, message: SnapshotMessage): void {
     const { id, index, indexTerm, configuration } = message;
     const base = { index, term: indexTerm, configuration };
     if (!this.#context.isWanted(base)) {
-      arriving.stage.abort();
-      this.#arriving = undefined;
+      incoming.stage.abort();
+      this.#incoming = undefined;
       return;
     }
-    arriving.finishing = true;
-    arriving.stage.finish().then(
+    incoming.finishing = true;
+    incoming.stage.finish().then(
       () => {
-        if (this.#arriving !== arriving) return;
-        this.#arriving = undefined;
-        this.#answer(from, id, arriving.stage.bytes);
+        if (this.#incoming !== incoming) return;
+        this.#incoming = undefined;
+        this.#answer(from, id, incoming.stage.bytes);
         this.#context.staged(base);
       },
       (error) => {
         if (!isShortage(error)) return this.#context.fail(error);
         // The next piece has the leader start over.
         this.#context.full(error);
-        arriving.stage.abort();
-        if (this.#arriving === arriving) this.#arriving = undefined;
+        incoming.stage.abort();
+        if (this.#incoming === incoming) this.#incoming = undefined;
       },
     );
   }

@@ -16,12 +16,12 @@ import type { Timer } from '@ds/clock';
 import type { NodeId } from '@ds/transport';
 import type { RaftEvent } from '../core/events.ts';
 import type { RaftMessage } from '../core/message.ts';
-import type { ResolvedOptions } from '../driver/options.ts';
-import type { MachineSnapshot } from '../machine/state-machine.ts';
 import type { Configuration } from '../members/configuration.ts';
 import { MAX_CONFIGURATION_BYTES } from '../members/configuration-codec.ts';
+import type { ResolvedOptions } from '../node/options.ts';
+import type { MachineSnapshot } from '../state-machine/state-machine.ts';
 
-interface Piece {
+interface Chunk {
   readonly offset: number;
   readonly data: Uint8Array;
   readonly last: boolean;
@@ -32,9 +32,9 @@ interface Transfer {
   readonly term: number;
   readonly snapshot: MachineSnapshot;
   readonly configuration: Configuration;
-  pieces: Iterator<Piece>;
+  pieces: Iterator<Chunk>;
   /** Cut off the snapshot and not yet acknowledged, in order. */
-  window: Piece[];
+  window: Chunk[];
   /** How many of the window have been sent. */
   sent: number;
   /** The whole snapshot has been cut. */
@@ -46,7 +46,7 @@ interface Transfer {
 }
 
 /** How long a snapshot is kept for a follower that does not answer. */
-const PATIENCE_MS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 
 export interface SnapshotSenderOptions {
   readonly options: ResolvedOptions;
@@ -54,7 +54,7 @@ export interface SnapshotSenderOptions {
   readonly step: (event: RaftEvent) => void;
   readonly term: () => number;
   /** What a piece and its configuration may take, so that every member accepts the message. */
-  readonly roomBytes: () => number;
+  readonly maxPayloadBytes: () => number;
   readonly configurationAt: (index: number) => Configuration;
   /** Whether `peer` still needs a snapshot. */
   readonly isNeeded: (peer: NodeId) => boolean;
@@ -79,7 +79,7 @@ export class SnapshotSender {
       term: term(),
       snapshot,
       configuration: configurationAt(snapshot.index),
-      pieces: this.#cut(snapshot),
+      pieces: this.#splitIntoChunks(snapshot),
       window: [],
       sent: 0,
       ended: false,
@@ -145,7 +145,7 @@ export class SnapshotSender {
     transfer.timer?.cancel();
     transfer.timer = options.clock.setTimer(options.electionTimeoutMs / 2, () => {
       if (!isNeeded(peer)) return this.#end(peer);
-      if (options.clock.monotonic() - transfer.heardMs >= PATIENCE_MS) {
+      if (options.clock.monotonic() - transfer.heardMs >= IDLE_TIMEOUT_MS) {
         this.#end(peer);
         return step({ kind: 'snapshot-ended', peer });
       }
@@ -156,15 +156,15 @@ export class SnapshotSender {
 
   /** The follower has lost what it had: cut the same snapshot again from its start. */
   #rewind(transfer: Transfer): void {
-    transfer.pieces = this.#cut(transfer.snapshot);
+    transfer.pieces = this.#splitIntoChunks(transfer.snapshot);
     transfer.window = [];
     transfer.sent = 0;
     transfer.ended = false;
   }
 
-  #cut(snapshot: MachineSnapshot): Iterator<Piece> {
-    const { options, roomBytes } = this.#context;
-    const most = Math.min(options.snapshotChunkBytes, roomBytes() - MAX_CONFIGURATION_BYTES);
+  #splitIntoChunks(snapshot: MachineSnapshot): Iterator<Chunk> {
+    const { options, maxPayloadBytes } = this.#context;
+    const most = Math.min(options.snapshotChunkBytes, maxPayloadBytes() - MAX_CONFIGURATION_BYTES);
     return cut(snapshot.chunks(), most);
   }
 
@@ -177,12 +177,12 @@ export class SnapshotSender {
   }
 }
 
-function end(piece: Piece): number {
+function end(piece: Chunk): number {
   return piece.offset + piece.data.length;
 }
 
 /** Cuts chunks of any size into pieces of at most `maxBytes`; the last one says so. */
-function* cut(chunks: Iterable<Uint8Array>, maxBytes: number): Generator<Piece, undefined> {
+function* cut(chunks: Iterable<Uint8Array>, maxBytes: number): Generator<Chunk, undefined> {
   let held: { offset: number; data: Uint8Array } | undefined;
   let offset = 0;
   for (const chunk of chunks) {

@@ -12,8 +12,8 @@ import {
   type RaftLog,
   type SnapshotStage,
 } from '../../src/index.ts';
-import type { LogRules } from '../../src/log/log-rules.ts';
 import { openLogWithRules } from '../../src/log/open-log.ts';
+import type { LogRules } from '../../src/log/safety-rules.ts';
 import { initialConfiguration } from '../../src/members/configuration.ts';
 import { encodeConfiguration } from '../../src/members/configuration-codec.ts';
 import { LogModel, LogViolation, stagedName } from './log-model.ts';

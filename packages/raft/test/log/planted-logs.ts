@@ -20,11 +20,11 @@ export const plantedLogs: readonly PlantedLogBug[] = [
   },
   {
     name: 'a damaged log is cut like a torn one',
-    rules: { isDamage: () => false },
+    rules: { isCorruption: () => false },
   },
   {
     name: 'a torn log is taken for a damaged one',
-    rules: { isDamage: () => true },
+    rules: { isCorruption: () => true },
   },
   {
     name: 'what a failed sync left in the cache is trusted',

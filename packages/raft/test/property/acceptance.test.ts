@@ -5,11 +5,11 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decodeMessage, encodeMessage } from '../../src/core/message.ts';
-import { checkedCommand, checkedProposeOptions } from '../../src/driver/call-arguments.ts';
 import type { SessionTag } from '../../src/index.ts';
 import type { LogEntry } from '../../src/log/entry.ts';
 import { decodeRecord, RecordWriter, recordEnd } from '../../src/log/segment-format.ts';
 import type { MemberChange } from '../../src/members/configuration.ts';
+import { checkedCommand, checkedProposeOptions } from '../../src/node/validate.ts';
 import { Group } from '../unit/group.ts';
 
 const edges = [0, -1, 0.5, 2 ** 32, 2 ** 49 - 1, 2 ** 49, 2 ** 49 + 1, 2 ** 53 - 1, 2 ** 53];

@@ -12,7 +12,7 @@ import {
   type CoordinationAnswer,
   decodeAnswer,
   encodeAnswer,
-} from '../../src/coordination/coordination-answers.ts';
+} from '../../src/coordination/results.ts';
 
 const number = fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER });
 const condition: fc.Arbitrary<Condition | undefined> = fc.option(

@@ -1,11 +1,11 @@
 /** The interaction scripts of etcd-io/raft that are about snapshots, in our own terms. */
 import { expect, it } from 'vitest';
-import { drawSettings } from '../schedules/draw-schedule.ts';
+import { generateSettings } from '../schedules/generate-schedule.ts';
 import { ScheduleWorld } from '../schedules/schedule-world.ts';
 
 /** Three members of which `a` leads, with a few entries. */
 async function group(joiners: readonly string[] = []): Promise<ScheduleWorld> {
-  const { core } = drawSettings(() => 0.99, false);
+  const { core } = generateSettings(() => 0.99, false);
   const world = new ScheduleWorld(
     { voters: ['a', 'b', 'c'], joiners, slowDisks: [], rates: {}, core },
     {},

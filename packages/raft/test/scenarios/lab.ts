@@ -5,10 +5,10 @@
  */
 import { type NodeEnvironment, seededRandom, World } from '@ds/sim';
 import type { Channel, Transport } from '@ds/transport';
-import { raftRules } from '../../src/core/rules.ts';
-import { type OpenNode, openWithRules } from '../../src/driver/open-node.ts';
+import { raftRules } from '../../src/core/safety-rules.ts';
 import { openRaftLog, type RaftNodeOptions, type Transaction } from '../../src/index.ts';
-import { KeyValueMachine } from '../../src/machine/store-machine.ts';
+import { openWithRules, type RaftNodeHandle } from '../../src/node/open-node.ts';
+import { KeyValueMachine } from '../../src/state-machine/store-machine.ts';
 import { StoreDisk } from '../simulation/crash-store.ts';
 import { Invariants } from '../simulation/invariants.ts';
 
@@ -20,7 +20,7 @@ export interface LabOptions {
 }
 
 interface Server {
-  readonly node: OpenNode;
+  readonly node: RaftNodeHandle;
   readonly machine: KeyValueMachine;
   readonly boot: number;
 }

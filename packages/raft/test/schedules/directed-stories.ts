@@ -8,10 +8,10 @@ import { majority } from '../../src/members/quorum.ts';
 import {
   type Cast,
   cut,
-  drawOne,
   join,
   once,
   persist,
+  pickOne,
   restart,
   rounds,
   type Step,
@@ -241,7 +241,7 @@ export function lateAnswer(context: StoryContext, { leader, successor }: Cast): 
   const others = votersOf(context, leader).filter((id) => id !== leader);
   if (!others.includes(successor)) return [];
   const voters = others.filter((id) => id !== successor);
-  const silence = drawOne(context.random, [1, 5, 8]);
+  const silence = pickOne(context.random, [1, 5, 8]);
   const each = (action: 'deliver' | 'drop') =>
     others.map((to) => once({ do: action, from: leader, to }));
   return [

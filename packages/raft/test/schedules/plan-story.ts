@@ -18,8 +18,8 @@ import {
 } from './directed-stories.ts';
 import {
   type Cast,
-  drawOne,
   once,
+  pickOne,
   type Step,
   type StoryContext,
   sometimes,
@@ -66,14 +66,14 @@ export function planStory(story: Story, context: StoryContext): Step[] {
   const { random, world } = context;
   const nodes = [...world.nodes.keys()];
   if (story === 'exchange') {
-    const isLeftOut = drawOne(random, [0, 0.3, 0.5]);
+    const isLeftOut = pickOne(random, [0, 0.3, 0.5]);
     const talking = nodes.filter(() => random() >= isLeftOut);
-    return [talk(context, talking, drawOne(random, [5, 10, 30]))];
+    return [talk(context, talking, pickOne(random, [5, 10, 30]))];
   }
   const leaders = nodes.filter((id) => world.nodes.get(id)!.core.role === 'leader');
   if (leaders.length === 0 || nodes.length < 2) return [];
-  const leader = drawOne(random, leaders);
-  const successor = drawOne(
+  const leader = pickOne(random, leaders);
+  const successor = pickOne(
     random,
     nodes.filter((id) => id !== leader),
   );
@@ -108,12 +108,12 @@ function coup(context: StoryContext, { leader, successor, nodes }: Cast): Step[]
   return [
     ...sometimes(random, 0.4, once({ do: 'propose', node: leader })),
     ...sometimes(random, 0.3, once(change(leader))),
-    ...sometimes(random, 0.3, talk(context, [leader, drawOne(random, nodes)], 3)),
+    ...sometimes(random, 0.3, talk(context, [leader, pickOne(random, nodes)], 3)),
     once({ do: 'cut', node: leader }),
-    ...sometimes(random, 0.3, once({ do: 'crash', node: leader, kept: drawOne(random, [0, 9]) })),
+    ...sometimes(random, 0.3, once({ do: 'crash', node: leader, kept: pickOne(random, [0, 9]) })),
     once({ do: 'wake', node: successor, random: 0 }),
     // About as long as it takes to be elected, to find where the logs meet, or to commit.
-    talk(context, [successor, ...others], drawOne(random, [4, 4, 5, 6, 8, 8, 9, 10, 12, 25])),
+    talk(context, [successor, ...others], pickOne(random, [4, 4, 5, 6, 8, 8, 9, 10, 12, 25])),
     ...sometimes(random, 0.3, once(change(successor))),
     ...sometimes(random, 0.3, talk(context, [successor, ...others], 6)),
     ...sometimes(random, 0.7, once({ do: 'join', node: leader })),
@@ -129,9 +129,9 @@ function turns(context: StoryContext, { leader, successor, nodes }: Cast): Step[
   ];
   const steps = act(leader);
   let [from, to] = [leader, successor];
-  for (let left = drawOne(random, [2, 3, 3, 4]); left > 0; left -= 1) {
+  for (let left = pickOne(random, [2, 3, 3, 4]); left > 0; left -= 1) {
     // To be elected takes four messages for each of the others; to have an entry taken, ten.
-    const exact = drawOne(random, [4, 4, 5, 10, 10, 11, 12]) * Math.max(1, others.length);
+    const exact = pickOne(random, [4, 4, 5, 10, 10, 11, 12]) * Math.max(1, others.length);
     steps.push(
       once({ do: 'cut', node: from }),
       // It follows again, whatever it was.
@@ -150,7 +150,7 @@ function usurpation(context: StoryContext, { leader, successor, nodes }: Cast): 
   const { random } = context;
   const loyal = [leader, ...nodes.filter((id) => id !== leader && id !== successor)];
   const rebels = nodes.filter((id) => id !== leader);
-  const beats = Array.from({ length: drawOne(random, [2, 5, 12]) }, () => [
+  const beats = Array.from({ length: pickOne(random, [2, 5, 12]) }, () => [
     once({ do: 'wake', node: leader, random: 0 } as const),
     talk(context, loyal, 4),
   ]);
@@ -172,7 +172,7 @@ function handOver(context: StoryContext, { leader, successor, nodes }: Cast): St
     once({ do: 'wake', node: leader, random: 0 }),
     talk(context, nodes, 8),
     once({ do: 'transfer', node: leader }),
-    talk(context, [leader, successor], drawOne(random, [1, 2, 4])),
+    talk(context, [leader, successor], pickOne(random, [1, 2, 4])),
     talk(context, others, 12),
     once({ do: 'propose', node: successor }),
     talk(context, others, 6),

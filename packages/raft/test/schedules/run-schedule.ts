@@ -4,7 +4,7 @@
  */
 import { seededRandom } from '@ds/sim';
 import type { Action } from './action.ts';
-import { drawSettings, ScheduleDraw } from './draw-schedule.ts';
+import { generateSettings, ScheduleGenerator } from './generate-schedule.ts';
 import { ScheduleWorld, type WorldSettings } from './schedule-world.ts';
 import type { Planted } from './simulated-member.ts';
 
@@ -32,10 +32,10 @@ export interface Coverage {
 export async function runSchedule(seed: number, planted: Planted = {}): Promise<ScheduleRun> {
   const random = seededRandom(seed, 'settings');
   const leaseReads = random() < 0.3;
-  const settings = drawSettings(random, leaseReads);
+  const settings = generateSettings(random, leaseReads);
   const world = new ScheduleWorld(settings, planted);
   await world.open();
-  const draw = new ScheduleDraw(seed, world);
+  const draw = new ScheduleGenerator(seed, world);
   const actions: Action[] = [];
   let broken: Error | undefined;
   while (actions.length < MAX_ACTIONS && broken === undefined) {

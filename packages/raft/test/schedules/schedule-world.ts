@@ -6,7 +6,7 @@
 import type { KeyValueInput } from '@ds/sim';
 import type { Proposal, RaftEvent, Ready } from '../../src/core/events.ts';
 import { decodeMessage, encodeMessage, type RaftMessage } from '../../src/core/message.ts';
-import { raftRules } from '../../src/core/rules.ts';
+import { raftRules } from '../../src/core/safety-rules.ts';
 import { Invariants } from '../simulation/invariants.ts';
 import type { Action } from './action.ts';
 import { type Planted, type Settings, SimulatedMember } from './simulated-member.ts';
@@ -247,7 +247,7 @@ export class ScheduleWorld {
     if (ready.discardStaged) node.discardStaged();
     if (ready.restore !== undefined) await node.restore();
     for (const peer of ready.snapshotsWanted) this.#sendSnapshot(id, peer, node);
-    for (const { message } of ready.snapshotPieces) {
+    for (const { message } of ready.snapshotChunks) {
       const { index, indexTerm: term, configuration } = message;
       const { chunks } = this.#snapshots.get(decoder.decode(message.data))!;
       node.stage({ index, term, configuration }, chunks);

@@ -6,13 +6,13 @@ import type { KeyValueStore } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { type CoreOptions, RaftCore } from '../../src/core/core.ts';
 import type { RaftEvent, Ready, SequencedWrite } from '../../src/core/events.ts';
-import type { Rules } from '../../src/core/rules.ts';
-import { recoverMachine } from '../../src/driver/recovery.ts';
+import type { Rules } from '../../src/core/safety-rules.ts';
+import { recoverMachine } from '../../src/driver/storage/recovery.ts';
 import type { StoreMachine } from '../../src/index.ts';
 import { MemoryRaftLog } from '../../src/log/memory-log.ts';
 import type { LogBase, LogWrite } from '../../src/log/raft-log.ts';
-import { KeyValueMachine } from '../../src/machine/store-machine.ts';
 import { initialConfiguration } from '../../src/members/configuration.ts';
+import { KeyValueMachine } from '../../src/state-machine/store-machine.ts';
 import { applyCommand } from '../simulation/kv-service.ts';
 
 /** One replaced decision; without any, the product as it is. */

@@ -21,7 +21,7 @@ export interface Cast {
   readonly nodes: readonly string[];
 }
 
-export function drawOne<T>(random: Random, values: readonly T[]): T {
+export function pickOne<T>(random: Random, values: readonly T[]): T {
   return values[Math.floor(random() * values.length)]!;
 }
 
@@ -77,7 +77,7 @@ export function takeOver(id: string, voters: readonly string[], times = 1): Step
 /** Messages among these nodes arrive and their disks catch up, but for one that may be lazy. */
 export function talk(context: StoryContext, nodes: readonly string[], steps: number): Step {
   const { random, world, isThorough = false } = context;
-  const lazy = !isThorough && random() < 0.5 ? drawOne(random, nodes) : undefined;
+  const lazy = !isThorough && random() < 0.5 ? pickOne(random, nodes) : undefined;
   let left = steps;
   return () => {
     if (left === 0) return undefined;
@@ -86,13 +86,13 @@ export function talk(context: StoryContext, nodes: readonly string[], steps: num
     const disks = nodes.filter((id) => id !== lazy && world.nodes.get(id)!.isWriting);
     const arriving = nodes.filter((id) => id !== lazy && world.nodes.get(id)!.isStaging);
     if (arriving.length > 0 && random() < 0.2) {
-      return { do: 'stage', node: drawOne(random, arriving) };
+      return { do: 'stage', node: pickOne(random, arriving) };
     }
     if (disks.length > 0 && (links.length === 0 || random() < 0.4)) {
-      return { do: 'persist', node: drawOne(random, disks), writes: drawOne(random, [1, 100]) };
+      return { do: 'persist', node: pickOne(random, disks), writes: pickOne(random, [1, 100]) };
     }
     if (links.length === 0) return undefined;
-    const [from, to] = drawOne(random, links);
+    const [from, to] = pickOne(random, links);
     return { do: 'deliver', from, to };
   };
 }

@@ -3,8 +3,8 @@
  * alone rarely does. Each seed draws which of them there are and how often they come.
  */
 import type { World } from '@ds/sim';
-import type { OpenNode } from '../../src/driver/open-node.ts';
 import type { MemberChange } from '../../src/members/configuration.ts';
+import type { RaftNodeHandle } from '../../src/node/open-node.ts';
 
 export interface NemesisOptions {
   readonly world: World;
@@ -15,7 +15,7 @@ export interface NemesisOptions {
   readonly untilMs: number;
   /** Nobody joins or leaves. */
   readonly keepsMembers: boolean;
-  readonly running: () => ReadonlyMap<string, { readonly node: OpenNode }>;
+  readonly running: () => ReadonlyMap<string, { readonly node: RaftNodeHandle }>;
 }
 
 type Strike = (options: NemesisOptions) => void;

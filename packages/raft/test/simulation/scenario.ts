@@ -17,16 +17,16 @@ import {
   skewClocks,
   World,
 } from '@ds/sim';
-import { raftRules } from '../../src/core/rules.ts';
-import { openWithRules } from '../../src/driver/open-node.ts';
+import { raftRules } from '../../src/core/safety-rules.ts';
 import { openRaftLog, type RaftStatus, type StoreMachine } from '../../src/index.ts';
-import { KeyValueMachine } from '../../src/machine/store-machine.ts';
 import { isJoint } from '../../src/members/configuration.ts';
+import { openWithRules } from '../../src/node/open-node.ts';
+import { KeyValueMachine } from '../../src/state-machine/store-machine.ts';
 import { StoreDisk } from './crash-store.ts';
+import { type BackedUp, DiskRollback } from './disk-rollback.ts';
 import { Invariants } from './invariants.ts';
 import { applyCommand, KvClient, serve } from './kv-service.ts';
 import { nemesis } from './nemesis.ts';
-import { type BackedUp, OlderCopy } from './older-copy.ts';
 
 export interface RaftRun {
   readonly hash: string;
@@ -81,7 +81,7 @@ class Scenario {
   readonly #disks = new Map<string, StoreDisk>();
   #ambush: () => void = () => {};
   readonly #opened = new Map<string, Member>();
-  readonly #settings: ReturnType<typeof drawSettings>;
+  readonly #settings: ReturnType<typeof generateSettings>;
   /** The first node begins alone, and lets the others in when it is started again with their names. */
   readonly #grows: boolean;
   /** One node loses its disk. */
@@ -89,7 +89,7 @@ class Scenario {
   #wiped: string | undefined;
   /** One node gets an older copy of its disk. */
   readonly #restores: boolean;
-  #restored: OlderCopy | undefined;
+  #restored: DiskRollback | undefined;
   #hasNoticed = false;
   #isCalm = false;
   /** Where those nodes keep their logs that do not do so any more where they began. */
@@ -102,7 +102,7 @@ class Scenario {
     this.#random = random;
     this.#voters = random() < 0.7 ? ['a', 'b', 'c'] : ['a', 'b', 'c', 'd', 'e'];
     this.#members = random() < 0.5 ? this.#voters : [...this.#voters, 'x', 'y'];
-    this.#settings = drawSettings(random);
+    this.#settings = generateSettings(random);
     this.#grows = random() < 0.2;
     this.#wipes = !this.#grows && random() < 0.25;
     this.#restores = !this.#grows && !this.#wipes && random() < 0.3;
@@ -182,11 +182,11 @@ class Scenario {
     const member = [...this.#running()].find(([, { node }]) => node.core.configuration.group > 0);
     if (member === undefined) return;
     const [id, backedUp] = member;
-    this.#putBack(new OlderCopy(id, backedUp, this.#disks.get(id)!.copy()));
+    this.#putBack(new DiskRollback(id, backedUp, this.#disks.get(id)!.copy()));
   }
 
   /** Waits for the moment when all others know more. */
-  #putBack(copy: OlderCopy): void {
+  #putBack(copy: DiskRollback): void {
     if (this.#isCalm) return;
     const running = this.#running();
     const others = this.#voters.filter((id) => id !== copy.id);
@@ -384,7 +384,7 @@ class Scenario {
 }
 
 /** Small limits, so that short runs reach them. */
-function drawSettings(random: () => number) {
+function generateSettings(random: () => number) {
   const pick = <T>(...values: T[]): T => values[Math.floor(random() * values.length)]!;
   const electionTimeoutMs = pick(20, 50, 100, 200, 400);
   // One entry at a time, so that a crash finds a log in the middle of being repaired.

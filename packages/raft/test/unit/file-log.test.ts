@@ -70,17 +70,17 @@ describe('the log on disk', () => {
   it('goes on in the segment it has where there can be no other for a while', async () => {
     for (const code of ['STORAGE_TOO_MANY_FILES', 'STORAGE_FULL'] as const) {
       const inner = new MemoryFileSystem();
-      let isShort = false;
+      let isDiskFull = false;
       const fileSystem = alteredFileSystem(inner, {
         open: (path, options) => {
-          if (isShort && options.mode === 'create') throw new StorageError(code, 'for a while');
+          if (isDiskFull && options.mode === 'create') throw new StorageError(code, 'for a while');
           return inner.open(path, options);
         },
       });
       const log = await open(fileSystem, { segmentBytes: 16_384 });
       const text = 'x'.repeat(1_000);
       for (let index = 1; index <= 100; index += 1) {
-        isShort = index > 20 && index < 80;
+        isDiskFull = index > 20 && index < 80;
         await append(log, entry(index, 1, text));
         if (index === 79) expect(segments(inner).length).toBeLessThan(4);
       }

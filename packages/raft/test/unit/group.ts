@@ -13,7 +13,7 @@ import { initialConfiguration, type MemberChange } from '../../src/members/confi
 
 export const ELECTION_MS = 100;
 
-export interface Parcel {
+export interface Envelope {
   readonly from: string;
   readonly to: string;
   readonly message: RaftMessage;
@@ -84,7 +84,7 @@ export class Member {
 export class Group {
   readonly members: Map<string, Member> = new Map();
   /** Sent and neither delivered nor dropped. */
-  parcels: Parcel[] = [];
+  parcels: Envelope[] = [];
   nowMs = 0;
   /** Members whose disks answer only to `persist`. */
   readonly slowDisks: Set<string> = new Set();
@@ -179,19 +179,19 @@ export class Group {
   }
 
   /** Delivers what is on its way now, as far as `which` says so; the rest stays. */
-  deliver(which: (parcel: Parcel) => boolean = () => true): void {
+  deliver(which: (envelope: Envelope) => boolean = () => true): void {
     const parcels = this.parcels;
-    this.parcels = parcels.filter((parcel) => !which(parcel));
-    for (const parcel of parcels.filter(which)) {
-      if (this.#down.has(parcel.from) || this.#down.has(parcel.to)) continue;
-      if (!this.members.has(parcel.to)) continue;
+    this.parcels = parcels.filter((envelope) => !which(envelope));
+    for (const envelope of parcels.filter(which)) {
+      if (this.#down.has(envelope.from) || this.#down.has(envelope.to)) continue;
+      if (!this.members.has(envelope.to)) continue;
       // By way of the wire's form, so that every script tests the decoder as well.
-      this.receive(parcel.to, parcel.from, decodeMessage(encodeMessage(parcel.message)));
+      this.receive(envelope.to, envelope.from, decodeMessage(encodeMessage(envelope.message)));
     }
   }
 
-  drop(which: (parcel: Parcel) => boolean = () => true): void {
-    this.parcels = this.parcels.filter((parcel) => !which(parcel));
+  drop(which: (envelope: Envelope) => boolean = () => true): void {
+    this.parcels = this.parcels.filter((envelope) => !which(envelope));
   }
 
   elect(id: string): void {

@@ -3,9 +3,9 @@ import { ManualClock } from '@ds/clock/memory';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it } from 'vitest';
-import type { OpenNode } from '../../src/driver/open-node.ts';
 import { openRaftLog, openRaftNode, openStoreMachine } from '../../src/index.ts';
 import { MemoryRaftLog } from '../../src/memory.ts';
+import type { RaftNodeHandle } from '../../src/node/open-node.ts';
 import { Group } from './group.ts';
 import { Machines } from './machines.ts';
 
@@ -69,7 +69,7 @@ it('reads whose callers have given up take no room, however long there is no lea
     caller.abort();
     expect(await given).toBe('given up');
   }
-  expect((node as OpenNode).core.status().pendingReads).toBeLessThan(2_000);
+  expect((node as RaftNodeHandle).core.status().pendingReads).toBeLessThan(2_000);
   // Those who still wait are served.
   const waiting = read();
   const others = await Promise.all(['b', 'c'].map((id) => machines.open(id, ALL)));

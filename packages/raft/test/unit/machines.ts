@@ -4,8 +4,7 @@ import { seededRandom } from '@ds/sim';
 import { MemoryStore } from '@ds/storage/memory';
 import { measurePlain, type Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
-import { type Rules, raftRules } from '../../src/core/rules.ts';
-import { openWithRules } from '../../src/driver/open-node.ts';
+import { type Rules, raftRules } from '../../src/core/safety-rules.ts';
 import {
   openStoreMachine,
   type RaftNode,
@@ -13,6 +12,7 @@ import {
   type RaftTransport,
 } from '../../src/index.ts';
 import { MemoryRaftLog } from '../../src/memory.ts';
+import { openWithRules } from '../../src/node/open-node.ts';
 
 interface MachineOptions extends Partial<RaftNodeOptions> {
   readonly maxMessageBytes?: number;

@@ -1,5 +1,8 @@
 import { expect, it } from 'vitest';
-import { type PendingProposal, PendingProposals } from '../../src/driver/pending-proposals.ts';
+import {
+  type PendingProposal,
+  PendingProposals,
+} from '../../src/driver/requests/pending-proposals.ts';
 import type { LogEntry } from '../../src/log/entry.ts';
 
 const command = new Uint8Array(0);

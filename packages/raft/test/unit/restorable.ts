@@ -1,6 +1,6 @@
 /** Three members whose directories can be backed up, and put back. */
 import { MemoryStore } from '@ds/storage/memory';
-import { type Rules, raftRules } from '../../src/core/rules.ts';
+import { type Rules, raftRules } from '../../src/core/safety-rules.ts';
 import {
   type ContinuedAlone,
   continueAlone,

@@ -1,0 +1,307 @@
+/**
+ * Bootstrap and join handshake. Nodes without data exchange hello messages:
+ *
+ *  1. Once every initial member has reported an empty log, each computes the same first
+ *     configuration. The cluster id is the smallest of their disk ids.
+ *  2. If one of them already belongs to a cluster, the others ask its leader to join. A leader may
+ *     crash after adding them as learners; the next leader then finishes the promotion.
+ *  3. A member whose address has changed also sends a hello, and the leader writes the new address
+ *     into the configuration.
+ *
+ * Cost: hellos are sent only while the configuration does not describe this node correctly, and in
+ * reply to other nodes.
+ */
+import type { Timer } from '@ds/clock';
+import type { NodeId } from '@ds/transport';
+import type { RaftCore } from '../../core/core.ts';
+import type { RaftEvent } from '../../core/events.ts';
+import type { RaftError } from '../../errors.ts';
+import {
+  type Configuration,
+  initialConfiguration,
+  type MemberChange,
+  type MemberInfo,
+  memberInfo,
+  memberInfoTable,
+} from '../../members/configuration.ts';
+import type { ResolvedOptions } from '../../node/options.ts';
+import type { Hello, SenderIdentity } from '../envelope.ts';
+import type { PeerIdentity } from '../identity/peer-identity.ts';
+import { splitBrainMessage, supersededError } from '../identity/superseded-cluster.ts';
+import type { OperatorAlerts } from '../monitoring/alerts.ts';
+import { AddressBook } from './address-book.ts';
+
+export interface BootstrapOptions {
+  readonly options: ResolvedOptions;
+  readonly core: RaftCore;
+  readonly identity: PeerIdentity;
+  readonly alerts: OperatorAlerts;
+  readonly sendHello: (to: NodeId, hello: Hello) => void;
+  readonly step: (event: RaftEvent) => void;
+  /** This member takes no more part. */
+  readonly end: (why: RaftError) => void;
+  /** Carries a change of members out, from beginning to end. */
+  readonly change: (changes: readonly MemberChange[]) => Promise<unknown>;
+}
+
+export class Bootstrap {
+  readonly addresses: AddressBook;
+  /** See `MemberChangeContext`. */
+  readonly promoting: Set<readonly NodeId[]> = new Set();
+  readonly #context: BootstrapOptions;
+  readonly #identity: PeerIdentity;
+  #seen: Configuration | undefined;
+  #wasLeader = false;
+  /** Nodes without data that are to found the group with this one. */
+  readonly #initialMembers = new Map<NodeId, MemberInfo>();
+  readonly #joinRequests = new Map<NodeId, MemberInfo>();
+  /** Changes under way that this node has begun by itself. */
+  readonly #changing = new Set<string>();
+  /** Strangers that were answered in this interval: once each. */
+  readonly #repliedTo = new Set<NodeId>();
+  #timer: Timer | undefined;
+
+  constructor(context: BootstrapOptions) {
+    this.#context = context;
+    this.#identity = context.identity;
+    this.addresses = new AddressBook({
+      ...context.options,
+      remembered: context.core.configuration,
+      refused: (id, { message }) => {
+        const problem = `the transport refuses the address of '${id}': ${message}`;
+        context.alerts.raise(`address of ${id}`, problem);
+      },
+    });
+  }
+
+  /** Nodes without data that would join. */
+  get applicants(): NodeId[] {
+    return this.#context.core.role === 'leader' ? [...this.#joinRequests.keys()] : [];
+  }
+
+  /** What is known of a node that has greeted: its disk and its address. */
+  withMemberInfo(change: MemberChange): MemberChange {
+    if (change.type === 'remove') return change;
+    // Who adds a member whose disk was lost has to hear that it must be removed first.
+    const otherDisk = this.#identity.replacedDisks.get(change.id);
+    if (otherDisk !== undefined) return { ...change, disk: otherDisk };
+    const reported = this.#joinRequests.get(change.id);
+    if (reported === undefined) return change;
+    return { ...change, ...reported, address: change.address ?? reported.address };
+  }
+
+  /** Looks whether the configuration has changed, and whether anything is to be told. */
+  update(): void {
+    const { core } = this.#context;
+    const { configuration } = core;
+    const isLeader = core.role === 'leader';
+    const hasChanged = configuration !== this.#seen;
+    if (isLeader && (hasChanged || !this.#wasLeader)) this.#finishPromotions();
+    this.#wasLeader = isLeader;
+    if (!hasChanged) return;
+    this.#seen = configuration;
+    this.#identity.clearFindings();
+    this.addresses.follow(configuration);
+    for (const id of core.configuration.voters) this.#joinRequests.delete(id);
+    this.#identity.checkOwnDisk(configuration);
+    if (this.#needsAnnouncement()) this.announce();
+  }
+
+  /**
+   * A node has connected. If it belongs to the group that this one replaces, it has to learn that.
+   */
+  onPeerConnected(id: NodeId): void {
+    if (this.#context.core.configuration.former !== undefined) this.#sendHello(id, false);
+    this.announce();
+  }
+
+  /** Greets everybody who may want to know this node, and again after a while. */
+  announce(): void {
+    const { core, options } = this.#context;
+    if (this.#needsAnnouncement()) {
+      if (core.role === 'leader') {
+        this.#handleHelloAsLeader(options.self, this.#ownInfo, this.#hello(false));
+      }
+      const known = [...options.members, ...options.transport.peers(), ...core.status().members];
+      // The very same for all, so that it is encoded once.
+      const hello = this.#hello(true);
+      for (const id of new Set(known)) if (id !== options.self) this.#context.sendHello(id, hello);
+    }
+    this.#scheduleRetry();
+  }
+
+  receive(from: NodeId, hello: Hello, sender: SenderIdentity): void {
+    const { core, identity, options } = this.#context;
+    const { wantsReply, isEmpty, configuration, address, maxMessageBytes, members } = hello;
+    if (!identity.checkClusterName(from, hello.clusterId)) {
+      this.#initialMembers.delete(from);
+      if (wantsReply) this.#sendHello(from, false);
+      return;
+    }
+    const { former } = configuration;
+    const isSuccessor = former !== undefined && former.group === identity.group;
+    // With nothing in its log this node is free to join: it has only heard of its former group.
+    if (isSuccessor && core.end.index === 0) this.#reset();
+    else if (isSuccessor) {
+      const why = supersededError(from, former, core);
+      if (why === undefined) this.#identity.warn(from, splitBrainMessage(from));
+      else this.#context.end(why);
+      return;
+    }
+    const reported = { disk: sender.disk, address, maxMessageBytes };
+    identity.observe(from, sender, configuration);
+    // The cluster was bootstrapped with this node's previous disk; the new disk is in none yet.
+    if (identity.isForeign(sender.group) && core.end.index === 0 && !isEmpty) this.#reset();
+    const isCompatible = identity.checkCompatible(from, sender, configuration);
+    if (isCompatible && core.role === 'leader') this.#handleHelloAsLeader(from, reported, hello);
+    else if (isCompatible && core.configuration.voters.length === 0) {
+      this.addresses.follow(configuration);
+      // One that has begun alone, and has nothing in its log yet, leads a group of its own.
+      const { voters } = configuration;
+      const isFree = voters.length === 0 || isSameSet(voters, members);
+      const isInitialMember = isEmpty && isFree && isSameSet(members, options.members);
+      if (isInitialMember) this.#initialMembers.set(from, reported);
+      else this.#initialMembers.delete(from);
+      if (isEmpty && members.length > 0 && options.members.length > 0 && !isInitialMember) {
+        this.#identity.warn(
+          from,
+          `'${from}' was told of other members: give all nodes the same list`,
+        );
+      }
+      this.#tryBootstrap();
+    }
+    if (wantsReply) this.#sendHello(from, false);
+  }
+
+  /** Sends a hello to a rejected node or non-member, at most once per election timeout. */
+  reply(to: NodeId): void {
+    if (!this.#repliedTo.has(to)) this.#sendHello(to, false);
+    this.#repliedTo.add(to);
+    this.#scheduleRetry();
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  /** Forgets a group that never came to be. */
+  #reset(): void {
+    this.#identity.clearAdoptedGroup();
+    this.#initialMembers.clear();
+    this.#context.step({ kind: 'bootstrap', configuration: initialConfiguration([]) });
+  }
+
+  /** Founds the group when all of its nodes are known to be new. */
+  #tryBootstrap(): void {
+    const { core, options, step } = this.#context;
+    const { members, self } = options;
+    const all = new Map(this.#initialMembers).set(self, this.#ownInfo);
+    if (members.length === 0 || !members.every((id) => all.has(id)) || core.end.index > 0) return;
+    const group = Math.min(...members.map((id) => all.get(id)!.disk));
+    const places = memberInfoTable([...members].sort(), (id) => all.get(id)!);
+    const configuration = initialConfiguration(members, group, places);
+    step({ kind: 'bootstrap', configuration });
+  }
+
+  /** The leader has heard who `from` is: a newcomer, or a member that has moved. */
+  #handleHelloAsLeader(from: NodeId, reported: MemberInfo, { isEmpty }: Hello): void {
+    const { core, options } = this.#context;
+    const { configuration } = core;
+    const isMember = core.status().members.includes(from);
+    const info = memberInfo(configuration, from);
+    if (!isMember) {
+      if (!isEmpty) return;
+      this.#joinRequests.set(from, reported);
+      if (options.members.includes(from)) this.#change({ type: 'voter', id: from, ...reported });
+      return;
+    }
+    if (!this.#identity.checkPeerDisk(from, reported.disk)) return;
+    const address = reported.address || info.address;
+    if (isSameInfo(info, { ...reported, address })) return;
+    this.#change({ type: 'moved', id: from, ...reported, address });
+  }
+
+  /** Gives their vote to those whose addition was cut short, as by a crash of the leader before. */
+  #finishPromotions(): void {
+    const { core } = this.#context;
+    if (core.role !== 'leader') return;
+    const promoting = new Set([...this.promoting].flat());
+    const { votersNext } = core.configuration;
+    for (const id of votersNext) if (!promoting.has(id)) this.#change({ type: 'voter', id });
+    if (votersNext.length > 0) this.#scheduleRetry();
+  }
+
+  /** Asks for the change. If it is refused, the node will ask again. */
+  #change(change: MemberChange): void {
+    // By kind as well: who is to get a vote may have to move first, to be reached at all.
+    const about = `${change.type} ${change.id}`;
+    if (this.#changing.has(about)) return;
+    this.#changing.add(about);
+    this.#context
+      .change([change])
+      .catch((error: RaftError) => {
+        if (error.refusal === 'small-messages') this.#identity.warn(change.id, error.message);
+      })
+      .finally(() => this.#changing.delete(about));
+  }
+
+  /** Whether the others do not know this node as it is. */
+  #needsAnnouncement(): boolean {
+    const { core, options } = this.#context;
+    const { configuration } = core;
+    if (configuration.voters.length === 0) return true;
+    if (!core.status().members.includes(options.self)) return false;
+    const info = memberInfo(configuration, options.self);
+    return !isSameInfo(info, { ...this.#ownInfo, address: options.address || info.address });
+  }
+
+  get #ownInfo(): MemberInfo {
+    const { address, maxMessageBytes } = this.#context.options;
+    return { disk: this.#identity.disk, address, maxMessageBytes };
+  }
+
+  #sendHello(to: NodeId, wantsReply: boolean): void {
+    this.#context.sendHello(to, this.#hello(wantsReply));
+  }
+
+  #hello(wantsReply: boolean): Hello {
+    const { core, options } = this.#context;
+    const { configuration } = core;
+    const { address, clusterId, maxMessageBytes, members } = options;
+    const isEmpty = core.end.index === 0;
+    const kind = 'greeting';
+    return {
+      kind,
+      wantsReply,
+      isEmpty,
+      configuration,
+      address,
+      clusterId,
+      maxMessageBytes,
+      members,
+    };
+  }
+
+  #scheduleRetry(): void {
+    if (this.#timer !== undefined) return;
+    const { clock, electionTimeoutMs } = this.#context.options;
+    this.#timer = clock.setTimer(electionTimeoutMs, () => {
+      this.#timer = undefined;
+      this.#repliedTo.clear();
+      this.#finishPromotions();
+      if (this.#needsAnnouncement()) this.announce();
+    });
+  }
+}
+
+function isSameInfo(one: MemberInfo, other: MemberInfo): boolean {
+  return (
+    one.disk === other.disk &&
+    one.address === other.address &&
+    one.maxMessageBytes === other.maxMessageBytes
+  );
+}
+
+function isSameSet(some: readonly NodeId[], others: readonly NodeId[]): boolean {
+  return String([...some].sort()) === String([...others].sort());
+}

@@ -1,0 +1,121 @@
+/**
+ * What travels between nodes: a message of Raft, or a greeting, and the identity of its sender. A
+ * name alone is not enough: another group, or another disk, may use the same.
+ */
+
+import type { Channel, NodeId } from '@ds/transport';
+import {
+  decodeMessage,
+  encodeMessage,
+  type RaftMessage,
+  SENDER_FIELDS,
+  type SenderIdentity,
+} from '../core/message.ts';
+import { isCount } from '../log/entry.ts';
+import type { Configuration } from '../members/configuration.ts';
+import { decodeConfiguration, encodeConfiguration } from '../members/configuration-codec.ts';
+
+export type { SenderIdentity };
+
+/** How nodes get to know each other. */
+export interface Hello {
+  readonly kind: 'greeting';
+  /** An answer is welcome. */
+  readonly wantsReply: boolean;
+  /** It has no data, and belongs to no group. */
+  readonly isEmpty: boolean;
+  readonly configuration: Configuration;
+  readonly address: string;
+  /** The name of its cluster, as people gave it. */
+  readonly clusterId: string;
+  /** The largest message that its transport takes. */
+  readonly maxMessageBytes: number;
+  /** Whom it was told to found a group with. */
+  readonly members: readonly string[];
+}
+
+export interface Envelope extends SenderIdentity {
+  readonly body: RaftMessage | Hello;
+}
+
+type Plain = readonly (number | boolean | string | Uint8Array)[];
+
+const HELLO = 'greeting';
+
+function encodeEnvelope(body: Envelope['body'], sender: SenderIdentity): Plain {
+  if (body.kind !== 'greeting') return encodeMessage(body, sender);
+  const { wantsReply, isEmpty, configuration, address, clusterId, maxMessageBytes, members } = body;
+  const bytes = encodeConfiguration(configuration);
+  return [
+    HELLO,
+    wantsReply,
+    isEmpty,
+    maxMessageBytes,
+    bytes,
+    address,
+    clusterId,
+    ...members,
+    sender.group,
+    sender.disk,
+  ];
+}
+
+/** @throws {TypeError} for what no member sends. */
+export function decodeEnvelope(plain: unknown): Envelope {
+  if (!Array.isArray(plain) || plain.length < 3) throw new TypeError('not a message');
+  const group: unknown = plain[plain.length - 2];
+  const disk: unknown = plain[plain.length - 1];
+  if (!isCount(group) || !isCount(disk)) throw new TypeError('not an identity');
+  const body =
+    plain[0] === HELLO ? decodeHello(plain.slice(0, -SENDER_FIELDS)) : decodeMessage(plain);
+  return { group, disk, body };
+}
+
+function decodeHello([, wantsReply, isEmpty, most, bytes, ...texts]: readonly unknown[]): Hello {
+  const isValid =
+    typeof wantsReply === 'boolean' &&
+    typeof isEmpty === 'boolean' &&
+    isCount(most) &&
+    bytes instanceof Uint8Array &&
+    texts.length > 1 &&
+    texts.every((text) => typeof text === 'string');
+  if (!isValid) throw new TypeError('not a greeting');
+  const [address, clusterId, ...members] = texts as [string, string, ...string[]];
+  const configuration = decodeConfiguration(bytes as Uint8Array);
+  return {
+    kind: 'greeting',
+    wantsReply,
+    isEmpty,
+    configuration,
+    address,
+    clusterId,
+    maxMessageBytes: most,
+    members,
+  };
+}
+
+/**
+ * Encodes messages and passes them to the transport. Followers at the same index are sent the same
+ * message object consecutively, so the last encoding is cached.
+ */
+export class MessageSender {
+  readonly #channel: Channel<unknown>;
+  #encoded: { readonly body: Envelope['body']; readonly group: number; readonly wire: unknown } = {
+    body: { kind: 'timeout-now', term: 0 },
+    group: 0,
+    wire: [],
+  };
+
+  constructor(channel: Channel<unknown>) {
+    this.#channel = channel;
+  }
+
+  /** Returns whether the transport has taken it. */
+  send(to: NodeId, body: Envelope['body'], sender: SenderIdentity): boolean {
+    const { group } = sender;
+    if (body !== this.#encoded.body || group !== this.#encoded.group) {
+      this.#encoded = { body, group, wire: encodeEnvelope(body, sender) };
+    }
+    return this.#channel.send(to, this.#encoded.wire) === 'queued';
+  }
+}

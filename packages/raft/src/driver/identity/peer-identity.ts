@@ -1,0 +1,177 @@
+/**
+ * Identifies peers by more than their names. Each cluster has a random id (`group`), and so has
+ * each member's disk. Both are stored in the configuration, sent with every message, and checked
+ * before the message reaches the core.
+ *
+ * Invariant: a member counts only with the disk on which it acknowledged. A wiped disk has lost its
+ * votes and entries; under its old name it could elect a leader that lacks acknowledged entries.
+ * Cost: two comparisons per message.
+ */
+import type { NodeId } from '@ds/transport';
+import type { RaftCore } from '../../core/core.ts';
+import {
+  type Configuration,
+  commonMessageBytes,
+  limitTooSmallMessage,
+  memberInfo,
+  membersOf,
+} from '../../members/configuration.ts';
+import type { ResolvedOptions } from '../../node/options.ts';
+import type { Envelope, SenderIdentity } from '../envelope.ts';
+import type { OperatorAlerts } from '../monitoring/alerts.ts';
+import { formerClusterMessage } from './superseded-cluster.ts';
+
+export interface PeerIdentityOptions {
+  readonly options: Pick<ResolvedOptions, 'self' | 'clusterId' | 'maxMessageBytes'>;
+  readonly core: RaftCore;
+  readonly disk: number;
+  readonly alerts: OperatorAlerts;
+}
+
+const LEADER_MESSAGES: ReadonlySet<string> = new Set(['append', 'heartbeat', 'snapshot']);
+
+export class PeerIdentity implements SenderIdentity {
+  readonly disk: number;
+  /** Members whose hello carried a disk id other than the configured one, with that id. */
+  readonly replacedDisks: Map<NodeId, number> = new Map();
+  /** Members whose configuration no longer includes this node. */
+  readonly removedBy: Set<NodeId> = new Set();
+  readonly #context: PeerIdentityOptions;
+  /** Nodes with an open alert that a configuration change may resolve. */
+  readonly #warned = new Set<NodeId>();
+  /** The first sender's cluster id, used until a configuration arrives. */
+  #adoptedGroup = 0;
+  #rejectedMessages = 0;
+
+  constructor(context: PeerIdentityOptions) {
+    this.#context = context;
+    this.disk = context.disk;
+  }
+
+  get group(): number {
+    return this.#context.core.configuration.group || this.#adoptedGroup;
+  }
+
+  get rejectedMessages(): number {
+    return this.#rejectedMessages;
+  }
+
+  /**
+   * Decides whether the core may process a message. A leader's messages are accepted from any disk
+   * in the cluster: its voters knew that disk, and its log carries the changes this node missed.
+   * A `'non-member'` message is processed too, but its sender needs a hello: a node that was
+   * removed while offline cannot learn that from its own log.
+   */
+  check(from: NodeId, { group, disk, body }: Envelope): 'accepted' | 'non-member' | 'rejected' {
+    const { configuration } = this.#context.core;
+    const own = configuration.group || this.#adoptedGroup;
+    const known = memberInfo(configuration, from).disk;
+    const isKnown =
+      known === disk || known === 0 || (own === group && LEADER_MESSAGES.has(body.kind));
+    if (group > 0 && (own === group || own === 0) && isKnown) {
+      if (own === 0) this.#adoptedGroup = group;
+      else if (known === 0 && !membersOf(configuration).includes(from)) return 'non-member';
+      return 'accepted';
+    }
+    this.#rejectedMessages += 1;
+    if (group > 0 && own !== group) this.#warnOfGroup(from, group);
+    else if (group > 0) this.warn(from, peerDiskMessage(from));
+    return 'rejected';
+  }
+
+  /** Two clusters, such as production and staging, may share their key and node names. */
+  checkClusterName(from: NodeId, name: string): boolean {
+    const { clusterId } = this.#context.options;
+    if (name !== clusterId) this.warn(from, clusterNameMessage(from, name, clusterId));
+    return name === clusterId;
+  }
+
+  /** Whether this node can take part in the sender's `configuration`. Raises an alert if not. */
+  checkCompatible(from: NodeId, { group }: SenderIdentity, configuration: Configuration): boolean {
+    if (this.isForeign(group)) {
+      this.#warnOfGroup(from, group);
+      return false;
+    }
+    if (!this.checkOwnDisk(configuration)) return false;
+    const { self, maxMessageBytes } = this.#context.options;
+    const neededBytes = commonMessageBytes(configuration);
+    if (maxMessageBytes >= neededBytes || neededBytes === Number.POSITIVE_INFINITY) return true;
+    this.warn(self, limitTooSmallMessage(self, maxMessageBytes, neededBytes));
+    return false;
+  }
+
+  /** Returns false and raises an alert if `configuration` lists this node with another disk. */
+  checkOwnDisk(configuration: Configuration): boolean {
+    const { self } = this.#context.options;
+    if (matchesDisk(configuration, self, this.disk)) return true;
+    this.warn(self, ownDiskMessage(self));
+    return false;
+  }
+
+  /** Returns false and raises an alert if the active configuration lists `id` with another disk. */
+  checkPeerDisk(id: NodeId, disk: number): boolean {
+    if (matchesDisk(this.#context.core.configuration, id, disk)) return true;
+    this.warn(id, peerDiskMessage(id));
+    return false;
+  }
+
+  isForeign(group: number): boolean {
+    return group > 0 && this.group > 0 && group !== this.group;
+  }
+
+  /** Updates `replacedDisks` and `removedBy` from a hello. */
+  observe(from: NodeId, { group, disk }: SenderIdentity, configuration: Configuration): void {
+    const { core, options } = this.#context;
+    if (matchesDisk(core.configuration, from, disk)) this.replacedDisks.delete(from);
+    else this.replacedDisks.set(from, disk);
+    const isRemoved =
+      configuration.voters.length > 0 && !membersOf(configuration).includes(options.self);
+    if (isRemoved && group === this.group) this.removedBy.add(from);
+    else this.removedBy.delete(from);
+  }
+
+  /** Called after a configuration change. Mismatches that persist are detected again. */
+  clearFindings(): void {
+    for (const about of this.#warned) this.#context.alerts.clear(about);
+    this.#warned.clear();
+    this.replacedDisks.clear();
+    this.removedBy.clear();
+  }
+
+  clearAdoptedGroup(): void {
+    this.#adoptedGroup = 0;
+  }
+
+  /** Raises an alert that stays open until the next configuration change. */
+  warn(about: NodeId, problem: string): void {
+    this.#warned.add(about);
+    this.#context.alerts.raise(about, problem);
+  }
+
+  #warnOfGroup(from: NodeId, group: number): void {
+    const isFormer = group === this.#context.core.configuration.former?.group;
+    this.warn(from, isFormer ? formerClusterMessage(from) : foreignGroupMessage(from));
+  }
+}
+
+/** A member whose disk id is not recorded yet matches any disk. */
+function matchesDisk(configuration: Configuration, id: NodeId, disk: number): boolean {
+  const known = memberInfo(configuration, id).disk;
+  return known === 0 || known === disk;
+}
+
+const foreignGroupMessage = (id: NodeId): string =>
+  `'${id}' belongs to another group: its messages are refused; check its address and its directory`;
+
+const clusterNameMessage = (id: NodeId, name: string, own: string): string =>
+  `'${id}' belongs to cluster '${name}', this node to '${own}': check its address, or give both ` +
+  'the same name';
+
+const peerDiskMessage = (id: NodeId): string =>
+  `'${id}' has another disk than the group remembers: its messages are refused; remove it from ` +
+  'the group, then add it again';
+
+const ownDiskMessage = (id: NodeId): string =>
+  `the group knows '${id}' with another disk: this one is new, was emptied or is an older copy; ` +
+  `remove '${id}' from the group, then add it again, or bring the old disk back; where no majority ` +
+  'has its old disk, one member that has must continue alone first';

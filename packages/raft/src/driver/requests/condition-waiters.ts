@@ -1,0 +1,59 @@
+/**
+ * Waiting for something to become true of the core: asked again after every flush, so that nothing
+ * polls and nothing is missed. Cost: nothing while nobody waits.
+ */
+import { offAbort, onAbort } from '@ds/arguments';
+
+interface Condition {
+  readonly holds: () => boolean;
+  readonly resolve: () => void;
+  readonly reject: (reason: unknown) => void;
+}
+
+export class ConditionWaiters {
+  readonly #waiting = new Set<Condition>();
+  /** Why nothing will become true any more. */
+  #ended: { readonly reason: unknown } | undefined;
+
+  get size(): number {
+    return this.#waiting.size;
+  }
+
+  /** Resolves once `holds` says so; rejects with what it throws, or when `signal` aborts. */
+  wait(holds: () => boolean, signal: AbortSignal | undefined): Promise<void> {
+    return new Promise((resolve, reject) => {
+      signal?.throwIfAborted();
+      if (this.#ended !== undefined) throw this.#ended.reason;
+      if (holds()) return resolve();
+      const settle = (settled: () => void): void => {
+        this.#waiting.delete(condition);
+        offAbort(signal, abort);
+        settled();
+      };
+      const condition: Condition = {
+        holds,
+        resolve: () => settle(resolve),
+        reject: (reason) => settle(() => reject(reason)),
+      };
+      const abort = (): void => condition.reject(signal?.reason);
+      onAbort(signal, abort);
+      this.#waiting.add(condition);
+    });
+  }
+
+  check(): void {
+    for (const { holds, resolve, reject } of this.#waiting) {
+      try {
+        if (holds()) resolve();
+      } catch (error) {
+        reject(error);
+      }
+    }
+  }
+
+  /** Also those who come later: a caller of several steps may be between two of them. */
+  rejectAll(reason: unknown): void {
+    this.#ended = { reason };
+    for (const { reject } of this.#waiting) reject(reason);
+  }
+}

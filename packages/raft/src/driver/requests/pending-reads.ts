@@ -1,0 +1,100 @@
+/**
+ * Reads whose callers wait. All that arrive before one flush are one read to the core: they share
+ * an id, a round and an answer.
+ *
+ * The core keeps a read until it is answered, though its callers may have given up long ago. So it
+ * gets at most `MAX_IN_FLIGHT`; later reads queue here, where an aborted read is removed.
+ */
+import { offAbort, onAbort } from '@ds/arguments';
+import type { RaftError } from '../../errors.ts';
+
+interface Waiter {
+  resolve(index: number): void;
+  reject(reason: unknown): void;
+}
+
+/** Far more than there are while a leader answers. */
+const MAX_IN_FLIGHT = 1_024;
+
+export class PendingReads {
+  #gathered = new Set<Waiter>();
+  readonly #inFlight = new Map<
+    number,
+    { readonly waiters: Set<Waiter>; readonly askedMs: number }
+  >();
+  #confirmedMs = Number.NEGATIVE_INFINITY;
+  #id = 0;
+  #size = 0;
+
+  get size(): number {
+    return this.#size;
+  }
+
+  /** The machine shows at least what was newest at this time, by the clock of `takeGathered`. */
+  get confirmedMs(): number {
+    return this.#confirmedMs;
+  }
+
+  forgetConfirmed(): void {
+    this.#confirmedMs = Number.NEGATIVE_INFINITY;
+  }
+
+  /** Whether there are reads that the core may have now. */
+  get hasGathered(): boolean {
+    return this.#gathered.size > 0 && this.#inFlight.size < MAX_IN_FLIGHT;
+  }
+
+  add({ resolve, reject }: Waiter, signal: AbortSignal | undefined): void {
+    const group = this.#gathered;
+    this.#size += 1;
+    if (signal === undefined) {
+      group.add({ resolve, reject });
+      return;
+    }
+    const abort = (): void => {
+      group.delete(waiter);
+      this.#size -= 1;
+      reject(signal.reason);
+    };
+    const waiter: Waiter = {
+      resolve: (index) => {
+        offAbort(signal, abort);
+        resolve(index);
+      },
+      reject: (reason) => {
+        offAbort(signal, abort);
+        reject(reason);
+      },
+    };
+    onAbort(signal, abort);
+    group.add(waiter);
+  }
+
+  /** The id under which those gathered so far will be answered. */
+  takeGathered(nowMs: number): number {
+    this.#id += 1;
+    this.#inFlight.set(this.#id, { waiters: this.#gathered, askedMs: nowMs });
+    this.#gathered = new Set();
+    return this.#id;
+  }
+
+  resolve(id: number, index: number): void {
+    const asked = this.#inFlight.get(id);
+    if (asked === undefined) return;
+    const { waiters, askedMs } = asked;
+    this.#confirmedMs = Math.max(this.#confirmedMs, askedMs);
+    this.#inFlight.delete(id);
+    this.#size -= waiters.size;
+    for (const waiter of waiters) waiter.resolve(index);
+  }
+
+  rejectAll(reason: RaftError): void {
+    const asked = [...this.#inFlight.values()].map(({ waiters }) => waiters);
+    for (const waiters of [this.#gathered, ...asked]) {
+      for (const waiter of waiters) waiter.reject(reason);
+    }
+    this.#gathered = new Set();
+    this.#inFlight.clear();
+    this.#size = 0;
+  }
+}

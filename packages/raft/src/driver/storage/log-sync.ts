@@ -1,0 +1,96 @@
+/**
+ * Writes the log, with one sync at a time: what is written while it runs shares the next (group
+ * commit). A write that finds no room on the disk waits, and all later ones wait behind it.
+ *
+ * Invariants: writes reach the log in their order; what is reported is covered by a sync that began
+ * after it was written.
+ */
+import type { Clock } from '@ds/clock';
+import { isShortage } from '@ds/storage';
+import type { RaftEvent, SequencedWrite } from '../../core/events.ts';
+import type { RaftLog } from '../../log/raft-log.ts';
+import { diagnostics } from '../monitoring/diagnostics.ts';
+import type { DiskFullRetry } from './disk-full.ts';
+
+export interface LogSyncOptions {
+  readonly self: string;
+  readonly clock: Clock;
+  readonly log: RaftLog;
+  readonly diskFull: DiskFullRetry;
+  /** Takes the `persisted` event in. Returns whether to go on. */
+  readonly step: (event: RaftEvent) => boolean;
+  readonly fail: (error: unknown) => void;
+}
+
+export class LogSync {
+  readonly #options: LogSyncOptions;
+  #running: Promise<void> | undefined;
+  /** The latest write that no sync was started for. */
+  #unsynced: SequencedWrite | undefined;
+  /** The latest write that the sync under way covers. */
+  #covered: SequencedWrite | undefined;
+  /** Writes that found no room, in order. */
+  readonly #held: SequencedWrite[] = [];
+  /** Only while somebody wants to know how long a sync takes. */
+  #startedMs: number | undefined;
+
+  constructor(options: LogSyncOptions) {
+    this.#options = options;
+  }
+
+  /** Settles when no sync is under way. */
+  get settled(): Promise<void> | undefined {
+    return this.#running;
+  }
+
+  write(write: SequencedWrite): void {
+    const { diskFull, fail } = this.#options;
+    if (this.#held.length === 0) {
+      try {
+        this.#write(write);
+        return;
+      } catch (error) {
+        if (!isShortage(error)) throw error;
+        diskFull.retry(error, () => this.#writeHeld()).catch(fail);
+      }
+    }
+    this.#held.push(write);
+  }
+
+  #write(write: SequencedWrite): void {
+    this.#options.log.write(write);
+    this.#unsynced = write;
+    this.#start();
+  }
+
+  #writeHeld(): void {
+    for (; this.#held.length > 0; this.#held.shift()) this.#write(this.#held[0]!);
+  }
+
+  #start(): void {
+    if (this.#running !== undefined || this.#unsynced === undefined) return;
+    this.#covered = this.#unsynced;
+    this.#unsynced = undefined;
+    const { clock } = this.#options;
+    this.#startedMs = diagnostics.sync.hasSubscribers ? clock.monotonic() : undefined;
+    this.#running = this.#options.log.sync().then(this.#synced, this.#failed);
+  }
+
+  // Made once, since every commit takes a sync on every member.
+  readonly #synced = (): void => {
+    const { sequence, term, index } = this.#covered!;
+    this.#running = undefined;
+    if (this.#startedMs !== undefined) this.#publishDuration(this.#startedMs);
+    if (this.#options.step({ kind: 'persisted', sequence, term, index })) this.#start();
+  };
+
+  #publishDuration(startedMs: number): void {
+    const { self, clock } = this.#options;
+    diagnostics.sync.publish({ node: self, elapsedMs: clock.monotonic() - startedMs });
+  }
+
+  readonly #failed = (error: unknown): void => {
+    this.#running = undefined;
+    this.#options.fail(error);
+  };
+}

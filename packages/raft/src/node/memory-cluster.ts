@@ -1,0 +1,136 @@
+/**
+ * A group of members inside one process, over an in-memory network, with logs and stores in memory:
+ * the shortest way to try an `apply` function, and to see it survive the loss of a leader.
+ */
+import {
+  argument,
+  arrayOf,
+  callable,
+  checkOptions,
+  type Fields,
+  needed,
+  object,
+  offAbort,
+  onAbort,
+} from '@ds/arguments';
+import { type Clock, systemClock } from '@ds/clock';
+import { MemoryStore } from '@ds/storage/memory';
+import { MemoryNetwork } from '@ds/transport/memory';
+import { RaftError } from '../errors.ts';
+import { MemoryRaftLog } from '../log/memory-log.ts';
+import {
+  openStoreMachine,
+  type StoreMachine,
+  type StoreMachineOptions,
+} from '../state-machine/store-machine.ts';
+import { clock as clockKind, nodeId, WAIT } from '../validators.ts';
+import type { RaftNode, RaftNodeOptions, WaitOptions } from './node.ts';
+import { openRaftNode } from './open-node.ts';
+
+export interface MemoryClusterOptions {
+  readonly apply: StoreMachineOptions['apply'];
+  /** @default ['a', 'b', 'c'] */
+  readonly members?: readonly string[];
+  /** @default systemClock */
+  readonly clock?: Clock;
+  /** Settings for every member. */
+  readonly node?: Partial<
+    Omit<RaftNodeOptions, 'self' | 'members' | 'transport' | 'clock' | 'log' | 'machine'>
+  >;
+}
+
+export interface MemoryCluster extends AsyncDisposable {
+  /** Cut and heal links between members here. */
+  readonly network: MemoryNetwork;
+  readonly nodes: ReadonlyMap<string, RaftNode>;
+  /** What each member has applied. */
+  readonly machines: ReadonlyMap<string, StoreMachine>;
+  /** Opens one more node; it takes part once the leader's `changeMembers` has made it a member. */
+  join(id: string): Promise<RaftNode>;
+  /** Resolves with the member that leads, once one does. */
+  leader(options?: WaitOptions): Promise<RaftNode>;
+  /** Idempotent. */
+  close(): Promise<void>;
+}
+
+const FIELDS: Fields<MemoryClusterOptions> = {
+  apply: needed(callable),
+  members: arrayOf(nodeId),
+  clock: clockKind,
+  node: object('an object of options for openRaftNode'),
+};
+
+/** Opens all members; they elect a leader within two election timeouts. */
+export async function openMemoryCluster(options: MemoryClusterOptions): Promise<MemoryCluster> {
+  checkOptions('openMemoryCluster', options, FIELDS);
+  const { apply, members = ['a', 'b', 'c'], clock = systemClock, node = {} } = options;
+  const network = new MemoryNetwork({ clock });
+  const nodes = new Map<string, RaftNode>();
+  const machines = new Map<string, StoreMachine>();
+  const open = async (self: string, members: readonly string[]): Promise<RaftNode> => {
+    const machine = await openStoreMachine({ store: new MemoryStore(), apply });
+    const transport = network.join(self);
+    const log = new MemoryRaftLog();
+    const settings = {
+      clusterId: 'memory',
+      ...node,
+      self,
+      members,
+      transport,
+      clock,
+      log,
+      machine,
+    };
+    machines.set(self, machine);
+    const opened = await openRaftNode(settings);
+    nodes.set(self, opened);
+    return opened;
+  };
+  for (const self of members) await open(self, members);
+  const closed = new AbortController();
+  const close = async (): Promise<void> => {
+    closed.abort(new RaftError('RAFT_CLOSED', 'the cluster was closed'));
+    await Promise.all([...nodes.values()].map((member) => member.close({ transfer: false })));
+  };
+  return {
+    network,
+    nodes,
+    machines,
+    close,
+    join: async (id) => open(argument('join: the id', id, nodeId), []),
+    leader: (wait) => findLeader([...nodes.values()], closed.signal, wait),
+    [Symbol.asyncDispose]: close,
+  };
+}
+
+async function findLeader(
+  nodes: readonly RaftNode[],
+  closed: AbortSignal,
+  options: WaitOptions = {},
+): Promise<RaftNode> {
+  const { signal: given } = checkOptions('leader', options, WAIT);
+  const signal = given === undefined ? closed : AbortSignal.any([given, closed]);
+  const current = (): RaftNode | undefined => {
+    // After a partition an old leader may not know yet: the latest term decides.
+    const leading = nodes.filter((node) => node.status().role === 'leader');
+    return leading.sort((a, b) => b.status().term - a.status().term)[0];
+  };
+  return new Promise((resolve, reject) => {
+    signal.throwIfAborted();
+    const found = current();
+    if (found !== undefined) return resolve(found);
+    const subscriptions = nodes.map((node) =>
+      node.onChange(() => {
+        const leader = current();
+        if (leader !== undefined) settle(() => resolve(leader));
+      }),
+    );
+    const abort = (): void => settle(() => reject(signal.reason));
+    const settle = (done: () => void): void => {
+      for (const unsubscribe of subscriptions) unsubscribe();
+      offAbort(signal, abort);
+      done();
+    };
+    onAbort(signal, abort);
+  });
+}

@@ -1,0 +1,210 @@
+/**
+ * One open member as its user sees it: every call is checked here, and handed to the driver.
+ */
+import { argument, callable, checkOptions, offAbort, onAbort } from '@ds/arguments';
+import type { NodeId, Unsubscribe } from '@ds/transport';
+import type { RaftCore } from '../core/core.ts';
+import { type Rules, raftRules } from '../core/safety-rules.ts';
+import { RaftDriver } from '../driver/driver.ts';
+import type { PendingProposal } from '../driver/requests/pending-proposals.ts';
+import { initializeLog, recoverMachine } from '../driver/storage/recovery.ts';
+import { notLeader, RaftError } from '../errors.ts';
+import { ENTRY_OVERHEAD_BYTES } from '../log/entry.ts';
+import type { Configuration, MemberChange } from '../members/configuration.ts';
+import { CLOSE, nodeId, WAIT } from '../validators.ts';
+import type {
+  CloseOptions,
+  ProposeOptions,
+  RaftNode,
+  RaftNodeOptions,
+  RaftStatus,
+  ReadOptions,
+  WaitOptions,
+} from './node.ts';
+import { type ResolvedOptions, resolveOptions } from './options.ts';
+import { sessionIndex, sessionNumber } from './session-number.ts';
+import { checkedChanges, checkedCommand, checkedProposeOptions, READ } from './validate.ts';
+
+const NOTHING = new Uint8Array(0);
+const NO_OPTIONS = {};
+
+/**
+ * Opens a member: finishes a snapshot that was being installed, then takes part.
+ * @throws {RaftError} `RAFT_CORRUPT` when log and machine do not belong together.
+ */
+export function openRaftNode(options: RaftNodeOptions): Promise<RaftNode> {
+  return openWithRules(options, raftRules);
+}
+
+/** As {@link openRaftNode}, with the protocol's decisions given: for tests that replace one. */
+export async function openWithRules(
+  options: RaftNodeOptions,
+  rules: Rules,
+): Promise<RaftNodeHandle> {
+  const resolved = resolveOptions(options);
+  await initializeLog(resolved);
+  await recoverMachine(options.log, options.machine);
+  const node = new RaftNodeHandle(resolved, rules);
+  resolved.machine.opened?.(node, resolved.clock);
+  return node;
+}
+
+export class RaftNodeHandle implements RaftNode {
+  readonly self: NodeId;
+  /** For tests, which look at it from outside. */
+  readonly core: RaftCore;
+  readonly #options: ResolvedOptions;
+  readonly #driver: RaftDriver;
+  #closing: Promise<void> | undefined;
+
+  constructor(options: ResolvedOptions, rules: Rules) {
+    this.self = options.self;
+    this.#options = options;
+    this.#driver = new RaftDriver(options, rules);
+    this.core = this.#driver.core;
+    // So that `{ execute: node.propose }` works as it reads.
+    this.propose = this.propose.bind(this);
+  }
+
+  status(): RaftStatus {
+    return this.#driver.status();
+  }
+
+  propose(bytes: Uint8Array, options?: ProposeOptions): Promise<Uint8Array> {
+    return new Promise((resolve, reject) => {
+      const command = checkedCommand(bytes, this.#maxCommandBytes);
+      const { tag: given, signal } = checkedProposeOptions(options);
+      const tag = given && { ...given, session: sessionIndex(given.session, this.#group) };
+      this.#checkOpen();
+      this.#driver.submit(
+        { kind: 'command', command, tag, resolve, reject, index: 0, term: 0 },
+        signal,
+      );
+    });
+  }
+
+  registerSession(options: WaitOptions = {}): Promise<number> {
+    return new Promise((resolve, reject) => {
+      const { signal } = checkOptions('registerSession', options, WAIT);
+      this.#checkOpen();
+      const pending: PendingProposal = {
+        kind: 'register-session',
+        command: NOTHING,
+        tag: undefined,
+        resolve: () => resolve(sessionNumber(pending.index, this.#group)),
+        reject,
+        index: 0,
+        term: 0,
+      };
+      this.#driver.submit(pending, signal);
+    });
+  }
+
+  readIndex(options?: ReadOptions): Promise<number> {
+    // The shortest way for those who read most: there is nothing to check.
+    if (options === undefined && this.#closing === undefined) return this.#driver.read(NO_OPTIONS);
+    return this.#checkedRead(options);
+  }
+
+  async #checkedRead(options: ReadOptions | undefined): Promise<number> {
+    this.#checkOpen();
+    return this.#driver.read(checkOptions('readIndex', options, READ));
+  }
+
+  async transferLeadership(to?: NodeId, options: WaitOptions = {}): Promise<void> {
+    const { signal } = checkOptions('transferLeadership', options, WAIT);
+    if (to !== undefined) argument('transferLeadership: to', to, nodeId);
+    this.#checkOpen();
+    signal?.throwIfAborted();
+    if (this.core.role !== 'leader') throw notLeader(this.core);
+    if (to !== this.self) await this.#transfer(to, signal);
+  }
+
+  async changeMembers(
+    given: readonly MemberChange[],
+    options: WaitOptions = {},
+  ): Promise<Configuration> {
+    const changes = checkedChanges(given);
+    const { signal } = checkOptions('changeMembers', options, WAIT);
+    this.#checkOpen();
+    return this.#driver.changeMembers(changes, signal);
+  }
+
+  onChange(listener: (status: RaftStatus) => void): Unsubscribe {
+    argument('onChange: the listener', listener, callable);
+    return this.#driver.changes.add(listener);
+  }
+
+  async close(options: CloseOptions = {}): Promise<void> {
+    checkOptions('close', options, CLOSE);
+    this.#closing ??= this.#close(options);
+    return this.#closing;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #transfer(to: NodeId | undefined, signal: AbortSignal | undefined): Promise<void> {
+    this.#driver.step({ kind: 'transfer', to });
+    const { transferringTo } = this.core;
+    if (transferringTo === undefined) {
+      throw new RaftError('RAFT_TRANSFER_FAILED', 'no other member is fit to lead');
+    }
+    if (to !== undefined && to !== transferringTo) {
+      const text = `leadership is being handed to '${transferringTo}' already`;
+      throw new RaftError('RAFT_TRANSFER_FAILED', text);
+    }
+    await this.#awaitNewLeader(signal);
+    const { leader } = this.core;
+    if (to === undefined || leader === undefined || leader === to) return;
+    throw new RaftError('RAFT_TRANSFER_FAILED', `'${leader}' was elected, not '${to}'`, {
+      leaderHint: leader,
+    });
+  }
+
+  /** Resolves when another node leads; rejects after one election timeout. */
+  #awaitNewLeader(signal: AbortSignal | undefined): Promise<void> {
+    const { clock, electionTimeoutMs: timeoutMs } = this.#options;
+    return new Promise((resolve, reject) => {
+      const settle = (settled: () => void): void => {
+        timer.cancel();
+        unsubscribe();
+        offAbort(signal, abort);
+        settled();
+      };
+      const abort = (): void => settle(() => reject(signal?.reason));
+      const unsubscribe = this.#driver.changes.add(() => {
+        if ((this.core.leader ?? this.self) !== this.self) settle(resolve);
+      });
+      const timer = clock.setTimer(timeoutMs, () => {
+        const text = `no other member took over within ${timeoutMs} ms`;
+        settle(() => reject(new RaftError('RAFT_TRANSFER_FAILED', text)));
+      });
+      onAbort(signal, abort);
+    });
+  }
+
+  async #close({ transfer = true }: CloseOptions): Promise<void> {
+    if (transfer && this.#driver.status().state === 'open' && this.core.role === 'leader') {
+      // Best effort: without a fit successor the others elect one by themselves.
+      await this.#transfer(undefined, undefined).catch(() => {});
+    }
+    await this.#driver.close();
+  }
+
+  get #group(): number {
+    return this.core.configuration.group;
+  }
+
+  /** What every member takes. */
+  get #maxCommandBytes(): number {
+    const { maxCommandBytes } = this.#options;
+    return Math.min(maxCommandBytes, this.core.maxPayloadBytes - ENTRY_OVERHEAD_BYTES);
+  }
+
+  #checkOpen(): void {
+    if (this.#closing !== undefined) throw new RaftError('RAFT_CLOSED', 'the node is closed');
+    this.#driver.checkOpen();
+  }
+}

@@ -1,0 +1,128 @@
+/** The settings of one member, with their defaults, checked once. */
+import {
+  arrayOf,
+  callable,
+  checkOptions,
+  type Fields,
+  flag,
+  name,
+  needed,
+  number,
+  object,
+  wholeNumber,
+} from '@ds/arguments';
+import { systemClock } from '@ds/clock';
+import { MESSAGE_OVERHEAD_BYTES } from '../core/message.ts';
+import { ENTRY_OVERHEAD_BYTES, MAX_COUNT } from '../log/entry.ts';
+import type { RaftLog } from '../log/raft-log.ts';
+import { MAX_MEMBERS } from '../members/configuration.ts';
+import { MAX_CONFIGURATION_BYTES } from '../members/configuration-codec.ts';
+import type { StateMachine } from '../state-machine/state-machine.ts';
+import { address, clock as clockKind, nodeId, transport } from '../validators.ts';
+import type { RaftNodeOptions } from './node.ts';
+
+export interface ResolvedOptions extends Required<RaftNodeOptions> {
+  /** The largest message that this node takes. */
+  readonly maxMessageBytes: number;
+  /** The largest command that still fits one message. */
+  readonly maxCommandBytes: number;
+}
+
+const KIB = 1024;
+const MIB = KIB * KIB;
+
+const limit = number(1);
+
+const FIELDS: Fields<RaftNodeOptions> = {
+  self: needed(nodeId),
+  members: needed(arrayOf(nodeId)),
+  address,
+  foundAlone: flag,
+  onProblem: callable,
+  clusterId: needed(name),
+  transport: needed(transport),
+  clock: clockKind,
+  random: callable,
+  log: needed(object<RaftLog>('a RaftLog', 'recovered', 'write', 'read', 'sync')),
+  machine: needed(object<StateMachine>('a StateMachine', 'apply', 'sync', 'snapshot', 'restore')),
+  electionTimeoutMs: limit,
+  heartbeatIntervalMs: limit,
+  electionPriority: number(0, 1),
+  leaseReads: flag,
+  maxClockDrift: number(0, 1),
+  maxBatchBytes: limit,
+  maxInFlightMessages: limit,
+  maxInFlightBytes: limit,
+  maxUncommittedBytes: limit,
+  maxPendingReads: limit,
+  maxCacheBytes: limit,
+  snapshotEveryBytes: limit,
+  snapshotEveryEntries: limit,
+  compactionTailEntries: wholeNumber(0),
+  snapshotChunkBytes: wholeNumber(1),
+  snapshotWindowChunks: limit,
+  channelName: name,
+};
+
+export function resolveOptions(options: RaftNodeOptions): ResolvedOptions {
+  checkOptions('openRaftNode', options, FIELDS);
+  const { random = Math.random } = options;
+  const maxMessageBytes = Math.min(Math.floor(options.transport.maxMessageBytes), MAX_COUNT);
+  const room = maxMessageBytes - MESSAGE_OVERHEAD_BYTES;
+  const resolved = {
+    clock: systemClock,
+    address: '',
+    foundAlone: false,
+    onProblem: (problem: string) => console.warn(`@ds/raft: ${options.self}: ${problem}`),
+    random,
+    electionTimeoutMs: 500,
+    heartbeatIntervalMs: 50,
+    electionPriority: 1,
+    leaseReads: false,
+    maxClockDrift: 0.01,
+    maxBatchBytes: Math.min(128 * KIB, room),
+    maxInFlightMessages: 64,
+    maxInFlightBytes: 2 * MIB,
+    maxUncommittedBytes: 16 * MIB,
+    maxPendingReads: 65_536,
+    maxCacheBytes: 16 * MIB,
+    snapshotEveryBytes: 64 * MIB,
+    snapshotEveryEntries: 100_000,
+    compactionTailEntries: 10_000,
+    snapshotChunkBytes: Math.min(64 * KIB, room - MAX_CONFIGURATION_BYTES),
+    snapshotWindowChunks: 8,
+    channelName: 'raft',
+    maxMessageBytes,
+    maxCommandBytes: room - ENTRY_OVERHEAD_BYTES,
+    ...given(options),
+  };
+  const { heartbeatIntervalMs, electionTimeoutMs, maxBatchBytes, snapshotChunkBytes } = resolved;
+  if (heartbeatIntervalMs * 2 > electionTimeoutMs) {
+    throw new RangeError('heartbeatIntervalMs must be at most half of electionTimeoutMs');
+  }
+  // A piece of a snapshot travels with the configuration.
+  if (Math.max(maxBatchBytes, snapshotChunkBytes + MAX_CONFIGURATION_BYTES) > room) {
+    throw new RangeError(`maxBatchBytes and snapshotChunkBytes must fit a message: ${room} bytes`);
+  }
+  checkMembers(options);
+  return resolved;
+}
+
+/** An option that is `undefined` counts as absent. */
+function given(options: RaftNodeOptions): RaftNodeOptions {
+  const entries = Object.entries(options).filter(([, value]) => value !== undefined);
+  return Object.fromEntries(entries) as unknown as RaftNodeOptions;
+}
+
+function checkMembers({ self, members, transport }: RaftNodeOptions): void {
+  if (new Set(members).size !== members.length) throw new TypeError('a member is named twice');
+  if (members.length > MAX_MEMBERS) {
+    throw new RangeError(`a group has at most ${MAX_MEMBERS} members, got ${members.length}`);
+  }
+  if (members.length > 0 && !members.includes(self)) {
+    throw new TypeError(`'${self}' is not among the members; to join a group, name none`);
+  }
+  if (transport.self !== self) {
+    throw new TypeError(`the transport belongs to '${transport.self}', not to '${self}'`);
+  }
+}

@@ -1,0 +1,466 @@
+/**
+ * A durable state machine over any key-value store: the user writes one function, this adds what a
+ * replicated machine needs around it (applied index, sessions, snapshots).
+ *
+ * Everything that a group of entries changes goes to the store in one batch together with the
+ * applied index, so a crash leaves the machine at an entry, never between two. Applying is not
+ * synced: the log is the durability.
+ *
+ * No command stops the machine, since it would stop every member, and again at every opening. Where
+ * the user's function throws, the command has changed nothing and is answered with a refusal. Only
+ * what the store itself throws ends the member: its disk has failed, and the others go on.
+ *
+ * The store's keys begin with a byte that says whose they are:
+ *
+ *     00                                    position: format, applied index, applied term
+ *     01 <user's key>                       the user's value
+ *     02 <session u64>                      session: last used u64, acknowledged u64
+ *     03 <session u64> <sequence u64>       an answer
+ *     04 <session u64> <sequence u64>       nothing: the command was refused
+ *
+ * Restoring first makes durable that the store is incomplete; an incomplete store opens as empty.
+ * Cost per command: one map entry per key touched; sessions add two small records.
+ */
+import {
+  argument,
+  bytes,
+  callable,
+  checkOptions,
+  type Fields,
+  needed,
+  wholeNumber,
+} from '@ds/arguments';
+import {
+  type Bounds,
+  checkBounds,
+  type Entry,
+  type KeyValueStore,
+  type Operation,
+  type Reader,
+  type Transaction,
+} from '@ds/storage';
+import { Listeners, type Unsubscribe } from '@ds/transport';
+import { readU64 } from '../big-endian.ts';
+import { RaftError } from '../errors.ts';
+import { type CommittedEntry, entryBytes } from '../log/entry.ts';
+import { store as storeKind } from '../validators.ts';
+import { readSnapshot, type SnapshotRecord, writeSnapshot } from './machine-snapshot.ts';
+import { type Answer, type Session, SessionTable } from './sessions.ts';
+import type { ApplyResult, MachineSnapshot, StateMachine } from './state-machine.ts';
+import { decodePosition, encodePosition, POSITION_KEY, SPACE, storeKey } from './store-keys.ts';
+import { ownCopy, type RecordLimits, userBounds, WriteSet } from './write-set.ts';
+
+export interface StoreMachineOptions {
+  /** Holds the user's keys, the sessions and the applied index; nobody else writes to it. */
+  readonly store: KeyValueStore;
+  /**
+   * Deterministic: depends on `transaction` and `entry` alone, also in whether it throws. A throw
+   * takes back what the command has changed, and its proposer gets `RAFT_REFUSED`.
+   */
+  readonly apply: (
+    transaction: Transaction,
+    command: Uint8Array,
+    entry: CommittedEntry,
+  ) => Uint8Array;
+  /** The same on every member: beyond it the session used longest ago expires. @default 10000 */
+  readonly maxSessions?: number;
+  /**
+   * The same on every member: for the answers that sessions keep; beyond it the session used
+   * longest ago expires. @default 64 MiB
+   */
+  readonly maxAnswerBytes?: number;
+  /** The same on every member: `apply` can write no longer key. @default 1024 */
+  readonly maxKeyBytes?: number;
+  /** The same on every member: `apply` can write no longer value. @default 16 MiB */
+  readonly maxValueBytes?: number;
+}
+
+/**
+ * A durable machine over any store; `get` and `range` read the user's keys as of now, and throw
+ * `RAFT_RESTORING` while a snapshot is being restored.
+ */
+export interface StoreMachine extends StateMachine, Reader {
+  /** Sessions that are open. */
+  readonly sessions: number;
+  /** Whether a snapshot takes the place of everything just now. */
+  readonly isRestoring: boolean;
+  /** Calls `listener` whenever reads may show something new. */
+  onApplied(listener: () => void): Unsubscribe;
+  snapshot(): StoreMachineSnapshot;
+}
+
+/** Also read by `get` and `range`: the user's keys as they were after `index`, until released. */
+export interface StoreMachineSnapshot extends MachineSnapshot, Reader {}
+
+const NOTHING = new Uint8Array(0);
+const MIB = 2 ** 20;
+
+/** All that the machine keeps, but for the position. */
+const RECORDS = { gte: Uint8Array.of(SPACE.user), lt: Uint8Array.of(SPACE.refusal + 1) } as const;
+
+/** Operations written at once while restoring or wiping. */
+const RESTORE_BATCH_BYTES = 2 ** 18;
+
+/**
+ * Opens the machine that `store` holds, or an empty one. The store stays open when it closes.
+ * @throws {RaftError} `RAFT_FORMAT` for a store of a newer version, `RAFT_WRONG_IDENTITY` for one
+ * that holds anybody else's data.
+ */
+export async function openStoreMachine(options: StoreMachineOptions): Promise<StoreMachine> {
+  checkOptions('openStoreMachine', options, FIELDS);
+  const machine = new KeyValueMachine(options);
+  await machine.recover();
+  return machine;
+}
+
+const FIELDS: Fields<StoreMachineOptions> = {
+  store: needed(storeKind),
+  apply: needed(callable),
+  maxSessions: wholeNumber(1),
+  maxAnswerBytes: wholeNumber(1),
+  maxKeyBytes: wholeNumber(1),
+  maxValueBytes: wholeNumber(0),
+};
+
+/** What a group of entries came to. */
+interface Unwritten {
+  readonly results: readonly ApplyResult[];
+  readonly operations: readonly Operation[];
+}
+
+export class KeyValueMachine implements StoreMachine {
+  appliedIndex = 0;
+  appliedTerm = 0;
+  protected readonly table: SessionTable;
+  readonly #store: KeyValueStore;
+  readonly #apply: StoreMachineOptions['apply'];
+  readonly #limits: RecordLimits;
+  readonly #listeners = new Listeners<[]>();
+  #unwritten: Unwritten | undefined;
+  /** Whether the sessions in memory are those of the store, and of what is still to be written. */
+  #isTableValid = true;
+  #restoring = false;
+  #closed = false;
+
+  constructor(options: StoreMachineOptions) {
+    const { store, apply, maxSessions = 10_000, maxAnswerBytes = 64 * MIB } = options;
+    const { maxKeyBytes = 1_024, maxValueBytes = 16 * MIB } = options;
+    this.#limits = { maxKeyBytes, maxValueBytes };
+    checkStoreLimits(store, this.#limits);
+    this.#store = store;
+    this.#apply = apply;
+    this.table = new SessionTable({ maxSessions, maxAnswerBytes });
+  }
+
+  get sessions(): number {
+    return this.table.size;
+  }
+
+  get isRestoring(): boolean {
+    return this.#restoring;
+  }
+
+  onApplied(listener: () => void): Unsubscribe {
+    return this.#listeners.add(argument('onApplied: the listener', listener, callable));
+  }
+
+  /** Takes over what the store holds. */
+  async recover(): Promise<void> {
+    const position = decodePosition(this.#store.get(POSITION_KEY));
+    if (!this.#restoring) checkUnshared(this.#store, position === undefined);
+    if (position === 'incomplete') {
+      await this.#wipe();
+      this.#setApplied({ index: 0, term: 0 });
+      return;
+    }
+    this.#setApplied(position ?? { index: 0, term: 0 });
+    this.#loadTable();
+  }
+
+  #loadTable(): void {
+    this.table.load(loadSessions(this.#store));
+    this.#isTableValid = true;
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    this.#checkNotRestoring();
+    return readKey(this.#store, key);
+  }
+
+  range(bounds?: Bounds): Iterable<Entry> {
+    this.#checkNotRestoring();
+    return readRange(this.#store, bounds);
+  }
+
+  async apply(entries: readonly CommittedEntry[], areOwn = false): Promise<readonly ApplyResult[]> {
+    // After a shortage the commands have run already: only their changes are still to be written.
+    this.#unwritten ??= this.#run(areOwn ? entries : entries.map(copied));
+    const { results, operations } = this.#unwritten;
+    await this.#store.write(operations);
+    this.#unwritten = undefined;
+    this.#setApplied(entries[entries.length - 1]!);
+    this.#listeners.emit();
+    return results;
+  }
+
+  #run(entries: readonly CommittedEntry[]): Unwritten {
+    if (!this.#isTableValid) this.#loadTable();
+    const changes = new WriteSet(this.#store, this.#limits);
+    const results = entries.map((entry) => this.applyEntry(entry, changes));
+    changes.close();
+    if (changes.failure !== undefined) {
+      this.startOver();
+      throw changes.failure.cause;
+    }
+    const operations = changes.operations();
+    const value = encodePosition(entries[entries.length - 1]!);
+    operations.push({ type: 'put', key: POSITION_KEY, value });
+    return { results, operations };
+  }
+
+  /** What was computed and is not written does not count: it will be computed again, or never. */
+  protected startOver(): void {
+    this.#unwritten = undefined;
+    this.#isTableValid = false;
+  }
+
+  async sync(): Promise<number> {
+    const index = this.appliedIndex;
+    await this.#store.sync();
+    return index;
+  }
+
+  snapshot(): StoreMachineSnapshot {
+    const snapshot = this.#store.snapshot();
+    const position = decodePosition(snapshot.get(POSITION_KEY));
+    const whole = (): Reader => {
+      if (position === 'incomplete') throw restoring();
+      return snapshot;
+    };
+    // An empty machine has no position yet; an incomplete one takes no snapshots.
+    const { index, term } =
+      position === 'incomplete' || !position ? { index: 0, term: 0 } : position;
+    return {
+      index,
+      term,
+      get: (key) => readKey(whole(), key),
+      range: (bounds) => readRange(whole(), bounds),
+      chunks: () => writeSnapshot(this.snapshotRecords(snapshot)),
+      release: () => snapshot.release(),
+    };
+  }
+
+  async restore(
+    meta: { readonly index: number; readonly term: number },
+    chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+  ): Promise<void> {
+    this.#restoring = true;
+    this.startOver();
+    await this.#store.write(
+      [{ type: 'put', key: POSITION_KEY, value: encodePosition('incomplete') }],
+      {
+        durable: true,
+      },
+    );
+    await this.#wipe();
+    let operations: Operation[] = [];
+    let bytes = 0;
+    for await (const { key, value } of readSnapshot(chunks)) {
+      operations.push({ type: 'put', key, value });
+      bytes += key.length + value.length;
+      if (bytes < RESTORE_BATCH_BYTES) continue;
+      await this.#store.write(operations);
+      operations = [];
+      bytes = 0;
+    }
+    operations.push({ type: 'put', key: POSITION_KEY, value: encodePosition(meta) });
+    await this.#store.write(operations, { durable: true });
+    await this.recover();
+    this.#restoring = false;
+    this.#listeners.emit();
+  }
+
+  async close(): Promise<void> {
+    if (this.#closed) return;
+    this.#closed = true;
+    await this.#store.sync();
+  }
+
+  /** Applies one entry into `changes`. */
+  protected applyEntry(entry: CommittedEntry, changes: WriteSet): ApplyResult {
+    const { kind, index, tag } = entry;
+    if (kind === 'no-op' || kind === 'configuration') return { ok: true, result: NOTHING };
+    if (kind === 'register-session') {
+      this.table.register(index, changes);
+      return { ok: true, result: NOTHING };
+    }
+    if (tag === undefined) return this.#perform(entry, changes);
+    const admission = this.table.admit(index, tag, changes);
+    if (admission.kind === 'expired') return { ok: false, code: 'RAFT_SESSION_EXPIRED' };
+    if (admission.kind === 'stale') return { ok: false, code: 'RAFT_SESSION_STALE' };
+    if (admission.kind === 'answered') {
+      const { answer } = admission;
+      return answer === 'refused' ? REFUSED : { ok: true, result: ownCopy(answer) };
+    }
+    const result = this.#perform(entry, changes);
+    this.table.answer(tag, result.ok ? ownCopy(result.result) : 'refused', changes);
+    return result;
+  }
+
+  /** Has a command do its work, whole or not at all. */
+  #perform(entry: CommittedEntry, changes: WriteSet): ApplyResult {
+    changes.begin();
+    try {
+      return { ok: true, result: this.perform(entry, changes) };
+    } catch (cause) {
+      changes.takeBack();
+      return { ...REFUSED, cause };
+    }
+  }
+
+  /** What a command does, and its result: bytes that nobody else has. A throw takes all back. */
+  protected perform(entry: CommittedEntry, changes: WriteSet): Uint8Array {
+    return this.callApply(entry, changes);
+  }
+
+  /** Has the user's function do its work, and trusts it with nothing. */
+  protected callApply(
+    { index, term, kind, tag, command }: CommittedEntry,
+    transaction: Transaction,
+  ): Uint8Array {
+    const entry = { index, term, kind, tag, command };
+    const result: unknown = this.#apply(transaction, command, entry);
+    const { maxValueBytes } = this.#limits;
+    if (argument('apply: the result', result, bytes).length > maxValueBytes) {
+      throw new RangeError(`an answer exceeds the limit of ${maxValueBytes} bytes`);
+    }
+    // The bytes of the command are nobody else's already.
+    return result === command ? command : ownCopy(result as Uint8Array);
+  }
+
+  /** What a snapshot holds: all but the position, which travels beside it. */
+  protected *snapshotRecords(source: Reader): Iterable<SnapshotRecord> {
+    yield* source.range({ ...RECORDS, views: true });
+  }
+
+  #checkNotRestoring(): void {
+    if (this.#restoring) throw restoring();
+  }
+
+  #setApplied({ index, term }: { readonly index: number; readonly term: number }): void {
+    this.appliedIndex = index;
+    this.appliedTerm = term;
+  }
+
+  /** Deletes everything; the position goes last, so that a crash finds the store incomplete. */
+  async #wipe(): Promise<void> {
+    this.table.clear();
+    let operations: Operation[] = [];
+    let bytes = 0;
+    for (const { key } of this.#store.range(RECORDS)) {
+      operations.push({ type: 'delete', key });
+      bytes += entryBytes({ command: key });
+      if (bytes < RESTORE_BATCH_BYTES) continue;
+      await this.#store.write(operations);
+      operations = [];
+      bytes = 0;
+    }
+    await this.#store.write(operations);
+  }
+}
+
+/**
+ * The machine replaces all that its store holds when a snapshot arrives, so nobody else's data may
+ * be there. What others add later is not touched, and is noticed at the next opening.
+ */
+function checkUnshared(store: Reader, isNew: boolean): void {
+  const others: readonly Bounds[] = isNew
+    ? [{}]
+    : [{ gt: POSITION_KEY, lt: RECORDS.gte }, { gte: RECORDS.lt }];
+  for (const bounds of others) {
+    for (const { key } of store.range({ ...bounds, limit: 1 })) {
+      const text = `the store holds data that is not the machine's, such as the key ${key}: give the machine a store of its own`;
+      throw new RaftError('RAFT_WRONG_IDENTITY', text);
+    }
+  }
+}
+
+/** The entry with bytes that a command may change. */
+function copied(entry: CommittedEntry): CommittedEntry {
+  const { index, term, kind, tag, command } = entry;
+  return { index, term, kind, tag, command: ownCopy(command) };
+}
+
+const REFUSED = { ok: false, code: 'RAFT_REFUSED' } as const;
+
+/** Every member has to take what one member takes, whatever its store. */
+function checkStoreLimits(
+  store: KeyValueStore,
+  { maxKeyBytes, maxValueBytes }: RecordLimits,
+): void {
+  // A key of ours begins with a byte that says whose it is; a session's answer has 17.
+  const [keys, values] = [Math.max(maxKeyBytes + 1, 17), Math.max(maxValueBytes, 18)];
+  if (store.maxKeyBytes >= keys && store.maxValueBytes >= values) return;
+  throw new RangeError(
+    `the store takes keys of ${store.maxKeyBytes} and values of ${store.maxValueBytes} bytes, ` +
+      `and the machine needs ${keys} and ${values}: set maxKeyBytes and maxValueBytes, ` +
+      'the same on every member',
+  );
+}
+
+function restoring(): RaftError {
+  const text = 'a snapshot is being restored: the machine is incomplete';
+  return new RaftError('RAFT_RESTORING', text);
+}
+
+function readKey(store: Reader, key: Uint8Array): Uint8Array | undefined {
+  return store.get(storeKey(SPACE.user, argument('get: the key', key, bytes)));
+}
+
+function readRange(store: Reader, bounds: Bounds = {}): Iterable<Entry> {
+  checkBounds(bounds);
+  return withoutSpace(store.range(userBounds(bounds)));
+}
+
+function* withoutSpace(entries: Iterable<Entry>): Generator<Entry> {
+  for (const { key, value } of entries) yield { key: key.subarray(1), value };
+}
+
+/**
+ * Reads the client sessions from the store.
+ * @throws {RaftError} `RAFT_CORRUPT` for a malformed record.
+ */
+function loadSessions(store: Reader): Map<number, Session> {
+  const sessions = new Map<number, Session>();
+  const space = (first: number): Bounds => ({
+    gte: Uint8Array.of(first),
+    lt: Uint8Array.of(first + 1),
+  });
+  const answers = (first: number, read: (value: Uint8Array) => Answer): void => {
+    for (const { key, value } of store.range(space(first))) {
+      const session = key.length === 17 ? sessions.get(readU64(key, 1)) : undefined;
+      if (session === undefined) throw corruptSessionError(key);
+      session.answers.set(readU64(key, 9), read(value));
+    }
+  };
+  for (const { key, value } of store.range(space(SPACE.session))) {
+    if (key.length !== 9 || value.length !== 16) throw corruptSessionError(key);
+    const session = {
+      lastUsed: readU64(value, 0),
+      acknowledged: readU64(value, 8),
+      answers: new Map(),
+      answerBytes: 0,
+    };
+    sessions.set(readU64(key, 1), session);
+  }
+  answers(SPACE.answer, (value) => value);
+  answers(SPACE.refusal, () => 'refused');
+  return sessions;
+}
+
+function corruptSessionError(key: Uint8Array): RaftError {
+  return new RaftError(
+    'RAFT_CORRUPT',
+    `the store holds a session record that cannot be: key ${key}`,
+  );
+}
