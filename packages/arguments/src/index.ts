@@ -14,7 +14,18 @@ export { CodedError } from './coded-error.ts';
 export { checkConditions } from './conditions.ts';
 export { crc32 } from './crc32.ts';
 export { DeadlineTimer } from './deadline-timer.ts';
-export { jsonText } from './json.ts';
+export {
+  checkJson,
+  deepCopy,
+  deepFreeze,
+  freshFrozenCopy,
+  frozenCopy,
+  isPlainObject,
+  isStrictJson,
+  jsonEqual,
+  jsonText,
+  lenientJsonText,
+} from './json.ts';
 export {
   answersAtOnce,
   arrayOf,
@@ -34,6 +45,7 @@ export {
   word,
 } from './kinds.ts';
 export { eitherSignal, offAbort, onAbort, orAborted } from './on-abort.ts';
-export { checkOperation, refusePromise } from './promises.ts';
+export { checkOperation, refusePromise, requireSync } from './promises.ts';
 export { type Coverage, type RuleTest, registerRules, unsupported } from './rule-tests.ts';
 export { tell } from './tell.ts';
+export { copyWireData, MAX_WIRE_DEPTH, measureWireData, WireDataError } from './wire-data.ts';

@@ -18,3 +18,15 @@ export function checkOperation(what: string, value: unknown): void {
   refusePromise(value, `${what} has to be a function, got a promise: write () => in front of it`);
   argument(what, value, callable);
 }
+
+/**
+ * Returns the result of a callback that must be synchronous, because work after an `await` would
+ * come too late and be silently lost.
+ * @throws {TypeError} if the result is a promise or another thenable
+ */
+export function requireSync<T>(subject: string, result: T, advice: string): T {
+  if (typeof (result as PromiseLike<unknown> | undefined)?.then !== 'function') return result;
+  // The TypeError reports the mistake; an unhandled rejection would also end the process.
+  (result as PromiseLike<unknown>).then(undefined, () => {});
+  throw new TypeError(`${subject} has to be synchronous, got a promise; ${advice}`);
+}

@@ -11,7 +11,7 @@
  *
  * Cost: O(1) for everything but `clear` and tags. The clock is read once in a while: see time.ts.
  */
-import { argument, callable, checkOptions, type Fields, text } from '@ds/arguments';
+import { argument, callable, checkOptions, deepFreeze, type Fields, text } from '@ds/arguments';
 import { systemClock } from '@ds/clock';
 import { type BatchLoader, batched } from './batch-load.ts';
 import type { CacheStatus } from './cache-status.ts';
@@ -19,7 +19,6 @@ import { loadFailed } from './diagnostics.ts';
 import { Durations } from './durations.ts';
 import { isDueEarly } from './early-refresh.ts';
 import { Entries } from './entries.ts';
-import { freeze } from './freeze.ts';
 import {
   ENTRY_FIELDS,
   type EntryOptions,
@@ -327,7 +326,7 @@ export class Cache<K, V> {
   }
 
   #store(key: K, value: V, options: EntryOptions | undefined): boolean {
-    if (this.#options.freeze) freeze(value);
+    if (this.#options.freeze) deepFreeze(value);
     const ttlMs = options?.ttlMs ?? this.#ttlMs;
     if (ttlMs !== NEVER) this.#entries.keepTimes();
     if (ttlMs < LONG_TTL_MS) this.#time.renew();

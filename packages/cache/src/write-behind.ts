@@ -19,8 +19,12 @@ import {
   argument,
   callable,
   checkOptions,
+  deepCopy,
   type Fields,
   name as filledText,
+  isStrictJson,
+  type Kind,
+  kind,
   needed,
   number,
   object,
@@ -35,11 +39,21 @@ import type { Cache, EntryOptions, FetchOptions, Loader } from './cache.ts';
 import { CacheError } from './errors.ts';
 import { asTheyAre, ENTRY_FIELDS } from './loader.ts';
 import { ChangeLog, type ChangeStore } from './write-behind/log.ts';
-import { copyOf, plainData, plainKey } from './write-behind/plain.ts';
 import { type Change, plainChange, type Queued, WriteQueue } from './write-behind/queue.ts';
 
 export { CacheError, type CacheErrorCode } from './errors.ts';
 export type { Change, ChangeStore };
+
+const plainData: Kind<unknown> = /* @__PURE__ */ kind(
+  'plain data, which JSON can hold: null, true, false, finite numbers, strings, arrays, objects',
+  isStrictJson,
+);
+
+/** Object keys are compared by identity, which does not survive a restart. */
+const plainKey: Kind<unknown> = /* @__PURE__ */ kind(
+  'a string or a finite number',
+  (value) => typeof value === 'string' || Number.isFinite(value),
+);
 
 export interface WriteBehindOptions<K, V> {
   readonly cache: Cache<K, V>;
@@ -240,7 +254,7 @@ class WriteBehindQueue<K, V> {
       if (value !== undefined) argument('WriteBehind: with a store, a value', value, plainData);
     }
     this.#lastId += 1;
-    const change = { id: this.#lastId, key, value, written: copyOf(value) };
+    const change = { id: this.#lastId, key, value, written: deepCopy(value) };
     const recorded = this.#log?.append(change);
     // Its failure is heard below, when it is this change's turn.
     recorded?.catch(() => {});

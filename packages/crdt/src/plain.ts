@@ -2,7 +2,7 @@
  * Plain data in bytes: scalars (keys.ts), bytes, arrays and string-keyed objects. Keys of objects
  * are sorted, so that equal values have one encoding.
  */
-import type { ByteReader, ByteWriter } from './bytes.ts';
+import { ByteReader, ByteWriter } from './bytes.ts';
 import { malformed } from './errors.ts';
 import { type Key, readScalar, readString, writeKey, writeString } from './keys.ts';
 
@@ -49,4 +49,44 @@ export function readPlain(reader: ByteReader, depth = 0): Plain {
     object[key] = readPlain(reader, depth + 1);
   }
   return object;
+}
+
+/** Matches a lone surrogate, which UTF-8 cannot encode. */
+const LONE_SURROGATE = /\p{Surrogate}/u;
+const ASCII = /^[\x20-\x7e]*$/;
+
+export function isWellFormed(text: string): boolean {
+  return !LONE_SURROGATE.test(text);
+}
+
+/** Returns a frozen copy of `value` as other replicas will decode it. */
+export function plainCopy(value: Plain): Plain {
+  // The encoding has no -0.
+  if (typeof value === 'number') return value + 0;
+  if (typeof value === 'string' ? isWellFormed(value) : typeof value !== 'object') return value;
+  const writer = new ByteWriter();
+  writePlain(writer, value);
+  return frozen(readPlain(new ByteReader(writer.view())));
+}
+
+/** Deeply freezes `value` in place, except for bytes. */
+export function frozen(value: Plain): Plain {
+  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;
+  for (const part of Object.values(value)) frozen(part as Plain);
+  return Object.freeze(value);
+}
+
+/** Up to this many characters, a loop is faster than the platform's encoder. */
+const MAX_SHORT_STRING = 24;
+/** The first byte of the empty string (keys.ts). */
+const STRING = 16;
+
+/** Like `writePlain`, but faster for the short strings that are common in documents. */
+export function writeValue(writer: ByteWriter, value: Plain): void {
+  if (typeof value !== 'string' || value.length > MAX_SHORT_STRING || !ASCII.test(value)) {
+    writePlain(writer, value);
+    return;
+  }
+  writer.byte(STRING + value.length);
+  for (let index = 0; index < value.length; index += 1) writer.byte(value.charCodeAt(index));
 }

@@ -11,16 +11,17 @@ import {
   callable,
   checkOptions,
   type Fields,
+  frozenCopy,
   type Kind,
   kind,
   needed,
   object,
+  requireSync,
   show,
   wholeNumber,
   word,
 } from '@ds/arguments';
 import type { Recorded } from '@ds/journal';
-import { atOnce, frozenCopy } from './plain.ts';
 import { readEvent, type Upcaster, type Upcasters } from './stored-event.ts';
 
 /** What has happened: a type, and whatever else JSON can hold. */
@@ -159,7 +160,7 @@ export function decideOn<State, Command, Event extends DomainEvent>(
 ): Decision<State, Event> {
   const who = `decide of '${aggregate.name}'`;
   const advice = 'await before you execute, and put what you have learned into the command';
-  const decided = atOnce(who, aggregate.decide(command, state), advice);
+  const decided = requireSync(who, aggregate.decide(command, state), advice);
   const list: readonly Event[] = Array.isArray(decided) ? decided : [decided];
   const events = list.map((event) => {
     if (typeof event?.type === 'string') return frozenCopy(`${who}: the event`, event);

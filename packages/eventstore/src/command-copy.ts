@@ -1,4 +1,4 @@
-import { isPlainObject } from './plain.ts';
+import { isPlainObject } from '@ds/arguments';
 
 /**
  * A command waits for its turn, and may be decided on more than once. So it is copied when it is

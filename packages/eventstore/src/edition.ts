@@ -9,14 +9,13 @@
  * An inline projection is called before its events have a position. Its checkpoint therefore names
  * the last event by stream and version, and `openEdition` looks the position up.
  */
-import { checkOptions, flag, wholeNumber } from '@ds/arguments';
+import { checkOptions, flag, requireSync, wholeNumber } from '@ds/arguments';
 import { DELETED, type Journal, type JournalError, type Recorded } from '@ds/journal';
 import { type KeyValueStore, type Operation, StorageError, type Transaction } from '@ds/storage';
 import type { DomainEvent } from './aggregate.ts';
 import { EventStoreError, messageOf } from './errors.ts';
 import { decodeJson, encodeJson, entryIn, modelIn, modelKey, nameKey, SPACE } from './keys.ts';
 import { Changes, entryKey } from './model.ts';
-import { atOnce } from './plain.ts';
 import type { Origin, Projection } from './projection.ts';
 import { metadataOf } from './stored-event.ts';
 
@@ -134,7 +133,7 @@ export class Edition<Value> implements ReadModel<Value> {
     const { name, project } = this.#projection;
     try {
       const advice = 'follow the journal for what has to wait';
-      atOnce('project', project(changes, event as never, origin), advice);
+      requireSync('project', project(changes, event as never, origin), advice);
     } catch (cause) {
       // The disk has failed, not the projection: the same may go well the next time.
       if (cause instanceof StorageError) throw cause;

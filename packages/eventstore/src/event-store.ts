@@ -4,6 +4,7 @@ import {
   callable,
   checkOptions,
   type Fields,
+  frozenCopy,
   type Kind,
   kind,
   number,
@@ -22,7 +23,6 @@ import { Commands, type Executed, type ExecuteOptions } from './commands.ts';
 import { clearProjection, type ReadModel } from './edition.ts';
 import { closed } from './errors.ts';
 import type { Histories, Past } from './histories.ts';
-import { frozenCopy } from './plain.ts';
 import { type Projection, projectionKind } from './projection.ts';
 import type { Projector, RebuildOptions } from './projector.ts';
 import type { Standing } from './rules.ts';

@@ -4,9 +4,8 @@
  * The changes of one commit are gathered first: an entry that a thousand events change is read and
  * written once.
  */
-import { argument, callable, type Kind, kind } from '@ds/arguments';
+import { argument, callable, frozenCopy, type Kind, kind, requireSync } from '@ds/arguments';
 import { decodeJson, encodeJson } from './keys.ts';
-import { atOnce, frozenCopy } from './plain.ts';
 
 /** What a projection changes. Keys are strings, values what JSON can hold; they come frozen. */
 export interface Model<Value> {
@@ -66,7 +65,7 @@ export class Changes<Value> implements Model<Value> {
     argument('update: the change', change, callable);
     const advice = 'a projection can only use its events';
     const before = this.get(key);
-    const value = atOnce(
+    const value = requireSync(
       'update',
       change(before === undefined ? this.#initialValue : before),
       advice,

@@ -4,10 +4,18 @@
  * A read model is a map from strings to plain values. The projection is told each event once, in
  * the order in which they happened, and changes entries.
  */
-import { argument, callable, checkOptions, flag, type Kind, kind, needed } from '@ds/arguments';
+import {
+  argument,
+  callable,
+  checkOptions,
+  flag,
+  frozenCopy,
+  type Kind,
+  kind,
+  needed,
+} from '@ds/arguments';
 import { type DomainEvent, type EventOf, type Source, sourceName } from './aggregate.ts';
 import type { Model } from './model.ts';
-import { frozenCopy } from './plain.ts';
 
 /** Where an event comes from. */
 export interface Origin {

@@ -5,11 +5,10 @@
  * changed their shape, the record says by a number which shape it has: how many upcasters there
  * were when it was written. What was written stays as it is for ever.
  */
-import { show } from '@ds/arguments';
+import { frozenCopy, requireSync, show } from '@ds/arguments';
 import type { NewRecord, Recorded } from '@ds/journal';
 import type { DomainEvent } from './aggregate.ts';
 import { EventStoreError, messageOf } from './errors.ts';
-import { atOnce, frozenCopy } from './plain.ts';
 
 /**
  * Takes an event of an older shape, and returns the next one. (A method's type, so that it may say
@@ -72,7 +71,7 @@ function upcast(stored: DomainEvent, storedShape: number, upcasters: Upcasters):
       );
     }
     const who = `the upcaster ${shape} of '${type}'`;
-    const next = atOnce(who, chain[shape]!(event), 'it can only use the event');
+    const next = requireSync(who, chain[shape]!(event), 'it can only use the event');
     if (typeof next?.type !== 'string') {
       throw new TypeError(`${who} has to return an event, got ${show(next)}`);
     }

@@ -4,7 +4,7 @@
  * Commands go through the same checks as in a store, so what passes here is not refused there. A
  * failed test throws an error that has `expected` and `actual`, which every runner shows.
  */
-import { argument, arrayOf, type Kind, kind } from '@ds/arguments';
+import { argument, arrayOf, frozenCopy, type Kind, kind } from '@ds/arguments';
 import {
   type Aggregate,
   aggregateKind,
@@ -16,7 +16,6 @@ import {
 } from './aggregate.ts';
 import { copyOfCommand } from './command-copy.ts';
 import { messageOf } from './errors.ts';
-import { frozenCopy } from './plain.ts';
 
 /** After what has happened. */
 export interface Given<State, Command, Event> {

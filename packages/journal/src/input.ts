@@ -2,9 +2,11 @@
 import {
   argument,
   callable,
+  checkJson,
   checkOptions,
   type Fields,
   flag,
+  isPlainObject,
   type Kind,
   kind,
   needed,
@@ -22,7 +24,6 @@ import type {
   Retention,
   StreamWrite,
 } from './journal.ts';
-import { checkPlain, isPlainObject } from './plain-data.ts';
 
 const MAX_STREAM_BYTES = 256;
 const MAX_WORD_BYTES = 128;
@@ -133,8 +134,9 @@ function checkRecord(record: NewRecord): void {
   if (type.startsWith('$')) {
     throw new RangeError(`append: the type '${type}' is the journal's own; begin without a $`);
   }
-  if (data !== undefined && !(data instanceof Uint8Array)) checkPlain('append: data', data);
-  if (metadata !== undefined) checkPlain('append: metadata', metadata);
+  if (data !== undefined && !(data instanceof Uint8Array))
+    checkJson('append: data', data, 'they can only be the whole of data');
+  if (metadata !== undefined) checkJson('append: metadata', metadata);
 }
 
 export function checkAppendOptions<Tx>(options: AppendOptions<Tx> | undefined): AppendOptions<Tx> {

@@ -9,9 +9,9 @@
  * as much again of notices that an answer was dropped.
  */
 import type { TransportError } from './errors.ts';
-import { copyPlain, measurePlain } from './plain.ts';
 import { DROPPED, errorFrame, type Frame } from './request-frames.ts';
 import type { NodeId, SendResult } from './transport.ts';
+import { copyPlain, measurePlain } from './transport.ts';
 
 interface Held {
   readonly frames: Frame[];

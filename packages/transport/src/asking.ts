@@ -18,9 +18,9 @@ import {
 } from '@ds/arguments';
 import type { Clock } from '@ds/clock';
 import { TransportError } from './errors.ts';
-import { copyPlain } from './plain.ts';
 import { CANCEL, type FailureFrame, type Frame, failureOf, REQUEST } from './request-frames.ts';
 import type { NodeId, SendResult } from './transport.ts';
+import { copyPlain } from './transport.ts';
 
 export interface RequestOptions {
   /** How long to wait for the answer, in ms. The peer is told, and gives up then too. */

@@ -17,7 +17,6 @@ import {
   positive,
 } from '@ds/arguments';
 import { TransportError } from './errors.ts';
-import { measurePlain } from './plain.ts';
 import type {
   Channel,
   NodeId,
@@ -27,6 +26,7 @@ import type {
   TransportStatus,
   Unsubscribe,
 } from './transport.ts';
+import { measurePlain } from './transport.ts';
 
 /** Takes what a handler threw; by default it becomes an unhandled rejection. */
 export type HandlerErrorListener = (error: unknown) => void;

@@ -8,7 +8,6 @@ export {
   Listeners,
 } from './channel-table.ts';
 export { TransportError, type TransportErrorCode, type TransportErrorOptions } from './errors.ts';
-export { copyPlain, MAX_PLAIN_DEPTH, measurePlain } from './plain.ts';
 export { Requests, type RequestsOptions, type RequestsStatus } from './requests.ts';
 export type {
   Channel,
@@ -21,3 +20,4 @@ export type {
   TransportStatus,
   Unsubscribe,
 } from './transport.ts';
+export { copyPlain, MAX_PLAIN_DEPTH, measurePlain } from './transport.ts';

@@ -12,7 +12,6 @@ import { callable, checkOptions, type Fields, number, object, positive } from '@
 import { type Clock, systemClock, type Timer } from '@ds/clock';
 import { ChannelTable, checkNodeId, type HandlerErrorListener } from './channel-table.ts';
 import { TransportError } from './errors.ts';
-import { copyPlain } from './plain.ts';
 import type {
   Channel,
   NodeId,
@@ -22,6 +21,7 @@ import type {
   TransportStatus,
   Unsubscribe,
 } from './transport.ts';
+import { copyPlain } from './transport.ts';
 
 export interface MemoryNetworkOptions {
   /** Decides when messages are delivered. @default systemClock */

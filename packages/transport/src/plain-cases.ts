@@ -1,5 +1,5 @@
 /** What plain data is and is not, by example: the cases every transport is judged on. */
-import { MAX_PLAIN_DEPTH } from './plain.ts';
+import { MAX_PLAIN_DEPTH } from './transport.ts';
 
 export interface PlainCase {
   readonly message: unknown;

@@ -1,7 +1,7 @@
 /**
  * The message port: one node's door to the others.
  *
- * A transport carries plain data (see plain.ts) between named nodes, over named channels, so that
+ * A transport carries plain data (see `copyPlain`) between named nodes, over named channels, so that
  * protocols never see each other's messages. It promises little, on purpose: a message may be lost
  * at any time, and a protocol has to notice that itself. The transports here deliver at most once
  * and in order (rule 5), but a protocol should rely on neither: some network, proxy or retry will
@@ -27,6 +27,8 @@
  * 11. An argument that is not understood throws a `TypeError` or `RangeError` at once: a channel
  *     without `decode`, a handler that is no function, a name that is none.
  */
+import { copyWireData, MAX_WIRE_DEPTH, measureWireData, WireDataError } from '@ds/arguments';
+import { TransportError } from './errors.ts';
 
 /** A node's name: a well-formed string of 1 to 128 bytes in UTF-8. */
 export type NodeId = string;
@@ -122,4 +124,43 @@ export interface Transport {
   status(): TransportStatus;
   /** Closes every connection and channel. */
   close(): Promise<void>;
+}
+
+/** The maximum nesting of arrays and objects in a message, enforced by sender and receiver. */
+export const MAX_PLAIN_DEPTH: 64 = MAX_WIRE_DEPTH;
+
+/**
+ * Returns the size of a message in bytes, as MessagePack encodes it. Every transport measures this
+ * way, so a message that fits one fits all.
+ * @throws {TransportError} `TRANSPORT_INVALID_MESSAGE`, naming the path of the rejected value.
+ */
+export function measurePlain(message: unknown): number {
+  try {
+    return measureWireData(message);
+  } catch (error) {
+    throw toTransportError(error);
+  }
+}
+
+/**
+ * Returns a deep copy that shares nothing with `message`. Object keys keep their order.
+ *
+ * Plain data is null, booleans, finite numbers (-0 becomes 0), signed 64-bit bigints, well-formed
+ * strings, `Uint8Array`, arrays without holes, and plain objects without a `__proto__` key. The
+ * sender checks this, so a program that works in memory also works over the network.
+ * @throws {TransportError} as {@link measurePlain}.
+ */
+export function copyPlain<M>(message: M): M {
+  try {
+    return copyWireData(message) as M;
+  } catch (error) {
+    throw toTransportError(error);
+  }
+}
+
+function toTransportError(error: unknown): unknown {
+  if (!(error instanceof WireDataError)) return error;
+  const { message: what, path } = error;
+  const text = `a message is plain data, but message${path} is ${what}`;
+  return Object.assign(new TransportError('TRANSPORT_INVALID_MESSAGE', text), { what, path });
 }

@@ -25,7 +25,7 @@ import { hadNoLoader, noLoader } from '../loader.ts';
 import { Directory } from './directory.ts';
 import { Fetching } from './fetching.ts';
 import { Leases, type OwnerLease } from './leases.ts';
-import { ClusterMemory, type Held } from './memory.ts';
+import { ClusterMemory, type Held, handOut } from './memory.ts';
 import {
   type ClusterRequest,
   type ClusterResponse,
@@ -35,7 +35,6 @@ import {
 } from './messages.ts';
 import { CLUSTER_FIELDS, type ClusterCacheOptions } from './options.ts';
 import { type Exchange, Owner } from './owner.ts';
-import { handOut } from './plain-value.ts';
 import { type ClusterRules, clusterRules } from './rules.ts';
 import { Tenure } from './tenure.ts';
 import { type ClusterView, nodesOf } from './view.ts';

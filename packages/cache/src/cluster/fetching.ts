@@ -7,8 +7,9 @@
  * it. A value that is loaded without an owner, who could tell of invalidations, is for those alone
  * who came before the load began.
  */
+import { show } from '@ds/arguments';
 import type { Clock } from '@ds/clock';
-import { type NodeId, TransportError } from '@ds/transport';
+import { copyPlain, type NodeId, TransportError } from '@ds/transport';
 import type { Cache, EntryOptions, LoadContext, Loader } from '../cache.ts';
 import { instant, Lease } from '../lease.ts';
 import { asTheyAre, noLoader } from '../loader.ts';
@@ -16,7 +17,6 @@ import { Loads } from '../loads.ts';
 import type { Leases } from './leases.ts';
 import { type ClusterMemory, entryOptions, type Held } from './memory.ts';
 import type { ClusterRequest, ClusterResponse, KeepMs, Shared } from './messages.ts';
-import { copyLoaded } from './plain-value.ts';
 import type { ClusterRules } from './rules.ts';
 
 export interface FetchingOptions {
@@ -274,4 +274,17 @@ interface Work<V> {
 
 function aged(keepMs: KeepMs, byMs: number): KeepMs {
   return keepMs === null ? null : Math.max(0, keepMs - byMs);
+}
+
+/** Copies a loader's result into the form in which other nodes would receive it. */
+function copyLoaded(key: string, value: unknown): unknown {
+  try {
+    return copyPlain(value);
+  } catch (cause) {
+    const { message } = cause as Error;
+    throw new TypeError(
+      `ClusterCache: what was loaded for ${show(key)} cannot go to other nodes: ${message}`,
+      { cause },
+    );
+  }
 }

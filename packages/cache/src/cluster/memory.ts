@@ -5,17 +5,21 @@
  * copy is covered by its lease. A value of the node's own is covered by the node's ownership, and
  * by a lease on itself: it ends when the node has not looked at the view for too long.
  */
+import { deepFreeze } from '@ds/arguments';
 import type { Clock } from '@ds/clock';
+import { copyPlain } from '@ds/transport';
 import type { Cache } from '../cache.ts';
 import type { Lease } from '../lease.ts';
 import type { Home, Stored } from './directory.ts';
 import type { KeepMs, Scope, Shared } from './messages.ts';
-import { type SharedValue, share } from './plain-value.ts';
 import type { ClusterRules } from './rules.ts';
 import type { Tenure } from './tenure.ts';
 
 /** One entry of the cache beneath. */
-export interface Held extends SharedValue {
+export interface Held {
+  /** Deeply frozen, so that callers can share it. */
+  readonly value: unknown;
+  readonly hasBytes: boolean;
   readonly version: number;
   readonly tags: readonly string[];
   readonly lease: Lease;
@@ -72,7 +76,7 @@ export class ClusterMemory implements Home {
     const { tags, value } = shared;
     const isOwn = lease === this.#options.own;
     const epoch = isOwn ? this.#options.tenure.latest?.epoch : undefined;
-    return { ...share(value), version, tags, lease, epoch, order: this.#order };
+    return { value, hasBytes: deepFreeze(value), version, tags, lease, epoch, order: this.#order };
   }
 
   get(key: string): Stored | undefined {
@@ -141,4 +145,9 @@ export function entryOptions(
   tags: readonly string[],
 ): { ttlMs?: number; tags: readonly string[] } {
   return keepMs === null ? { tags } : { ttlMs: keepMs, tags };
+}
+
+/** Returns the value for one caller. Bytes cannot be frozen, so a value with bytes is copied. */
+export function handOut({ value, hasBytes }: Held): unknown {
+  return hasBytes ? copyPlain(value) : value;
 }

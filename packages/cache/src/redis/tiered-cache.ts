@@ -12,7 +12,9 @@ import {
   argument,
   callable,
   checkOptions,
+  deepFreeze,
   type Fields,
+  lenientJsonText,
   needed,
   number,
   object,
@@ -25,10 +27,8 @@ import {
 import { type Clock, sleep, systemClock } from '@ds/clock';
 import { Cache, type CacheStatus, type LoadContext, type Loader } from '../cache.ts';
 import { CacheError } from '../errors.ts';
-import { freeze } from '../freeze.ts';
 import { instant, Lease } from '../lease.ts';
 import { CACHE_FIELDS, type CacheOptions } from '../options.ts';
-import { toText } from './json-text.ts';
 import type { Taken, Tier } from './tier.ts';
 
 export interface TieredCacheOptions<V>
@@ -291,7 +291,7 @@ export class TieredCache<V> implements Disposable {
     if (isMissing) keepMs = 0;
     context.keep({ ttlMs: keepMs });
     if (isMissing) return { value, text: undefined, ttlMs: keepMs };
-    const written = toText(value);
+    const written = lenientJsonText(value);
     return { value: frozen(written), text: written, ttlMs: keepMs };
   }
 
@@ -339,7 +339,7 @@ interface Loaded {
 
 function frozen(written: string): unknown {
   const parsed: unknown = JSON.parse(written);
-  freeze(parsed);
+  deepFreeze(parsed);
   return parsed;
 }
 

@@ -7,8 +7,8 @@
  * Why no older value comes back after a crash: batches reach the disk in the order in which they
  * were written. So a record that has gone for good took all earlier records of its key along.
  */
+import { deepCopy } from '@ds/arguments';
 import { CacheError } from '../errors.ts';
-import { copyOf } from './plain.ts';
 import type { Queued } from './queue.ts';
 
 /** The part of a `KeyValueStore` of `@ds/storage` that is needed. */
@@ -70,7 +70,7 @@ export class ChangeLog<K, V> {
         throw new CacheError('CACHE_FORMAT', message);
       }
       const [changed, now] = JSON.parse(decoder.decode(value.subarray(HEADER.length)));
-      yield { id: Number(id), key: changed, value: now, written: copyOf(now) };
+      yield { id: Number(id), key: changed, value: now, written: deepCopy(now) };
     }
   }
 

@@ -14,11 +14,11 @@
 import { ByteReader, ByteWriter } from '../bytes.ts';
 import { malformed } from '../errors.ts';
 import { readString } from '../keys.ts';
+import { writeValue } from '../plain.ts';
 import { EventGraph, insert, isSame, type Version } from '../text/event-graph.ts';
 import { Integers } from '../text/integers.ts';
 import { type EventName, type KnownEvents, MAX_EVENTS, MAX_REPLICA } from '../text/update.ts';
 import { type Names, type Operation, OperationReader, type OperationWriter } from './operation.ts';
-import { writeValue } from './plain-copy.ts';
 
 /** What a commit says before its operations. */
 export interface CommitHead extends EventName {

@@ -1,9 +1,9 @@
 /** Maps whose keys come and go, and sets. */
 import { argument, type Kind, kind } from '@ds/arguments';
 import { compareKeys, type Key } from '../keys.ts';
+import { isWellFormed } from '../plain.ts';
 import { type Container, type Entry, type Item, latest } from './contents.ts';
 import { readItem } from './list.ts';
-import { isWellFormed } from './plain-copy.ts';
 import { unlessSame } from './registers.ts';
 import {
   bind,

@@ -7,10 +7,9 @@
 import { type ByteReader, ByteWriter } from '../bytes.ts';
 import { malformed } from '../errors.ts';
 import { readKey, writeKey } from '../keys.ts';
-import { type Plain, readPlain } from '../plain.ts';
+import { frozen, type Plain, readPlain, writeValue } from '../plain.ts';
 import type { EventGraph, EventRange } from '../text/event-graph.ts';
 import { type EventName, MAX_EVENTS, MAX_REPLICA, readText, writeText } from '../text/update.ts';
-import { frozen, writeValue } from './plain-copy.ts';
 
 /** A field gets a value. */
 export const WRITE = 0;

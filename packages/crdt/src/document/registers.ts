@@ -2,8 +2,8 @@
 import { argument, type Kind, kind } from '@ds/arguments';
 import { plain } from '../arguments.ts';
 import type { Plain } from '../plain.ts';
+import { plainCopy } from '../plain.ts';
 import { all, type Few, type Item, latest, type Write } from './contents.ts';
-import { plainCopy } from './plain-copy.ts';
 import type { Field, Type } from './schema.ts';
 import type { State } from './state.ts';
 import { strict } from './strict.ts';

@@ -13,9 +13,9 @@
 import { argument, type Kind, kind, oneOf, recordOf, wholeNumber } from '@ds/arguments';
 import { plain } from '../arguments.ts';
 import type { Plain } from '../plain.ts';
+import { plainCopy } from '../plain.ts';
 import { all, type Container, type Gap, type Item, type Mark } from './contents.ts';
 import { NONE } from './operation.ts';
-import { plainCopy } from './plain-copy.ts';
 import { unlessSame } from './registers.ts';
 import { isRecord, type Type } from './schema.ts';
 import type { State } from './state.ts';

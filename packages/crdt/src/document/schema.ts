@@ -7,8 +7,8 @@
  * as a number in place of a text, it does not show.
  */
 import { argument, type Kind, kind, show } from '@ds/arguments';
+import { isWellFormed } from '../plain.ts';
 import type { Item } from './contents.ts';
-import { isWellFormed } from './plain-copy.ts';
 import { last } from './registers.ts';
 import type { State } from './state.ts';
 import { isForeign } from './strict.ts';

@@ -13,14 +13,13 @@
  * What arrives may have been made up by somebody who was let in. A record that no journal would
  * take must not get into one, or nobody could read it any more: so all is checked here again.
  */
-import { argument, insist, wholeNumber } from '@ds/arguments';
+import { argument, checkJson, insist, isPlainObject, wholeNumber } from '@ds/arguments';
 import { ByteReader, ByteWriter } from '@ds/storage/engine';
 import { type PreparedWrite, prepare } from '../embedded/prepared-write.ts';
 import { type EncodedRecord, KIND } from '../embedded/record-text.ts';
 import { JournalError } from '../errors.ts';
 import { checkProgress, checkRetention, checkWrites, shortWord, streamName } from '../input.ts';
 import type { Progress, Retention, StreamWrite } from '../journal.ts';
-import { checkPlain, isPlainObject } from '../plain-data.ts';
 
 export type Operation =
   | readonly ['delete', stream: string]
@@ -142,8 +141,8 @@ function decodeRecord(reader: ByteReader): EncodedRecord {
     more.length === 0;
   insist(isRight, 'a record is not what a journal takes');
   // Text can say more than data may be: what is nested without end could be sent to nobody.
-  checkPlain('data', data);
-  checkPlain('metadata', metadata);
+  checkJson('data', data);
+  checkJson('metadata', metadata);
   const bytes = reader.prefixed();
   return { type, id, kind, text, data: isBytes ? bytes : undefined };
 }

@@ -8,12 +8,11 @@
  * The member keeps nothing of who reads: each question says where the reader is, so any member can
  * answer the next one, and the same one twice.
  */
-import { argument, insist, wholeNumber } from '@ds/arguments';
+import { argument, insist, isPlainObject, wholeNumber } from '@ds/arguments';
 import { ByteReader, ByteWriter } from '@ds/storage/engine';
 import type { ReadingPlace } from '../embedded/page-reader.ts';
 import { checkReadOptions, shortWord, streamName } from '../input.ts';
 import type { ReadOptions, Recorded } from '../journal.ts';
-import { isPlainObject } from '../plain-data.ts';
 import { decodeError, encodeError, type Thrown } from '../remote/messages.ts';
 
 export type Question =

@@ -6,12 +6,19 @@
  * the journal. Damage is told from that by the key's mark, which stands beside what it sealed.
  */
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto';
-import { argument, callable, checkOptions, needed, object } from '@ds/arguments';
+import {
+  argument,
+  callable,
+  checkJson,
+  checkOptions,
+  isPlainObject,
+  needed,
+  object,
+} from '@ds/arguments';
 import type { KeyValueStore } from '@ds/storage';
 import { nameKey, SPACE } from '../embedded/keys.ts';
 import { JournalError } from '../errors.ts';
 import { shortWord } from '../input.ts';
-import { checkPlain, isPlainObject } from '../plain-data.ts';
 
 export interface PeopleOptions {
   /** Keeps the keys; it may be the one of the journal. Back it up apart from the journal. */
@@ -66,7 +73,7 @@ class KeysOfPeople implements People {
 
   async seal(person: string, value: unknown): Promise<Sealed> {
     argument('seal: the person', person, shortWord);
-    checkPlain('seal: the value', value);
+    checkJson('seal: the value', value);
     const text = JSON.stringify(value);
     const key = await this.#inTurn(() => this.#keyOf(person));
     const nonce = this.#randomBytes(NONCE_BYTES);

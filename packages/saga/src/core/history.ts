@@ -5,6 +5,7 @@
  * (`verdict`, `atMs`, `branch`). So a replay asks none of them, and a changed retry policy never
  * changes the past.
  */
+import { freshFrozenCopy } from '@ds/arguments';
 
 /** An error as a history holds it. */
 export interface RecordedError {
@@ -83,3 +84,20 @@ export type SagaEvent =
   | { readonly type: 'skipped'; readonly step: string; readonly result?: unknown }
   | { readonly type: 'abandoned'; readonly reason: string; readonly atMs: number }
   | { readonly type: 'finished'; readonly ending: Ending; readonly atMs: number };
+
+/** In characters of JSON. Each takes at most 3 bytes, so the value fits a record of any store. */
+const MAX_LENGTH = 16 * 1024 * 1024;
+
+/**
+ * Returns a frozen copy of an input, result or payload for the history, so that a step sees the
+ * same value before and after a restart.
+ * @throws {TypeError} if the value is neither JSON data nor `undefined`
+ * @throws {RangeError} if it is too long
+ */
+export function recordable(subject: string, value: unknown): unknown {
+  if (value === undefined) return undefined;
+  const copy = freshFrozenCopy(subject, value);
+  const isShort = typeof copy === 'number' || typeof copy === 'boolean';
+  if (isShort || JSON.stringify(copy).length <= MAX_LENGTH) return copy;
+  throw new RangeError(`${subject} has more than ${MAX_LENGTH} characters; keep it elsewhere`);
+}

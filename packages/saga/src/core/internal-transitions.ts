@@ -2,13 +2,13 @@
  * The events that need no effect outside: choices, waits that begin or are over, inner sagas, the
  * end. They go into the history in the same append as what led to them.
  */
-import { argument } from '@ds/arguments';
+import { argument, requireSync } from '@ds/arguments';
 import { duration } from '../definition/builder.ts';
 import type { Node, Sequence } from '../definition/steps.ts';
-import { atOnce, recordable } from '../plain.ts';
 import type { Action } from './actions.ts';
 import { decideOnFailure, recorded } from './failure-policy.ts';
 import type { SagaEvent } from './history.ts';
+import { recordable } from './history.ts';
 import type { RunCore } from './run-core.ts';
 
 type Begin = Extract<Action, { readonly do: 'begin' }>;
@@ -70,7 +70,11 @@ function begin(action: Begin, core: RunCore, nowMs: number): SagaEvent {
 function begun({ step, node, scope }: Begin, core: RunCore, nowMs: number): SagaEvent {
   const { input, results } = scope;
   const ask = (callback: (context: never) => unknown): unknown =>
-    atOnce('this function', callback({ input, results } as never));
+    requireSync(
+      'this function',
+      callback({ input, results } as never),
+      'await in a step before it',
+    );
   if (node.kind === 'choice') {
     const branch = ask(node.choose);
     if (typeof branch === 'string' && Object.hasOwn(node.branches, branch)) {

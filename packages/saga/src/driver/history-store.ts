@@ -2,6 +2,7 @@
  * The histories of sagas, each a stream of the journal. Every append expects the version that the
  * saga is known to have, so of two programs that work on one saga only one goes on.
  */
+import { freshFrozenCopy } from '@ds/arguments';
 import type { Clock } from '@ds/clock';
 import { type Journal, JournalError, type Recorded, type StreamWrite } from '@ds/journal';
 import { isShortage, StorageError } from '@ds/storage';
@@ -10,7 +11,6 @@ import type { SagaRules } from '../core/rules.ts';
 import { RunCore } from '../core/run-core.ts';
 import type { Definition } from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
-import { frozenCopy } from '../plain.ts';
 import { RETRY_MS } from './constants.ts';
 import type { Definitions } from './definitions.ts';
 import { GroupCommit, type Together } from './group-commit.ts';
@@ -257,7 +257,7 @@ export class HistoryStore<Tx> {
     const event = { type: record.type, ...(record.data as object) } as SagaEvent;
     const isKept = event.type === 'ended' && event.kept;
     const result = isKept ? { result: await this.#options.index.result(id, event.step) } : {};
-    return { event: frozenCopy('a record', { ...event, ...result }) as SagaEvent, record };
+    return { event: freshFrozenCopy('a record', { ...event, ...result }) as SagaEvent, record };
   }
 }
 

@@ -4,17 +4,19 @@ import {
   callable,
   checkOptions,
   type Fields,
+  jsonEqual,
   type Kind,
   kind,
   number,
   oneOf,
+  requireSync,
   signal as signalKind,
   text,
   wholeNumber,
 } from '@ds/arguments';
 import type { Transaction } from '@ds/storage';
 import { ACT } from '../choreography/choreography.ts';
-import type { SagaEvent } from '../core/history.ts';
+import { recordable, type SagaEvent } from '../core/history.ts';
 import type { State } from '../core/index-entry.ts';
 import { stepsIn } from '../core/internal-transitions.ts';
 import type { RunCore } from '../core/run-core.ts';
@@ -22,7 +24,6 @@ import { sagaKind } from '../definition/builder.ts';
 import type { Typed } from '../definition/saga.ts';
 import { type Definition, isEndless, type SignalNode } from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
-import { atOnce, isSame, recordable } from '../plain.ts';
 import type { Definitions } from './definitions.ts';
 import type { SagaExecutor } from './executor.ts';
 import type { Entry, RunIndex } from './run-index.ts';
@@ -194,7 +195,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
       const { firstInput = event.input } = event;
       // One that continues as new takes the newest version by itself.
       const isSameVersion = event.version === version || isEndless(steps);
-      if (isSameVersion && isSame(firstInput, input)) return;
+      if (isSameVersion && jsonEqual(firstInput, input)) return;
       break;
     }
     const message = `the id '${id}' belongs to another saga, or to one with another input`;
@@ -226,7 +227,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
       checkInTime(step, core);
       const payload = recordable(
         'signal: the payload',
-        check ? atOnce('check', check(given)) : given,
+        check ? requireSync('check', check(given), 'await in a step before it') : given,
       );
       return { type: 'signalled', name: step, payload };
     });

@@ -4,8 +4,9 @@
  * In an embedded store a commit takes no time, and so the transaction is synchronous. On a database
  * that is elsewhere it may wait for what it asks.
  */
+import { requireSync } from '@ds/arguments';
 import type { Effect } from '../core/actions.ts';
-import { atOnce, recordable } from '../plain.ts';
+import { recordable } from '../core/history.ts';
 
 export interface Transacting<Tx> {
   /** What the transaction itself has thrown. */
@@ -35,7 +36,7 @@ export function transacting<Tx>(
   const now = (tx: Tx): void => {
     let result: unknown;
     try {
-      result = checked(atOnce('a transaction', call(tx)));
+      result = checked(requireSync('a transaction', call(tx), 'await in a step before it'));
     } catch (error) {
       refuse(error);
     }

@@ -20,9 +20,9 @@ describe('a saga', () => {
     const run = await place.until(sagas.start(definition, 'a1'));
     const error = await errorOf(place.until(run.result()));
     expect(error.code).toBe('SAGA_PARKED');
-    expect(error.message).toMatch(/at step 'one': a transaction is synchronous/);
+    expect(error.message).toMatch(/at step 'one': a transaction has to be synchronous/);
     const status = await place.until(sagas.show('a1'));
-    expect(status.cause?.message).toMatch(/a transaction is synchronous/);
+    expect(status.cause?.message).toMatch(/a transaction has to be synchronous/);
   });
 
   it('is undone when what is asked on its way gives no right answer', async () => {

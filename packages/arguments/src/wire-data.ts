@@ -1,42 +1,33 @@
 /**
- * What a message may be: plain data, the same on every transport.
+ * Validates, measures and copies wire data: the values that every transport can carry.
  *
- * null, booleans, finite numbers (-0 becomes 0), signed 64-bit bigints, well-formed strings, bytes
- * (`Uint8Array`), arrays without holes, and objects with string keys (none of them `__proto__`).
- * No `undefined`, no classes, no cycles (they exceed the depth). The rule is checked at the sender,
- * so that a program that works in memory works on the wire.
+ * Allowed are null, booleans, finite numbers (-0 becomes 0), signed 64-bit bigints, well-formed
+ * strings, `Uint8Array`, arrays without holes, and plain objects without a `__proto__` key.
+ * `undefined`, class instances and cycles (which exceed the depth limit) are rejected.
  *
- * A message's size is what MessagePack takes for it (https://github.com/msgpack/msgpack spec),
- * with integers beyond 32 bits as 64-bit floats; every transport counts it this one way, so that a
- * message which fits one fits all.
+ * The size of a value is that of its MessagePack encoding (https://github.com/msgpack/msgpack),
+ * with integers beyond 32 bits as 64-bit floats.
  *
- * Cost: one walk, O(size); measuring allocates nothing, copying what it copies.
+ * Cost: one traversal, O(size). Measuring does not allocate.
  */
-import { TransportError } from './errors.ts';
 
-/** Arrays and objects inside one another; deeper messages are refused on both sides. */
-export const MAX_PLAIN_DEPTH = 64;
+/** The maximum nesting of arrays and objects. */
+export const MAX_WIRE_DEPTH = 64;
 
-const MIN_INT64 = -(2n ** 63n);
-const MAX_INT64 = 2n ** 63n - 1n;
+const MIN_INT64 = -0x8000_0000_0000_0000n;
+const MAX_INT64 = 0x7fff_ffff_ffff_ffffn;
 
-/**
- * The message's size in bytes.
- * @throws {TransportError} `TRANSPORT_INVALID_MESSAGE`, naming the path of what is not plain data.
- */
-export function measurePlain(message: unknown): number {
-  return measure(message, 0);
+/** A value is not wire data; the message describes it. Callers convert this to their own error. */
+export class WireDataError extends Error {
+  /** The location of the value, such as `.items[2]`. */
+  path = '';
 }
 
 /**
- * A deep copy that shares nothing with `message`. Object keys keep their order.
- * @throws {TransportError} as {@link measurePlain}.
+ * Returns the encoded size in bytes.
+ * @throws {WireDataError}
  */
-export function copyPlain<M>(message: M): M {
-  return copy(message, 0) as M;
-}
-
-function measure(value: unknown, depth: number): number {
+export function measureWireData(value: unknown, depth = 0): number {
   switch (typeof value) {
     case 'string':
       return measureString(value);
@@ -45,12 +36,13 @@ function measure(value: unknown, depth: number): number {
     case 'boolean':
       return 1;
     case 'bigint':
-      if (value < MIN_INT64 || value > MAX_INT64) throw invalid('a bigint beyond 64 bits');
+      if (value < MIN_INT64 || value > MAX_INT64)
+        throw new WireDataError('a bigint beyond 64 bits');
       return 9;
     case 'object':
       return value === null ? 1 : measureContainer(value, depth);
     default:
-      throw invalid(value === undefined ? 'undefined' : `a ${typeof value}`);
+      throw new WireDataError(value === undefined ? 'undefined' : `a ${typeof value}`);
   }
 }
 
@@ -61,7 +53,7 @@ function measureContainer(value: object, depth: number): number {
     let bytes = lengthPrefix(value.length, 0x0f, 0);
     for (let i = 0; i < value.length; i += 1) {
       try {
-        bytes += measure(value[i], depth + 1);
+        bytes += measureWireData(value[i], depth + 1);
       } catch (error) {
         throw inside(error, `[${i}]`);
       }
@@ -74,7 +66,8 @@ function measureContainer(value: object, depth: number): number {
   for (const key in value) {
     fields += 1;
     try {
-      bytes += measureKey(key) + measure((value as Record<string, unknown>)[key], depth + 1);
+      bytes +=
+        measureKey(key) + measureWireData((value as Record<string, unknown>)[key], depth + 1);
     } catch (error) {
       throw inside(error, `.${key}`);
     }
@@ -83,7 +76,7 @@ function measureContainer(value: object, depth: number): number {
 }
 
 function measureKey(key: string): number {
-  if (key === '__proto__') throw invalid('a key named __proto__');
+  if (key === '__proto__') throw new WireDataError('a key named __proto__');
   return measureString(key);
 }
 
@@ -102,7 +95,7 @@ function measureNumber(value: number): number {
             ? 5
             : 9;
   }
-  if (!Number.isFinite(value)) throw invalid(String(value));
+  if (!Number.isFinite(value)) throw new WireDataError(String(value));
   return 9;
 }
 
@@ -116,7 +109,7 @@ function measureString(value: string): number {
     // A surrogate pair: two units, four bytes. Counted as 3 so far, so one more for the pair.
     const next = value.charCodeAt(i + 1);
     if (unit > 0xdbff || !(next >= 0xdc00 && next <= 0xdfff))
-      throw invalid('a string with a lone surrogate');
+      throw new WireDataError('a string with a lone surrogate');
     i += 1;
   }
   return bytes + lengthPrefix(bytes, 0x1f, 0xff);
@@ -129,7 +122,11 @@ function lengthPrefix(length: number, inOne: number, inTwo: number): number {
   return length <= 0xffff ? 3 : 5;
 }
 
-function copy(value: unknown, depth: number): unknown {
+/**
+ * Returns a deep copy that shares nothing with `value`. Object keys keep their order.
+ * @throws {WireDataError}
+ */
+export function copyWireData(value: unknown, depth = 0): unknown {
   switch (typeof value) {
     case 'number':
       measureNumber(value);
@@ -143,7 +140,7 @@ function copy(value: unknown, depth: number): unknown {
       return copyObject(value as Record<string, unknown>, depth);
     }
     default:
-      measure(value, depth);
+      measureWireData(value, depth);
       return value;
   }
 }
@@ -178,7 +175,7 @@ function copyArray(value: readonly unknown[], depth: number): unknown[] {
   const copied: unknown[] = new Array(value.length);
   for (let i = 0; i < value.length; i += 1) {
     try {
-      copied[i] = copy(value[i], depth + 1);
+      copied[i] = copyWireData(value[i], depth + 1);
     } catch (error) {
       throw inside(error, `[${i}]`);
     }
@@ -191,7 +188,7 @@ function copyObject(value: Record<string, unknown>, depth: number): Record<strin
   for (const key in value) {
     try {
       measureKey(key);
-      copied[key] = copy(value[key], depth + 1);
+      copied[key] = copyWireData(value[key], depth + 1);
     } catch (error) {
       throw inside(error, `.${key}`);
     }
@@ -200,31 +197,17 @@ function copyObject(value: Record<string, unknown>, depth: number): Record<strin
 }
 
 function checkDepth(depth: number): void {
-  if (depth >= MAX_PLAIN_DEPTH) throw invalid(`nesting beyond ${MAX_PLAIN_DEPTH} levels`);
+  if (depth >= MAX_WIRE_DEPTH) throw new WireDataError(`nesting beyond ${MAX_WIRE_DEPTH} levels`);
 }
 
 function checkPrototype(value: object): void {
   const prototype = Object.getPrototypeOf(value);
   if (prototype !== Object.prototype && prototype !== null) {
-    throw invalid(`an instance of ${prototype?.constructor?.name ?? 'a class'}`);
+    throw new WireDataError(`an instance of ${prototype?.constructor?.name ?? 'a class'}`);
   }
-}
-
-class NotPlain extends TransportError {
-  readonly what: string;
-  readonly path: string;
-
-  constructor(what: string, path: string) {
-    super('TRANSPORT_INVALID_MESSAGE', `a message is plain data, but message${path} is ${what}`);
-    this.what = what;
-    this.path = path;
-  }
-}
-
-function invalid(what: string): NotPlain {
-  return new NotPlain(what, '');
 }
 
 function inside(error: unknown, step: string): unknown {
-  return error instanceof NotPlain ? new NotPlain(error.what, step + error.path) : error;
+  if (error instanceof WireDataError) error.path = step + error.path;
+  return error;
 }
