@@ -48,4 +48,4 @@ export { eitherSignal, offAbort, onAbort, orAborted } from './on-abort.ts';
 export { checkOperation, refusePromise, requireSync } from './promises.ts';
 export { type Coverage, type RuleTest, registerRules, unsupported } from './rule-tests.ts';
 export { tell } from './tell.ts';
-export { copyWireData, MAX_WIRE_DEPTH, measureWireData, WireDataError } from './wire-data.ts';
+export { copyWireData, measureWireData, WireDataError } from './wire-data.ts';

@@ -27,7 +27,7 @@
  * 11. An argument that is not understood throws a `TypeError` or `RangeError` at once: a channel
  *     without `decode`, a handler that is no function, a name that is none.
  */
-import { copyWireData, MAX_WIRE_DEPTH, measureWireData, WireDataError } from '@ds/arguments';
+import { copyWireData, measureWireData, WireDataError } from '@ds/arguments';
 import { TransportError } from './errors.ts';
 
 /** A node's name: a well-formed string of 1 to 128 bytes in UTF-8. */
@@ -127,7 +127,7 @@ export interface Transport {
 }
 
 /** The maximum nesting of arrays and objects in a message, enforced by sender and receiver. */
-export const MAX_PLAIN_DEPTH: 64 = MAX_WIRE_DEPTH;
+export const MAX_PLAIN_DEPTH = 64;
 
 /**
  * Returns the size of a message in bytes, as MessagePack encodes it. Every transport measures this
