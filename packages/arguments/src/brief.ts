@@ -1,49 +1,45 @@
 /**
- * The same checks in a tenth of the bytes, for packages whose users bundle single parts and count
- * every byte. The caller writes the whole sentence. The test is a plain expression, which costs
- * nothing once the JIT compiler knows the types.
+ * Minimal argument assertions, a tenth of the size of the validators, for packages with a bundle
+ * size budget. The caller supplies the whole message. The condition is a plain expression, which
+ * the JIT compiler can eliminate.
  */
 
-/**
- * Refuses an argument, unless `isRight`.
- * @param sentence says what would be right
- * @throws {TypeError}
- */
+/** @throws {TypeError} with `message` unless `condition` holds */
 export function insist(isRight: unknown, sentence: string): asserts isRight {
   if (!isRight) throw new TypeError(sentence);
 }
 
 /**
- * Refuses an object that is not of our class. The class of a second copy of the package is another.
+ * Rejects an instance of another class, including the same class from a second copy of the package.
  */
 export function insistOnOwn(isOwn: boolean, name: string): void {
-  insist(isOwn, `this takes a ${name} of the same copy of the package`);
+  insist(isOwn, `expected a ${name} from the same copy of the package`);
 }
 
 /**
- * Refuses anything but an object of options, and options that do not exist.
- * @param names all options that exist, separated by spaces
+ * Rejects a non-object and unknown options.
+ * @param names the valid options, separated by spaces
  * @throws {TypeError}
  */
 export function checkNames(who: string, options: unknown, names: string): void {
   insist(options && typeof options === 'object', `${who} takes an object with ${names}`);
   for (const name in options) {
-    insist(names.split(' ').includes(name), `${who} has no option '${name}', but ${names}`);
+    insist(names.split(' ').includes(name), `${who} has no option '${name}'; use ${names}`);
   }
 }
 
-/** Describes a refused value for an error message: numbers as they are, others by their type. */
+/** Describes an invalid value for an error message: a number by value, anything else by type. */
 export function got(value: unknown): string {
   return `got ${typeof value === 'number' ? value : typeof value}`;
 }
 
-/** Refuses what `for ... of` cannot walk over. */
+/** Rejects a value that is not iterable. */
 export function checkList<T extends Iterable<unknown>>(list: T): T {
-  insist(typeof list?.[Symbol.iterator] === 'function', 'this takes an array, or what is like one');
+  insist(typeof list?.[Symbol.iterator] === 'function', 'expected an array or another iterable');
   return list;
 }
 
-/** Refuses an object that lacks one of these functions; `names` are separated by spaces. */
+/** Rejects an object that lacks one of the space-separated function `names`. */
 export function checkFunctions(who: string, given: unknown, names: string): void {
   for (const name of names.split(' ')) {
     const has = typeof (given as Record<string, unknown> | undefined)?.[name] === 'function';

@@ -1,36 +1,35 @@
 /**
- * What a caller hands over is checked here, once, at the border of a package.
+ * Validates arguments once, at a package's public API.
  *
- * Types do not protect a program written in plain JavaScript, nor one that spreads an object into
- * options. A wrong name or type that is accepted silently does its damage later and elsewhere. So
- * it is refused at once, with a sentence that says what would be right.
+ * Types do not protect plain JavaScript or options built by spreading, and a misspelled option that
+ * is ignored fails later and elsewhere. Invalid input therefore throws immediately, with a message
+ * that states the requirement.
  *
- * Cost: one look-up and one test for each option given. For calls on hot paths use
- * {@link unknownKey} and tests of your own.
+ * Cost: one lookup and one test per option. Hot paths use {@link unknownKey} and inline tests.
  */
 
-/** What a value has to be. */
+/** A requirement on a value. */
 export interface Kind<T = unknown> {
-  /** Completes the sentence "it has to be ...". */
+  /** Completes the message "x must be ...". */
   readonly words: string;
   readonly accepts: (value: unknown) => boolean;
   /**
-   * The `typeof` of accepted values. For a refused value of this type the error is a `RangeError`,
-   * for all others a `TypeError`.
+   * The `typeof` of valid values. An invalid value of this type throws a `RangeError`; any other
+   * throws a `TypeError`.
    */
   readonly type?: string | undefined;
-  /** Only for the compiler: the type of a value that is accepted. */
+  /** Never set. Carries the type of valid values for the compiler. */
   readonly value?: T;
 }
 
-/** An option that may not be left out. */
+/** The validator of a required option. */
 export interface Needed<T = unknown> extends Kind<T> {
   readonly needed: true;
 }
 
 /**
- * A kind for each field of `Options`. The compiler finds a field that was forgotten, and one that
- * has to be there and is not marked {@link needed}.
+ * A validator for each field of `Options`. The compiler reports a missing field, and a required
+ * field whose validator is not wrapped in {@link required}.
  */
 export type Fields<Options> = {
   readonly [Name in keyof Options]-?: object extends Pick<Options, Name> ? Kind : Needed;
@@ -41,12 +40,12 @@ export function needed<T>(kind: Kind<T>): Needed<T> {
 }
 
 /**
- * Checks an object of options: each is known, each is of its kind, none that is needed is absent.
- * An option that is `undefined` counts as absent.
- * @param who the function or class as its user wrote it, such as `openLsmStore`
- * @returns the options; an empty object when there are none
- * @throws {TypeError} for an unknown or absent option, and for a wrong type
- * @throws {RangeError} for a value that is of the right type and impossible
+ * Validates an options object: no unknown option, no invalid value, no missing required option. An
+ * `undefined` option counts as absent.
+ * @param who the public function or class, such as `openLsmStore`
+ * @returns a copy of the options; an empty object if there are none
+ * @throws {TypeError} for an unknown or missing option, or a wrong type
+ * @throws {RangeError} for a value of the right type that is out of range
  */
 export function checkOptions<Options>(
   who: string,
@@ -56,7 +55,7 @@ export function checkOptions<Options>(
   const given = (options === undefined ? {} : options) as Readonly<Record<string, unknown>>;
   const known = fields as Readonly<Record<string, Kind & { readonly needed?: true }>>;
   const names = Object.keys(known);
-  // An object of a class that has none of the options, such as a promise, is a mistake.
+  // A class instance with none of the options, such as a promise, is a caller's mistake.
   if (
     !given ||
     typeof given !== 'object' ||
@@ -69,7 +68,7 @@ export function checkOptions<Options>(
     if (given[name] === undefined || names.includes(name)) continue;
     throw new TypeError(`${who} has no option '${name}'; its options are ${names.join(', ')}`);
   }
-  // Each option is read once: a getter might give something else the second time.
+  // Read each option once, because a getter could return another value the second time.
   const taken: Record<string, unknown> = {};
   for (const name of names) {
     const kind = known[name]!;
@@ -82,20 +81,20 @@ export function checkOptions<Options>(
 }
 
 /**
- * Checks one argument and returns it.
- * @param what as in `hash: the key`; begins the sentence
- * @throws {TypeError} for a wrong type, {RangeError} for an impossible value of the right type
+ * Validates one argument and returns it.
+ * @param what the subject of the error message, as in `hash: the key`
+ * @throws {TypeError} for a wrong type, {RangeError} for a value out of range
  */
 export function argument<T>(what: string, value: unknown, kind: Kind<T>): T {
   if (kind.accepts(value)) return value as T;
   const { words } = kind;
   const Mistake = kind.type === typeof value ? RangeError : TypeError;
-  // Where bytes are wanted, text may be a key or a password, and errors end up in logs.
+  // A string passed instead of bytes may be a key or password, and errors end up in logs.
   const isSecret = typeof value === 'string' && /Array|secret/.test(words);
-  throw new Mistake(`${what} has to be ${words}, got ${isSecret ? 'a string' : show(value)}`);
+  throw new Mistake(`${what} must be ${words}, got ${isSecret ? 'a string' : show(value)}`);
 }
 
-/** The first key of `given` that is not among `known`: for operations on hot paths. */
+/** Returns the first key of `given` that is not in `known`. Cheap enough for hot paths. */
 export function unknownKey(
   given: object,
   known: Readonly<Record<string, true>>,
@@ -105,11 +104,10 @@ export function unknownKey(
 }
 
 /**
- * Describes a refused value for an error message: short, and without calling the value's own
- * `toString`.
+ * Describes an invalid value for an error message, briefly and without calling its `toString`.
  *
- * Nobody else gets to see a promise that is refused. So its failure is dealt with here: it would be
- * an unhandled rejection, which ends a process.
+ * A promise is marked as handled: the caller gets an error instead of it, and its unhandled
+ * rejection would terminate the process.
  */
 export function show(value: unknown): string {
   if (typeof value === 'string') {
@@ -127,4 +125,29 @@ export function show(value: unknown): string {
 /** The name of the class of `value`: `Object` for a plain object. */
 function classOf(value: object): string {
   return value.constructor?.name ?? 'Object';
+}
+
+/**
+ * Translates deprecated option names to current ones. Call it before {@link checkOptions}.
+ * @param renamed the current name for each deprecated name
+ * @throws {TypeError} if an option is given under both names
+ */
+export function renameOptions<Options>(
+  who: string,
+  options: Options,
+  renamed: Readonly<Record<string, string>>,
+): Options {
+  let result = options as Record<string, unknown> | undefined;
+  for (const [old, current] of Object.entries(renamed)) {
+    if (result?.[old] === undefined) continue;
+    if (result[current] !== undefined) {
+      throw new TypeError(`${who}: ${old} is a deprecated name of ${current}; pass only one`);
+    }
+    const copy = Object.assign(Object.create(Object.getPrototypeOf(result)), result);
+    result = Object.defineProperties(copy, {
+      [old]: { value: undefined, enumerable: false },
+      [current]: { value: result[old], enumerable: true },
+    });
+  }
+  return result as Options;
 }

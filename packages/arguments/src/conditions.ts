@@ -1,7 +1,7 @@
 /**
- * A condition that was given as `undefined`, as in `ifVersion: entry?.version` of a key that is not
- * there: as a missing option it would let everything pass, and overwrite what it was to protect.
- * @param instead completes the sentence "leave it out, ..."
+ * Rejects a write condition that is present but `undefined`, as in `ifVersion: entry?.version` for
+ * a missing key. Treating it as absent would make the write unconditional.
+ * @param instead appended to the remedy in the message
  * @throws {TypeError}
  */
 export function checkConditions(
@@ -13,6 +13,6 @@ export function checkConditions(
   const given = options as Readonly<Record<string, unknown>> | undefined;
   const name = names.find((one) => given && one in given && given[one] === undefined);
   if (name === undefined) return;
-  const hint = `leave it out to write in any case${instead}`;
-  throw new TypeError(`${who}: ${name} is undefined, which protects nothing: ${hint}`);
+  const hint = `omit it to write unconditionally${instead}`;
+  throw new TypeError(`${who}: the condition ${name} is undefined: ${hint}`);
 }

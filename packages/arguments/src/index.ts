@@ -7,6 +7,7 @@ export {
   type Kind,
   type Needed,
   needed,
+  renameOptions,
   show,
   unknownKey,
 } from './check.ts';

@@ -1,7 +1,4 @@
-/**
- * The kinds of values that options and arguments are made of. They are marked as pure, so that a
- * bundle contains only those that it uses.
- */
+/** Validators for common argument types. They are marked pure, so bundlers drop the unused ones. */
 import type { Kind } from './check.ts';
 
 export function kind<T>(
@@ -18,17 +15,17 @@ export const text: Kind<string> = /* @__PURE__ */ kind(
   'string',
 );
 
-/** A string that names something. */
+/** A non-empty string. */
 export const name: Kind<string> = /* @__PURE__ */ kind(
-  'a string that is not empty',
+  'a non-empty string',
   (value) => typeof value === 'string' && value !== '',
   'string',
 );
 
-/** A string that is stored as a name: what is cut or changed on the way would be another one. */
+/** A string that is stored as an identifier, and so must survive UTF-8 encoding unchanged. */
 export function word(maxBytes: number): Kind<string> {
   return kind(
-    `a string of 1 to ${maxBytes} bytes, of whole characters and without a zero byte`,
+    `a well-formed string of 1 to ${maxBytes} bytes without a NUL character`,
     (value) =>
       typeof value === 'string' &&
       value !== '' &&
@@ -40,7 +37,7 @@ export function word(maxBytes: number): Kind<string> {
 }
 
 function fits(value: string, maxBytes: number): boolean {
-  // No character takes more than 3 bytes for each of its units.
+  // A UTF-16 code unit takes at most 3 bytes in UTF-8.
   if (value.length * 3 <= maxBytes) return true;
   return value.length <= maxBytes && new TextEncoder().encode(value).length <= maxBytes;
 }
@@ -61,16 +58,16 @@ export const callable: Kind<(...args: never[]) => unknown> = /* @__PURE__ */ kin
 );
 
 /**
- * A function that is asked something in the middle of a decision. The promise of an async one would
- * count as true, or as no number at all, so such a function is refused when it is handed over.
+ * A callback whose result is needed synchronously. Async functions are rejected up front, because
+ * their promise would be read as true or as NaN.
  */
 export const answersAtOnce: Kind<(...args: never[]) => unknown> = /* @__PURE__ */ kind(
-  'a function that answers at once, and not an async one',
+  'a synchronous function',
   (value) =>
     typeof value === 'function' && Object.prototype.toString.call(value) === '[object Function]',
 );
 
-/** Not by `instanceof`: signals of other windows and of polyfills are welcome. */
+/** Checked structurally, so that signals of other realms and of polyfills are accepted. */
 export const signal: Kind<AbortSignal> = /* @__PURE__ */ kind('an AbortSignal', (value) => {
   const like = value as Partial<AbortSignal> | null;
   return typeof like?.aborted === 'boolean' && typeof like.addEventListener === 'function';
@@ -93,12 +90,12 @@ export function number(least: number, most: number = Number.MAX_VALUE): Kind<num
   );
 }
 
-/** A whole number from `least` to `most`. */
+/** A safe integer from `least` to `most`. */
 export function wholeNumber(least: number, most: number = Number.MAX_SAFE_INTEGER): Kind<number> {
   const words =
     most === Number.MAX_SAFE_INTEGER
-      ? `a whole number of at least ${least}`
-      : `a whole number from ${least} to ${most}`;
+      ? `an integer of at least ${least}`
+      : `an integer from ${least} to ${most}`;
   return kind(
     words,
     (value) =>
@@ -114,8 +111,8 @@ export function oneOf<T extends string | number | boolean>(...values: readonly T
 }
 
 /**
- * An object with these methods, as in `object<Clock>('a Clock', 'now', 'monotonic')`: so somebody
- * else's implementation of a port is as good as ours.
+ * An object with these methods, as in `object<Clock>('a Clock', 'now', 'monotonic')`. The check is
+ * structural, so third-party implementations of a port are accepted.
  */
 export function object<T>(words: string, ...methods: readonly (keyof T & string)[]): Kind<T> {
   const list = methods.length > 0 ? ` with ${methods.map((each) => `${each}()`).join(', ')}` : '';
@@ -132,10 +129,10 @@ export function arrayOf<T>(items: Kind<T>): Kind<readonly T[]> {
   );
 }
 
-/** A plain object whose every value is of one kind. */
+/** A plain object whose values all pass one validator. */
 export function recordOf<T>(values: Kind<T>): Kind<Readonly<Record<string, T>>> {
   return kind(`a plain object, each value ${values.words}`, (value) => {
-    // A Map would be taken for an object without anything in it.
+    // A Map would otherwise pass as an empty object.
     const isPlain = Object.prototype.toString.call(value) === '[object Object]';
     return isPlain && Object.values(value as object).every((item) => values.accepts(item));
   });

@@ -1,9 +1,9 @@
 /**
- * Listening to a caller's signal together with others.
+ * Multiplexes abort listeners.
  *
- * One signal often serves for many calls, such as that of a request which reads fifty things. From
- * the eleventh listener on Node prints that this may be a memory leak. So a signal has one listener
- * from here, and that one calls all others. Both functions behave as those of the signal would.
+ * One signal often serves many calls, and Node warns of a leak from the eleventh listener on. Each
+ * signal therefore gets a single listener that calls all others. {@link onAbort} and
+ * {@link offAbort} otherwise behave like `addEventListener` and `removeEventListener`.
  */
 interface Listeners {
   readonly all: Set<() => void>;
@@ -12,20 +12,20 @@ interface Listeners {
 
 const known = new WeakMap<AbortSignal, Listeners>();
 
-/** Calls `listener` once, when `signal` aborts. Not when it has aborted already. */
+/** Calls `listener` once when `signal` aborts. Does nothing if it has already aborted. */
 export function onAbort(signal: AbortSignal | undefined, listener: () => void): void {
   if (signal === undefined) return;
   let listeners = known.get(signal);
   if (listeners === undefined) {
     const all = new Set<() => void>();
     const fire = (): void => {
-      // One of them may take others away, and those are not called any more.
+      // A listener may remove others, which must then not be called.
       for (const next of [...all]) {
         if (!all.delete(next)) continue;
         try {
           next();
         } catch (error) {
-          // The others hear of it all the same. Nobody takes this, so the process is told.
+          // Keep calling the remaining listeners, and surface the error as an unhandled rejection.
           void Promise.reject(error);
         }
       }
@@ -44,14 +44,14 @@ export function offAbort(signal: AbortSignal | undefined, listener: () => void):
   known.delete(signal!);
 }
 
-/** Waits for what may go on without its caller: `signal` ends only this waiting. */
+/** Waits for `promise`. An abort ends the wait but does not cancel the underlying work. */
 export function orAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return promise;
   return new Promise((resolve, reject) => {
     const abort = (): void => reject(signal.reason);
     if (signal.aborted) abort();
     else onAbort(signal, abort);
-    // Also after an abort: a rejection that nobody takes would end the process.
+    // Attached even after an abort, because an unhandled rejection would terminate the process.
     promise.then(resolve, reject).finally(() => offAbort(signal, abort));
   });
 }

@@ -1,10 +1,10 @@
-/** Promises where none is of use, and the advice that fits better than to await them. */
+/** Errors for a promise passed where awaiting it is not the remedy. */
 import { argument } from './check.ts';
 import { callable } from './kinds.ts';
 
 /**
- * Refuses a promise by `sentence`. Nobody else will hear of its failure, which would end the
- * process, so that is dealt with here.
+ * Throws a `TypeError` if `value` is a promise. The promise is marked as handled, because its
+ * unhandled rejection would terminate the process.
  */
 export function refusePromise(value: unknown, sentence: string): void {
   if (!(value instanceof Promise)) return;
@@ -12,10 +12,10 @@ export function refusePromise(value: unknown, sentence: string): void {
   throw new TypeError(sentence);
 }
 
-/** Checks a function that does something later, for which many write `run(call())`. */
+/** Validates a deferred operation, and catches the common mistake `run(call())`. */
 export function checkOperation(what: string, value: unknown): void {
   if (typeof value === 'function') return;
-  refusePromise(value, `${what} has to be a function, got a promise: write () => in front of it`);
+  refusePromise(value, `${what} must be a function, got a promise: write () => in front of it`);
   argument(what, value, callable);
 }
 

@@ -1,9 +1,7 @@
 /**
- * Tells a function of the caller's of something, and goes on.
- *
- * Nobody waits for it, so it may be async. What goes wrong in it must neither disturb the one who
- * tells nor end the process, so it is logged.
- * @param who begins the sentence, as in `@ds/resilience: onChange`
+ * Invokes a user's listener without waiting for it. The listener may be async. Its errors are
+ * logged, so they neither disturb the caller nor terminate the process.
+ * @param who the prefix of the log message, as in `@ds/resilience: onChange`
  */
 export function tell<News>(who: string, listener: (news: News) => unknown, news: News): void {
   const warn = (thrown: unknown): void => console.warn(`${who} failed:`, thrown);

@@ -1,40 +1,41 @@
 /**
- * Tries the borders of a package as a hasty caller would, in plain JavaScript.
+ * Tests a package's argument validation as a plain JavaScript caller would meet it.
  *
- * A package lists one right call for each thing that it exports. The sweep repeats that call with
- * one thing spoiled at a time: a wrong type, an impossible number, an option that does not exist.
- * Each spoiled call has to end soon, with a defined result or with an error that was meant for the
- * caller. An option that does not exist has to be refused.
+ * A package lists one valid call per export. The sweep repeats each call with one mutation at a
+ * time: a wrong type, a number out of range, an unknown option. Every mutated call must settle
+ * promptly, with a result or a deliberate error. An unknown option must be rejected.
  */
 import { describe, expect, it } from 'vitest';
 
 type Awaitable<T> = T | Promise<T>;
 
-/** One right call, and how to judge what is left of the world after a wrong one. */
+/** One valid call, and the invariant to check after each invalid one. */
 export interface Border {
-  /** The arguments of a right call, made anew for each try. */
+  /** The arguments of a valid call, created afresh for each attempt. */
   readonly args: () => Awaitable<readonly unknown[]>;
   /** @default calls the export, or constructs it when it is a class */
   readonly call?: (...args: never[]) => unknown;
-  /** Puts away what a call returned, be it from a right one or a spoiled one. */
+  /** Releases the result of a call, valid or mutated. */
   readonly close?: (result: never) => unknown;
-  /** Runs after each spoiled call: throws when something was lost or stands still. */
+  /** Runs after each mutated call, and throws if data was lost or the subject is stuck. */
   readonly intact?: () => Awaitable<void>;
-  /** Where any key is welcome, as in `0.peers`; a lone `0` is the first argument itself. */
+  /** Paths that accept any key, as in `0.peers`; `0` alone is the first argument. */
   readonly anyKey?: readonly string[];
-  /** Methods of what the call returned, each with a right call of its own. */
+  /** Methods of the returned object, each with a valid call of its own. */
   readonly methods?: Readonly<Record<string, Omit<Border, 'call' | 'methods'>>>;
 }
 
-/** A border for each function and class of a module; or, as a string, why it has none. */
+/**
+ * A valid call for each function and class of a module, or a string that explains the exemption.
+ */
 export type Borders<Module> = {
-  // What can be bound is a function; a class whose constructor is private is no other type.
+  // Matching on `bind` also covers classes with a private constructor.
   readonly [Name in keyof Module as Module[Name] extends { readonly bind: unknown } ? Name : never]:
     | Border
     | string;
 };
 
-/** Longer than this, and a call hangs. */
+/** A call that takes longer counts as hanging. */
 const PATIENCE_MS = 5_000;
 
 /** Declares one test for each export, and one for each method listed. */
@@ -44,12 +45,12 @@ export function sweepBorders<Module extends object>(
 ): void {
   const exported = module as Readonly<Record<string, unknown>>;
   const listed = borders as Readonly<Record<string, Border | string>>;
-  describe('a wrong argument ends in a sentence, not in silence', () => {
-    it('every export is tried', () => {
+  describe('invalid arguments are rejected with a clear error', () => {
+    it('every export is covered', () => {
       const functions = Object.keys(exported).filter(
         (name) => typeof exported[name] === 'function',
       );
-      const advice = 'list one right call for each exported function and class, and no other';
+      const advice = 'list exactly one valid call for each exported function and class';
       expect(Object.keys(listed).sort(), advice).toEqual(functions.sort());
     });
     for (const [name, border] of Object.entries(listed)) {
@@ -89,13 +90,13 @@ async function tryBorder(border: Border, call: (...args: never[]) => unknown): P
   expect(await faultsOf(border, call)).toEqual([]);
 }
 
-/** Repeats a right call with one thing spoiled at a time; a line for each that ends badly. */
+/** Repeats a valid call with one mutation at a time, and returns a line for each failure. */
 export async function faultsOf(
   border: Border,
   call: (...args: never[]) => unknown,
 ): Promise<string[]> {
   const right = await outcome(border, call, await border.args());
-  if (right.kind !== 'returned') return [`the right call: ${faultOf(right, false) ?? 'refused'}`];
+  if (right.kind !== 'returned') return [`the valid call: ${faultOf(right, false) ?? 'rejected'}`];
   const faults: string[] = [];
   for (const { path, words, unknown, spoil } of spoils(await border.args(), border.anyKey ?? [])) {
     const result = await outcome(border, call, spoil(await border.args()));
@@ -129,13 +130,13 @@ async function outcome(
   return Promise.race([settled, late]).finally(() => clearTimeout(timer));
 }
 
-/** What the engine says when nobody looked at an argument; no caller can make sense of it. */
+/** Matches the JavaScript engine's own errors, which show that an argument was not validated. */
 const ACCIDENT =
   /^Cannot (read|set|convert|mix|destructure|use)|is not (a function|iterable|a constructor|an object|defined)|^Invalid (array|typed array|string) length|^Maximum call stack|^Reduce of|^undefined|^null|^Class extends|^Array buffer allocation|^Right-hand side|^offset is out of bounds|^Method .* called on incompatible/;
 
 function faultOf(result: Outcome, unknown: boolean): string | undefined {
   if (result.kind === 'hangs') return `no answer within ${PATIENCE_MS} ms`;
-  if (result.kind === 'returned') return unknown ? 'taken in silence' : undefined;
+  if (result.kind === 'returned') return unknown ? 'silently accepted' : undefined;
   const { error } = result;
   if (!(error instanceof Error)) return `threw ${String(error)}, which is no error`;
   const { code } = error as { code?: unknown };
@@ -169,7 +170,7 @@ const WRONG: Readonly<Record<string, () => unknown>> = {
   'is an empty string': () => '',
   'is a word': () => 'word',
   'is a long string': () => 'x'.repeat(100_000),
-  'is half of a character': () => '\ud800',
+  'is a lone surrogate': () => '\ud800',
   'is an empty array': () => [],
   'is an array of undefined': () => [undefined],
   'is an empty object': () => ({}),
@@ -182,7 +183,7 @@ const WRONG: Readonly<Record<string, () => unknown>> = {
   'is a Date': () => new Date(0),
 };
 
-/** Every place in the arguments, each spoiled in every way. */
+/** Every mutation of every position in the arguments. */
 function* spoils(args: readonly unknown[], anyKey: readonly string[]): Generator<Spoil> {
   for (const path of places(args, [])) {
     const name = path.join('.');
@@ -213,7 +214,7 @@ function at(value: unknown, path: readonly string[]): unknown {
   return path.reduce<unknown>((inner, key) => (inner as Record<string, unknown>)[key], value);
 }
 
-/** A copy of `value` in which `path` leads to `wrong`; what is not on the path is shared. */
+/** A copy of `value` with `wrong` at `path`. Parts off the path are shared. */
 function replaced<T>(value: T, [key, ...rest]: readonly string[], wrong: unknown): T {
   if (key === undefined) return wrong as T;
   const copy = (Array.isArray(value) ? [...value] : { ...value }) as Record<string, unknown>;

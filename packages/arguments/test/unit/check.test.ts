@@ -104,7 +104,7 @@ describe('kinds', () => {
   });
 });
 
-it('options that come by a prototype or a getter count, and are checked', () => {
+it('inherited options and getters are read and validated', () => {
   class Settings {
     get directory(): string {
       return 'd';
@@ -118,7 +118,7 @@ it('options that come by a prototype or a getter count, and are checked', () => 
   expect(() => checkOptions('open', wrong, FIELDS)).toThrow('cacheBytes has to be');
 });
 
-it('what is of a class and has no option is not taken for no options at all', () => {
+it('a class instance without any option is rejected', () => {
   const fields: Fields<{ readonly ttlMs?: number }> = { ttlMs: positive };
   const wrong = [Promise.resolve({ ttlMs: 5 }), new Map([['ttlMs', 5]]), new Date()];
   for (const options of wrong) {
@@ -130,20 +130,20 @@ it('what is of a class and has no option is not taken for no options at all', ()
   expect(checkOptions('open', Object.create(null), fields)).toEqual({});
 });
 
-it('text in the place of bytes may be a secret, and is not repeated', () => {
+it('a string passed instead of bytes is not echoed, since it may be a secret', () => {
   const refused = (): unknown => argument('the key', 'my secret', bytes);
   expect(refused).toThrow('the key has to be a Uint8Array, got a string');
 });
 
-it('an operation with a key that is not known names it', () => {
+it('unknownKey returns the unknown key', () => {
   const known = { type: true, key: true } as const;
   expect(unknownKey({ type: 'put', key: 1 }, known)).toBeUndefined();
   expect(unknownKey({ type: 'put', prefix: 1 }, known)).toBe('prefix');
   expect(unknownKey({ toString: 1 }, known)).toBe('toString');
 });
 
-it('a refused promise ends no process, and the advice fits', async () => {
-  // Left alone, each of these would be an unhandled rejection, which fails this run.
+it('a promise passed by mistake is marked as handled, and the error names the remedy', async () => {
+  // Unless handled, each of these would be an unhandled rejection and fail the run.
   const late = (): Promise<never> => Promise.reject(new Error('unseen'));
   expect(() => checkOperation('run: the work', late())).toThrow('write () => in front of');
   expect(() => argument('the size', late(), positive)).toThrow('got a promise: await it');
@@ -151,13 +151,13 @@ it('a refused promise ends no process, and the advice fits', async () => {
   await new Promise(setImmediate);
 });
 
-it('a function that is asked is not async, and one that is told may be, and fail', async () => {
+it('callbacks must be synchronous, while listeners may be async and may fail', async () => {
   expect(answersAtOnce.accepts(() => 1)).toBe(true);
   expect(answersAtOnce.accepts(async () => 1)).toBe(false);
   const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
   tell('onChange', () => Promise.reject(new Error('late')), 1);
   const fail = (): never => {
-    throw new Error('at once');
+    throw new Error('synchronous failure');
   };
   tell('onChange', fail, 1);
   await vi.waitFor(() => expect(warn).toHaveBeenCalledTimes(2));

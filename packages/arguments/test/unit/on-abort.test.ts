@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { eitherSignal, offAbort, onAbort, orAborted } from '../../src/index.ts';
 
 describe('listening to a signal', () => {
-  it('takes one listener of the signal, however many there are, and none in the end', () => {
+  it('adds one listener to the signal, and removes it with the last subscriber', () => {
     const { signal } = new AbortController();
     const all = Array.from({ length: 50 }, () => () => {});
     for (const listener of all) onAbort(signal, listener);
@@ -12,7 +12,7 @@ describe('listening to a signal', () => {
     expect(getEventListeners(signal, 'abort')).toHaveLength(0);
   });
 
-  it('calls each once and in order, but none that was taken away meanwhile', () => {
+  it('calls each listener once and in order, skipping those removed meanwhile', () => {
     const controller = new AbortController();
     const { signal } = controller;
     const called: string[] = [];
@@ -35,7 +35,7 @@ describe('listening to a signal', () => {
     offAbort(undefined, late);
   });
 
-  it('tells the others when one of them throws', async () => {
+  it('calls the remaining listeners when one throws', async () => {
     const controller = new AbortController();
     const told: string[] = [];
     const thrown = new Promise((resolve) => {
@@ -55,7 +55,7 @@ describe('listening to a signal', () => {
     expect(await thrown).toMatchObject({ message: 'a mistake' });
   });
 
-  it('ends a waiting, and takes what comes later', async () => {
+  it('ends the wait, and handles a later rejection', async () => {
     const controller = new AbortController();
     const { signal } = controller;
     let fail = (_error: Error): void => {};
@@ -66,7 +66,7 @@ describe('listening to a signal', () => {
     controller.abort(new Error('no more'));
     await expect(waiting).rejects.toThrow('no more');
     await expect(orAborted(late, signal)).rejects.toThrow('no more');
-    fail(new Error('nobody waits for this'));
+    fail(new Error('late rejection'));
     await expect(orAborted(Promise.resolve(1), new AbortController().signal)).resolves.toBe(1);
   });
 });

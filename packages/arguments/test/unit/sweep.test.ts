@@ -16,13 +16,13 @@ class Greeting {
 const module = { Greeting, anything: (value: unknown) => value };
 sweepBorders(module, {
   Greeting: { args: () => [{ name: 'you' }], methods: { say: { args: () => [] } } },
-  anything: 'it takes whatever there is',
+  anything: 'accepts any value',
 });
 
-it('a border where nobody looks is found', async () => {
+it('finds a function that does not validate its arguments', async () => {
   const shout = (options: { name: string }): string => options.name.toUpperCase();
   const faults = await faultsOf({ args: () => [{ name: 'you' }] }, shout);
-  expect(faults).toContain('0 has an unknown key: taken in silence');
+  expect(faults).toContain('0 has an unknown key: silently accepted');
   expect(faults).toContain("0 is null: TypeError: Cannot read properties of null (reading 'name')");
   expect(faults).toContain('0.name is 0: TypeError: options.name.toUpperCase is not a function');
 });
