@@ -1,8 +1,8 @@
-// Draws what moves when a fourth node joins three, for three placements: docs/fourth-node.svg, and
-// on the console the same in letters, as it stands in the README.
-// Run it with `node examples/fourth-node.mjs`, once the package is built.
+// Shows which keys move when a fourth node joins three, for three placements. Writes
+// docs/fourth-node.svg and prints the same picture as text. Run `node examples/fourth-node.mjs`
+// after building the package.
 import { writeFileSync } from 'node:fs';
-import { HashRing, Modulo, next, Slots } from '@ds/hashring';
+import { HashRing, Modulo, nextView, Slots } from '@ds/hashring';
 
 const COLUMNS = 24;
 const ROWS = 16;
@@ -11,9 +11,9 @@ const PANEL = COLUMNS * CELL + 24;
 const COLOURS = ['#3d5a80', '#b4436c', '#d98e04', '#0b6e4f'];
 const MEMBERS = { epoch: 1, nodes: ['a', 'b', 'c'] };
 
-/** Where each key lies after the fourth node has joined, and whether it has moved there. */
+/** Each key's owner after the fourth node has joined, and whether the key moved. */
 function keysAfter(before) {
-  const after = next(before, { epoch: 2, nodes: ['a', 'b', 'c', 'd'] });
+  const after = nextView(before, { epoch: 2, nodes: ['a', 'b', 'c', 'd'] });
   return Array.from({ length: COLUMNS * ROWS }, (_, i) => {
     const { node } = after.ownerOf(`user:${i}`);
     return { node, moved: before.ownerOf(`user:${i}`).node !== node };

@@ -1,15 +1,16 @@
 /**
- * Chooses a node for each request, by how earlier ones went.
+ * The base of the load balancers, which choose a node per request from the outcomes of earlier
+ * requests.
  *
- * A balancer answers `ownerOf` as a placement does, so a program changes from one to the other by
- * one line. `begin` does that too, and counts the request until it has ended.
+ * A balancer has `ownerOf`, like a placement, so the two are interchangeable. `begin` also counts
+ * the request as in flight until it ends.
  *
- * A node that fails is passed over: for one round of all nodes, for two rounds after the next
- * failure, and so on up to 64. Then a single request tries it. Without this a broken node, which
- * answers at once and never has requests outstanding, would look like an idle one. Time is counted
- * in requests; no clock is needed.
+ * Passive health checking: a failed node is skipped for one round of all nodes, then two rounds
+ * after the next failure, doubling up to 64. A single request then probes it. Otherwise a node that
+ * fails fast would have no outstanding requests and look idle. Backoff is counted in requests, so
+ * no clock is needed.
  *
- * Invariant: a node that is left out gets nothing, and the others keep their turns and their keys.
+ * Invariant: an excluded node receives no requests, and the others keep their order and keys.
  */
 import {
   argument,
@@ -26,7 +27,7 @@ import { type GivenNode, NODES, readNodes } from './nodes.ts';
 import type { IsOut, Owner } from './view.ts';
 
 export interface BalancerOptions {
-  /** Grows with every change; given by whoever decides on the nodes. */
+  /** Must increase with every change. Issued by the authority on membership. */
   readonly epoch: number;
   /** Names, or `{ id, weight }`, in any order. */
   readonly nodes: readonly GivenNode[];
@@ -34,51 +35,48 @@ export interface BalancerOptions {
 
 /** How a request ended. */
 export interface Outcome {
-  /**
-   * Whether the node is to blame: no connection, a timeout, an answer that says that it is
-   * overloaded.
-   */
+  /** Whether the node is at fault: a connection failure, a timeout or an overload response. */
   readonly failed?: boolean;
   readonly elapsedMs?: number;
 }
 
-/** A request under way. */
+/** A request in flight. */
 export interface Request extends Owner {
   /**
-   * Call it when the request has ended, well or not. An error counts as a failure, so `end` can be
-   * passed to `catch`. Further calls change nothing.
+   * Call when the request ends, successfully or not. An error counts as a failure, so `end` can be
+   * passed to `catch`. Later calls have no effect.
    */
   readonly end: (outcome?: Outcome | Error) => void;
 }
 
-/** What a balancer knows of a node. */
+/** A balancer's statistics for one node. */
 export interface Server {
   readonly node: string;
   readonly weight: number;
   readonly isLeftOut: boolean;
-  /** Requests that have begun and not ended. */
+  /** Requests in flight. */
   readonly outstanding: number;
   /** Failures since the last success. */
   readonly failures: number;
-  /** Decaying average of the response times; undefined before the first. */
+  /** Exponentially weighted moving average of the latency; undefined before the first sample. */
   readonly averageMs: number | undefined;
 }
 
 type Counts = { -readonly [Name in keyof Server]: Server[Name] } & {
   owner: Owner;
-  /** The number of the request that may try it again after a failure. */
-  restsUntil: number;
+  /** The request count at which the backoff after a failure ends. */
+  backoffUntil: number;
 };
 
-const MAX_REST_ROUNDS = 64;
-/** The weight of the newest response time in the average. */
+const MAX_BACKOFF_ROUNDS = 64;
+/** The weight of the newest latency sample in the moving average. */
 const NEWEST = 0.3;
 const OUTCOME: Fields<Outcome> = { failed: flag, elapsedMs: number(0) };
 const FIELDS: Fields<BalancerOptions> = { epoch: needed(wholeNumber(0)), nodes: NODES };
 
 export abstract class Balancer<Options extends BalancerOptions = BalancerOptions> {
   protected readonly options: Options;
-  /** By name, so that a node's number here is its number in a view. */
+  /** Sorted by id, so indexes match those of a view with the same nodes. */
   protected servers: readonly Counts[] = [];
   #requests = 0;
 
@@ -87,64 +85,61 @@ export abstract class Balancer<Options extends BalancerOptions = BalancerOptions
       ...FIELDS,
       ...fields,
     } as Fields<Options>);
-    this.#become(options);
+    this.#setMembers(options);
   }
 
   get epoch(): number {
     return this.servers[0]!.owner.epoch;
   }
 
-  /** The node for a request. Most balancers ignore the key. */
+  /** Chooses the node for a request. Most balancers ignore the key. */
   ownerOf(key?: Key): Owner {
     return this.#choose(key).owner;
   }
 
-  /** As `ownerOf`, and counts the request until it has ended. */
+  /** Like `ownerOf`, and counts the request as in flight until `end` is called. */
   begin(key?: Key): Request {
     const server = this.#choose(key);
     server.outstanding += 1;
-    let isUnderWay = true;
+    let isInFlight = true;
     const end = (outcome?: Outcome | Error): void => {
-      if (isUnderWay) server.outstanding -= 1;
-      const isFirst = isUnderWay;
-      isUnderWay = false;
-      // Not by `instanceof`: an error may come from another window, or be only like one.
+      if (isInFlight) server.outstanding -= 1;
+      const isFirst = isInFlight;
+      isInFlight = false;
+      // Checked structurally, because the error may come from another realm.
       const isError = (outcome as Error | undefined)?.message !== undefined;
       const known = isError ? { failed: true } : checkOptions('end', outcome as Outcome, OUTCOME);
-      if (isFirst) this.#learn(server, known);
+      if (isFirst) this.#record(server, known);
     };
     return { ...server.owner, end };
   }
 
-  /**
-   * Sends no more requests to a node, for example while it shuts down. With `false`, sends requests
-   * again.
-   */
+  /** Stops sending requests to a node, for example to drain it. Pass `false` to resume. */
   leaveOut(node: string, isLeftOut = true): void {
     const server = this.servers.find((each) => each.node === node);
     if (!server) throw new RangeError(`leaveOut: there is no node ${JSON.stringify(node)}`);
-    server.isLeftOut = argument('leaveOut: whether', isLeftOut, flag);
+    server.isLeftOut = argument('leaveOut: isLeftOut', isLeftOut, flag);
   }
 
-  /** Changes the nodes. Those that stay keep their counts. */
+  /** Changes the membership. Remaining nodes keep their statistics. */
   update(members: BalancerOptions): void {
     const { epoch } = checkOptions('update', members, FIELDS);
     if (epoch <= this.epoch) {
-      const message = `update: the epoch has to be above ${this.epoch}, got ${epoch}`;
+      const message = `update: the epoch must be above ${this.epoch}, got ${epoch}`;
       throw new HashringError('HASHRING_EPOCH', message);
     }
-    this.#become(members);
+    this.#setMembers(members);
   }
 
-  /** What is known of each node. */
+  /** Returns the statistics of each node. */
   status(): Server[] {
-    return this.servers.map(({ owner: _, restsUntil: __, ...server }) => server);
+    return this.servers.map(({ owner: _, backoffUntil: __, ...server }) => server);
   }
 
-  /** The number of a node that is not out, or -1. */
+  /** Returns the index of a node that is not excluded, or -1. */
   protected abstract choose(isOut: IsOut, key: Key | undefined): number;
 
-  /** The node that is not out and costs the least; equal ones take turns. */
+  /** Returns the non-excluded node with the lowest cost. Ties rotate. */
   protected cheapest(isOut: IsOut, costOf: (server: Server) => number): number {
     const { length } = this.servers;
     let [best, least] = [-1, Number.POSITIVE_INFINITY];
@@ -161,44 +156,45 @@ export abstract class Balancer<Options extends BalancerOptions = BalancerOptions
     this.#requests += 1;
     const isOut: IsOut = (node) =>
       this.servers[node]!.isLeftOut || this.servers[node]!.weight === 0;
-    const rests: IsOut = (node) => isOut(node) || this.servers[node]!.restsUntil > this.#requests;
-    let node = this.choose(rests, key);
-    // When all remaining nodes have failed, any of them is better than none.
+    const isBackingOff: IsOut = (node) =>
+      isOut(node) || this.servers[node]!.backoffUntil > this.#requests;
+    let node = this.choose(isBackingOff, key);
+    // If every remaining node is backing off, any of them is better than none.
     if (node < 0) node = this.choose(isOut, key);
     const server = this.servers[node];
     if (!server) throw new HashringError('HASHRING_NO_NODES', 'all nodes are left out');
-    // A single request tries a node that has failed. The others wait for its outcome.
-    if (server.failures > 0) this.#rest(server);
+    // This request probes the failed node. Other requests skip it until the outcome is known.
+    if (server.failures > 0) this.#backOff(server);
     return server;
   }
 
-  #learn(server: Counts, { failed = false, elapsedMs }: Outcome): void {
+  #record(server: Counts, { failed = false, elapsedMs }: Outcome): void {
     const before = server.averageMs ?? elapsedMs;
-    // Failures may be quick, so only a slower one counts for the average.
+    // A fast failure must not lower the average latency.
     if (elapsedMs !== undefined && !(failed && elapsedMs < before!)) {
       server.averageMs = before! + NEWEST * (elapsedMs - before!);
     }
     server.failures = failed ? server.failures + 1 : 0;
-    server.restsUntil = 0;
-    if (failed) this.#rest(server);
+    server.backoffUntil = 0;
+    if (failed) this.#backOff(server);
   }
 
-  #rest(server: Counts): void {
-    const rounds = Math.min(2 ** (server.failures - 1), MAX_REST_ROUNDS);
-    server.restsUntil = this.#requests + 1 + rounds * this.servers.length;
+  #backOff(server: Counts): void {
+    const rounds = Math.min(2 ** (server.failures - 1), MAX_BACKOFF_ROUNDS);
+    server.backoffUntil = this.#requests + 1 + rounds * this.servers.length;
   }
 
-  #become({ epoch, nodes }: BalancerOptions): void {
+  #setMembers({ epoch, nodes }: BalancerOptions): void {
     const known = new Map(this.servers.map((server) => [server.node, server]));
     this.servers = readNodes('nodes', nodes).map(({ id, weight }) => {
-      const fresh = { outstanding: 0, failures: 0, averageMs: undefined, restsUntil: 0 };
+      const fresh = { outstanding: 0, failures: 0, averageMs: undefined, backoffUntil: 0 };
       const server = known.get(id) ?? { ...fresh, node: id, isLeftOut: false };
       return Object.assign(server, { weight, owner: Object.freeze({ node: id, epoch }) });
     });
   }
 }
 
-/** How busy a node would be with one request more. */
+/** The node's load per unit of weight if it took one more request. */
 export function load({ outstanding, weight }: Server): number {
   return (outstanding + 1) / weight;
 }

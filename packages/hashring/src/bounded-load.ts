@@ -1,13 +1,14 @@
 /**
- * Consistent hashing with bounded loads: a key goes to its own node, unless that node has `factor`
- * times the mean number of requests under way already. Then it goes to the next one with room.
+ * Consistent hashing with bounded loads: a key goes to its owner, unless that node already has
+ * `factor` times the mean number of requests in flight. It then goes to the next node with
+ * capacity.
  *
- * So caches stay warm, and one hot key does not bring a node down. There is always room, because
- * not all nodes can be above the mean. The mean counts the request that is being placed, so no node
- * ever has more than `ceil(factor x mean)`.
+ * This keeps caches warm while a hot key cannot overload one node. Some node always has capacity,
+ * because not all can be above the mean. The mean includes the request being placed, so no node
+ * exceeds `ceil(factor x mean)`.
  *
- * `Rendezvous` says where a key belongs, since it takes weights of any size. It looks at every
- * node, which this class has to do anyway to count the requests.
+ * Owners come from `Rendezvous`, which supports arbitrary weights. Its O(nodes) lookup adds little,
+ * because summing the requests in flight is O(nodes) already.
  *
  * Source: V. Mirrokni, M. Thorup, M. Zadimoghaddam, "Consistent Hashing with Bounded Loads", 2018.
  */
@@ -19,7 +20,8 @@ import type { IsOut } from './view.ts';
 
 export interface BoundedLoadOptions extends BalancerOptions {
   /**
-   * How far above the mean a node may go, at least 1. Closer to 1 moves more keys. @default 1.25
+   * The load limit as a multiple of the mean, at least 1. Values near 1 divert more keys.
+   * @default 1.25
    */
   readonly factor?: number;
 }
@@ -43,7 +45,7 @@ export class BoundedLoad extends Balancer<BoundedLoadOptions> {
       if (!isOut(node)) weights += weight;
     });
     const { factor = 1.25 } = this.options;
-    // One more would be above ceil(factor x requests x weight / weights).
+    // Full: one more request would exceed ceil(factor x requests x weight / weights).
     const isFull: IsOut = (node) =>
       servers[node]!.outstanding * weights >= factor * requests * servers[node]!.weight;
     const position = this.#home.positionOf(key as Key);

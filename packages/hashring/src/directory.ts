@@ -1,7 +1,7 @@
 /**
- * A directory: a table gives some chosen keys their nodes; all other keys lie on a ring.
+ * Directory-based placement: a table pins chosen keys to nodes, and all other keys use a hash ring.
  *
- * For a tenant with a machine of its own, or a key that has to leave an overloaded node.
+ * Use it for a tenant with a dedicated machine, or to move a key off an overloaded node.
  */
 import { text } from '@ds/arguments';
 import type { Key } from './hash/key.ts';
@@ -12,13 +12,13 @@ import { type Points, pointsOf } from './points.ts';
 import { type IsOut, View, type ViewOptions } from './view.ts';
 
 export interface DirectoryOptions extends ViewOptions {
-  /** Keys and their nodes, as in `[['tenant/7', 'a']]`. @default [] */
+  /** Pinned keys and their nodes, as in `[['tenant/7', 'a']]`. @default [] */
   readonly owners?: readonly Owned<string>[];
-  /** Points on the ring of a node of weight 1. @default 160 */
+  /** Virtual nodes on the ring per unit of weight. @default 160 */
   readonly points?: number;
 }
 
-/** Without the option it would drop a byte order mark, and so find the entry of another key. */
+/** Without `ignoreBOM`, a key that starts with U+FEFF would match the entry of another key. */
 const decoder = /* @__PURE__ */ new TextDecoder('utf-8', { ignoreBOM: true });
 
 export class Directory extends View {
@@ -34,14 +34,14 @@ export class Directory extends View {
     const numberOf = numbering('Directory', this.nodes);
     this.#entries = new Map(owners.map(([key, id]) => [wellFormed(key), numberOf(id)]));
     if (this.#entries.size < owners.length) {
-      throw new RangeError('Directory: a key is among the owners twice');
+      throw new RangeError('Directory: owners must not contain a key twice');
     }
     this.#points = pointsOf(this);
   }
 
   /**
-   * The hash of a key in the low 32 bits; above them, for a key in the table, the number of its
-   * node plus 1.
+   * The key's hash in the low 32 bits. For a pinned key, the bits above hold its node's index plus
+   * 1.
    */
   positionOf(key: Key): number {
     const hash = murmur3(key, this.seed);
@@ -55,14 +55,14 @@ export class Directory extends View {
     return this.#points.locate(position >>> 0, isOut);
   }
 
-  /** Keys whose node is gone return to the ring. */
+  /** Keys pinned to a removed node return to the ring. */
   override carryOver(nodes: View['nodes']): Partial<DirectoryOptions> {
     const staying = new Set(nodes.filter(({ weight }) => weight > 0).map(({ id }) => id));
     return { owners: this.owners.filter(([, id]) => staying.has(id)) };
   }
 }
 
-/** Half of a surrogate pair is encoded as U+FFFD, so both have the same place. */
+/** A lone surrogate is encoded as U+FFFD, so both must map to the same entry. */
 function wellFormed(key: string): string {
   return key.replace(/\p{Surrogate}/gu, '\ufffd');
 }

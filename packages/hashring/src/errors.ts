@@ -1,7 +1,7 @@
-/** What can go wrong while a program runs, by code; the README has a heading for each. */
+/** Runtime error codes. See docs/errors.md. */
 export type HashringErrorCode = 'HASHRING_NO_NODES' | 'HASHRING_EPOCH';
 
-/** Match on `code`. A programmer's mistake is a `TypeError` or a `RangeError` instead. */
+/** Match on `code`. Programming mistakes throw `TypeError` or `RangeError` instead. */
 export class HashringError extends Error {
   override readonly name = 'HashringError';
   declare readonly code: HashringErrorCode;
@@ -11,7 +11,7 @@ export class HashringError extends Error {
     this.code = code;
   }
 
-  /** True for errors of any copy of this package: `require` loads another one than `import`. */
+  /** Also matches errors of the package's other module format (ESM or CommonJS). */
   static override [Symbol.hasInstance](value: unknown): value is HashringError {
     return /^HASHRING_/.test((value as HashringError | undefined)?.code as string);
   }

@@ -1,9 +1,10 @@
 /**
- * Consistent hashing with virtual nodes: each node has points on a circle, in proportion to its
+ * Consistent hashing with virtual nodes: each node has points on a ring in proportion to its
  * weight, and a key belongs to the first point at or after its hash.
  *
- * A node's points depend on its own name and weight alone, so others can come and go without moving
- * a key between nodes that stay. The shares spread around the mean by `sqrt((1 - 1/n) / points)`.
+ * A node's points depend only on its id and weight, so a membership change never moves a key
+ * between two remaining nodes. The relative standard deviation of the shares is `sqrt((1 - 1/n) /
+ * points)`.
  *
  * Source: D. Karger et al., "Consistent Hashing and Random Trees", STOC 1997.
  */
@@ -14,7 +15,7 @@ import { type Points, pointsOf } from './points.ts';
 import { type IsOut, View, type ViewOptions } from './view.ts';
 
 export interface HashRingOptions extends ViewOptions {
-  /** Points of a node of weight 1. More are fairer, and take longer to build. @default 160 */
+  /** Virtual nodes per unit of weight. More balance better and build slower. @default 160 */
   readonly points?: number;
 }
 

@@ -1,28 +1,28 @@
 /**
- * Jump consistent hashing: a few multiplications lead from a key to the number of its bucket.
+ * Jump consistent hashing: computes a key's bucket number with a few multiplications.
  *
- * Takes almost no memory, and is exactly fair. Buckets are numbered, so `next` keeps each node at
- * its number. A node that leaves leaves an empty bucket; its keys are shared among all others, and
- * the next new node takes the bucket. Without `next` the numbers follow the names, and a name that
- * comes between two others moves keys of all after it.
+ * It needs almost no memory and balances exactly. Buckets are numbered, so derive views with
+ * `nextView`, which keeps each node's number. A removed node leaves an empty bucket, whose keys are
+ * spread over all other nodes until a new node takes it. A view built from a node list numbers the
+ * nodes by id, so inserting an id moves keys of all later nodes.
  *
  * Source: J. Lamping, E. Veach, "A Fast, Minimal Memory, Consistent Hash Algorithm", 2014.
  */
 import { kind } from '@ds/arguments';
-import { Draws } from './draws.ts';
 import type { Key } from './hash/key.ts';
 import { mix, murmur3 } from './hash/murmur3.ts';
 import { add, multiply } from './hash/uint64.ts';
+import { HrwScores } from './hrw-scores.ts';
 import { frozen, numbering, wholeShares } from './owners.ts';
 import { type IsOut, View, type ViewOptions } from './view.ts';
 
 export interface JumpOptions extends ViewOptions {
-  /** The node of each bucket; null for a hole. @default the nodes by name, each `weight` times */
+  /** The node of each bucket, or null if empty. @default the nodes by id, each `weight` times */
   readonly buckets?: readonly (string | null)[];
 }
 
 const BUCKETS = /* @__PURE__ */ kind<readonly (string | null)[]>(
-  'an array of names, or null for a hole',
+  'an array of node ids, with null for an empty bucket',
   (value) =>
     Array.isArray(value) &&
     value.length > 0 &&
@@ -32,7 +32,7 @@ const BUCKETS = /* @__PURE__ */ kind<readonly (string | null)[]>(
 export class Jump extends View {
   declare readonly buckets: readonly (string | null)[];
   readonly #buckets: Int32Array;
-  readonly #draws: Draws;
+  readonly #scores: HrwScores;
 
   constructor(options: JumpOptions) {
     super('Jump', options, { buckets: BUCKETS }, {});
@@ -40,7 +40,7 @@ export class Jump extends View {
     const numberOf = numbering('Jump', this.nodes);
     const number = (id: string | null): number => (id === null ? -1 : numberOf(id));
     this.#buckets = Int32Array.from(this.buckets, number);
-    this.#draws = new Draws(this.nodes, this.seed);
+    this.#scores = new HrwScores(this.nodes, this.seed);
   }
 
   positionOf(key: Key): number {
@@ -49,7 +49,7 @@ export class Jump extends View {
 
   locate(position: number, isOut?: IsOut): number {
     const node = this.#buckets[jump(position, mix(position), this.#buckets.length)]!;
-    return node < 0 || isOut?.(node) ? this.#draws.highest(position, isOut) : node;
+    return node < 0 || isOut?.(node) ? this.#scores.highest(position, isOut) : node;
   }
 
   override carryOver(nodes: View['nodes']): Partial<JumpOptions> {
@@ -71,7 +71,7 @@ export class Jump extends View {
 
 const key = new Uint32Array(2);
 
-/** The bucket, below `buckets`, of a key of 64 bits in two halves. */
+/** Returns the bucket, below `buckets`, of a 64-bit key given as two words. */
 export function jump(low: number, high: number, buckets: number): number {
   key[0] = low;
   key[1] = high;

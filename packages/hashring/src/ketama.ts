@@ -1,8 +1,8 @@
 /**
- * The ring that Memcached's clients share: MD5, 160 points a server, in proportion to the weights.
+ * The ketama ring of Memcached clients: MD5, with 160 points per server scaled by weight.
  *
- * For data that other clients write or read, too: a key has the same server here as there. This
- * includes their rounding, by which a change of one weight moves points of all servers. For new
+ * Use it for data shared with other clients: every key maps to the same server as there. That
+ * includes their rounding, under which changing one weight moves points of all servers. For new
  * data use `HashRing`.
  *
  * Source: R. Jones, libketama, 2007; B. Aker, libmemcached, 2007; spymemcached's KetamaNodeLocator.
@@ -25,12 +25,14 @@ const CLIENTS = [
 
 export interface KetamaOptions extends ViewOptions {
   /**
-   * Whose ring it is. `libmemcached`: the one with the behaviour `ketama_weighted`, which is
-   * `OPT_LIBKETAMA_COMPATIBLE` in PHP; a server is hashed without the port 11211.
-   * `libmemcached-ketama`: the one with the behaviour `ketama`, as in the examples of pylibmc.
-   * `memcached`: the package of npm, also without the port 11211. `hashring`, of npm, and
-   * `libketama`: a server is hashed by its name as it stands. `spymemcached`, of Java: likewise;
-   * Java writes `10.0.0.1:11211`, or `cache.example/10.0.0.1:11211` when it was given a host name.
+   * The client whose ring to reproduce.
+   * - `libmemcached`: the `ketama_weighted` behaviour (`OPT_LIBKETAMA_COMPATIBLE` in PHP). The port
+   *   11211 is omitted when hashing a server.
+   * - `libmemcached-ketama`: the `ketama` behaviour, as in pylibmc's examples.
+   * - `memcached`: the npm package, which also omits the port 11211.
+   * - `hashring` (npm) and `libketama`: the server name is hashed unchanged.
+   * - `spymemcached`: also unchanged. Java names a server `10.0.0.1:11211`, or
+   *   `cache.example/10.0.0.1:11211` if it was given a host name.
    * @default 'libmemcached'
    */
   readonly client?: (typeof CLIENTS)[number];
@@ -49,7 +51,7 @@ export class Ketama extends View {
       const { id } = nodes[node]!;
       return /^(lib)?memcached/.test(client) ? id.replace(/:11211$/, '') : id;
     };
-    // With this behaviour libmemcached looks at weights only when there is one above 1.
+    // With this behaviour, libmemcached ignores weights unless one is above 1.
     if (client === 'libmemcached-ketama' && nodes.every(({ weight }) => weight <= 1)) {
       const counts = nodes.map(({ weight }) => (weight > 0 ? 100 : 0));
       this.#points = new Points(counts, (node, i) => oneAtATime(`${nameOf(node)}-${i}`));
@@ -77,8 +79,8 @@ export class Ketama extends View {
 }
 
 /**
- * How many digests a server has: 40 of equals, else in proportion. Computed exactly as each client
- * does it, with its rounding errors; those in C use single precision.
+ * The number of digests of a server: 40 with equal weights, otherwise proportional. Reproduces each
+ * client's rounding errors; the C clients use single precision.
  */
 function digestsOf(client: string, weight: number, nodes: View['nodes']): number {
   const fround = (value: number): number => Math.fround(value);

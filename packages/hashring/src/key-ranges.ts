@@ -1,16 +1,16 @@
 /**
- * Key ranges: each node has the keys from one text up to the next, so neighbours lie together and
- * can be read in order.
+ * Range partitioning: each node owns contiguous key ranges, so adjacent keys can be scanned in
+ * order.
  *
- * Only the user knows where there are many keys: begin with one range, then split and merge. Keys
- * are compared by their UTF-8 bytes, as the stores of this repository do.
+ * Only the caller knows the key distribution: start with one range, then split and merge. Keys are
+ * compared by their UTF-8 bytes, as in the `@ds` stores.
  */
 import { argument, text } from '@ds/arguments';
 import { byteLength, bytesOf, compareBytes, type Key } from './hash/key.ts';
-import { next } from './next.ts';
 import { frozen, numbering, type Owned, pairs } from './owners.ts';
 import { Successors } from './successors.ts';
 import { type IsOut, View, type ViewOptions } from './view.ts';
+import { nextView } from './view-changes.ts';
 
 export interface KeyRangesOptions extends ViewOptions {
   /**
@@ -36,13 +36,13 @@ export class KeyRanges extends View {
       i === 0 ? start.length === 0 : compareBytes(start, this.#starts[i - 1]!) > 0,
     );
     if (!ascends || owners.length === 0) {
-      throw new RangeError("KeyRanges: owners have to begin with '' and to ascend");
+      throw new RangeError("KeyRanges: owners must begin with '' and ascend");
     }
     const numberOf = numbering('KeyRanges', this.nodes);
     this.#owners = owners.map(([, id]) => numberOf(id));
   }
 
-  /** The number of the range that a key lies in. */
+  /** The index of the range that contains `key`. */
   positionOf(key: Key): number {
     const bytes = bytesOf(key, 0);
     const length = byteLength;
@@ -64,21 +64,21 @@ export class KeyRanges extends View {
     return this.owners.map(([start]) => start);
   }
 
-  /** The next view, in which the keys from `at` on are a range of their own, and `node` has it. */
+  /** Returns the next view, with the range split at `at` and the upper part owned by `node`. */
   split(epoch: number, at: string, node: string = this.ownerOf(at).node): this {
-    const range = this.positionOf(argument('split: where', at, text));
+    const range = this.positionOf(argument('split: at', at, text));
     const isStart = Number(this.owners[range]![0] === at);
     const owners = this.owners.toSpliced(range + 1 - isStart, isStart, [at, node]);
-    return next(this as KeyRanges, { epoch, owners }) as this;
+    return nextView(this as KeyRanges, { epoch, owners }) as this;
   }
 
-  /** The next view, in which the range that begins with `at` belongs to the one before it. */
+  /** Returns the next view, with the range that starts at `at` merged into its predecessor. */
   merge(epoch: number, at: string): this {
     const owners = this.owners.filter(([start]) => start !== at);
     if (at === '' || owners.length === this.owners.length) {
-      throw new RangeError(`merge: no range but the first begins with ${JSON.stringify(at)}`);
+      throw new RangeError(`merge: no range other than the first starts at ${JSON.stringify(at)}`);
     }
-    return next(this as KeyRanges, { epoch, owners }) as this;
+    return nextView(this as KeyRanges, { epoch, owners }) as this;
   }
 
   override carryOver(nodes: View['nodes']): Partial<KeyRangesOptions> {

@@ -1,4 +1,4 @@
-/** The node with the fewest requests under way for its weight: for requests of unlike length. */
+/** Chooses the node with the fewest requests in flight per weight. Suits variable request costs. */
 import { Balancer, type BalancerOptions, load } from './balancer.ts';
 import type { IsOut } from './view.ts';
 

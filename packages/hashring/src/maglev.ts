@@ -1,12 +1,12 @@
 /**
- * Maglev hashing: the nodes take turns to fill a table, each in an order of its own; a look-up is
- * one read of it.
+ * Maglev hashing: nodes take turns filling a lookup table, each following its own permutation. A
+ * lookup is one table read.
  *
- * The fastest placement here, and exactly fair. A change of the nodes also moves some keys between
- * nodes that stay: few if the table has a thousand entries for each node.
+ * The fastest placement here, and exactly balanced. A membership change also moves some keys
+ * between remaining nodes; few if the table has a thousand entries per node.
  *
  * Source: D. Eisenbud et al., "Maglev: A Fast and Reliable Software Network Load Balancer", NSDI
- * 2016. The table's length is a power of two here, where every odd step visits all of it.
+ * 2016. Here the table size is a power of two, so any odd stride visits every entry.
  */
 import { kind } from '@ds/arguments';
 import type { Key } from './hash/key.ts';
@@ -67,7 +67,7 @@ function fill(nodes: View['nodes'], seed: number, size: number): Int32Array {
   const due = nodes.map(() => 0);
   for (let left = size; ; ) {
     for (let node = 0; node < nodes.length; node += 1) {
-      // A lighter node waits until its parts of a turn add up to a whole one.
+      // A lighter node accumulates fractional turns until it has a full one.
       due[node]! += nodes[node]!.weight / heaviest;
       if (due[node]! < 1) continue;
       due[node]! -= 1;

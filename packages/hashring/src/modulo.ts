@@ -1,6 +1,6 @@
 /**
- * The hash of a key modulo the number of nodes: for comparison, and for data that is already placed
- * like this. When a node comes or goes, nearly every key moves.
+ * Places a key by its hash modulo the node count: for comparison, and for data already placed this
+ * way. A membership change moves nearly every key.
  */
 import type { Key } from './hash/key.ts';
 import { murmur3 } from './hash/murmur3.ts';

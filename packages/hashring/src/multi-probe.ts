@@ -1,9 +1,9 @@
 /**
- * Consistent hashing with one point per node: a key is hashed several times, and belongs to the
- * point that comes soonest after any of its hashes.
+ * Multi-probe consistent hashing: one point per node. A key is hashed several times and belongs to
+ * the point that follows any of its hashes most closely.
  *
- * Takes memory for the nodes alone. The busiest node has 1 + e times the mean with 1 + 1/e probes.
- * Weights have to make whole points: with 0.5 or 1.5 set `points` to 2.
+ * Memory is O(nodes). With 1 + 1/e probes, the peak load is 1 + e times the mean. Each weight times
+ * `points` must be an integer: for weights such as 0.5 or 1.5, set `points` to 2.
  *
  * Source: B. Appleton, M. O'Reilly, "Multi-Probe Consistent Hashing", 2015.
  */
@@ -15,14 +15,14 @@ import { type Points, pointsOf } from './points.ts';
 import { type IsOut, View, type ViewOptions } from './view.ts';
 
 export interface MultiProbeOptions extends ViewOptions {
-  /** Hashes of a key. More are fairer, and take longer at each look-up. @default 21 */
+  /** Hashes per key. More balance better and slow down lookups. @default 21 */
   readonly probes?: number;
-  /** Points of a node of weight 1. @default 1 */
+  /** Points per unit of weight. @default 1 */
   readonly points?: number;
 }
 
 const PROBES = /* @__PURE__ */ kind<number>(
-  'a whole number from 1 to 1000',
+  'an integer from 1 to 1000',
   (value) => Number.isInteger(value) && (value as number) >= 1 && (value as number) <= 1_000,
   'number',
 );

@@ -1,28 +1,26 @@
-/** The nodes of a view: checked, sorted by name, and frozen. */
+/** The nodes of a view: validated, sorted by id, and frozen. */
 import { checkOptions, type Fields, type Kind, kind, type Needed, needed } from '@ds/arguments';
 import { HashringError } from './errors.ts';
 
 export interface Node {
   readonly id: string;
-  /**
-   * Its share of the keys, relative to the others; 0 for a node that is to have none. @default 1
-   */
+  /** The node's relative share of the keys; 0 for none. @default 1 */
   readonly weight: number;
-  /** Nodes of one zone may fail together: a rack, a data centre. @default a zone of its own */
+  /** The failure domain, such as a rack or data centre. @default a zone of its own */
   readonly zone?: string;
 }
 
 export type GivenNode = string | (Partial<Node> & { readonly id: string });
 
-/** Names are hashed as UTF-8, where halves of surrogate pairs would all be the same. */
+/** Ids are hashed as UTF-8, in which all lone surrogates would collide. */
 const NAME: Kind<string> = /* @__PURE__ */ kind(
-  'a string of whole characters, not empty',
+  'a non-empty, well-formed string',
   (value) => typeof value === 'string' && /^\P{Surrogate}+$/u.test(value),
   'string',
 );
-/** A share, or what multiplies it. */
+/** A weight, or a multiplier of weights. */
 export const WEIGHT: Kind<number> = /* @__PURE__ */ kind(
-  'a finite number from 0 on',
+  'a finite number of at least 0',
   (value) => Number.isFinite(value) && (value as number) >= 0,
   'number',
 );
@@ -45,7 +43,7 @@ export function readNodes(who: string, given: readonly GivenNode[]): readonly No
   const doubled = nodes.find(({ id }, i) => id === nodes[i + 1]?.id);
   if (doubled) throw new RangeError(`${who}: two nodes are '${doubled.id}'`);
   if (!nodes.some(({ weight }) => weight)) {
-    throw new HashringError('HASHRING_NO_NODES', `${who}: no node has a weight`);
+    throw new HashringError('HASHRING_NO_NODES', `${who}: no node has a weight above 0`);
   }
   return Object.freeze(nodes);
 }

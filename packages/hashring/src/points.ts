@@ -1,40 +1,39 @@
 /**
- * Points on a circle of 2^32 positions, each of a node. A position belongs to the first point at or
- * after it.
+ * The points of a ring of 2^32 positions. A position belongs to the first point at or after it.
  *
- * A table over the upper bits of a position says where to begin, so a search reads about two
- * points, however many there are. Cost: 10 to 12 bytes a point.
+ * An index over the high bits of a position gives the search's starting point, so a lookup reads
+ * about two points regardless of ring size. Cost: 10 to 12 bytes per point.
  */
 import { mix, murmur3 } from './hash/murmur3.ts';
 import type { IsOut, View } from './view.ts';
 
 /**
- * A point is its position times this, plus the number of its node: one exact number, which sorts.
- * So there are no more nodes than this, nor points.
+ * For sorting, a point is packed into one exact double: position times this value, plus the node's
+ * index. This bounds the number of nodes and points.
  */
 const MAX_POINTS = 2 ** 21;
 
 export class Points {
   /** Ascending. */
   declare readonly positions: Uint32Array;
-  /** The number of the node that has each point. */
+  /** The node index of each point. */
   declare readonly nodes: Uint32Array;
-  /** The index of the first point in each part of the circle, or after it. */
+  /** For each bucket of the ring, the index of the first point in or after it. */
   declare private readonly firsts: Uint32Array;
 
   /**
-   * @param shares how many points each node has, to be rounded
-   * @param pointOf the points of a node, asked for in the order of their index
+   * @param shares the number of points of each node, before rounding
+   * @param pointOf returns a node's points; called in index order
    */
   constructor(shares: readonly number[], pointOf: (node: number, index: number) => number) {
-    // Rounding a number of 5 or more changes it by at most a tenth. Smaller ones would get wrong
-    // shares.
+    // Rounding changes a count of 5 or more by at most 10%. Smaller fractional counts would distort
+    // the shares, so they are rejected.
     const total = shares.reduce(
       (sum, share) => sum + (share < 5 && Math.fround(share) % 1 ? Number.NaN : Math.round(share)),
       0,
     );
     if (!(total > 0 && total <= MAX_POINTS)) {
-      throw new RangeError(`a ring has 1 to ${MAX_POINTS} whole points: scale the weights`);
+      throw new RangeError(`a ring must have 1 to ${MAX_POINTS} whole points: scale the weights`);
     }
     const points = new Float64Array(total);
     let index = 0;
@@ -53,10 +52,7 @@ export class Points {
     });
   }
 
-  /**
-   * The index of the point that `position` belongs to, without the points of nodes that are
-   * `isOut`; or -1.
-   */
+  /** Returns the index of the point that owns `position`, skipping excluded nodes, or -1. */
   find(position: number, isOut?: IsOut): number {
     const { length } = this.positions;
     let index = this.firsts[position >>> Math.clz32(length)]!;
@@ -67,13 +63,13 @@ export class Points {
     return -1;
   }
 
-  /** The node that `position` belongs to, without the nodes that are `isOut`; or -1. */
+  /** Returns the node that owns `position`, skipping excluded nodes, or -1. */
   locate(position: number, isOut?: IsOut): number {
     return this.nodes[this.find(position, isOut)] ?? -1;
   }
 }
 
-/** Points that each node draws by its own name, and in proportion to its weight. */
+/** Derives each node's points from its id, in proportion to its weight. */
 export function pointsOf({ nodes, seed, points }: View & { readonly points: number }): Points {
   return new Points(
     nodes.map(({ weight }) => weight * points),

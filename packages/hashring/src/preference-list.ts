@@ -1,26 +1,25 @@
 /**
- * The nodes that are to hold a key, the first of which is its owner.
+ * Preference lists: the nodes that should hold a key's replicas, the owner first.
  *
- * The list uses all zones evenly, so that as few copies as possible are lost if one zone fails. A
- * node that comes or goes changes at most one place.
+ * A list spreads evenly over zones, so a zone failure loses as few replicas as possible. Adding or
+ * removing a node changes at most one entry.
  *
- * Who owns the key when the first node is gone? Without zones the second node, which has the data
- * already. With zones it may be another node in the zone of the first, which has the data only if
- * there are more copies than zones. `Slots` does the same as far as fair shares allow. `Maglev`,
- * `Modulo` and `Ketama` distribute the keys anew and promise neither. `holderOf` finds the data in
- * every case.
+ * When the owner is removed and there are no zones, the second node takes over and already has the
+ * data. With zones, the new owner may be another node of the same zone, which has the data only if
+ * there are more replicas than zones. `Slots` does the same as far as balance allows. `Maglev`,
+ * `Modulo` and `Ketama` redistribute keys and guarantee neither. `holderOf` finds the data in every
+ * case.
  *
- * Source: the preference lists of G. DeCandia et al., "Dynamo", SOSP 2007, with the zones of
- * Cassandra.
+ * Source: the preference lists of G. DeCandia et al., "Dynamo", SOSP 2007, with Cassandra's zones.
  */
 import { argument, type Kind, wholeNumber } from '@ds/arguments';
 import type { Key } from './hash/key.ts';
-import { VIEW } from './newer.ts';
 import type { IsOut, View } from './view.ts';
+import { VIEW } from './view.ts';
 
 const COUNT: Kind<number> = /* @__PURE__ */ wholeNumber(1);
 
-/** `count` different nodes, or all there are when there are fewer. */
+/** Returns `count` distinct nodes, or all nodes if there are fewer. */
 export function preferenceList(view: View, key: Key, count: number): string[] {
   argument('preferenceList: the view', view, VIEW);
   argument('preferenceList: the count', count, COUNT);
@@ -45,9 +44,9 @@ export function nodesAt(view: View, position: number, count: number): string[] {
 }
 
 interface Zones {
-  /** The zone of each node, by number; a node without a zone is one by itself. */
+  /** The zone index of each node. A node without a zone forms its own. */
   readonly zones: readonly number[];
-  /** How many nodes a list has when it takes at most 1, 2, ... of each zone. */
+  /** `reach[k]` is the longest possible list with at most `k` nodes per zone. */
   readonly reach: readonly number[];
 }
 

@@ -1,25 +1,25 @@
 /**
- * Rendezvous hashing: each node draws a number for the key, and the highest wins.
+ * Rendezvous (highest random weight) hashing: each node gets a score for the key, and the highest
+ * wins.
  *
- * Nothing to build and nothing to tune; shares are exact, weights of any size are. No key moves
- * between nodes that stay. Cost: a look-up asks every node, so take it for tens of nodes, not for
- * thousands.
+ * It needs no table or tuning, balances exactly and supports arbitrary weights. No key moves
+ * between remaining nodes. Cost: O(nodes) per lookup, so it suits tens of nodes, not thousands.
  *
  * Source: D. Thaler, C. Ravishankar, "Using Name-Based Mappings to Increase Hit Rates", 1998; with
  * weights: C. Schindelhauer, G. Schomaker, "Weighted Distributed Hash Tables", 2005.
  */
 
-import { Draws } from './draws.ts';
 import type { Key } from './hash/key.ts';
 import { murmur3 } from './hash/murmur3.ts';
+import { HrwScores } from './hrw-scores.ts';
 import { type IsOut, View, type ViewOptions } from './view.ts';
 
 export class Rendezvous extends View {
-  readonly #draws: Draws;
+  readonly #scores: HrwScores;
 
   constructor(options: ViewOptions) {
     super('Rendezvous', options, {}, {});
-    this.#draws = new Draws(this.nodes, this.seed);
+    this.#scores = new HrwScores(this.nodes, this.seed);
   }
 
   positionOf(key: Key): number {
@@ -27,6 +27,6 @@ export class Rendezvous extends View {
   }
 
   locate(position: number, isOut?: IsOut): number {
-    return this.#draws.highest(position, isOut);
+    return this.#scores.highest(position, isOut);
   }
 }

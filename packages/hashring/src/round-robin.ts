@@ -1,10 +1,9 @@
 /**
- * Each node in its turn, as often as its weight says, and spread evenly: with the weights 2 and 1
- * the order is a, b, a, and not a, a, b.
+ * Smooth weighted round robin: with weights 2 and 1 the order is a, b, a, not a, a, b.
  *
- * Turns go on when nodes come, go or change their weights. The credit of a node is limited to two
- * turns. With fixed weights it never gets there; but a node whose weight was much larger before
- * would otherwise get a long row of requests.
+ * The rotation continues across membership and weight changes. A node's credit is capped at two
+ * turns. Fixed weights never reach the cap; without it, a node whose weight was much larger before
+ * would receive a long burst.
  *
  * Source: the smooth weighted balancing of nginx (I. Sysoev and M. Dounin, 2012).
  */
@@ -13,8 +12,8 @@ import type { IsOut } from './view.ts';
 
 export class RoundRobin extends Balancer {
   /**
-   * The credit of each node: grows by its weight at each turn, and falls by the sum of all weights
-   * when the node is chosen.
+   * Each node's credit: grows by its weight on every choice, and drops by the total weight when the
+   * node is chosen.
    */
   readonly #credits = new WeakMap<Server, number>();
 
@@ -33,7 +32,7 @@ export class RoundRobin extends Balancer {
     let [chosen, most] = [-1, Number.NEGATIVE_INFINITY];
     this.servers.forEach((server, node) => {
       if (isOut(node)) return;
-      // All credits add up to 0, unless nodes have come or gone.
+      // Re-centre the credits, which sum to 0 unless the membership has changed.
       const before = (this.#credits.get(server) ?? 0) - saved / open;
       const credit = Math.max(-2 * total, Math.min(before, 2 * total)) + server.weight;
       this.#credits.set(server, credit);

@@ -1,24 +1,25 @@
 /**
- * Fixed partitions: a key has one of 16,384 slots for ever, and a table says which node has a slot.
+ * Fixed partitioning: each key permanently maps to one of 16,384 slots, and a table maps slots to
+ * nodes.
  *
- * Data moves by whole slots, which are known by number. A key's slot is the one of Redis Cluster:
- * the CRC16 of what stands between the first `{` and the next `}`, or of the whole key.
+ * Data moves in units of numbered slots. Slots match Redis Cluster: the CRC16 of the hash tag
+ * between the first `{` and the next `}`, or of the entire key.
  *
- * Each node has exactly its share by weight, and the next view moves as few slots as possible.
+ * Each node gets exactly its weighted share, and the next view moves as few slots as possible.
  */
 import { wholeNumber } from '@ds/arguments';
-import { Draws } from './draws.ts';
 import { crc16 } from './hash/crc16.ts';
 import type { Key } from './hash/key.ts';
+import { HrwScores } from './hrw-scores.ts';
 import { frozen, numbering, type Owned, pairs } from './owners.ts';
 import { type IsOut, View, type ViewOptions } from './view.ts';
 
 export interface SlotsOptions extends ViewOptions {
-  /** How many slots there are. @default 16_384 */
+  /** The number of slots. @default 16_384 */
   readonly slots?: number;
   /**
-   * The first slot of each range and its node, as in `[[0, 'a'], [8_192, 'b']]`. @default fair
-   * shares
+   * The first slot of each range and its node, as in `[[0, 'a'], [8_192, 'b']]`.
+   * @default shares by weight
    */
   readonly owners?: readonly Owned<number>[];
 }
@@ -26,26 +27,24 @@ export interface SlotsOptions extends ViewOptions {
 const FIELDS = { slots: wholeNumber(1, 65_536), owners: pairs(wholeNumber(0, 65_535)) };
 
 /**
- * Blocks of 16 neighbouring slots have the same successors. Without blocks, the text of a view
- * would grow to 150 kB as nodes come and go. With larger blocks, more slots would go to nodes that
- * have no copy.
+ * Blocks of 16 adjacent slots share their successors. Without blocks, membership changes would
+ * fragment the serialized view to 150 kB. With larger blocks, more slots would go to nodes that
+ * hold no replica.
  */
 const BLOCK_BITS = 4;
 
 export class Slots extends View {
   declare readonly slots: number;
   declare readonly owners: readonly Owned<number>[];
-  /** The number of the node that has each slot. */
+  /** The node index of each slot. */
   readonly #table: Int32Array;
-  /**
-   * Chooses who takes over a block: a different node for each block, so that all share the load.
-   */
-  readonly #draws: Draws;
+  /** Chooses a successor per block, so that a removed node's load spreads over all others. */
+  readonly #scores: HrwScores;
 
   constructor(options: SlotsOptions) {
     super('Slots', options, FIELDS, { slots: 16_384 });
     const { seed, slots } = this;
-    this.#draws = new Draws(this.nodes, seed);
+    this.#scores = new HrwScores(this.nodes, seed);
     this.owners = frozen(
       this.owners ?? this.carryOver(this.nodes, new Int32Array(slots).fill(-1)).owners,
     );
@@ -53,7 +52,7 @@ export class Slots extends View {
     const { owners } = this;
     const ascends = owners.every(([start], i) => start > (owners[i - 1]?.[0] ?? -1));
     if (owners[0]?.[0] !== 0 || !ascends || owners.at(-1)![0] >= slots) {
-      throw new RangeError(`Slots: owners have to begin with 0 and to ascend below ${slots}`);
+      throw new RangeError(`Slots: owners must begin with 0 and ascend below ${slots}`);
     }
     const numberOf = numbering('Slots', this.nodes);
     for (const [start, id] of owners) this.#table.fill(numberOf(id), start);
@@ -66,7 +65,7 @@ export class Slots extends View {
 
   locate(slot: number, isOut?: IsOut): number {
     const node = this.#table[slot]!;
-    return isOut?.(node) ? this.#draws.highest(slot >> BLOCK_BITS, isOut) : node;
+    return isOut?.(node) ? this.#scores.highest(slot >> BLOCK_BITS, isOut) : node;
   }
 
   override borders(): Iterable<number> {
@@ -81,11 +80,11 @@ export class Slots extends View {
     table: Int32Array = this.#table,
   ): Required<Pick<SlotsOptions, 'owners'>> {
     const numbers = new Map(nodes.map(({ id }, number) => [id, number]));
-    const draws = new Draws(nodes, this.seed);
+    const scores = new HrwScores(nodes, this.seed);
     const before = table.map((node) => numbers.get(this.nodes[node]?.id ?? '') ?? -1);
     let first = 0;
-    const after = shareOut(before, nodes, (slot, isFull) => {
-      if (table[slot]! >= 0) return draws.highest(slot >> BLOCK_BITS, isFull);
+    const after = rebalance(before, nodes, (slot, isFull) => {
+      if (table[slot]! >= 0) return scores.highest(slot >> BLOCK_BITS, isFull);
       while (isFull(first)) first += 1;
       return first;
     });
@@ -94,7 +93,7 @@ export class Slots extends View {
   }
 }
 
-/** Redis Cluster: keys with the same text between braces share a slot. */
+/** Redis Cluster hash tags: keys with the same text between braces share a slot. */
 function hashTag(key: Key): Key {
   const isText = typeof key === 'string';
   if (!isText && !(key instanceof Uint8Array)) return key;
@@ -105,12 +104,12 @@ function hashTag(key: Key): Key {
 }
 
 /**
- * Gives every node exactly its share by weight. A node keeps its slots as long as they fit into its
- * share.
- * @param table the number of the node that has each slot, or -1
- * @param heirOf who gets a slot that is free, among those that are not full
+ * Rebalances the slots so that every node has exactly its weighted share. A node keeps its slots up
+ * to its share.
+ * @param table the node index of each slot, or -1
+ * @param heirOf chooses the new owner of a free slot among the nodes that are not full
  */
-function shareOut(
+function rebalance(
   table: Int32Array,
   nodes: View['nodes'],
   heirOf: (slot: number, isFull: IsOut) => number,
@@ -120,7 +119,7 @@ function shareOut(
   const total = nodes.reduce((sum, { weight }) => sum + weight, 0);
   const exact = nodes.map(({ weight }) => (table.length * weight) / total);
   const shares = exact.map(Math.floor);
-  // The slots that remain after an even division stay with the nodes that have the most.
+  // The remainder of the division goes to the nodes with the largest surplus, to minimize moves.
   const spare = table.length - shares.reduce((sum, share) => sum + share, 0);
   const surplus = (node: number): number => held[node]! - shares[node]!;
   const uneven = [...shares.keys()].filter((node) => exact[node]! > shares[node]!);

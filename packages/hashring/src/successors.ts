@@ -1,6 +1,6 @@
 /**
- * Tells which node follows when the owner in a table is gone: the next on a circle of names. The
- * order of the other nodes stays the same, so no copy has to move.
+ * Chooses the successor of a removed range owner: the next node on a ring of hashed ids. The order
+ * of the other nodes is unchanged, so no replica has to move.
  */
 import { murmur3 } from './hash/murmur3.ts';
 import type { IsOut, View } from './view.ts';
@@ -16,7 +16,7 @@ export class Successors {
     this.#places = nodes.map(({ id }) => murmur3(id, seed));
   }
 
-  /** The node after `id`, which may be gone, among those that are not out; or -1. */
+  /** Returns the first non-excluded node after `id`, or -1. `id` need not be a member. */
   of(id: string, isOut?: IsOut): number {
     const from = murmur3(id, this.#seed);
     let [next, least] = [-1, 2 ** 32];

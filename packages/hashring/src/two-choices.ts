@@ -1,6 +1,6 @@
 /**
- * The less busy of two nodes drawn at random. Nearly as fair as comparing all nodes. And if there
- * are many clients, which know only their own requests, they do not all choose the same node.
+ * Power of two choices: picks the less loaded of two random nodes. It balances almost as well as
+ * comparing all nodes, and independent clients do not herd onto the same node.
  *
  * Source: M. Mitzenmacher, "The Power of Two Choices in Randomized Load Balancing", 2001.
  */

@@ -1,59 +1,53 @@
 /**
- * What every placement has in common: its nodes at one epoch, and which of them has a key.
+ * The base of all placements: the membership at one epoch, and the mapping from keys to nodes.
  *
- * A placement implements one method, {@link View.locate}: which node has this position if some
- * nodes are left out? Preference lists, plans and balancers need only this.
+ * A placement implements {@link View.locate}: the owner of a position with some nodes excluded.
+ * Preference lists, migration plans and balancers are built on that alone.
  *
- * Invariants: a view never changes; the place of a key depends on the nodes and the settings alone,
- * never on the epoch or on the order of the nodes.
+ * Invariants: a view is immutable. A key's owner depends only on the nodes and settings, never on
+ * the epoch or the order of the nodes.
  */
-import { checkOptions, kind as kindOf, type Needed, needed } from '@ds/arguments';
+import { checkOptions, type Kind, kind as kindOf, type Needed, needed } from '@ds/arguments';
 import { type Key, SEED } from './hash/key.ts';
 import { type GivenNode, NODES, type Node, readNodes } from './nodes.ts';
 
-/**
- * The node that has a key, and the epoch of the view that says so. The answer with the greater
- * epoch is newer.
- */
+/** A key's owner, and the epoch of the view that named it. A greater epoch is newer. */
 export interface Owner {
   readonly node: string;
   readonly epoch: number;
 }
 
 export interface ViewOptions {
-  /** Grows with every change; given by whoever decides on the nodes. */
+  /** Must increase with every change. Issued by the authority on membership. */
   readonly epoch: number;
   /** Names, or `{ id, weight, zone }`, in any order. */
   readonly nodes: readonly GivenNode[];
-  /**
-   * If outsiders do not know this number, they cannot choose keys that all belong to one node.
-   * @default 0
-   */
+  /** The hash seed. If it is secret, outsiders cannot predict a key's node. @default 0 */
   readonly seed?: number;
-  /** The name of the class. Options that come from another kind of view are refused by it. */
+  /** The class name. It rejects the serialized options of another kind of view. */
   readonly kind?: string;
 }
 
-/** Whether a node, by its number, is to be passed over. */
+/** Whether the node with this index is excluded. */
 export type IsOut = (node: number) => boolean;
 
 export const EPOCH: Needed<number> = /* @__PURE__ */ needed(
   /* @__PURE__ */ kindOf(
-    'a whole number from 0 on',
+    'an integer of at least 0',
     (value) => Number.isSafeInteger(value) && (value as number) >= 0,
     'number',
   ),
 );
 
 /**
- * Its own properties are its options. So `JSON.stringify(view)` can be sent or stored, and the
- * constructor of the same class makes an equal view of it.
+ * A view's own properties are its options, so `JSON.stringify(view)` can be sent or stored and
+ * passed to the same class's constructor.
  */
 export abstract class View implements ViewOptions {
   declare readonly kind: string;
   declare readonly seed: number;
   declare readonly epoch: number;
-  /** By name. A node's number is its place here. */
+  /** Sorted by id. A node's index is its position in this array. */
   declare readonly nodes: readonly Node[];
   readonly #owners: readonly Owner[];
 
@@ -75,22 +69,31 @@ export abstract class View implements ViewOptions {
     this.#owners = this.nodes.map(({ id }) => Object.freeze({ node: id, epoch: this.epoch }));
   }
 
-  /** The node that has `key`. */
+  /** Returns the owner of `key`. */
   ownerOf(key: Key): Owner {
     return this.#owners[this.locate(this.positionOf(key))]!;
   }
 
-  /** The position of a key: a number that alone determines its nodes. */
+  /** Returns the key's position: a number that fully determines its nodes. */
   abstract positionOf(key: Key): number;
 
-  /** @internal The node that has a position, without the nodes that are `isOut`; or -1. */
+  /**
+   * @internal Returns the index of the node that owns `position`, skipping excluded nodes, or -1.
+   */
   abstract locate(position: number, isOut?: IsOut): number;
 
   /**
-   * @internal The positions, or keys, at which the owner may change. Without this method: at any.
+   * @internal The positions or keys at which the owner may change. If absent, it may change at any.
    */
   borders?(): Iterable<number | string>;
 
-  /** @internal The parts of this view's table that the next view, with these nodes, takes over. */
+  /** @internal The table options that the next view, with these nodes, inherits. */
   carryOver?(nodes: readonly Node[]): object;
 }
+
+/** Validates that an argument is a view. */
+
+export const VIEW: Kind<View> = /* @__PURE__ */ kindOf(
+  'a view, such as a HashRing',
+  (value) => value instanceof View,
+);

@@ -1,4 +1,4 @@
-/** Every balancer, as its user makes it: what holds for all is tried on each. */
+/** A factory for every balancer, so that shared properties are tested on each. */
 import {
   type Balancer,
   type BalancerOptions,
@@ -9,7 +9,7 @@ import {
   TwoChoices,
 } from '../src/index.ts';
 
-/** A generator for the draws of `TwoChoices`: the same in each run. */
+/** A seeded random number generator for `TwoChoices`. */
 function drawFrom(seed: number): () => number {
   let state = seed;
   return () => {

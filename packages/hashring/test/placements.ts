@@ -1,4 +1,4 @@
-/** Every placement, as its user makes it: what holds for all is tried on each. */
+/** A factory for every placement, so that shared properties are tested on each. */
 import {
   Directory,
   HashRing,
@@ -16,7 +16,7 @@ import {
 
 export type Make = (options: ViewOptions) => View;
 
-/** No key moves between nodes that stay, whoever comes and goes. */
+/** The placements that never move a key between remaining nodes. */
 export const consistent: Readonly<Record<string, Make>> = {
   HashRing: (options) => new HashRing({ points: 40, ...options }),
   MultiProbe: (options) => new MultiProbe(options),

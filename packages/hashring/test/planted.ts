@@ -1,14 +1,14 @@
 /**
- * Placements and balancers with one mistake each, after what has gone wrong elsewhere. Laws that
- * see them from outside, as users do, have to notice; they hold for the right ones.
- * `npm run planted -- hashring` prints the table.
+ * Mutants: placements and balancers with one bug each, modelled on bugs in other libraries.
+ * Black-box properties must catch each mutant and hold for the original. `npm run planted --
+ * hashring` prints the table.
  */
 import {
   type Balancer,
   BoundedLoad,
   HashRing,
   LeastOutstanding,
-  next,
+  nextView,
   ownerSince,
   preferenceList,
   type Request,
@@ -17,7 +17,7 @@ import {
 } from '../src/index.ts';
 import { keys, type Make, names } from './placements.ts';
 
-/** Says what is wrong, if anything, for draws from this seed. */
+/** A property. Returns a description of the violation, if any. */
 type Law<Subject> = (subject: Subject, draw: (below: number) => number) => string | undefined;
 
 const keepsKeys: Law<Make> = (make, draw) => {
@@ -60,7 +60,7 @@ const staysBounded: Law<() => Balancer> = (make, draw) => {
   return undefined;
 };
 
-/** The server b is down, and says so at once. */
+/** Server b is down and fails fast. */
 const sparesTheBroken: Law<() => Balancer> = (make, draw) => {
   const balancer = make();
   const under: Request[] = [];
@@ -79,14 +79,14 @@ const knowsWhatIsStale: Law<typeof ownerSince> = (since, draw) => {
   const ring = new HashRing({ epoch: 1, nodes: names(3) });
   const key = keys[draw(keys.length)]!;
   const { node } = ring.ownerOf(key);
-  const away = next(ring, { epoch: 2, nodes: ring.nodes.filter(({ id }) => id !== node) });
-  const back = next(away, { epoch: 3, nodes: ring.nodes });
+  const away = nextView(ring, { epoch: 2, nodes: ring.nodes.filter(({ id }) => id !== node) });
+  const back = nextView(away, { epoch: 3, nodes: ring.nodes });
   return since([ring, away, back], key).epoch < 3 ? `${node} serves ${key} from before` : undefined;
 };
 
 interface Planted {
   readonly name: string;
-  /** Judges the right one, which has to pass, or the wrong one. */
+  /** Checks the property on the original or on the mutant. */
   readonly judge: (isWrong: boolean, draw: (below: number) => number) => string | undefined;
 }
 
@@ -97,7 +97,7 @@ function plant<Subject>(name: string, law: Law<Subject>, right: Subject, wrong: 
 const ring = (options: ViewOptions): View => new HashRing(options);
 const members = { epoch: 1, nodes: ['a', 'b', 'c', 'd'] };
 
-/** Nothing is told of how a request ended. */
+/** Ignores request outcomes. */
 class Deaf extends LeastOutstanding {
   override begin(): Request {
     const request = super.begin();
@@ -109,7 +109,7 @@ export const plantedBugs: readonly Planted[] = [
   plant('a node has fewer points the more nodes there are', keepsKeys, ring, (options) => {
     return new HashRing({ ...options, points: Math.ceil(800 / options.nodes.length) });
   }),
-  plant('the order in which nodes were told decides', heedsNoOrder, ring, (options) => {
+  plant('placement depends on the order of the nodes', heedsNoOrder, ring, (options) => {
     return new HashRing({ ...options, seed: options.nodes[0] === 'node-0' ? 1 : 2 });
   }),
   plant(
@@ -122,18 +122,18 @@ export const plantedBugs: readonly Planted[] = [
     },
   ),
   plant(
-    'a bounded load is held against twice the mean',
+    'the load bound is twice the mean',
     staysBounded,
     () => new BoundedLoad(members),
     () => new BoundedLoad({ ...members, factor: 2.5 }),
   ),
   plant(
-    'a failure counts as a quick answer',
+    'a failure counts as a fast response',
     sparesTheBroken,
     () => new LeastOutstanding(members),
     () => new Deaf(members),
   ),
-  plant('the views in between are not asked', knowsWhatIsStale, ownerSince, (views, key) => {
+  plant('intermediate views are ignored', knowsWhatIsStale, ownerSince, (views, key) => {
     return ownerSince([views[0]!, views.at(-1)!], key);
   }),
 ];
@@ -153,7 +153,7 @@ export interface Caught {
   readonly message?: string | undefined;
 }
 
-/** Runs seed after seed until one notices the bug; throws when the right one fails. */
+/** Runs seeds until one catches the bug. Throws if the original fails. */
 export function hunt(
   { name, judge }: Planted,
   { firstSeed, seeds, signal }: PlantedOptions,

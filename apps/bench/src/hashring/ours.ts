@@ -1,5 +1,5 @@
 /** The placements of this repository. */
-import { HashRing, Maglev, next, type View } from '@ds/hashring';
+import { HashRing, Maglev, nextView, type View } from '@ds/hashring';
 import { ownVersion } from '../contender.ts';
 import { build, change, lookUp, type Placement, run } from './load.ts';
 
@@ -7,7 +7,7 @@ function placement(make: Placement<View>['make']): Placement<View> {
   return {
     make,
     find: (view, key) => view.ownerOf(key).node,
-    remove: (view, _, nodes) => next(view, { epoch: view.epoch + 1, nodes }),
+    remove: (view, _, nodes) => nextView(view, { epoch: view.epoch + 1, nodes }),
   };
 }
 

@@ -1,13 +1,12 @@
-/** CRC-16 with the polynomial 0x1021 from 0 (XMODEM), by which Redis Cluster finds a key's slot. */
+/** CRC-16/XMODEM (polynomial 0x1021, initial value 0), which Redis Cluster uses for key slots. */
 import { byteLength, bytesOf, type Key } from './key.ts';
 
-/** The published one has the seed 0. */
+/** Seed 0 gives the standard checksum. */
 export function crc16(key: Key, seed = 0): number {
   const bytes = bytesOf(key, seed);
   let crc = seed & 0xffff;
   for (let i = 0; i < byteLength; i += 1) {
-    // Does eight steps of the division at once, which works because the polynomial has few bits,
-    // far apart.
+    // Performs eight division steps per iteration, which works because the polynomial is sparse.
     let top = (crc >> 8) ^ bytes[i]!;
     top ^= top >> 4;
     crc = ((crc << 8) ^ (top << 12) ^ (top << 5) ^ top) & 0xffff;

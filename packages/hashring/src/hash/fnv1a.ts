@@ -1,8 +1,8 @@
-/** FNV-1a by G. Fowler, L. C. Noll and K.-P. Vo: tiny, and quick for short keys. */
+/** FNV-1a by G. Fowler, L. C. Noll and K.-P. Vo: tiny, and fast for short keys. */
 import { byteLength, bytesOf, type Key } from './key.ts';
 import { multiply, toBigInt } from './uint64.ts';
 
-/** The published hash has the seed 0; another is mixed into where it begins. */
+/** Seed 0 gives the standard hash. Another seed is XORed into the offset basis. */
 export function fnv1a(key: Key, seed = 0): number {
   const bytes = bytesOf(key, seed);
   let hash = 0x811c9dc5 ^ seed;
@@ -12,7 +12,7 @@ export function fnv1a(key: Key, seed = 0): number {
 
 const state = new Uint32Array(2);
 
-/** As {@link fnv1a64}, in two halves, low and high, which the next call overwrites. */
+/** {@link fnv1a64} as `[low, high]` words, in a shared array that the next call overwrites. */
 export function fnv1a64Halves(key: Key, seed = 0): Uint32Array {
   const bytes = bytesOf(key, seed);
   state[0] = 0x84222325 ^ seed;

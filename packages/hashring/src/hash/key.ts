@@ -1,8 +1,8 @@
 /**
- * Keys as bytes, without an allocation for bytes and for ASCII of usual length.
+ * Converts keys to bytes, without allocating for byte keys or strings of typical length.
  *
- * A string counts as its UTF-8 bytes, so a string and its bytes have one place. Half of a surrogate
- * pair becomes U+FFFD, as `TextEncoder` does it.
+ * A string is hashed as its UTF-8 bytes, so both forms have the same owner. A lone surrogate
+ * becomes U+FFFD, as in `TextEncoder`.
  */
 import { argument, type Kind, kind } from '@ds/arguments';
 
@@ -13,21 +13,21 @@ const KEY: Kind<Key> = /* @__PURE__ */ kind(
   (value) => value instanceof Uint8Array,
 );
 export const SEED: Kind<number> = /* @__PURE__ */ kind(
-  'a whole number below 2**32',
+  'an integer below 2**32',
   (value) => Number.isSafeInteger(value) && (value as number) >>> 0 === value,
   'number',
 );
 
 const encoder = /* @__PURE__ */ new TextEncoder();
-/** Room for strings of up to 1,024 units; longer ones get some of their own. */
+/** Scratch buffer for strings of up to 1,024 code units. Longer strings allocate. */
 const usual = /* @__PURE__ */ new Uint8Array(3_072);
 
-/** How many bytes of what {@link bytesOf} returned last belong to the key. */
+/** The length of the key in the buffer that {@link bytesOf} last returned. */
 export let byteLength = 0;
 
 /**
- * Returns a buffer whose first {@link byteLength} bytes are the key, until the next call.
- * @throws {TypeError} for anything but a key, {RangeError} for a seed out of range
+ * Returns a buffer whose first {@link byteLength} bytes are the key, valid until the next call.
+ * @throws {TypeError} for an invalid key, {RangeError} for a seed out of range
  */
 export function bytesOf(key: Key, seed: number): Uint8Array {
   argument('the seed', seed, SEED);
@@ -36,7 +36,7 @@ export function bytesOf(key: Key, seed: number): Uint8Array {
     return key;
   }
   if (key.length > 1_024) return bytesOf(encoder.encode(key), seed);
-  // Most keys are ASCII, for which calling the encoder would take longer than all the rest.
+  // ASCII fast path: calling the encoder would cost more than the rest of a lookup.
   for (let i = 0; i < key.length; i += 1) {
     const unit = key.charCodeAt(i);
     if (unit > 0x7f) {
@@ -49,7 +49,7 @@ export function bytesOf(key: Key, seed: number): Uint8Array {
   return usual;
 }
 
-/** Less than 0 when the first `length` bytes of `a` come before `b`. */
+/** Compares the first `length` bytes of `a` with `b`. Negative if `a` sorts first. */
 export function compareBytes(a: Uint8Array, b: Uint8Array, length: number = a.length): number {
   const shorter = Math.min(length, b.length);
   for (let i = 0; i < shorter; i += 1) if (a[i] !== b[i]) return a[i]! - b[i]!;

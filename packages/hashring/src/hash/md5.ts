@@ -1,7 +1,4 @@
-/**
- * MD5 (RFC 1321), for what Memcached's clients have agreed on, and for nothing else: it is slow,
- * and long broken.
- */
+/** MD5 (RFC 1321), only for compatibility with Memcached clients. It is slow and insecure. */
 import { byteLength, bytesOf, type Key } from './key.ts';
 
 const SHIFTS = [7, 12, 17, 22, 5, 9, 14, 20, 4, 11, 16, 23, 6, 10, 15, 21] as const;
@@ -10,7 +7,7 @@ const SINES: Int32Array = /* @__PURE__ */ Int32Array.from(
   (_, i) => Math.abs(Math.sin(i + 1)) * 2 ** 32,
 );
 
-/** Four words, of which the first holds the first four bytes, the least significant one first. */
+/** Returns the digest as four little-endian 32-bit words. */
 export function md5(key: Key): Uint32Array {
   const bytes = bytesOf(key, 0);
   const length = byteLength;

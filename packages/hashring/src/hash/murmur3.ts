@@ -1,9 +1,9 @@
 /**
- * MurmurHash3, the 32-bit variant for x86, by Austin Appleby (public domain, 2011). All placements
- * here use it: of the hashes that spread well, it is the fastest in JavaScript.
+ * MurmurHash3 x86_32, by Austin Appleby (public domain, 2011). The placements use it because it is
+ * the fastest well-distributed hash in JavaScript.
  *
- * There are keys that collide under every seed (J.-P. Aumasson, D. J. Bernstein, 2012): a seed
- * hides the place of a key, but does not help against somebody who knows such keys.
+ * Seed-independent collisions are known (J.-P. Aumasson, D. J. Bernstein, 2012). A secret seed
+ * hides a key's owner, but does not stop an attacker who uses such keys.
  */
 import { byteLength, bytesOf, type Key } from './key.ts';
 
@@ -28,7 +28,7 @@ function scramble(word: number): number {
   return Math.imul((product << 15) | (product >>> 17), 0x1b873593);
 }
 
-/** The finalizer: a bijection of 32-bit numbers in which each bit depends on all. */
+/** The finalizer: a bijection on 32-bit integers with full avalanche. */
 export function mix(hash: number): number {
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);

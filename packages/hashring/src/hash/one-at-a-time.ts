@@ -1,4 +1,4 @@
-/** The one-at-a-time hash of Bob Jenkins, as libmemcached has it: with bytes that have a sign. */
+/** Bob Jenkins's one-at-a-time hash, with signed bytes as in libmemcached. */
 import { byteLength, bytesOf, type Key } from './key.ts';
 
 export function oneAtATime(key: Key): number {

@@ -1,10 +1,10 @@
 /**
- * Arithmetic modulo 2^64 without bigints, which would allocate at every step.
+ * Arithmetic modulo 2^64 without bigints, which would allocate on every operation.
  *
- * A number lies in two neighbouring elements of a `Uint32Array`: the low half, then the high one.
+ * A number occupies two adjacent elements of a `Uint32Array`: the low word, then the high word.
  */
 
-/** Multiplies the number at `at` by another. */
+/** Multiplies the number at index `at` in place. */
 export function multiply(numbers: Uint32Array, at: number, low: number, high: number): void {
   const [ownLow, ownHigh] = [numbers[at]!, numbers[at + 1]!];
   const [a, b, c, d] = [ownLow & 0xffff, ownLow >>> 16, low & 0xffff, low >>> 16];

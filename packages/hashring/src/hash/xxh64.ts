@@ -2,14 +2,14 @@
 import { byteLength, bytesOf, type Key } from './key.ts';
 import { add, multiply, rotate, toBigInt } from './uint64.ts';
 
-/** Each prime as its low and its high half. */
+/** Each prime as `[low, high]` words. */
 const PRIME1 = [0x85ebca87, 0x9e3779b1] as const;
 const PRIME2 = [0x27d4eb4f, 0xc2b2ae3d] as const;
 const PRIME3 = [0x9e3779f9, 0x165667b1] as const;
 const PRIME4 = [0xc2b2ae63, 0x85ebca77] as const;
 const PRIME5 = [0x165667c5, 0x27d4eb2f] as const;
 
-/** Places in `state`: the hash, a lane that is being worked on, and the four lanes. */
+/** Offsets in `state`: the hash, a scratch lane, and the four accumulators. */
 const HASH = 0;
 const LANE = 2;
 const LANES = [4, 6, 8, 10] as const;
@@ -19,7 +19,7 @@ export function xxh64(key: Key, seed = 0): bigint {
   return toBigInt(xxh64Halves(key, seed), HASH);
 }
 
-/** As {@link xxh64}, in two halves, low and high, which the next call overwrites. */
+/** {@link xxh64} as `[low, high]` words, in a shared array that the next call overwrites. */
 export function xxh64Halves(key: Key, seed = 0): Uint32Array {
   const bytes = bytesOf(key, seed);
   const length = byteLength;
@@ -69,7 +69,7 @@ function hashStripes(bytes: Uint8Array, end: number, seed: number): void {
   add(state, first, ...PRIME1);
   add(state, first, ...PRIME2);
   add(state, second, ...PRIME2);
-  // Minus the first prime: its complement, and one.
+  // Subtracts the first prime by adding its two's complement.
   add(state, last, ~PRIME1[0] >>> 0, ~PRIME1[1] >>> 0);
   add(state, last, 1, 0);
   for (let at = 0; at < end; at += 32) {
@@ -91,7 +91,7 @@ function hashStripes(bytes: Uint8Array, end: number, seed: number): void {
   }
 }
 
-/** Takes eight bytes into a lane. */
+/** Mixes eight input bytes into an accumulator. */
 function round(lane: number, bytes: Uint8Array, at: number): void {
   const [low, high] = [state[lane]!, state[lane + 1]!];
   set(lane, wordAt(bytes, at), wordAt(bytes, at + 4));

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { type Balancer, LeastResponseTime, type Request, RoundRobin } from '../../src/index.ts';
 import { balancers } from '../balancers.ts';
 
-/** The requests of each node, of which `concurrent` are always under way. */
+/** Counts each node's requests, with `concurrent` always in flight. */
 function share(
   balancer: Balancer,
   requests: number,
@@ -28,7 +28,7 @@ const even = { epoch: 1, nodes: ['a', 'b'] };
 const uneven = { epoch: 2, nodes: ['a', { id: 'b', weight: 3 }] };
 
 describe.each(Object.entries(balancers))('%s', (_, make) => {
-  it('heeds weights, also new ones of nodes that stay', () => {
+  it('honours weights, including changed ones', () => {
     for (const balancer of [make(uneven), make(even)]) {
       if (balancer.epoch === 1) balancer.update(uneven);
       const { a, b } = share(balancer, 4_000, 40);
@@ -54,7 +54,7 @@ describe.each(Object.entries(balancers))('%s', (_, make) => {
     expect(b! / a!).toBeLessThan(2.3);
   });
 
-  it('an error handed to `end` is a failure, and a wrong argument ends the request', () => {
+  it('an error passed to `end` is a failure, and an invalid argument still ends the request', () => {
     const balancer = make({ epoch: 1, nodes: ['a'] });
     const refused = Object.assign(new Error('refused'), { errno: -111 });
     balancer.begin('key').end(refused);
@@ -67,7 +67,7 @@ describe.each(Object.entries(balancers))('%s', (_, make) => {
 });
 
 describe('round robin', () => {
-  it('begins no long row when a heavy node becomes light, or is left out', () => {
+  it('sends no burst when a heavy node becomes light or is left out', () => {
     const heavy = ['a', 'b'].map((id) => ({ id, weight: 100 }));
     const lightened = new RoundRobin({ epoch: 1, nodes: heavy });
     lightened.begin();
@@ -83,8 +83,8 @@ describe('round robin', () => {
   });
 });
 
-describe('the least to do', () => {
-  it('of two nodes drawn at random the less busy one is taken', () => {
+describe('least outstanding', () => {
+  it('two choices picks the less loaded of two random nodes', () => {
     const balancer = balancers.TwoChoices!({ epoch: 1, nodes: ['a', 'b', 'c', 'd'] });
     for (let i = 0; i < 400; i += 1) balancer.begin();
     for (const { outstanding } of balancer.status()) {
@@ -116,7 +116,7 @@ describe('least response time', () => {
     expect(Math.abs(c! - 100)).toBeLessThan(20);
   });
 
-  it('one that answers within a clock tick does not get all', () => {
+  it('a node that responds within a clock tick does not get every request', () => {
     const balancer = new LeastResponseTime({ epoch: 1, nodes });
     share(balancer, 30, 1, (node) => (node === 'a' ? 0 : 1));
     const { a } = share(balancer, 1_000, 1_000);

@@ -21,7 +21,7 @@ describe.each(Object.entries(balancers))('%s', (_, make) => {
   });
 
   // valyala/fasthttp#865: quick failures made a broken server look idle.
-  it('a node that fails at once gets few requests, and its share again once it is well', () => {
+  it('a node that fails fast gets few requests, and its share again after it recovers', () => {
     const balancer = make({ epoch: 1, nodes });
     const under: Request[] = [];
     const run = (count: number, isBroken: boolean): number => {
@@ -41,7 +41,7 @@ describe.each(Object.entries(balancers))('%s', (_, make) => {
     expect(run(4_000, false)).toBeGreaterThan(0.15);
   });
 
-  it('goes on with other nodes, and forgets those that are gone', () => {
+  it('continues after a membership change, and drops removed nodes', () => {
     const balancer = make({ epoch: 1, nodes });
     const request = balancer.begin('x');
     balancer.update({ epoch: 2, nodes: ['e', request.node] });
@@ -73,7 +73,7 @@ describe('round robin', () => {
 });
 
 // haproxy/haproxy#1282: each reload began with the first server again, and it got most requests.
-it('a new list of nodes does not begin the round anew', () => {
+it('a membership update does not restart the rotation', () => {
   const balancer = new RoundRobin({ epoch: 0, nodes });
   const counts = new Map<string, number>();
   for (let epoch = 1; epoch <= 100; epoch += 1) {
@@ -110,7 +110,7 @@ describe('a bounded load', () => {
     );
   });
 
-  it('leaves a key with its node while there is room', () => {
+  it('keeps a key on its owner while that has capacity', () => {
     const balancer = new BoundedLoad({ epoch: 1, nodes });
     const { node } = balancer.ownerOf('warm');
     for (let i = 0; i < 20; i += 1) {

@@ -1,10 +1,10 @@
-/** What moves when nodes come and go, over random histories of members. */
+/** Key movement over random histories of membership changes. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { HashRing, Jump, Maglev, next, Rendezvous, Slots, type View } from '../../src/index.ts';
+import { HashRing, Jump, Maglev, nextView, Rendezvous, Slots, type View } from '../../src/index.ts';
 import { consistent, keys, type Make, names, placements } from '../placements.ts';
 
-/** Sets of nodes that follow each other; each differs from the one before as it likes. */
+/** Sequences of arbitrary node sets. */
 const histories = fc.array(fc.uniqueArray(fc.integer({ min: 0, max: 9 }), { minLength: 1 }), {
   minLength: 2,
   maxLength: 6,
@@ -16,7 +16,7 @@ const nodesOf = (members: readonly number[]): { id: string; weight: number }[] =
 function follow(make: Make, history: readonly (readonly number[])[]): View[] {
   const views = [make({ epoch: 0, nodes: nodesOf(history[0]!) })];
   for (const [i, members] of history.slice(1).entries()) {
-    views.push(next(views[i]!, { epoch: i + 1, nodes: nodesOf(members) }));
+    views.push(nextView(views[i]!, { epoch: i + 1, nodes: nodesOf(members) }));
   }
   return views;
 }
@@ -42,8 +42,8 @@ describe('no key moves between nodes that stay', () => {
   });
 });
 
-describe('a key has one place', () => {
-  it.each(Object.entries(placements))('%s: in whatever order the nodes were told', (_, make) => {
+describe('placement is deterministic', () => {
+  it.each(Object.entries(placements))('%s: regardless of node order', (_, make) => {
     const nodes = nodesOf([0, 1, 2, 3, 4, 5]);
     fc.assert(
       fc.property(fc.shuffledSubarray(nodes, { minLength: 6 }), fc.nat(), (shuffled, epoch) => {
@@ -55,7 +55,7 @@ describe('a key has one place', () => {
     );
   });
 
-  it.each(Object.entries(placements))('%s: also in a view that was sent', (_, make) => {
+  it.each(Object.entries(placements))('%s: after serialization', (_, make) => {
     fc.assert(
       fc.property(histories, (history) => {
         const view = follow(make, history).at(-1)!;
@@ -67,15 +67,15 @@ describe('a key has one place', () => {
   });
 });
 
-describe('on average a newcomer takes its share, and no more moves', () => {
+describe('on average a new node takes its share, and no other keys move', () => {
   const many = Array.from({ length: 2_000 }, (_, i) => `key-${i}`);
-  /** Keys that moved from 10 to 11 nodes, over the eleventh that has to. */
+  /** The keys that move when 10 nodes become 11, relative to the minimum of one eleventh. */
   const movement = (make: Make, seeds: number): number => {
     let moved = 0;
     for (let i = 0; i < seeds; i += 1) {
       // Neighbouring seeds share points of a ring.
       const before = make({ epoch: 1, nodes: names(10), seed: 1_000 * i });
-      const after = next(before, { epoch: 2, nodes: names(11) });
+      const after = nextView(before, { epoch: 2, nodes: names(11) });
       for (const key of many) if (after.ownerOf(key).node !== before.ownerOf(key).node) moved += 1;
     }
     return (moved * 11) / (many.length * seeds);
@@ -97,7 +97,7 @@ describe('on average a newcomer takes its share, and no more moves', () => {
 });
 
 describe('slots', () => {
-  it('are shared out fairly, and as few as can be move', () => {
+  it('stay balanced, and as few as possible move', () => {
     fc.assert(
       fc.property(histories, (history) => {
         const views = follow(

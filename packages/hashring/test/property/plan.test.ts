@@ -1,10 +1,10 @@
-/** A plan that is carried out makes the data lie as the new view says. */
+/** Executing a migration plan places the data as the new view specifies. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type Move,
-  next,
-  plan,
+  nextView,
+  planMigration,
   preferenceList,
   type Region,
   Slots,
@@ -18,7 +18,7 @@ const members = fc.uniqueArray(
 );
 const copies = fc.integer({ min: 1, max: 3 });
 
-/** Who holds a key after the moves that it is part of, once everybody drops what is not theirs. */
+/** The holders of a key after its moves, once every node has dropped the data it does not own. */
 function carryOut(
   [before, after]: readonly [View, View],
   key: string,
@@ -38,7 +38,7 @@ function carryOut(
   );
 }
 
-it('regions that follow on each other move as one', () => {
+it('adjacent regions move as one', () => {
   const before = new Slots({ epoch: 1, nodes: ['a', 'b'], owners: [[0, 'a']] });
   const owners = [
     [0, 'a'],
@@ -46,7 +46,7 @@ it('regions that follow on each other move as one', () => {
     [200, 'a'],
     [16_000, 'b'],
   ] as const;
-  expect(plan(before, next(before, { epoch: 2, owners }))).toEqual([
+  expect(planMigration(before, nextView(before, { epoch: 2, owners }))).toEqual([
     { from: 'a', to: 'b', parts: [{ start: 100, end: 200 }, { start: 16_000 }] },
   ]);
 });
@@ -56,8 +56,8 @@ describe.each(Object.entries(placements))('%s', (name, make) => {
     fc.assert(
       fc.property(members, members, copies, (nodes, others, count) => {
         const before = make({ epoch: 1, nodes });
-        const after = next(before, { epoch: 2, nodes: others });
-        const moves = plan(before, after, { keys: keys.slice(0, 50), copies: count });
+        const after = nextView(before, { epoch: 2, nodes: others });
+        const moves = planMigration(before, after, { keys: keys.slice(0, 50), copies: count });
         for (const key of keys.slice(0, 50)) {
           carryOut(
             [before, after],
@@ -74,14 +74,16 @@ describe.each(Object.entries(placements))('%s', (name, make) => {
   it('by regions, for those that have them', () => {
     const view = make({ epoch: 1, nodes: ['a', 'b'] });
     if (!view.borders) {
-      expect(() => plan(view, next(view, { epoch: 2 }))).toThrow(`${name} and ${name}`);
+      expect(() => planMigration(view, nextView(view, { epoch: 2 }))).toThrow(
+        `${name} and ${name}`,
+      );
       return;
     }
     fc.assert(
       fc.property(members, members, copies, (nodes, others, count) => {
         const before = make({ epoch: 1, nodes });
-        const after = next(before, { epoch: 2, nodes: others });
-        const moves = plan(before, after, { copies: count });
+        const after = nextView(before, { epoch: 2, nodes: others });
+        const moves = planMigration(before, after, { copies: count });
         for (const key of keys.slice(0, 50)) {
           const place = name === 'KeyRanges' ? key : before.positionOf(key);
           const holds = ({ start, end }: Region): boolean =>

@@ -1,7 +1,7 @@
 /** Lists of the nodes that hold copies of a key. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { holderOf, next, preferenceList, Slots } from '../../src/index.ts';
+import { holderOf, nextView, preferenceList, Slots } from '../../src/index.ts';
 import { consistent, keys, names, placements } from '../placements.ts';
 
 const members = fc.uniqueArray(
@@ -41,14 +41,14 @@ describe.each(Object.entries(placements))('%s', (name, make) => {
     }
   });
 
-  it('changes in one place at most when a node goes, of a zone or none', () => {
+  it('changes at most one entry when a node is removed, with or without zones', () => {
     if (!(name in consistent)) return;
     fc.assert(
       fc.property(members, fc.integer({ min: 1, max: 4 }), fc.nat(), (nodes, count, pick) => {
         fc.pre(nodes.length > 1);
         const before = make({ epoch: 1, nodes });
         const gone = nodes[pick % nodes.length]!;
-        const after = next(before, { epoch: 2, nodes: nodes.filter((node) => node !== gone) });
+        const after = nextView(before, { epoch: 2, nodes: nodes.filter((node) => node !== gone) });
         for (const key of fewKeys) {
           const [old, now] = [before, after].map((view) => preferenceList(view, key, count));
           const lost = old!.filter((id) => !now!.includes(id));
@@ -73,7 +73,7 @@ describe('when the owner of a key is gone', () => {
           for (const key of fewKeys) {
             const held = preferenceList(before, key, copies);
             const staying = nodes.filter(({ id }) => id !== held[0]);
-            const after = next(before, { epoch: 2, nodes: staying });
+            const after = nextView(before, { epoch: 2, nodes: staying });
             expect(held).toContain(after.ownerOf(key).node);
           }
         }),
@@ -82,11 +82,11 @@ describe('when the owner of a key is gone', () => {
     },
   );
 
-  it.each(Object.entries(placements))('%s: whoever still has a copy is found', (_, make) => {
+  it.each(Object.entries(placements))('%s: a remaining replica is found', (_, make) => {
     fc.assert(
       fc.property(members, fc.integer({ min: 1, max: 4 }), members, (nodes, copies, others) => {
         const before = make({ epoch: 1, nodes });
-        const after = next(before, { epoch: 2, nodes: others });
+        const after = nextView(before, { epoch: 2, nodes: others });
         for (const key of fewKeys) {
           const left = preferenceList(before, key, copies).filter((id) =>
             others.some((other) => other.id === id),
@@ -107,12 +107,12 @@ it('slots of a node that is gone go to those with copies, as far as fair shares 
   const before = new Slots({ epoch: 1, nodes: names(9) });
   let bare = 0;
   for (const gone of names(9)) {
-    const after = next(before, { epoch: 2, nodes: names(9).filter((id) => id !== gone) });
+    const after = nextView(before, { epoch: 2, nodes: names(9).filter((id) => id !== gone) });
     const lost = keys.filter((key) => before.ownerOf(key).node === gone);
     bare += lost.filter(
       (key) => !preferenceList(before, key, 3).includes(after.ownerOf(key).node),
     ).length;
-    // Until there is another view, all others step in for it, not one alone.
+    // Until the next view, its load spreads over all other nodes.
     const heirs = new Set(lost.map((key) => preferenceList(before, key, 2)[1]));
     expect(heirs.size).toBeGreaterThan(5);
   }
@@ -125,7 +125,7 @@ describe('without zones the second node takes over from the first, and has the d
     for (const key of keys) {
       const [first, second] = preferenceList(before, key, 2);
       const nodes = before.nodes.filter(({ id }) => id !== first);
-      expect(next(before, { epoch: 2, nodes }).ownerOf(key).node).toBe(second);
+      expect(nextView(before, { epoch: 2, nodes }).ownerOf(key).node).toBe(second);
     }
   });
 });

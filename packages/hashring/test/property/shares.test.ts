@@ -1,11 +1,11 @@
-/** How evenly keys lie. */
+/** Balance of the key distribution. */
 import { describe, expect, it } from 'vitest';
 import { HashRing, Jump, Maglev, MultiProbe, Rendezvous, type View } from '../../src/index.ts';
 import { type Make, names } from '../placements.ts';
 
 const KEYS = 100_000;
 
-/** The keys of each node, over its fair share. */
+/** Each node's key count relative to its fair share. */
 function shares(view: View): number[] {
   const counts = new Map(view.nodes.map(({ id }) => [id, 0]));
   for (let i = 0; i < KEYS; i += 1) {
@@ -58,12 +58,12 @@ describe('weights are kept', () => {
     expect(a).toBeCloseTo(1, 4);
     expect(b * KEYS).toBeLessThan(5 * 1e6);
     expect(() => new HashRing({ epoch: 1, nodes: view.nodes })).toThrow(
-      'a ring has 1 to 2097152 whole points: scale the weights',
+      'a ring must have 1 to 2097152 whole points: scale the weights',
     );
   });
 });
 
-it('a ring keeps the proportions of weights, or refuses them', () => {
+it('a ring keeps the proportions of weights, or rejects them', () => {
   const ring = (...weights: number[]): HashRing =>
     new HashRing({ epoch: 1, nodes: weights.map((weight, i) => ({ id: `${i}`, weight })) });
   const probed = (points: number, ...weights: number[]): MultiProbe =>

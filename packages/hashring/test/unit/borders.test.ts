@@ -1,15 +1,15 @@
 import { type Border, sweepBorders } from '@ds/arguments/sweep';
 import * as hashring from '../../src/index.ts';
-import { HashRing, next } from '../../src/index.ts';
+import { HashRing, nextView } from '../../src/index.ts';
 
 const members = { epoch: 1, nodes: ['a', { id: 'b', weight: 2, zone: 'x' }, 'c'], seed: 7 };
 const servers = { epoch: 1, nodes: ['a', { id: 'b', weight: 2, zone: 'x' }, 'c'] };
 const views = (): HashRing[] => {
   const ring = new HashRing(members);
-  return [ring, next(ring, { epoch: 2, nodes: ['a', 'b'] })];
+  return [ring, nextView(ring, { epoch: 2, nodes: ['a', 'b'] })];
 };
 
-/** What every view offers, and what some do besides. */
+/** The methods common to all views. */
 const viewMethods = {
   ownerOf: { args: () => ['key'] },
   positionOf: { args: () => ['key'] },
@@ -62,12 +62,17 @@ sweepBorders(hashring, {
   LeastResponseTime: balancer(),
   TwoChoices: balancer({ random: () => 0.5 }),
   BoundedLoad: balancer({ factor: 1.5 }),
-  next: { args: () => [views()[0], { epoch: 2, nodes: ['a', { id: 'd', weight: 1 }], seed: 7 }] },
+  next: 'a deprecated alias',
+  nextView: {
+    args: () => [views()[0], { epoch: 2, nodes: ['a', { id: 'd', weight: 1 }], seed: 7 }],
+  },
   preferenceList: { args: () => [views()[0], 'key', 2] },
   holderOf: { args: () => [...views(), 'key', 2] },
-  newer: { args: views },
+  newer: 'a deprecated alias',
+  newerView: { args: views },
   ownerSince: { args: () => [views(), 'key'] },
-  plan: { args: () => [...views(), { copies: 2, keys: ['a', 'b'] }] },
+  plan: 'a deprecated alias',
+  planMigration: { args: () => [...views(), { copies: 2, keys: ['a', 'b'] }] },
   HashringError: 'made by this package alone',
   crc16: hash,
   fnv1a: hash,

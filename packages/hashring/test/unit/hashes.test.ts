@@ -1,4 +1,4 @@
-/** The hash functions beside what their authors, and two independent libraries, say. */
+/** Checks the hash functions against published vectors and two independent libraries. */
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { md5 } from '../../src/hash/md5.ts';
@@ -108,7 +108,7 @@ describe('keys', () => {
     }
   });
 
-  it('md5 is the one of everybody else, at every length around its blocks', () => {
+  it('md5 matches the reference at every length around a block boundary', () => {
     for (let length = 0; length < 200; length += 1) {
       const bytes = Uint8Array.from({ length }, (_, i) => 7 * i + length);
       const expected = createHash('md5').update(bytes).digest();
@@ -126,9 +126,9 @@ describe('keys', () => {
     }
   });
 
-  it('what is no key, and a seed that is none, are refused by a sentence', () => {
+  it('invalid keys and seeds are rejected', () => {
     for (const hash of Object.values(functions)) {
-      expect(() => hash(42 as never)).toThrow('the key has to be a string or a Uint8Array, got 42');
+      expect(() => hash(42 as never)).toThrow('the key must be a string or a Uint8Array, got 42');
       expect(() => hash('a', -1)).toThrow(RangeError);
     }
   });

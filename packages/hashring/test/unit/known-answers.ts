@@ -1,4 +1,6 @@
-/** Known answers lie outside the repository: skipped where absent, a failure when `CI=true`. */
+/**
+ * Known answers are stored outside the repository. If absent, tests skip, or fail with `CI=true`.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';

@@ -1,4 +1,4 @@
-/** Where other programs have put keys: a team that has data there finds it. */
+/** Placement matches other clients, so existing data is found. */
 import { describe, expect, it } from 'vitest';
 import { Ketama, Slots } from '../../src/index.ts';
 import { jump } from '../../src/jump.ts';
@@ -37,8 +37,8 @@ describe('ketama', () => {
     expect(ring.ownerOf('VDEAAAAA').node).toBe(ring.nodes[first]?.id);
   });
 
-  // What `memcached_server_by_key` of libmemcached 1.1.4 says of `ключ-0` to `ключ-59`, after
-  // `memcached_behavior_set` of KETAMA_WEIGHTED or of KETAMA.
+  // Results of `memcached_server_by_key` in libmemcached 1.1.4 for `ключ-0` to `ключ-59`, after
+  // `memcached_behavior_set` of KETAMA_WEIGHTED or KETAMA.
   it.each([
     ['libmemcached', 1, '203000003301333130210211002103320202332001211033202021022020'],
     ['libmemcached-ketama', 1, '221033313322031203022333112010200003030310232303333213000200'],

@@ -1,4 +1,4 @@
-/** What a browser has to load for one import, minified and packed. */
+/** The minified and compressed bundle size of single imports. */
 import { describe, expect, it } from 'vitest';
 // @boundaries-ignore how sizes are measured is decided once, at the root
 import { packedBytes } from '../../../../scripts/checks/packed-bytes.ts';
@@ -14,7 +14,7 @@ describe('alone in a bundle, compressed', () => {
     expect(bytes).toBeLessThanOrEqual(2_048);
   });
 
-  // The checks of what people hand in, and their sentences, are a third of each.
+  // Argument validation and its messages are a third of each.
   it.each([
     ['MultiProbe', 2_200],
     ['Directory', 2_500],

@@ -1,4 +1,4 @@
-/** Views of different epochs, and what people hand in. */
+/** Epochs and input validation. */
 import { describe, expect, it } from 'vitest';
 import {
   Directory,
@@ -8,10 +8,10 @@ import {
   KeyRanges,
   Maglev,
   MultiProbe,
-  newer,
-  next,
+  newerView,
+  nextView,
   ownerSince,
-  plan,
+  planMigration,
   Rendezvous,
   Slots,
   type View,
@@ -22,33 +22,33 @@ const ring = new HashRing({ epoch: 1, nodes: ['a', 'b', 'c'] });
 
 describe('epochs', () => {
   it('the newer view wins, and two different ones of an epoch are an error', () => {
-    const later = next(ring, { epoch: 5, nodes: ['a', 'b'] });
-    expect(newer(ring, later)).toBe(later);
-    expect(newer(later, ring)).toBe(later);
-    expect(newer(ring, new HashRing({ seed: 0, nodes: ['c', 'b', 'a'], epoch: 1 }))).toBe(ring);
+    const later = nextView(ring, { epoch: 5, nodes: ['a', 'b'] });
+    expect(newerView(ring, later)).toBe(later);
+    expect(newerView(later, ring)).toBe(later);
+    expect(newerView(ring, new HashRing({ seed: 0, nodes: ['c', 'b', 'a'], epoch: 1 }))).toBe(ring);
     for (const other of [
       new HashRing({ epoch: 1, nodes: ['a', 'b'] }),
       new HashRing({ epoch: 1, nodes: ['a', 'b', 'c'], points: 10 }),
       new Rendezvous({ epoch: 1, nodes: ['a', 'b', 'c'] }),
     ]) {
-      expect(() => newer(ring, other as HashRing)).toThrow(HashringError);
+      expect(() => newerView(ring, other as HashRing)).toThrow(HashringError);
     }
-    expect(() => next(ring, { epoch: 1, nodes: ['a'] })).toThrow('above 1, got 1');
+    expect(() => nextView(ring, { epoch: 1, nodes: ['a'] })).toThrow('above 1, got 1');
   });
 
   // facebook/mcrouter#202: a server came back and served what it had from before.
-  it('a node that comes back is told that what it has is stale', () => {
+  it('ownerSince reveals that a returning node has stale data', () => {
     const { node } = ring.ownerOf('user:42');
-    const away = next(ring, { epoch: 2, nodes: ring.nodes.filter(({ id }) => id !== node) });
-    const back = next(away, { epoch: 3, nodes: ring.nodes });
-    const still = next(back, { epoch: 4, nodes: [...ring.nodes, { id: 'z', weight: 0 }] });
+    const away = nextView(ring, { epoch: 2, nodes: ring.nodes.filter(({ id }) => id !== node) });
+    const back = nextView(away, { epoch: 3, nodes: ring.nodes });
+    const still = nextView(back, { epoch: 4, nodes: [...ring.nodes, { id: 'z', weight: 0 }] });
     expect(ownerSince([ring, away, back, still], 'user:42')).toEqual({ node, epoch: 3 });
     expect(ownerSince([ring], 'user:42')).toEqual({ node, epoch: 1 });
     expect(() => ownerSince([back, away], 'user:42')).toThrow('the newest last');
   });
 });
 
-describe('what people hand in', () => {
+describe('input validation', () => {
   it.each(Object.entries(placements))('%s: nodes and keys of every kind', (_, make) => {
     const refused = (nodes: unknown): string => {
       try {
@@ -62,16 +62,18 @@ describe('what people hand in', () => {
     expect(refused([{ id: 'a', weight: 0 }])).toMatch('no node has a weight');
     expect(refused(['a', 'b', 'a'])).toMatch(/RangeError: \w+: two nodes are 'a'/);
     for (const weight of [-1, Number.NaN, Number.POSITIVE_INFINITY, '2']) {
-      expect(refused([{ id: 'a', weight }])).toMatch('weight has to be a finite number from 0 on');
+      expect(refused([{ id: 'a', weight }])).toMatch(
+        'weight must be a finite number of at least 0',
+      );
     }
-    expect(refused('a,b')).toMatch('nodes has to be an array');
+    expect(refused('a,b')).toMatch('nodes must be an array');
     const view = make({ epoch: 1, nodes: ['a', 'b', { id: 'c', weight: 0 }] });
     for (const key of ['', 'x'.repeat(1_000_000), '\ud800', '\udc00\ud800', '\0', '__proto__']) {
       const { node } = view.ownerOf(key);
       expect(['a', 'b']).toContain(node);
       expect(view.ownerOf(new TextEncoder().encode(key)).node).toBe(node);
     }
-    expect(() => view.ownerOf(42 as never)).toThrow('the key has to be a string or a Uint8Array');
+    expect(() => view.ownerOf(42 as never)).toThrow('the key must be a string or a Uint8Array');
   });
 
   it.each(Object.entries(placements))('%s: a weight of a million, beside one of 1', (_, make) => {
@@ -83,19 +85,19 @@ describe('what people hand in', () => {
       expect(error).toBeInstanceOf(RangeError);
       return;
     }
-    const later = next(view, { epoch: 2, nodes: [...nodes, 'c'] });
+    const later = nextView(view, { epoch: 2, nodes: [...nodes, 'c'] });
     expect(keys.filter((key) => view.ownerOf(key).node !== 'a').length).toBeLessThan(3);
     expect(keys.filter((key) => later.ownerOf(key).node !== 'a').length).toBeLessThan(3);
   });
 
-  it('a ring without points is refused, as nobody would have its keys', () => {
+  it('a ring without points is rejected', () => {
     const members = { epoch: 1, nodes: ['a', 'b'], points: 0 };
     for (const Placement of [HashRing, MultiProbe, Directory]) {
-      expect(() => new Placement(members)).toThrow('a ring has 1 to 2097152 whole points');
+      expect(() => new Placement(members)).toThrow('a ring must have 1 to 2097152 whole points');
     }
   });
 
-  it('a point has its own position, and the next one what follows', () => {
+  it('a point owns its own position, and the next point owns the following one', () => {
     const borders = [...ring.borders()];
     const ownersAt = borders.map((position) => ring.locate(position));
     borders.forEach((position, i) => {
@@ -131,7 +133,7 @@ describe('what people hand in', () => {
 
   it('the view of one kind is not taken for another', () => {
     const sent = JSON.parse(JSON.stringify(new Rendezvous({ epoch: 1, nodes: ['a'] })));
-    expect(() => new HashRing(sent)).toThrow('kind has to be HashRing, got "Rendezvous"');
+    expect(() => new HashRing(sent)).toThrow('kind must be HashRing, got "Rendezvous"');
   });
 });
 
@@ -152,7 +154,7 @@ describe('tables', () => {
     // In UTF-16 this one would come after the emoji.
     expect(three.ownerOf('\uffee').node).toBe('b');
     expect(three.merge(5, 'm').owners.length).toBe(3);
-    expect(plan(one, two)).toEqual([{ from: 'a', to: 'b', parts: [{ start: 'm' }] }]);
+    expect(planMigration(one, two)).toEqual([{ from: 'a', to: 'b', parts: [{ start: 'm' }] }]);
     expect(() => two.merge(3, 'x')).toThrow('no range');
     expect(() => new KeyRanges({ epoch: 1, nodes: ['a'], owners: [['b', 'a']] })).toThrow(
       "begin with ''",
@@ -176,7 +178,7 @@ describe('tables', () => {
     const view = new Directory({ epoch: 1, nodes, owners: [['vip', other]] });
     expect(view.ownerOf('vip').node).toBe(other);
     expect(view.ownerOf('user:42').node).toBe(ring.ownerOf('user:42').node);
-    const later = next(view, { epoch: 2, nodes: nodes.filter((id) => id !== other) });
+    const later = nextView(view, { epoch: 2, nodes: nodes.filter((id) => id !== other) });
     expect(later.ownerOf('vip').node).toBe(node);
   });
 
@@ -203,7 +205,7 @@ describe('tables', () => {
     expect(slots.positionOf('x}{tag}')).toBe(slots.positionOf('tag'));
   });
 
-  it('slots are taken over as an operator has them', () => {
+  it('an existing slot table is adopted', () => {
     const slots = new Slots({
       epoch: 9,
       nodes: ['a', 'b'],
@@ -237,7 +239,7 @@ describe('tables', () => {
     expect(nodes).toContain(view.ownerOf('key').node);
   });
 
-  it('a table that is too short for its nodes is refused', () => {
+  it('a table that is too short for its nodes is rejected', () => {
     expect(() => new Maglev({ epoch: 1, nodes: ['a', 'b', 'c'], tableSize: 2 })).toThrow(
       'tableSize',
     );

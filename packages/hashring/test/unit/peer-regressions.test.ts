@@ -1,10 +1,10 @@
-/** What users of other libraries have run into, tried on these placements. */
+/** Regression tests for bugs reported against other libraries. */
 import { describe, expect, it } from 'vitest';
 import {
   crc16,
   HashRing,
   Jump,
-  next,
+  nextView,
   preferenceList,
   Rendezvous,
   Slots,
@@ -36,7 +36,7 @@ function counts(view: View, keyOf = (i: number): string => `${i}`): number[] {
   return [...held.values()];
 }
 
-describe('shares do not depend on what names and keys look like', () => {
+describe('balance does not depend on the form of ids and keys', () => {
   // 3rd-Eden/node-hashring#3: the second of two machines got twice as much.
   it('128 instances on two machines: each machine has half', () => {
     const nodes = ['10.0.0.1', '10.0.0.2'].flatMap((host) =>
@@ -69,9 +69,9 @@ describe('shares do not depend on what names and keys look like', () => {
   });
 });
 
-// pragmaticalabs/pragmatica#1324, apache/pekko#3279, zeromicro/go-zero#5595: the point was lost, or
-// belonged to whoever came last.
-it('of two nodes with one point each has it when the other is gone', () => {
+// pragmaticalabs/pragmatica#1324, apache/pekko#3279, zeromicro/go-zero#5595: a colliding point was
+// lost, or belonged to the node added last.
+it('a point shared by two nodes survives the removal of either', () => {
   const all = names(300);
   const ring = new HashRing({ epoch: 1, nodes: all, points: 1_000 });
   const positions = [...ring.borders()];
@@ -81,7 +81,10 @@ it('of two nodes with one point each has it when the other is gone', () => {
     const owner = ring.locate(position);
     const heir = ring.locate(position, (node) => node === owner);
     const nodeAt = (gone: number): string | undefined => {
-      const left = next(ring, { epoch: 2, nodes: all.filter((id) => id !== ring.nodes[gone]!.id) });
+      const left = nextView(ring, {
+        epoch: 2,
+        nodes: all.filter((id) => id !== ring.nodes[gone]!.id),
+      });
       return left.nodes[left.locate(position)]?.id;
     };
     expect(nodeAt(owner)).toBe(ring.nodes[heir]!.id);
@@ -89,29 +92,26 @@ it('of two nodes with one point each has it when the other is gone', () => {
   }
 });
 
-// twitter/twemproxy#80, envoyproxy/envoy#22558: keys of well servers moved when one was ejected.
-it.each(Object.entries(placements))(
-  '%s: to pass over a node moves its own keys alone',
-  (_, make) => {
-    const view = make({ epoch: 1, nodes: names(5) });
-    for (const key of keys) {
-      const position = view.positionOf(key);
-      const owner = view.locate(position);
-      for (const out of view.nodes.keys()) {
-        const node = view.locate(position, (other) => other === out);
-        if (out === owner) expect(node).not.toBe(owner);
-        else expect(node).toBe(owner);
-      }
+// twitter/twemproxy#80, envoyproxy/envoy#22558: ejecting a server moved keys of healthy ones.
+it.each(Object.entries(placements))('%s: excluding a node moves only its own keys', (_, make) => {
+  const view = make({ epoch: 1, nodes: names(5) });
+  for (const key of keys) {
+    const position = view.positionOf(key);
+    const owner = view.locate(position);
+    for (const out of view.nodes.keys()) {
+      const node = view.locate(position, (other) => other === out);
+      if (out === owner) expect(node).not.toBe(owner);
+      else expect(node).toBe(owner);
     }
-  },
-);
+  }
+});
 
 // grobian/carbon-c-relay#310: sorted as text, server 10 came before server 2.
 it('jump: a tenth and an eleventh node take keys, and change no others', () => {
   let view = new Jump({ epoch: 0, nodes: ['node-1'] });
   for (let count = 2; count <= 12; count += 1) {
     const nodes = Array.from({ length: count }, (_, i) => `node-${i + 1}`);
-    const grown = next(view, { epoch: count, nodes });
+    const grown = nextView(view, { epoch: count, nodes });
     for (const key of keys) {
       const { node } = grown.ownerOf(key);
       if (node !== `node-${count}`) expect(node).toBe(view.ownerOf(key).node);
@@ -147,7 +147,7 @@ it('slots: braces that enclose nothing are letters like others', () => {
 
 // andrasq/consistent-hash-js#5: each process had a ring of its own.
 it.each(Object.entries(placements))(
-  '%s: a key has one place in every process and every version',
+  '%s: placement is stable across processes and releases',
   (name, make) => {
     const view = make({ epoch: 1, nodes: names(8), seed: 7 });
     const places = keys.slice(0, 24).map((key) => view.ownerOf(key).node.at(-1));

@@ -1,19 +1,18 @@
 /**
- * Lists what has to be moved, and between which nodes, so that the data fits another view.
+ * Plans the data migration between two views.
  *
- * Data that is in its place already does not move. A node that gets a part copies it from a node
- * that loses it, if possible one in the same zone, because that is closer. If no node loses the
- * part, its former owner is the source, and keeps it.
+ * Correctly placed data does not move. A node that gains a part copies it from a node that loses
+ * it, preferably in the same zone. If no node loses the part, its former owner is the source and
+ * keeps it.
  */
 import { argument, checkOptions, type Kind, kind, wholeNumber } from '@ds/arguments';
 import { compareBytes, type Key } from './hash/key.ts';
-import { textOf, VIEW } from './newer.ts';
 import { nodesAt, preferenceList } from './preference-list.ts';
 import type { View } from './view.ts';
+import { VIEW } from './view.ts';
+import { canonicalJson } from './view-changes.ts';
 
-/**
- * All positions, or keys, from `start` up to and without `end`; without an end, all to the last.
- */
+/** The half-open range `[start, end)` of positions or keys. Without `end` it is unbounded. */
 export interface Region {
   readonly start: number | string;
   readonly end?: number | string;
@@ -26,7 +25,7 @@ export interface Move<Part> {
 }
 
 export interface PlanOptions {
-  /** How many nodes hold each key: the first ones of its preference list. @default 1 */
+  /** The replication factor: how many nodes of the preference list hold each key. @default 1 */
   readonly copies?: number;
 }
 
@@ -40,25 +39,27 @@ const KEYS: Kind<Iterable<Key>> = /* @__PURE__ */ kind(
 );
 
 /**
- * The moves between two views. Without `keys` their parts are regions of what `positionOf` returns,
- * or for `KeyRanges` of the keys; with `keys` they are those of the keys that move.
- * @throws {TypeError} without `keys`, unless both views divide the same positions into regions
+ * Returns the moves between two views. Without `keys`, parts are regions of `positionOf` values (of
+ * keys, for `KeyRanges`). With `keys`, parts are those keys that move.
+ * @throws {TypeError} without `keys`, unless both views partition the same position space
  */
-export function plan(before: View, after: View, options?: PlanOptions): Move<Region>[];
-export function plan<K extends Key>(
+export function planMigration(before: View, after: View, options?: PlanOptions): Move<Region>[];
+export function planMigration<K extends Key>(
   before: View,
   after: View,
   options: PlanOptions & { readonly keys: Iterable<K> },
 ): Move<K>[];
-export function plan(
+export function planMigration(
   before: View,
   after: View,
   options: PlanOptions & { readonly keys?: Iterable<Key> } = {},
 ): Move<Region | Key>[] {
-  argument('plan: the view before', before, VIEW);
-  argument('plan: the view after', after, VIEW);
+  argument('planMigration: the view before', before, VIEW);
+  argument('planMigration: the view after', after, VIEW);
   const fields = { copies: wholeNumber(1), keys: KEYS };
-  const { copies = 1, keys } = { ...checkOptions<typeof options>('plan', options, fields) };
+  const { copies = 1, keys } = {
+    ...checkOptions<typeof options>('planMigration', options, fields),
+  };
   const moves = new Map<string, Move<Region | Key> & { parts: (Region | Key)[] }>();
   const zones = new Map([...before.nodes, ...after.nodes].map(({ id, zone }) => [id, zone]));
   const compare = (part: Region | Key, old: readonly string[], now: readonly string[]): void => {
@@ -87,7 +88,7 @@ export function plan(
   return [...moves.values()].map((move) => (keys ? move : { ...move, parts: joined(move.parts) }));
 }
 
-/** Joins neighbouring regions. */
+/** Coalesces adjacent regions. */
 function joined(parts: readonly (Region | Key)[]): Region[] {
   const regions: Region[] = [];
   for (const region of parts as readonly Region[]) {
@@ -103,7 +104,7 @@ function commonStarts(before: View, after: View): (number | string)[] {
   const [own, others] = [before.borders?.(), after.borders?.()];
   if (!own || !others || settingsOf(before) !== settingsOf(after)) {
     const kinds = [before, after].map((view) => view.kind).join(' and ');
-    throw new TypeError(`plan: ${kinds}, as they are set, share no regions: name the keys`);
+    throw new TypeError(`planMigration: ${kinds} share no regions with these settings: pass keys`);
   }
   const [first] = own;
   if (typeof first === 'string') {
@@ -120,5 +121,5 @@ function encode(text: string): Uint8Array {
 
 /** The settings that determine the position of a key. */
 function settingsOf(view: View): string {
-  return textOf({ ...view, epoch: 0, nodes: [], owners: [] });
+  return canonicalJson({ ...view, epoch: 0, nodes: [], owners: [] });
 }

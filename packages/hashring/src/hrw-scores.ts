@@ -1,11 +1,11 @@
 /**
- * What each node draws for a position: the highest draw wins. `Rendezvous` is built on this alone;
- * `Jump` uses it for the keys of a missing bucket.
+ * Highest-random-weight (HRW) scores: each node gets a pseudo-random score per position, and the
+ * highest wins. Implements `Rendezvous`, and the fallback of `Jump` for empty buckets.
  */
 import { mix, murmur3 } from './hash/murmur3.ts';
 import type { IsOut, View } from './view.ts';
 
-export class Draws {
+export class HrwScores {
   readonly #firsts: Uint32Array;
   readonly #seconds: Uint32Array;
   readonly #weights: Float64Array;
@@ -18,15 +18,15 @@ export class Draws {
     this.#isEven = nodes.every(({ weight }) => weight === nodes[0]!.weight);
   }
 
-  /** The node that draws the highest for a position, among those that are not out; or -1. */
+  /** Returns the non-excluded node with the highest score for `position`, or -1. */
   highest(position: number, isOut?: IsOut): number {
     let [winner, most] = [-1, Number.NEGATIVE_INFINITY];
     for (let node = 0; node < this.#firsts.length; node += 1) {
       const hash = Math.imul(position ^ this.#firsts[node]!, 0x9e3779b1) + this.#seconds[node]!;
-      let draw = mix(hash);
-      // With equal weights the logarithm, the slowest step, would not change who wins.
-      if (!this.#isEven) draw = Math.log((draw + 0.5) / 2 ** 32) / this.#weights[node]!;
-      if (draw > most && !isOut?.(node)) [winner, most] = [node, draw];
+      let score = mix(hash);
+      // With equal weights the logarithm, which is the slowest step, would not change the winner.
+      if (!this.#isEven) score = Math.log((score + 0.5) / 2 ** 32) / this.#weights[node]!;
+      if (score > most && !isOut?.(node)) [winner, most] = [node, score];
     }
     return winner;
   }
