@@ -175,9 +175,9 @@ importers:
         specifier: workspace:*
         version: link:../../packages/storage-lsm
     devDependencies:
-      '@ds/arguments':
+      '@ds/internal':
         specifier: workspace:*
-        version: link:../../packages/arguments
+        version: link:../../packages/internal
       '@ds/demo':
         specifier: workspace:*
         version: link:../../packages/demo
@@ -287,9 +287,9 @@ importers:
         specifier: 15.1.3
         version: 15.1.3
     devDependencies:
-      '@ds/arguments':
+      '@ds/internal':
         specifier: workspace:*
-        version: link:../../packages/arguments
+        version: link:../../packages/internal
       '@ds/demo':
         specifier: workspace:*
         version: link:../../packages/demo
@@ -416,7 +416,7 @@ importers:
         specifier: 8.3.8
         version: 8.3.8(@types/node@20.19.25)(esbuild@0.27.7)
 
-  packages/arguments: {}
+  packages/internal: {}
 
   packages/cache:
     dependencies:
@@ -427,9 +427,9 @@ importers:
         specifier: workspace:*
         version: link:../transport
     devDependencies:
-      '@ds/arguments':
+      '@ds/internal':
         specifier: workspace:*
-        version: link:../arguments
+        version: link:../internal
       '@ds/hashring':
         specifier: workspace:*
         version: link:../hashring
@@ -454,9 +454,9 @@ importers:
 
   packages/clock:
     devDependencies:
-      '@ds/arguments':
+      '@ds/internal':
         specifier: workspace:*
-        version: link:../arguments
+        version: link:../internal
 
   packages/cluster:
     dependencies:
@@ -488,9 +488,9 @@ importers:
         specifier: workspace:*
         version: link:../transport-ws
     devDependencies:
-      '@ds/arguments':
+      '@ds/internal':
         specifier: workspace:*
-        version: link:../arguments
+        version: link:../internal
       '@ds/cache':
         specifier: workspace:*
         version: link:../cache
@@ -513,9 +513,9 @@ importers:
       '@codemirror/view':
         specifier: 6.43.15
         version: 6.43.15
-      '@ds/arguments':
+      '@ds/internal':
         specifier: workspace:*
-        version: link:../arguments
+        version: link:../internal
       '@ds/sim':
         specifier: workspace:*
         version: link:../sim
@@ -560,9 +560,9 @@ importers:
         specifier: workspace:*
         version: link:../storage
     devDependencies:
-      '@ds/arguments':
+      '@ds/internal':
         specifier: workspace:*
-        version: link:../arguments
+        version: link:../internal
       '@ds/sim':
         specifier: workspace:*
         version: link:../sim
@@ -575,9 +575,9 @@ importers:
 
   packages/hashring:
     devDependencies:
-      '@ds/arguments':
+      '@ds/internal':
         specifier: workspace:*
-        version: link:../arguments
+        version: link:../internal
 
   packages/journal:
     dependencies:
@@ -591,9 +591,9 @@ importers:
         specifier: workspace:*
         version: link:../transport
     devDependencies:
-      '@ds/arguments':
+      '@ds/internal':
         specifier: workspace:*
-        version: link:../arguments
+        version: link:../internal
       '@ds/sim':
         specifier: workspace:*
         version: link:../sim
@@ -634,9 +634,9 @@ importers:
         specifier: workspace:*
         version: link:../storage-lsm
     devDependencies:
-      '@ds/arguments':
+      '@ds/internal':
         specifier: workspace:*
-        version: link:../arguments
+        version: link:../internal
       '@ds/sim':
         specifier: workspace:*
         version: link:../sim
@@ -659,9 +659,9 @@ importers:
         specifier: workspace:*
         version: link:../transport
     devDependencies:
-      '@ds/arguments':
+      '@ds/internal':
         specifier: workspace:*
-        version: link:../arguments
+        version: link:../internal
       '@ds/sim':
         specifier: workspace:*
         version: link:../sim
@@ -681,9 +681,9 @@ importers:
         specifier: workspace:*
         version: link:../transport
     devDependencies:
-      '@ds/arguments':
+      '@ds/internal':
         specifier: workspace:*
-        version: link:../arguments
+        version: link:../internal
       '@ds/hashring':
         specifier: workspace:*
         version: link:../hashring
@@ -724,9 +724,9 @@ importers:
         specifier: workspace:*
         version: link:../storage
     devDependencies:
-      '@ds/arguments':
+      '@ds/internal':
         specifier: workspace:*
-        version: link:../arguments
+        version: link:../internal
 
   packages/saga:
     dependencies:
@@ -743,9 +743,9 @@ importers:
         specifier: workspace:*
         version: link:../storage
     devDependencies:
-      '@ds/arguments':
+      '@ds/internal':
         specifier: workspace:*
-        version: link:../arguments
+        version: link:../internal
       '@ds/sim':
         specifier: workspace:*
         version: link:../sim
@@ -777,9 +777,9 @@ importers:
         specifier: '>=3.2'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.25)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.25)(esbuild@0.27.7))
     devDependencies:
-      '@ds/arguments':
+      '@ds/internal':
         specifier: workspace:*
-        version: link:../arguments
+        version: link:../internal
 
   packages/storage:
     dependencies:
@@ -787,9 +787,9 @@ importers:
         specifier: workspace:*
         version: link:../clock
     devDependencies:
-      '@ds/arguments':
+      '@ds/internal':
         specifier: workspace:*
-        version: link:../arguments
+        version: link:../internal
 
   packages/storage-btree:
     dependencies:
@@ -797,9 +797,9 @@ importers:
         specifier: workspace:*
         version: link:../storage
     devDependencies:
-      '@ds/arguments':
+      '@ds/internal':
         specifier: workspace:*
-        version: link:../arguments
+        version: link:../internal
       '@ds/clock':
         specifier: workspace:*
         version: link:../clock
@@ -819,9 +819,9 @@ importers:
         specifier: 3.1.1
         version: 3.1.1
     devDependencies:
-      '@ds/arguments':
+      '@ds/internal':
         specifier: workspace:*
-        version: link:../arguments
+        version: link:../internal
       '@ds/storage-btree':
         specifier: workspace:*
         version: link:../storage-btree
@@ -844,9 +844,9 @@ importers:
         specifier: workspace:*
         version: link:../storage
     devDependencies:
-      '@ds/arguments':
+      '@ds/internal':
         specifier: workspace:*
-        version: link:../arguments
+        version: link:../internal
       '@ds/sim':
         specifier: workspace:*
         version: link:../sim
@@ -857,9 +857,9 @@ importers:
         specifier: workspace:*
         version: link:../clock
     devDependencies:
-      '@ds/arguments':
+      '@ds/internal':
         specifier: workspace:*
-        version: link:../arguments
+        version: link:../internal
 
   packages/transport-ws:
     dependencies:
@@ -879,9 +879,9 @@ importers:
         specifier: 8.23.0
         version: 8.23.0
     devDependencies:
-      '@ds/arguments':
+      '@ds/internal':
         specifier: workspace:*
-        version: link:../arguments
+        version: link:../internal
       '@types/ws':
         specifier: 8.18.1
         version: 8.18.1

@@ -25,7 +25,7 @@ write(
 );
 write('tsup.config.ts', tsupConfig());
 for (const entry of ['index', ...entries]) write(`src/${entry}.ts`, 'export {};\n');
-write('test/unit/borders.test.ts', bordersTest());
+write('test/unit/validation.test.ts', bordersTest());
 write('README.md', readme());
 console.log(`packages/${name} is laid out; next: \`npx pnpm@10 install\`, and its README`);
 
@@ -56,7 +56,7 @@ function manifest() {
       'test:release': 'node ../../scripts/testing/vitest-task.mjs release',
     },
     publishConfig: { access: 'public' },
-    devDependencies: { '@ds/arguments': 'workspace:*' },
+    devDependencies: { '@ds/internal': 'workspace:*' },
   };
 }
 
@@ -87,10 +87,10 @@ export default defineConfig(base());
 
 /** Fails for each export that has no call in its list yet. */
 function bordersTest() {
-  return `import { sweepBorders } from '@ds/arguments/sweep';
+  return `import { sweepValidation } from '@ds/internal/sweep';
 import * as exported from '../../src/index.ts';
 
-sweepBorders(exported, {});
+sweepValidation(exported, {});
 `;
 }
 

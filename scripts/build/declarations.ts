@@ -12,7 +12,7 @@ export async function writeDeclarations(sources: readonly string[]): Promise<voi
   const bundle = await rolldown({
     input: [...sources],
     // The internal package is not installed with the others, so its types are inlined.
-    external: (id) => /^[^./]/.test(id) && id !== '@ds/arguments',
+    external: (id) => /^[^./]/.test(id) && id !== '@ds/internal',
     plugins: dts({ oxc: true, emitDtsOnly: true, tsconfig: false }),
   });
   const { output } = await bundle.generate({ format: 'es' });

@@ -41,7 +41,7 @@ describe('a wrong arrow is found', () => {
     ...['raft', 'gossip'].map((name) => member(name, 'mechanism')),
     ...['cluster', 'other-kit'].map((name) => member(name, 'kit')),
     ...['kv-store', 'cart'].map((name) => member(name, 'app')),
-    member('arguments', 'bundled'),
+    member('internal', 'bundled'),
   ];
   const faults = (name: string, text: string): string[] => {
     const from = kit.find((candidate) => candidate.name === `@ds/${name}`);
@@ -74,7 +74,7 @@ describe('a wrong arrow is found', () => {
     ['cluster', `import { x } from '@ds/other-kit';`],
     ['cluster', `import { put } from '@ds/kv-store/client';`],
     ['cart', `import { put } from '@ds/kv-store/client';`],
-    ['arguments', `import { systemClock } from '@ds/clock';`],
+    ['internal', `import { systemClock } from '@ds/clock';`],
   ])('in %s: %s', (name, text) => {
     expect(faults(name, text)).toHaveLength(1);
   });
@@ -84,7 +84,7 @@ describe('a wrong arrow is found', () => {
     ['crdt', `import type { NodeId } from '@ds/transport';`],
     ['crdt', `import { type NodeId, type Channel } from '@ds/transport';`],
     ['crdt', `import { HybridClock } from '@ds/clock';`],
-    ['clock', `import { checkOptions } from '@ds/arguments';`],
+    ['clock', `import { checkOptions } from '@ds/internal';`],
     ['sim', `import { MemoryNetwork } from '@ds/transport/memory';`],
     ['journal', `import { compareBytes } from '@ds/storage';`],
     ['raft', `import type { Journal } from '@ds/journal';`],

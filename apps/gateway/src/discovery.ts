@@ -7,7 +7,7 @@
  * of a service, all are tried: the checks themselves may be what fails.
  */
 import { readFileSync } from 'node:fs';
-import { arrayOf, kind, recordOf } from '@ds/arguments';
+import { arrayOf, recordOf, validator } from '@ds/internal';
 
 const LOOK_EVERY_MS = 500;
 const ANSWER_WITHIN_MS = 1_000;
@@ -17,7 +17,7 @@ export type Backends = Readonly<Record<string, readonly string[]>>;
 
 const BACKENDS = recordOf(
   arrayOf(
-    kind<string>(
+    validator<string>(
       'an address such as "http://10.0.0.1:7001"',
       (value) => /^http:\/\/[^/?#\s]+$/.test(String(value)) && URL.canParse(String(value)),
     ),

@@ -4,14 +4,14 @@ import { readFileSync } from 'node:fs';
 import {
   checkOptions,
   type Fields,
-  kind,
+  integer,
   name,
-  needed,
   oneOf,
   positive,
   recordOf,
-  wholeNumber,
-} from '@ds/arguments';
+  required,
+  validator,
+} from '@ds/internal';
 import type { Period, Priority } from '@ds/ratelimit';
 
 export interface Settings {
@@ -64,29 +64,29 @@ export interface RouteSettings {
 /** What `sha256sum` says when the variable with the key was empty. */
 const OF_NO_KEY = createHash('sha256').digest('hex');
 
-const NAMED = needed(recordOf(kind('an object', (value) => Object(value) === value)));
-const ADDRESS = needed(
-  kind<string>("'host:port'", (value) => /^\S+:\d+$/.test(String(value)), 'string'),
+const NAMED = required(recordOf(validator('an object', (value) => Object(value) === value)));
+const ADDRESS = required(
+  validator<string>("'host:port'", (value) => /^\S+:\d+$/.test(String(value)), 'string'),
 );
 
 const SETTINGS: Fields<Settings> = { gateways: NAMED, plans: NAMED, callers: NAMED, routes: NAMED };
 const GATEWAY: Fields<Addresses> = { listen: ADDRESS, internal: ADDRESS };
 const PLAN: Fields<Plan> = {
-  limit: needed(wholeNumber(1)),
-  per: needed(oneOf('second', 'minute', 'hour', 'day', 'month')),
-  burst: wholeNumber(1),
+  limit: required(integer(1)),
+  per: required(oneOf('second', 'minute', 'hour', 'day', 'month')),
+  burst: integer(1),
   priority: oneOf('high', 'normal', 'low'),
 };
 const CALLER: Fields<Caller> = {
-  plan: needed(name),
-  keyHash: needed(
-    kind('64 hexadecimal digits', (value) => /^[\da-f]{64}$/.test(String(value)), 'string'),
+  plan: required(name),
+  keyHash: required(
+    validator('64 hexadecimal digits', (value) => /^[\da-f]{64}$/.test(String(value)), 'string'),
   ),
 };
 const ROUTE: Fields<RouteSettings> = {
-  service: needed(name),
+  service: required(name),
   cacheMs: positive,
-  maxConcurrent: wholeNumber(1),
+  maxConcurrent: integer(1),
   timeoutMs: positive,
 };
 

@@ -11,8 +11,9 @@
  *
  * Cost: O(1) for everything but `clear` and tags. The clock is read once in a while: see time.ts.
  */
-import { argument, callable, checkOptions, deepFreeze, type Fields, text } from '@ds/arguments';
+
 import { systemClock } from '@ds/clock';
+import { argument, callable, checkOptions, deepFreeze, type Fields, text } from '@ds/internal';
 import { type BatchLoader, batched } from './batch-load.ts';
 import type { CacheStatus } from './cache-status.ts';
 import { loadFailed } from './diagnostics.ts';

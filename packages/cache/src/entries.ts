@@ -7,7 +7,7 @@
  * Invariants: `index` has exactly the entries; entries and weight are within bounds after each
  * call; whoever listens for removals is told only when the entries are consistent again.
  */
-import { show } from '@ds/arguments';
+import { show } from '@ds/internal';
 import { KeyIndex } from './key-index.ts';
 import { createPolicy, type PolicyName } from './policies/create.ts';
 import { grown } from './policies/lists.ts';

@@ -1,4 +1,4 @@
-import { CodedError } from '@ds/arguments';
+import { CodedError } from '@ds/internal';
 
 export type CacheErrorCode =
   | 'CACHE_REENTRANT'

@@ -4,7 +4,7 @@
  * Unlike a plain `Map` it is bounded, and expired entries leave it by themselves. Keyv turns values
  * into text, so that whoever changes an object that it got changes nobody else's.
  */
-import { argument, arrayOf, object, text } from '@ds/arguments';
+import { argument, arrayOf, object, text } from '@ds/internal';
 import type { Cache } from './cache.ts';
 
 const KEYS = arrayOf(text);

@@ -2,13 +2,13 @@
 import {
   arrayOf,
   type Fields,
-  type Kind,
-  kind,
   number,
   positive,
   signal,
   text,
-} from '@ds/arguments';
+  type Validator,
+  validator,
+} from '@ds/internal';
 
 export interface EntryOptions {
   /** Instead of the cache's `ttlMs`. A value that `fetch` finds in memory keeps the time it has. */
@@ -42,7 +42,7 @@ export const KEEP_FIELDS: Fields<EntryOptions> = { ...ENTRY_FIELDS, ttlMs: numbe
 export const FETCH_FIELDS: Fields<FetchOptions> = { ...ENTRY_FIELDS, signal };
 
 /** Not a text: one key given as it is would become a key for each of its characters. */
-export const KEYS: Kind<Iterable<never>> = kind(
+export const KEYS: Validator<Iterable<never>> = validator(
   'something to loop over, such as an array',
   (value) => {
     if (typeof value === 'string') return false;
@@ -53,7 +53,7 @@ export const KEYS: Kind<Iterable<never>> = kind(
  * No two promises are equal, so what is kept under one is never found again. And whoever asks for
  * `undefined` has misspelt the name of a key, and would get what the others got who did.
  */
-export const KEY: Kind = kind(
+export const KEY: Validator = validator(
   'a value that is there already',
   (value) => value !== undefined && !(value instanceof Promise),
 );

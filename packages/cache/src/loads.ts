@@ -12,8 +12,9 @@
  *  - Nobody waits for himself: a load that asks, also by way of others, for a key whose load waits
  *    for it is refused with `CACHE_REENTRANT`.
  */
-import { offAbort, onAbort, show } from '@ds/arguments';
+
 import type { Clock, Timer } from '@ds/clock';
+import { offAbort, onAbort, show } from '@ds/internal';
 import { asyncStorage } from './diagnostics.ts';
 import { CacheError } from './errors.ts';
 import type { EntryOptions } from './loader.ts';

@@ -1,5 +1,5 @@
 /** A function that remembers its answers, in a cache of its own. */
-import { argument, callable } from '@ds/arguments';
+import { argument, callable } from '@ds/internal';
 import { Cache } from './cache.ts';
 import { KEY } from './loader.ts';
 import type { CacheOptions } from './options.ts';

@@ -1,14 +1,14 @@
+import type { Clock } from '@ds/clock';
 import {
   callable,
   type Fields,
   flag,
+  integer,
   number,
   object,
   oneOf,
   positive,
-  wholeNumber,
-} from '@ds/arguments';
-import type { Clock } from '@ds/clock';
+} from '@ds/internal';
 import type { RemovalListener } from './entries.ts';
 import { POLICY_NAMES, type PolicyName } from './policies/create.ts';
 
@@ -70,7 +70,7 @@ export interface CacheOptions<K, V> {
 }
 
 export const CACHE_FIELDS: Fields<CacheOptions<never, never>> = {
-  maxEntries: wholeNumber(1, 2 ** 24),
+  maxEntries: integer(1, 2 ** 24),
   maxWeight: positive,
   weigh: callable,
   ttlMs: positive,

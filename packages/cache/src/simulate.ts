@@ -6,7 +6,7 @@
  * request for each policy and capacity.
  * Source: Belady, "A study of replacement algorithms for a virtual-storage computer", 1966.
  */
-import { argument, kind, oneOf, wholeNumber } from '@ds/arguments';
+import { argument, integer, oneOf, validator } from '@ds/internal';
 import { createPolicy, POLICY_NAMES, type PolicyName } from './policies/create.ts';
 import { hashKey } from './policies/hash-key.ts';
 
@@ -15,7 +15,7 @@ export type SimulatedPolicy = PolicyName | 'belady';
 
 export const SIMULATED_POLICIES: readonly SimulatedPolicy[] = ['belady', ...POLICY_NAMES];
 
-const requestsKind = kind<ArrayLike<unknown>>('an array of keys', (value) => {
+const requestsKind = validator<ArrayLike<unknown>>('an array of keys', (value) => {
   return typeof value === 'object' && Number.isSafeInteger((value as ArrayLike<unknown>)?.length);
 });
 
@@ -27,7 +27,7 @@ export function countHits(
   random: () => number = Math.random,
 ): number {
   argument('countHits: the policy', policy, oneOf(...SIMULATED_POLICIES));
-  argument('countHits: the capacity', capacity, wholeNumber(1));
+  argument('countHits: the capacity', capacity, integer(1));
   argument('countHits: the requests', requests, requestsKind);
   if (policy === 'belady') return beladyHits(capacity, requests);
   const chooser = createPolicy<unknown>(policy, {

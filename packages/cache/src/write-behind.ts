@@ -15,6 +15,8 @@
  * The rules of the queue are in write-behind/queue.ts; this file connects them to time, store and
  * database.
  */
+
+import { type Clock, systemClock } from '@ds/clock';
 import {
   argument,
   callable,
@@ -22,19 +24,18 @@ import {
   deepCopy,
   type Fields,
   name as filledText,
+  integer,
   isStrictJson,
-  type Kind,
-  kind,
-  needed,
   number,
   object,
   offAbort,
   onAbort,
   positive,
+  required,
   signal,
-  wholeNumber,
-} from '@ds/arguments';
-import { type Clock, systemClock } from '@ds/clock';
+  type Validator,
+  validator,
+} from '@ds/internal';
 import type { Cache, EntryOptions, FetchOptions, Loader } from './cache.ts';
 import { CacheError } from './errors.ts';
 import { asTheyAre, ENTRY_FIELDS } from './loader.ts';
@@ -44,13 +45,13 @@ import { type Change, plainChange, type Queued, WriteQueue } from './write-behin
 export { CacheError, type CacheErrorCode } from './errors.ts';
 export type { Change, ChangeStore };
 
-const plainData: Kind<unknown> = /* @__PURE__ */ kind(
+const plainData: Validator<unknown> = /* @__PURE__ */ validator(
   'plain data, which JSON can hold: null, true, false, finite numbers, strings, arrays, objects',
   isStrictJson,
 );
 
 /** Object keys are compared by identity, which does not survive a restart. */
-const plainKey: Kind<unknown> = /* @__PURE__ */ kind(
+const plainKey: Validator<unknown> = /* @__PURE__ */ validator(
   'a string or a finite number',
   (value) => typeof value === 'string' || Number.isFinite(value),
 );
@@ -96,13 +97,13 @@ interface Flush {
 }
 
 const FIELDS: Fields<WriteBehindOptions<never, never>> = {
-  cache: needed(object<Cache<never, never>>('a Cache', 'get', 'set', 'fetch', 'delete')),
-  write: needed(callable),
+  cache: required(object<Cache<never, never>>('a Cache', 'get', 'set', 'fetch', 'delete')),
+  write: required(callable),
   store: object<ChangeStore>('a KeyValueStore', 'range', 'write'),
   name: filledText,
   delayMs: number(0),
-  maxBatch: wholeNumber(1),
-  maxWaiting: wholeNumber(1),
+  maxBatch: integer(1),
+  maxWaiting: integer(1),
   onError: callable,
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
   random: callable,

@@ -5,7 +5,7 @@
  * Invariants: writes of one key go one after the other, so cache and database agree on the last.
  * When a write fails nobody knows what the database has, so the cache forgets the key.
  */
-import { argument, callable, checkOptions, object } from '@ds/arguments';
+import { argument, callable, checkOptions, object } from '@ds/internal';
 import type { Cache } from './cache.ts';
 import { asTheyAre, ENTRY_FIELDS, type EntryOptions } from './loader.ts';
 

@@ -13,7 +13,7 @@
  * Source: J. Corbett et al., "Spanner: Google's Globally-Distributed Database", 2012, sections 3
  * and 4.1.2; the measurement over a network is F. Cristian's, 1989.
  */
-import { checkNames, insist } from '@ds/arguments';
+import { assertArgument, checkNames } from '@ds/internal';
 import { BOTH, type Causality, causalityOf, LESS, MORE } from './causality.ts';
 import { type Clock, checkClock } from './clock.ts';
 import { ClockError } from './errors.ts';
@@ -155,7 +155,7 @@ function areFinite(...values: readonly number[]): boolean {
 }
 
 function checkTime(timeMs: number): number {
-  insist(typeof timeMs === 'number', 'a time is a number of ms since 1970');
+  assertArgument(typeof timeMs === 'number', 'a time is a number of ms since 1970');
   return timeMs;
 }
 
@@ -166,7 +166,7 @@ function checkTime(timeMs: number): number {
 export function compareIntervals(a: TimeInterval, b: TimeInterval): Causality {
   for (const interval of [a, b]) {
     const { earliestMs, latestMs } = interval ?? {};
-    insist(areFinite(earliestMs, latestMs), 'an interval has earliestMs and latestMs');
+    assertArgument(areFinite(earliestMs, latestMs), 'an interval has earliestMs and latestMs');
   }
   if (a.latestMs < b.earliestMs) return causalityOf(LESS);
   if (b.latestMs < a.earliestMs) return causalityOf(MORE);

@@ -4,7 +4,7 @@
  * Invariants: the reader allocates no more than the input's size, and each value has exactly one
  * encoding. A violation throws `CLOCK_MALFORMED` with the byte offset.
  */
-import { ByteReader, ByteWriter, insist } from '@ds/arguments';
+import { assertArgument, ByteReader, ByteWriter } from '@ds/internal';
 import { ClockError } from './errors.ts';
 
 /** Without `ignoreBOM` a text would read the same with and without a byte order mark. */
@@ -22,7 +22,7 @@ export class ClockWriter extends ByteWriter {
   }
 
   blob(value: Uint8Array): void {
-    insist(value instanceof Uint8Array, 'a value has to be encoded as a Uint8Array');
+    assertArgument(value instanceof Uint8Array, 'a value has to be encoded as a Uint8Array');
     this.integer(value.length);
     this.bytes(value);
   }
@@ -33,7 +33,7 @@ export class ClockReader extends ByteReader {
 
   /** @param format the expected first byte: kind and version */
   constructor(bytes: Uint8Array, format: number) {
-    insist(bytes instanceof Uint8Array, 'what is decoded has to be a Uint8Array');
+    assertArgument(bytes instanceof Uint8Array, 'what is decoded has to be a Uint8Array');
     super(bytes);
     this.#length = bytes.length;
     if (this.byte() !== format) this.refuse('another format or version', 0);

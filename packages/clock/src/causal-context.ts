@@ -10,7 +10,7 @@
  * Source: P. S. Almeida, A. Shoker, C. Baquero, "Delta State Replicated Data Types", 2018,
  * section 7.2.
  */
-import { insistOnOwn } from '@ds/arguments';
+import { assertSameCopy } from '@ds/internal';
 import { type Causality, causalityOf, LESS, MORE } from './causality.ts';
 import type { Dot } from './dot.ts';
 import { ClockError } from './errors.ts';
@@ -144,5 +144,5 @@ export class CausalContext {
 }
 
 export function checkContext(context: CausalContext): void {
-  insistOnOwn(context instanceof CausalContext, 'CausalContext');
+  assertSameCopy(context instanceof CausalContext, 'CausalContext');
 }

@@ -13,7 +13,7 @@
  * Source: K. Birman, A. Schiper, P. Stephenson, "Lightweight Causal and Atomic Group Multicast",
  * 1991.
  */
-import { checkNames, insist } from '@ds/arguments';
+import { assertArgument, checkNames } from '@ds/internal';
 import { MAX_REPLICAS } from './replica-id.ts';
 import type { DotRange } from './version-vector.ts';
 import { checkVector, VersionVector } from './version-vector.ts';
@@ -57,7 +57,7 @@ export class CausalDelivery<M> {
   constructor(options: CausalDeliveryOptions<M>) {
     checkNames('CausalDelivery', options, 'deliver delivered maxHeld maxHeldPerSender');
     const { deliver, delivered = new VersionVector(), maxHeld = 10_000 } = options;
-    insist(typeof deliver === 'function', 'deliver has to be a function');
+    assertArgument(typeof deliver === 'function', 'deliver has to be a function');
     checkLimit(maxHeld);
     const { maxHeldPerSender = Math.ceil(maxHeld / 10) } = options;
     checkLimit(maxHeldPerSender);

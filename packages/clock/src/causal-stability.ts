@@ -14,7 +14,7 @@
  * Source: C. Baquero, P. S. Almeida, A. Shoker, "Making Operation-Based CRDTs Operation-Based",
  * 2014, section 4; the rows are a matrix clock: G. Wuu, A. Bernstein, 1984.
  */
-import { checkList } from '@ds/arguments';
+import { checkList } from '@ds/internal';
 import { ClockError } from './errors.ts';
 import { checkReplicaId, MAX_REPLICAS } from './replica-id.ts';
 import { checkVector, VersionVector } from './version-vector.ts';

@@ -6,7 +6,7 @@
  * goes back, and its zero means nothing.
  */
 
-import { got, insist } from '@ds/arguments';
+import { assertArgument, got } from '@ds/internal';
 
 /** A pending call set by {@link Clock.setTimer}. */
 export interface Timer {
@@ -52,11 +52,11 @@ export function checkDelay(delayMs: number): number {
 
 /** As {@link checkDelay}, for a whole call of `setTimer`. */
 export function checkTimer(delayMs: number, fire: () => void): number {
-  insist(typeof fire === 'function', 'a timer needs a function to call');
+  assertArgument(typeof fire === 'function', 'a timer needs a function to call');
   return checkDelay(delayMs);
 }
 
 /** Refuses anything but a clock. Everything that takes a clock as an option calls this. */
 export function checkClock(clock: Pick<Clock, 'now'>): void {
-  insist(typeof clock?.now === 'function', 'clock has to be a Clock, such as systemClock');
+  assertArgument(typeof clock?.now === 'function', 'clock has to be a Clock, such as systemClock');
 }

@@ -5,7 +5,7 @@
  * Nothing here waits for a fixed time: `settle` is called until what a rule promises has happened,
  * so the same suite judges a clock that runs by itself and one that must be moved by hand.
  */
-import { checkFunctions } from '@ds/arguments';
+import { checkFunctions } from '@ds/internal';
 import type { Clock } from './clock.ts';
 import type { TestRunner } from './test-runner.ts';
 

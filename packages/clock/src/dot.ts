@@ -1,4 +1,4 @@
-import { insist } from '@ds/arguments';
+import { assertArgument } from '@ds/internal';
 
 /**
  * The name of one update: the `counter`-th of replica `id`. No two updates share a dot. So a dot
@@ -25,5 +25,5 @@ export function compareDots(a: Dot, b: Dot): number {
 function checkDots(a: Dot, b: Dot): void {
   const areNamed = typeof a?.id === 'string' && typeof b?.id === 'string';
   const areCounted = typeof a?.counter === 'number' && typeof b?.counter === 'number';
-  insist(areNamed && areCounted, 'a dot has an id, a string, and a counter, a number');
+  assertArgument(areNamed && areCounted, 'a dot has an id, a string, and a counter, a number');
 }

@@ -10,7 +10,7 @@
  * 2010.
  */
 
-import { insistOnOwn } from '@ds/arguments';
+import { assertSameCopy } from '@ds/internal';
 import type { Causality } from './causality.ts';
 import { type Dot, equalDots } from './dot.ts';
 import { ClockError } from './errors.ts';
@@ -93,11 +93,11 @@ export class DottedVersionVector {
 }
 
 export function checkVersion(version: DottedVersionVector): void {
-  insistOnOwn(version instanceof DottedVersionVector, 'DottedVersionVector');
+  assertSameCopy(version instanceof DottedVersionVector, 'DottedVersionVector');
 }
 
 /** Checks the methods and not the class, so that the class is not bundled where it is not used. */
 function checkContext(context: VersionVector): VersionVector {
-  insistOnOwn(typeof context?.covers === 'function', 'VersionVector');
+  assertSameCopy(typeof context?.covers === 'function', 'VersionVector');
   return context;
 }

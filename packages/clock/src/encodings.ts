@@ -7,7 +7,7 @@
  * `CLOCK_MALFORMED` for everything that the encoder would not write. The first byte is the kind in
  * its high half, the version in its low one.
  */
-import { insist } from '@ds/arguments';
+import { assertArgument } from '@ds/internal';
 import { ClockReader, ClockWriter } from './bytes.ts';
 import { CausalContext, checkContext, MAX_LOOSE_DOTS } from './causal-context.ts';
 import { compareDots, type Dot } from './dot.ts';
@@ -88,7 +88,7 @@ export function encodeSiblingSet<V>(
   encodeValue: (value: V) => Uint8Array,
 ): Uint8Array {
   checkSiblings(set);
-  insist(typeof encodeValue === 'function', 'encodeValue has to be a function');
+  assertArgument(typeof encodeValue === 'function', 'encodeValue has to be a function');
   const writer = new ClockWriter(SIBLING_SET);
   writer.integer(set.entries.length);
   for (const { id, counter, values } of set.entries) {
@@ -105,7 +105,7 @@ export function decodeSiblingSet<V>(
   bytes: Uint8Array,
   decodeValue: (bytes: Uint8Array) => V,
 ): SiblingSet<V> {
-  insist(typeof decodeValue === 'function', 'decodeValue has to be a function');
+  assertArgument(typeof decodeValue === 'function', 'decodeValue has to be a function');
   const reader = new ClockReader(bytes, SIBLING_SET);
   const entries: SiblingEntry<V>[] = [];
   let last = '';

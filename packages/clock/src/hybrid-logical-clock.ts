@@ -23,7 +23,7 @@
  * Source: S. Kulkarni et al., 2014, figure 5; the rules on offsets, jumps and bounds are those of
  * CockroachDB's hlc package.
  */
-import { checkNames, got, insist } from '@ds/arguments';
+import { assertArgument, checkNames, got } from '@ds/internal';
 import { type Clock, checkClock } from './clock.ts';
 import { ClockError } from './errors.ts';
 import {
@@ -84,7 +84,10 @@ export class HybridLogicalClock {
     const { clock = systemClock, maxOffsetMs = 500, refuseForwardJumps = false } = options;
     const { startAboveMs = -1, upperBoundMs = 0 } = options;
     checkClock(clock);
-    insist(typeof refuseForwardJumps === 'boolean', 'refuseForwardJumps has to be true or false');
+    assertArgument(
+      typeof refuseForwardJumps === 'boolean',
+      'refuseForwardJumps has to be true or false',
+    );
     const areNumbers = [maxOffsetMs, startAboveMs, upperBoundMs].every(isNumber);
     if (!(areNumbers && maxOffsetMs >= 0 && startAboveMs >= -1 && upperBoundMs >= 0)) {
       throw new RangeError('maxOffsetMs, startAboveMs and upperBoundMs must not be negative');
@@ -234,7 +237,7 @@ export class HybridLogicalClock {
     persist: (boundMs: number) => void | Promise<void>,
     boundMs: number,
   ): Promise<void> {
-    insist(typeof persist === 'function', 'persist has to be a function');
+    assertArgument(typeof persist === 'function', 'persist has to be a function');
     if (this.#extending) throw new TypeError('the upper bound is being persisted already');
     this.#extending = true;
     try {

@@ -10,7 +10,7 @@
  * Source: S. Kulkarni et al., "Logical Physical Clocks and Consistent Snapshots in Globally
  * Distributed Databases", 2014; the steps up and down are those of CockroachDB's hlc package.
  */
-import { got, insist } from '@ds/arguments';
+import { assertArgument, got } from '@ds/internal';
 import { ClockError } from './errors.ts';
 
 export interface HybridTimestamp {
@@ -30,7 +30,7 @@ export const MAX_LOGICAL_IN_64_BITS: number = 2 ** 16 - 1;
 /** Refuses anything but a timestamp. Costs nothing once the JIT compiler knows the types. */
 export function checkTimestamp(timestamp: HybridTimestamp): HybridTimestamp {
   const isOne = typeof timestamp?.wallMs === 'number' && typeof timestamp.logical === 'number';
-  insist(isOne, 'a hybrid timestamp has two numbers, wallMs and logical');
+  assertArgument(isOne, 'a hybrid timestamp has two numbers, wallMs and logical');
   return timestamp;
 }
 
@@ -107,7 +107,7 @@ export function timestampToBigInt(timestamp: HybridTimestamp): bigint {
 
 /** @throws {ClockError} `CLOCK_MALFORMED` for what is no unsigned number of 64 bits. */
 export function timestampFromBigInt(bits: bigint): HybridTimestamp {
-  insist(typeof bits === 'bigint', `a timestamp is made from a bigint, ${got(bits)}`);
+  assertArgument(typeof bits === 'bigint', `a timestamp is made from a bigint, ${got(bits)}`);
   if (BigInt.asUintN(64, bits) !== bits) throw malformed(`${bits} has more than 64 bits`);
   return { wallMs: Number(bits >> 16n), logical: Number(bits & 0xffffn) };
 }
@@ -149,7 +149,7 @@ export function readTimestamp(from: Uint8Array, offset = 0): HybridTimestamp {
 
 function checkPlace(bytes: Uint8Array, offset: number): void {
   const isPlace = bytes instanceof Uint8Array && Number.isInteger(offset);
-  insist(isPlace, 'a place for a timestamp is a Uint8Array and an offset, a whole number');
+  assertArgument(isPlace, 'a place for a timestamp is a Uint8Array and an offset, a whole number');
 }
 
 function wallBefore(wallMs: number): number {

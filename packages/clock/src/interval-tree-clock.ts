@@ -16,7 +16,7 @@
  * Source: P. S. Almeida, C. Baquero, V. Fonte, "Interval Tree Clocks: A Logical Clock for Dynamic
  * Systems", 2008, section 5.
  */
-import { insistOnOwn } from '@ds/arguments';
+import { assertSameCopy } from '@ds/internal';
 import { type Causality, causalityOf } from './causality.ts';
 import {
   type Events,
@@ -96,6 +96,6 @@ export class IntervalTreeClock {
 }
 
 export function checkStamp(stamp: IntervalTreeClock): IntervalTreeClock {
-  insistOnOwn(stamp instanceof IntervalTreeClock, 'IntervalTreeClock');
+  assertSameCopy(stamp instanceof IntervalTreeClock, 'IntervalTreeClock');
   return stamp;
 }

@@ -7,7 +7,7 @@
  *
  * Source: P. S. Almeida, C. Baquero, V. Fonte, "Interval Tree Clocks", 2008.
  */
-import { insist } from '@ds/arguments';
+import { assertArgument } from '@ds/internal';
 import { ClockError } from './errors.ts';
 import { type EventNode, type Events, type Id, type IdPair, MAX_DEPTH } from './interval-tree.ts';
 import { checkStamp, IntervalTreeClock } from './interval-tree-clock.ts';
@@ -157,7 +157,7 @@ class BitReader {
   #at = 0;
 
   constructor(bytes: Uint8Array) {
-    insist(bytes instanceof Uint8Array, 'what is decoded has to be a Uint8Array');
+    assertArgument(bytes instanceof Uint8Array, 'what is decoded has to be a Uint8Array');
     this.#bytes = bytes;
   }
 

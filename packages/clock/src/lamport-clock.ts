@@ -8,7 +8,7 @@
  * Invariant: `time` never goes back, and no two timestamps of one clock are equal. Cost: O(1).
  * Source: L. Lamport, "Time, Clocks, and the Ordering of Events in a Distributed System", 1978.
  */
-import { checkNames, insist } from '@ds/arguments';
+import { assertArgument, checkNames } from '@ds/internal';
 import { ClockError } from './errors.ts';
 import { checkCounter, checkReplicaId, nextCounter } from './replica-id.ts';
 
@@ -86,6 +86,6 @@ export function compareLamport(a: LamportTimestamp, b: LamportTimestamp): number
 /** Refuses anything but a timestamp. Costs nothing once the JIT compiler knows the types. */
 export function checkLamport(timestamp: LamportTimestamp): LamportTimestamp {
   const isOne = typeof timestamp?.time === 'number' && typeof timestamp.id === 'string';
-  insist(isOne, 'a Lamport timestamp has a time, a number, and an id, a string');
+  assertArgument(isOne, 'a Lamport timestamp has a time, a number, and an id, a string');
   return timestamp;
 }

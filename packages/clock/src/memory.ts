@@ -4,7 +4,7 @@
  * Invariants: readings change only inside `advance` and `setWall`; while a timer's callback runs,
  * `monotonic()` is exactly that timer's deadline. Cost: O(log n) per timer set and fired.
  */
-import { checkNames, got, insist } from '@ds/arguments';
+import { assertArgument, checkNames, got } from '@ds/internal';
 import { type Clock, checkDelay, checkTimer, type Timer } from './clock.ts';
 import { systemClock } from './system.ts';
 
@@ -117,7 +117,7 @@ export class ManualClock implements Clock {
 
   /** Lets the wall clock jump to `wallMs`; timers and `monotonic` do not notice. */
   setWall(wallMs: number): void {
-    insist(Number.isFinite(wallMs), `the wall clock shows a finite number, ${got(wallMs)}`);
+    assertArgument(Number.isFinite(wallMs), `the wall clock shows a finite number, ${got(wallMs)}`);
     this.#wallMs = wallMs;
   }
 

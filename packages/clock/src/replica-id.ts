@@ -1,5 +1,5 @@
 /** Names of replicas, nodes and processes: the same rule as for the nodes of a transport. */
-import { got } from '@ds/arguments';
+import { got } from '@ds/internal';
 import { ClockError } from './errors.ts';
 
 /** The longest name, in bytes of UTF-8. */

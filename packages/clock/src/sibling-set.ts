@@ -12,7 +12,7 @@
  * Source: N. Preguiça et al., "Dotted Version Vectors", 2010; R. Gonçalves, P. S. Almeida et al.,
  * "Concise Server-Wide Causality Management for Eventually Consistent Data Stores", 2015.
  */
-import { checkList, insist, insistOnOwn } from '@ds/arguments';
+import { assertArgument, assertSameCopy, checkList } from '@ds/internal';
 import { type Causality, causalityOf, LESS, MORE } from './causality.ts';
 import { ClockError } from './errors.ts';
 import { checkCounter, checkReplicaId, MAX_REPLICAS, nextCounter } from './replica-id.ts';
@@ -50,7 +50,10 @@ export class SiblingSet<V> {
    */
   static from<V>(entries: Iterable<SiblingEntry<V>>): SiblingSet<V> {
     for (const entry of checkList(entries)) {
-      insist(Array.isArray(entry?.values), 'an entry has an id, a counter and an array of values');
+      assertArgument(
+        Array.isArray(entry?.values),
+        'an entry has an id, a counter and an array of values',
+      );
       checkReplicaId(entry.id);
       checkCounter(entry.counter);
     }
@@ -167,5 +170,5 @@ function mergeEntries<V>(ours: SiblingEntry<V>, theirs: SiblingEntry<V>): Siblin
 }
 
 export function checkSiblings(set: SiblingSet<unknown>): void {
-  insistOnOwn(set instanceof SiblingSet, 'SiblingSet');
+  assertSameCopy(set instanceof SiblingSet, 'SiblingSet');
 }

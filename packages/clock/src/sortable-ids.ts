@@ -12,7 +12,7 @@
  *
  * Source: RFC 9562, sections 5.7 and 6.2 (method 1, a counter of 16 bits).
  */
-import { checkNames, insist } from '@ds/arguments';
+import { assertArgument, checkNames } from '@ds/internal';
 import { ClockError } from './errors.ts';
 import { HybridLogicalClock } from './hybrid-logical-clock.ts';
 import type { HybridTimestamp } from './hybrid-timestamp.ts';
@@ -40,12 +40,12 @@ export class SortableIds {
   constructor(options: SortableIdsOptions = {}) {
     checkNames('SortableIds', options, 'clock random');
     const { clock = new HybridLogicalClock(), random = Math.random } = options;
-    insist(typeof clock?.now === 'function', 'clock has to be a HybridLogicalClock');
-    insist(typeof random === 'function', 'random has to be a function');
+    assertArgument(typeof clock?.now === 'function', 'clock has to be a HybridLogicalClock');
+    assertArgument(typeof random === 'function', 'random has to be a function');
     this.#clock = clock;
     const bits = (count: number): number => {
       const draw = random();
-      insist(draw >= 0 && draw < 1, 'random has to return numbers from 0 to under 1');
+      assertArgument(draw >= 0 && draw < 1, 'random has to return numbers from 0 to under 1');
       return Math.floor(draw * 2 ** count);
     };
     this.#low = bits(10);
@@ -74,7 +74,7 @@ export class SortableIds {
  * @throws {ClockError} `CLOCK_MALFORMED` for what is no id in small letters.
  */
 export function timestampOfId(id: string): HybridTimestamp {
-  insist(typeof id === 'string', 'an id is a string');
+  assertArgument(typeof id === 'string', 'an id is a string');
   const parts = UUID.exec(id);
   if (parts === null) {
     throw new ClockError('CLOCK_MALFORMED', `${JSON.stringify(id.slice(0, 60))} is no such id`);

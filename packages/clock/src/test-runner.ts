@@ -2,7 +2,7 @@
  * The little that a conformance suite asks of a test runner, so that it runs under any: Vitest,
  * Jest, node:test with an `expect`, or {@link runSuite}, which needs none.
  */
-import { insist } from '@ds/arguments';
+import { assertArgument } from '@ds/internal';
 
 export interface TestRunner {
   describe(name: string, define: () => void): void;
@@ -30,8 +30,8 @@ export async function runSuite(
   define: (runner: TestRunner) => void,
   isWanted: (title: string) => boolean = () => true,
 ): Promise<TestResult[]> {
-  insist(typeof define === 'function', 'define has to be a function');
-  insist(typeof isWanted === 'function', 'isWanted has to be a function');
+  assertArgument(typeof define === 'function', 'define has to be a function');
+  assertArgument(typeof isWanted === 'function', 'isWanted has to be a function');
   const tests: { title: string; test: () => void | Promise<void> }[] = [];
   define({
     describe: (_, defineTests) => defineTests(),

@@ -3,7 +3,7 @@
  * `1718000000.123,7` (seconds, then the count), and as a decimal number `1718000000123.0000000007`
  * (wall time, then the count in ten digits), which databases keep in a DECIMAL column.
  */
-import { insist } from '@ds/arguments';
+import { assertArgument } from '@ds/internal';
 import { ClockError } from './errors.ts';
 import { checkTimestamp, type HybridTimestamp, MAX_LOGICAL } from './hybrid-timestamp.ts';
 
@@ -30,7 +30,7 @@ export function formatTimestamp(timestamp: HybridTimestamp, unit: WallUnit = 'ms
  * @throws {ClockError} `CLOCK_MALFORMED`
  */
 export function parseTimestamp(text: string, unit: WallUnit = 'ms'): HybridTimestamp {
-  insist(typeof text === 'string', 'a timestamp is read from a string');
+  assertArgument(typeof text === 'string', 'a timestamp is read from a string');
   const digits = digitsOf(unit);
   const parts = /^(-?)(\d+)(?:\.(\d+))?(?:,(-?\d+))?$/.exec(text);
   const [, sign, seconds = '', fraction = '', logical = '0'] = parts ?? refuse(text);
@@ -50,13 +50,13 @@ export function formatDecimalTimestamp(timestamp: HybridTimestamp): string {
  * @throws {ClockError} `CLOCK_MALFORMED`
  */
 export function parseDecimalTimestamp(text: string): HybridTimestamp {
-  insist(typeof text === 'string', 'a timestamp is read from a string');
+  assertArgument(typeof text === 'string', 'a timestamp is read from a string');
   const [, wall, count = ''] = /^(\d+)(?:\.(\d{1,10}))?$/.exec(text) ?? refuse(text);
   return checked(Number(wall), Number(count.padEnd(DECIMAL_DIGITS, '0')), text);
 }
 
 function digitsOf(unit: WallUnit): number {
-  insist(Object.keys(DIGITS).includes(unit), 'the unit has to be ms, us or ns');
+  assertArgument(Object.keys(DIGITS).includes(unit), 'the unit has to be ms, us or ns');
   return DIGITS[unit];
 }
 

@@ -7,7 +7,7 @@
  * Source: C. Fidge, "Timestamps in Message-Passing Systems That Preserve the Partial Ordering",
  * 1988; F. Mattern, "Virtual Time and Global States of Distributed Systems", 1989.
  */
-import { checkNames } from '@ds/arguments';
+import { checkNames } from '@ds/internal';
 import { ClockError } from './errors.ts';
 import { checkReplicaId } from './replica-id.ts';
 import { checkVector, VersionVector } from './version-vector.ts';

@@ -14,7 +14,7 @@
  *
  * Source: D. S. Parker et al., "Detection of Mutual Inconsistency in Distributed Systems", 1983.
  */
-import { checkList, insistOnOwn } from '@ds/arguments';
+import { assertSameCopy, checkList } from '@ds/internal';
 import { BOTH, type Causality, causalityOf, LESS, MORE } from './causality.ts';
 import { ClockError } from './errors.ts';
 import { checkCounter, checkReplicaId, MAX_REPLICAS, nextCounter } from './replica-id.ts';
@@ -228,7 +228,7 @@ export class VersionVector implements Iterable<[id: string, counter: number]> {
 /** Refuses anything but a vector. Costs nothing once the JIT compiler knows the types. */
 export function checkVector(vector: VersionVector): VersionVector {
   if (vector?.constructor !== VersionVector)
-    insistOnOwn(vector instanceof VersionVector, 'VersionVector');
+    assertSameCopy(vector instanceof VersionVector, 'VersionVector');
   return vector;
 }
 

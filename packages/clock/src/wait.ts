@@ -1,5 +1,5 @@
 /** Waiting on any clock. Every wait takes an `AbortSignal` and leaves no timer behind. */
-import { insist, offAbort, onAbort } from '@ds/arguments';
+import { assertArgument, offAbort, onAbort } from '@ds/internal';
 import type { Clock } from './clock.ts';
 
 /**
@@ -54,11 +54,14 @@ export function deadline(clock: Clock, delayMs: number, signal?: AbortSignal): D
 }
 
 function checkWait(clock: Clock, signal: AbortSignal | undefined): void {
-  insist(typeof clock?.setTimer === 'function', 'waiting needs a Clock, such as systemClock');
+  assertArgument(
+    typeof clock?.setTimer === 'function',
+    'waiting needs a Clock, such as systemClock',
+  );
   checkSignal(signal);
 }
 
 export function checkSignal(signal: AbortSignal | undefined): void {
   const isSignal = signal === undefined || typeof signal?.throwIfAborted === 'function';
-  insist(isSignal, 'signal has to be an AbortSignal');
+  assertArgument(isSignal, 'signal has to be an AbortSignal');
 }

@@ -1,5 +1,5 @@
 /** The journal of a cluster, for members and clients, with the errors that every journal has. */
-import { checkOptions } from '@ds/arguments';
+import { checkOptions } from '@ds/internal';
 import { JournalError } from '@ds/journal';
 import {
   type ConnectReplicatedJournalOptions,

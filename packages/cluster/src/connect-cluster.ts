@@ -1,15 +1,16 @@
 /** One call for who uses a cluster and is no member of it. */
+
+import { type Clock, deadline, systemClock } from '@ds/clock';
 import {
   callable,
   checkOptions,
   type Fields,
-  kind,
   name,
-  needed,
   recordOf,
+  required,
   signal as signalKind,
-} from '@ds/arguments';
-import { type Clock, deadline, systemClock } from '@ds/clock';
+  validator,
+} from '@ds/internal';
 import { nodeFileSystem } from '@ds/storage/node';
 import { type ClientTransport, openClientTransport } from '@ds/transport-ws';
 import { type ClusterTls, readPem } from './certificates.ts';
@@ -36,9 +37,9 @@ export interface ConnectClusterOptions {
 }
 
 const FIELDS: Fields<ConnectClusterOptions> = {
-  members: needed(recordOf(name)),
-  token: needed(TOKEN),
-  tls: kind('{ ca }, a string: a file in PEM, or its text', (value) => isTls(value, ['ca'])),
+  members: required(recordOf(name)),
+  token: required(TOKEN),
+  tls: validator('{ ca }, a string: a file in PEM, or its text', (value) => isTls(value, ['ca'])),
   signal: signalKind,
   onProblem: callable,
 };

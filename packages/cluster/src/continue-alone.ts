@@ -2,7 +2,7 @@
  * The way back when a majority of the members is lost for good, and when all are and a copy of a
  * member's directory is left.
  */
-import { checkOptions, type Fields, name, needed } from '@ds/arguments';
+import { checkOptions, type Fields, name, required } from '@ds/internal';
 import { openRaftLog, continueAlone as raftContinueAlone } from '@ds/raft';
 import { openCoordinationMachine } from '@ds/raft/coordination';
 import type { FileSystem } from '@ds/storage';
@@ -26,8 +26,8 @@ export interface ContinuedAlone {
 }
 
 const FIELDS: Fields<ContinueAloneOptions> = {
-  name: needed(name),
-  directory: needed(name),
+  name: required(name),
+  directory: required(name),
   self: name,
 };
 

@@ -4,9 +4,10 @@
  * Writes go to whoever leads. Reads wait until this member has all that was answered before, then
  * look here. Clients that are no members come in by the door, if there is one.
  */
-import { argument, checkOptions, name } from '@ds/arguments';
+
 import type { Clock } from '@ds/clock';
 import type { HashRing } from '@ds/hashring';
+import { argument, checkOptions, name } from '@ds/internal';
 import { RaftClient, type RaftNode } from '@ds/raft';
 import type { CoordinationMachine } from '@ds/raft/coordination';
 import type { Transport } from '@ds/transport';

@@ -1,6 +1,7 @@
 /** A whole cluster in one process, without disks and sockets: for tests of what is built on one. */
-import { arrayOf, checkOptions, type Fields, name, object } from '@ds/arguments';
+
 import { type Clock, systemClock } from '@ds/clock';
+import { arrayOf, checkOptions, type Fields, name, object } from '@ds/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import type { Cluster, ClusterClient } from './cluster.ts';

@@ -2,8 +2,17 @@
  * One call for what most people want: this machine's files, WebSockets between the members, an LSM
  * tree below.
  */
-import { checkOptions, type Fields, type Kind, kind, name, needed, recordOf } from '@ds/arguments';
+
 import { systemClock } from '@ds/clock';
+import {
+  checkOptions,
+  type Fields,
+  name,
+  recordOf,
+  required,
+  type Validator,
+  validator,
+} from '@ds/internal';
 import { nodeFileSystem } from '@ds/storage/node';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { openWebSocketTransport } from '@ds/transport-ws';
@@ -51,7 +60,7 @@ export interface OpenClusterOptions {
   readonly onProblem?: ((problem: string) => void) | undefined;
 }
 
-const KEY = kind<Uint8Array | string>(
+const KEY = validator<Uint8Array | string>(
   'a secret of 16 random bytes or 32 random characters, the same on every member',
   (value) =>
     (value instanceof Uint8Array && value.length >= 16) ||
@@ -59,30 +68,30 @@ const KEY = kind<Uint8Array | string>(
   'object',
 );
 
-export const TOKEN: Kind<string> = kind(
+export const TOKEN: Validator<string> = validator(
   'a secret of 32 to 4,096 random characters, which is not the key of the members',
   (value) => typeof value === 'string' && value.length >= 32 && value.length <= 4_096,
   'string',
 );
 
 const FIELDS: Fields<OpenClusterOptions> = {
-  name: needed(name),
-  directory: needed(name),
+  name: required(name),
+  directory: required(name),
   self: name,
   members: recordOf(name),
   key: KEY,
-  token: kind(
+  token: validator(
     'a secret of 32 random characters, or a list of such',
     (value) => [value].flat().every((one) => TOKEN.accepts(one)) && [value].flat().length > 0,
   ),
-  tls: kind('{ cert, key, ca }, each a string: a file in PEM, or its text', (value) =>
+  tls: validator('{ cert, key, ca }, each a string: a file in PEM, or its text', (value) =>
     isTls(value, ['cert', 'key']),
   ),
-  listen: kind(
+  listen: validator(
     '{ host, port }, the port a number',
     (value) => typeof (value as { port?: unknown })?.port === 'number',
   ),
-  onProblem: kind('a function', (value) => typeof value === 'function'),
+  onProblem: validator('a function', (value) => typeof value === 'function'),
 };
 
 /** Whether `value` has all of `names`, and nothing else but perhaps `ca`. */

@@ -7,6 +7,8 @@
  * Invariants: all locks of a process hang on one lease, which is asked for when it is first needed;
  * work under a lock has ended before this process asks for the same lock again.
  */
+
+import { type Clock, deadline, sleep } from '@ds/clock';
 import {
   argument,
   callable,
@@ -14,12 +16,11 @@ import {
   checkOptions,
   eitherSignal,
   type Fields,
-  kind,
   object,
   orAborted,
+  validator,
   word,
-} from '@ds/arguments';
-import { type Clock, deadline, sleep } from '@ds/clock';
+} from '@ds/internal';
 import type { RaftClient } from '@ds/raft';
 import {
   acquireLock,
@@ -63,10 +64,10 @@ export interface SessionParts {
 
 const LEASE_MS = 5_000;
 
-const signal = kind<AbortSignal>('an AbortSignal', (value) => {
+const signal = validator<AbortSignal>('an AbortSignal', (value) => {
   return typeof (value as AbortSignal | undefined)?.throwIfAborted === 'function';
 });
-const version = kind<number>(
+const version = validator<number>(
   'a whole number of at least 0',
   (value) => Number.isSafeInteger(value) && (value as number) >= 0,
   'number',
@@ -349,7 +350,7 @@ export abstract class ClusterSession implements ClusterClient {
 
 /** Of a key, and of a lock. All members and clients refuse the same ones, before anything is sent. */
 const NAME = word(1_000);
-const PREFIX = kind<string>(
+const PREFIX = validator<string>(
   'a string with which keys can begin: of up to 1000 bytes, and of whole characters',
   (value) => value === '' || NAME.accepts(value),
   'string',

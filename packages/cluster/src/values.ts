@@ -1,5 +1,5 @@
 /** Values as the group keeps them: a byte that says what follows, then JSON or the bytes. */
-import { jsonText } from '@ds/arguments';
+import { jsonText } from '@ds/internal';
 
 const JSON_TEXT = 0;
 const BYTES = 1;

@@ -4,7 +4,7 @@
  * Only the latest state of each key waits, so a slow watcher costs no more than the keys do. After
  * the machine was replaced by a snapshot, what was told is compared with what is there.
  */
-import { offAbort, onAbort } from '@ds/arguments';
+import { offAbort, onAbort } from '@ds/internal';
 import type { CoordinationEvent, CoordinationMachine } from '@ds/raft/coordination';
 import type { Change } from './cluster.ts';
 import { decodeValue, keyOf, nameOf } from './values.ts';

@@ -6,8 +6,8 @@
  * each promise of the process takes about 0.25 us more, from the first lock on.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { offAbort, onAbort, orAborted, tell } from '@ds/arguments';
 import type { Clock, Timer } from '@ds/clock';
+import { invokeSafely, offAbort, onAbort, orAborted } from '@ds/internal';
 import type { HeldLock } from '@ds/raft/coordination';
 
 export interface WorkOptions {
@@ -46,7 +46,7 @@ export async function doWork<T>(options: WorkOptions, work: () => T | PromiseLik
     timer = clock.setTimer(patienceMs, () => {
       const late = `goes on ${patienceMs / 1_000} s after it was told to stop`;
       const what = `the work under the lock '${lock}' ${late}: have it end when held.signal aborts`;
-      tell('cluster', onProblem, what);
+      invokeSafely('cluster', onProblem, what);
     });
   };
   if (stop.aborted) told();

@@ -1,24 +1,24 @@
 /** The kinds of values that users of the types hand in, and quick checks of them for mutators. */
-import { argument, type Kind, kind, wholeNumber } from '@ds/arguments';
+import { argument, integer, type Validator, validator } from '@ds/internal';
 import type { Lattice, ReplicaId } from './crdt.ts';
 import type { Key } from './keys.ts';
 import type { Plain } from './plain.ts';
 
-export const replicaId: Kind<ReplicaId> = /* @__PURE__ */ wholeNumber(0, 2 ** 32 - 1);
+export const replicaId: Validator<ReplicaId> = /* @__PURE__ */ integer(0, 2 ** 32 - 1);
 
-const key: Kind<Key> = /* @__PURE__ */ kind(
+const key: Validator<Key> = /* @__PURE__ */ validator(
   'a string, a finite number, true, false or null',
   isKey,
 );
 
-export const plain: Kind<Plain> = /* @__PURE__ */ kind(
+export const plain: Validator<Plain> = /* @__PURE__ */ validator(
   'plain data: scalars, bytes, arrays and objects, without undefined, NaN or dates in them',
   (value) => isPlain(value, 0),
 );
 
 const METHODS = ['initial', 'value', 'join', 'absorb', 'write', 'read'] as const;
 
-export const lattice: Kind<Lattice<never>> = /* @__PURE__ */ kind(
+export const lattice: Validator<Lattice<never>> = /* @__PURE__ */ validator(
   'a replicated type, such as gCounter or orSet()',
   (value) => {
     const type = (value ?? {}) as Partial<Lattice<never>>;

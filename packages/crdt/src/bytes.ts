@@ -2,7 +2,7 @@
  * The shared byte codec with this package's errors. The interfaces are declared here because
  * `Lattice` exposes them. Integers are LEB128 varints from 0 to 2^53 - 1; signed ones are zigzag.
  */
-import { ByteReader as BaseReader, ByteWriter as BaseWriter } from '@ds/arguments';
+import { ByteReader as BaseReader, ByteWriter as BaseWriter } from '@ds/internal';
 import { malformed } from './errors.ts';
 
 export interface ByteWriter {

@@ -9,7 +9,7 @@
  *
  * Source: P. Almeida, A. Shoker, C. Baquero, "Delta state replicated data types", 2018.
  */
-import { argument, bytes as bytesKind } from '@ds/arguments';
+import { argument, bytes as bytesKind } from '@ds/internal';
 import { lattice } from './arguments.ts';
 import { ByteReader, ByteWriter } from './bytes.ts';
 import { CrdtError } from './errors.ts';

@@ -1,4 +1,4 @@
-import { CodedError } from '@ds/arguments';
+import { CodedError } from '@ds/internal';
 
 /** What can go wrong, by code; the README has a heading for each. */
 export type CrdtErrorCode =

@@ -13,7 +13,7 @@
  * Three replicas change their states and exchange deltas and whole states at random. Then their
  * states are joined in every order. States are compared by their bytes and by their value.
  */
-import { argument, callable, checkOptions, needed, object, text, wholeNumber } from '@ds/arguments';
+import { argument, callable, checkOptions, integer, object, required, text } from '@ds/internal';
 import { lattice } from './arguments.ts';
 import { decode, encode, type Lattice, type ReplicaId } from './crdt.ts';
 
@@ -47,11 +47,11 @@ const RUNNER = /* @__PURE__ */ object<LawRunner>('a test runner', 'describe', 'i
 export function crdtLaws<State>(runner: LawRunner, subject: LawSubject<State>): void {
   const { describe, it, expect } = argument('crdtLaws: the first argument', runner, RUNNER);
   checkOptions('crdtLaws', subject, {
-    name: needed(text),
-    type: needed(lattice),
-    change: needed(callable),
-    runs: wholeNumber(1),
-    seed: wholeNumber(0),
+    name: required(text),
+    type: required(lattice),
+    change: required(callable),
+    runs: integer(1),
+    seed: integer(0),
   });
   const { name, type, runs = 100, seed = 1 } = subject;
   const same = (left: State, right: State): void => {

@@ -1,5 +1,5 @@
 /** Those who hear of changes: all of them, also when one of them throws. */
-import { argument, callable } from '@ds/arguments';
+import { argument, callable } from '@ds/internal';
 
 export class Listeners<News extends readonly unknown[]> {
   /** In lists of their own: two parts of an app may pass one function, and one of them may leave. */

@@ -8,7 +8,7 @@
  *
  * Source: P. Almeida et al., "Delta state replicated data types", 2018, section 7.4.
  */
-import { argument, object } from '@ds/arguments';
+import { argument, object } from '@ds/internal';
 import { checkKey } from './arguments.ts';
 import { type Causal, causal, deltaOf, type StoreType } from './causal.ts';
 import { CausalContext } from './causal-context.ts';

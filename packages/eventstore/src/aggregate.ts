@@ -12,15 +12,15 @@ import {
   checkOptions,
   type Fields,
   frozenCopy,
-  type Kind,
-  kind,
-  needed,
+  integer,
   object,
+  required,
   requireSync,
   show,
-  wholeNumber,
+  type Validator,
+  validator,
   word,
-} from '@ds/arguments';
+} from '@ds/internal';
 import type { Recorded } from '@ds/journal';
 import { readEvent, type Upcaster, type Upcasters } from './stored-event.ts';
 
@@ -98,20 +98,20 @@ export interface Decision<State, Event> {
 
 /** The category of its streams, and so without the slash that ends one. */
 const shortName = word(100);
-export const sourceName: Kind<string> = kind(
+export const sourceName: Validator<string> = validator(
   `${shortName.words}, and without a slash`,
   (value) => shortName.accepts(value) && !(value as string).includes('/'),
   'string',
 );
 
 const functions = object<Aggregate<unknown, never, DomainEvent>>('', 'decide', 'evolve', 'read');
-export const aggregateKind: Kind<Aggregate<unknown, never, DomainEvent>> = kind(
+export const aggregateKind: Validator<Aggregate<unknown, never, DomainEvent>> = validator(
   'an aggregate, made by aggregate()',
   (value) => functions.accepts(value) && sourceName.accepts((value as Source).name),
 );
 
-const something: Kind = kind('what JSON can hold', (value) => value !== undefined);
-const upcasterLists: Kind<Readonly<Record<string, readonly Upcaster[]>>> = kind(
+const something: Validator = validator('what JSON can hold', (value) => value !== undefined);
+const upcasterLists: Validator<Readonly<Record<string, readonly Upcaster[]>>> = validator(
   'an object with a list of functions for each type',
   (value) =>
     Object.prototype.toString.call(value) === '[object Object]' &&
@@ -121,12 +121,12 @@ const upcasterLists: Kind<Readonly<Record<string, readonly Upcaster[]>>> = kind(
 );
 
 const FIELDS: Fields<AggregateOptions<unknown, never, OneOrMore>> = {
-  initialState: needed(something),
-  decide: needed(callable),
-  evolve: needed(callable),
+  initialState: required(something),
+  decide: required(callable),
+  evolve: required(callable),
   upcast: upcasterLists,
-  snapshotEvery: wholeNumber(1),
-  revision: wholeNumber(0),
+  snapshotEvery: integer(1),
+  revision: integer(0),
 };
 
 /**

@@ -1,4 +1,4 @@
-import { isPlainObject } from '@ds/arguments';
+import { isPlainObject } from '@ds/internal';
 
 /**
  * A command waits for its turn, and may be decided on more than once. So it is copied when it is

@@ -9,7 +9,7 @@
  * An inline projection is called before its events have a position. Its checkpoint therefore names
  * the last event by stream and version, and `openEdition` looks the position up.
  */
-import { checkOptions, flag, requireSync, wholeNumber } from '@ds/arguments';
+import { checkOptions, flag, integer, requireSync } from '@ds/internal';
 import { DELETED, type Journal, type JournalError, type Recorded } from '@ds/journal';
 import { type KeyValueStore, type Operation, StorageError, type Transaction } from '@ds/storage';
 import type { DomainEvent } from './aggregate.ts';
@@ -178,7 +178,7 @@ const ENTRIES = {
   lte: entryKey,
   prefix: entryKey,
   reverse: flag,
-  limit: wholeNumber(1),
+  limit: integer(1),
 };
 
 /**

@@ -5,15 +5,15 @@ import {
   checkOptions,
   type Fields,
   frozenCopy,
-  type Kind,
-  kind,
+  integer,
   number,
   orAborted,
   signal,
   text,
-  wholeNumber,
+  type Validator,
+  validator,
   word,
-} from '@ds/arguments';
+} from '@ds/internal';
 import type { Journal } from '@ds/journal';
 import type { KeyValueStore } from '@ds/storage';
 import { type Aggregate, aggregateKind, type DomainEvent } from './aggregate.ts';
@@ -47,15 +47,15 @@ export interface ProjectionStatus {
 }
 
 const anyId = word(128);
-const facts: Kind<Readonly<Record<string, unknown>>> = kind(
+const facts: Validator<Readonly<Record<string, unknown>>> = validator(
   "a plain object, without names that begin with '$'",
   (value) =>
     Object.prototype.toString.call(value) === '[object Object]' && !(SHAPE in Object(value)),
 );
 
 const EXECUTE: Fields<ExecuteOptions> = { id: anyId, metadata: facts, signal };
-const PAST: Fields<Past> = { version: wholeNumber(0), atMs: number(0) };
-const MODEL: Fields<ModelOptions> = { after: wholeNumber(0), signal };
+const PAST: Fields<Past> = { version: integer(0), atMs: number(0) };
+const MODEL: Fields<ModelOptions> = { after: integer(0), signal };
 const REBUILD: Fields<RebuildOptions> = { onProgress: callable, signal };
 
 /** What an event store is made of. */

@@ -4,7 +4,14 @@
  * The changes of one commit are gathered first: an entry that a thousand events change is read and
  * written once.
  */
-import { argument, callable, frozenCopy, type Kind, kind, requireSync } from '@ds/arguments';
+import {
+  argument,
+  callable,
+  frozenCopy,
+  requireSync,
+  type Validator,
+  validator,
+} from '@ds/internal';
 import { decodeJson, encodeJson } from './keys.ts';
 
 /** What a projection changes. Keys are strings, values what JSON can hold; they come frozen. */
@@ -16,7 +23,7 @@ export interface Model<Value> {
   delete(key: string): void;
 }
 
-export const entryKey: Kind<string> = kind(
+export const entryKey: Validator<string> = validator(
   'a string of whole characters',
   (value) => typeof value === 'string' && value.isWellFormed(),
   'string',

@@ -1,13 +1,13 @@
+import { type Clock, systemClock } from '@ds/clock';
 import {
   arrayOf,
   callable,
   checkOptions,
   type Fields,
-  needed,
+  integer,
   object,
-  wholeNumber,
-} from '@ds/arguments';
-import { type Clock, systemClock } from '@ds/clock';
+  required,
+} from '@ds/internal';
 import { type Journal, openJournal } from '@ds/journal';
 import type { KeyValueStore } from '@ds/storage';
 import { clearUnpublished } from './edition.ts';
@@ -41,10 +41,10 @@ export interface EventStoreOptions {
 }
 
 const FIELDS: Fields<EventStoreOptions> = {
-  store: needed(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write', 'sync')),
+  store: required(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write', 'sync')),
   projections: arrayOf(projectionKind),
   journal: object<Journal>('a Journal', 'append', 'read', 'moveCheckpoint'),
-  cachedStates: wholeNumber(0),
+  cachedStates: integer(0),
   onProblem: callable,
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
 };

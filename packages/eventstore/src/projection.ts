@@ -10,10 +10,10 @@ import {
   checkOptions,
   flag,
   frozenCopy,
-  type Kind,
-  kind,
-  needed,
-} from '@ds/arguments';
+  required,
+  type Validator,
+  validator,
+} from '@ds/internal';
 import { type DomainEvent, type EventOf, type Source, sourceName } from './aggregate.ts';
 import type { Model } from './model.ts';
 
@@ -61,13 +61,13 @@ export interface Projection<Value> {
   forget?(model: Model<Value>, origin: Pick<Origin, 'aggregate' | 'id'>): void;
 }
 
-const something: Kind = kind('what JSON can hold', (value) => value !== undefined);
-const sourceKind: Kind<Sources> = kind('an aggregate, or a list of them', (value) => {
+const something: Validator = validator('what JSON can hold', (value) => value !== undefined);
+const sourceKind: Validator<Sources> = validator('an aggregate, or a list of them', (value) => {
   const list: readonly unknown[] = Array.isArray(value) ? value : [value];
   return list.length > 0 && list.every(isSource);
 });
 
-export const projectionKind: Kind<Projection<unknown>> = kind(
+export const projectionKind: Validator<Projection<unknown>> = validator(
   'a projection, made by projection()',
   (value) => {
     const given = value as Partial<Projection<unknown>> | null | undefined;
@@ -90,9 +90,9 @@ export function projection<Value, const Of extends Sources>(
 ): Projection<Value> {
   argument('projection: the name', name, sourceName);
   const given = checkOptions<object>('projection', options, {
-    of: needed(sourceKind),
-    initialValue: needed(something),
-    project: needed(callable),
+    of: required(sourceKind),
+    initialValue: required(something),
+    project: required(callable),
     forget: callable,
     inline: flag,
   }) as ProjectionOptions<Value, Of>;

@@ -5,7 +5,7 @@
  * changed their shape, the record says by a number which shape it has: how many upcasters there
  * were when it was written. What was written stays as it is for ever.
  */
-import { frozenCopy, requireSync, show } from '@ds/arguments';
+import { frozenCopy, requireSync, show } from '@ds/internal';
 import type { NewRecord, Recorded } from '@ds/journal';
 import type { DomainEvent } from './aggregate.ts';
 import { EventStoreError, messageOf } from './errors.ts';

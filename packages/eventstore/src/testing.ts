@@ -4,7 +4,7 @@
  * Commands go through the same checks as in a store, so what passes here is not refused there. A
  * failed test throws an error that has `expected` and `actual`, which every runner shows.
  */
-import { argument, arrayOf, frozenCopy, type Kind, kind } from '@ds/arguments';
+import { argument, arrayOf, frozenCopy, type Validator, validator } from '@ds/internal';
 import {
   type Aggregate,
   aggregateKind,
@@ -31,10 +31,10 @@ export interface Outcome<State, Event> {
   thenRefused(reason?: string | RegExp): void;
 }
 
-const eventKind: Kind = kind('an event', (value) => {
+const eventKind: Validator = validator('an event', (value) => {
   return typeof (value as Partial<DomainEvent> | null | undefined)?.type === 'string';
 });
-const reasonKind: Kind = kind('a part of the message, or a RegExp', (value) => {
+const reasonKind: Validator = validator('a part of the message, or a RegExp', (value) => {
   return value === undefined || typeof value === 'string' || value instanceof RegExp;
 });
 

@@ -1,5 +1,5 @@
 /** Those who wait until a projection has seen a position. */
-import { offAbort, onAbort } from '@ds/arguments';
+import { offAbort, onAbort } from '@ds/internal';
 
 interface Waiter {
   readonly position: number;

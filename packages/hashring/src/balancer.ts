@@ -12,15 +12,7 @@
  *
  * Invariant: an excluded node receives no requests, and the others keep their order and keys.
  */
-import {
-  argument,
-  checkOptions,
-  type Fields,
-  flag,
-  needed,
-  number,
-  wholeNumber,
-} from '@ds/arguments';
+import { argument, checkOptions, type Fields, flag, integer, number, required } from '@ds/internal';
 import { HashringError } from './errors.ts';
 import type { Key } from './hash/key.ts';
 import { type GivenNode, NODES, readNodes } from './nodes.ts';
@@ -72,7 +64,7 @@ const MAX_BACKOFF_ROUNDS = 64;
 /** The weight of the newest latency sample in the moving average. */
 const NEWEST = 0.3;
 const OUTCOME: Fields<Outcome> = { failed: flag, elapsedMs: number(0) };
-const FIELDS: Fields<BalancerOptions> = { epoch: needed(wholeNumber(0)), nodes: NODES };
+const FIELDS: Fields<BalancerOptions> = { epoch: required(integer(0)), nodes: NODES };
 
 export abstract class Balancer<Options extends BalancerOptions = BalancerOptions> {
   protected readonly options: Options;

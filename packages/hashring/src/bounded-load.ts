@@ -12,7 +12,7 @@
  *
  * Source: V. Mirrokni, M. Thorup, M. Zadimoghaddam, "Consistent Hashing with Bounded Loads", 2018.
  */
-import { number } from '@ds/arguments';
+import { number } from '@ds/internal';
 import { Balancer, type BalancerOptions } from './balancer.ts';
 import type { Key } from './hash/key.ts';
 import { Rendezvous } from './rendezvous.ts';

@@ -3,7 +3,7 @@
  *
  * Use it for a tenant with a dedicated machine, or to move a key off an overloaded node.
  */
-import { text } from '@ds/arguments';
+import { text } from '@ds/internal';
 import type { Key } from './hash/key.ts';
 import { murmur3 } from './hash/murmur3.ts';
 import { WEIGHT } from './nodes.ts';

@@ -8,7 +8,7 @@
  *
  * Source: J. Lamping, E. Veach, "A Fast, Minimal Memory, Consistent Hash Algorithm", 2014.
  */
-import { kind } from '@ds/arguments';
+import { validator } from '@ds/internal';
 import type { Key } from './hash/key.ts';
 import { mix, murmur3 } from './hash/murmur3.ts';
 import { add, multiply } from './hash/uint64.ts';
@@ -21,7 +21,7 @@ export interface JumpOptions extends ViewOptions {
   readonly buckets?: readonly (string | null)[];
 }
 
-const BUCKETS = /* @__PURE__ */ kind<readonly (string | null)[]>(
+const BUCKETS = /* @__PURE__ */ validator<readonly (string | null)[]>(
   'an array of node ids, with null for an empty bucket',
   (value) =>
     Array.isArray(value) &&

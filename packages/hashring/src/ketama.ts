@@ -7,7 +7,7 @@
  *
  * Source: R. Jones, libketama, 2007; B. Aker, libmemcached, 2007; spymemcached's KetamaNodeLocator.
  */
-import { oneOf } from '@ds/arguments';
+import { oneOf } from '@ds/internal';
 import type { Key } from './hash/key.ts';
 import { md5 } from './hash/md5.ts';
 import { oneAtATime } from './hash/one-at-a-time.ts';

@@ -5,7 +5,7 @@
  * Only the caller knows the key distribution: start with one range, then split and merge. Keys are
  * compared by their UTF-8 bytes, as in the `@ds` stores.
  */
-import { argument, text } from '@ds/arguments';
+import { argument, text } from '@ds/internal';
 import { byteLength, bytesOf, compareBytes, type Key } from './hash/key.ts';
 import { frozen, numbering, type Owned, pairs } from './owners.ts';
 import { Successors } from './successors.ts';

@@ -8,7 +8,7 @@
  * Source: D. Eisenbud et al., "Maglev: A Fast and Reliable Software Network Load Balancer", NSDI
  * 2016. Here the table size is a power of two, so any odd stride visits every entry.
  */
-import { kind } from '@ds/arguments';
+import { validator } from '@ds/internal';
 import type { Key } from './hash/key.ts';
 import { murmur3 } from './hash/murmur3.ts';
 import { type IsOut, View, type ViewOptions } from './view.ts';
@@ -18,7 +18,7 @@ export interface MaglevOptions extends ViewOptions {
   readonly tableSize?: number;
 }
 
-const TABLE_SIZE = /* @__PURE__ */ kind<number>(
+const TABLE_SIZE = /* @__PURE__ */ validator<number>(
   'a power of two from 2 to 2 ** 24',
   (value) =>
     Number.isInteger(value) &&

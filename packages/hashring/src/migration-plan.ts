@@ -5,7 +5,7 @@
  * it, preferably in the same zone. If no node loses the part, its former owner is the source and
  * keeps it.
  */
-import { argument, checkOptions, type Kind, kind, wholeNumber } from '@ds/arguments';
+import { argument, checkOptions, integer, type Validator, validator } from '@ds/internal';
 import { compareBytes, type Key } from './hash/key.ts';
 import { nodesAt, preferenceList } from './preference-list.ts';
 import type { View } from './view.ts';
@@ -29,7 +29,7 @@ export interface PlanOptions {
   readonly copies?: number;
 }
 
-const KEYS: Kind<Iterable<Key>> = /* @__PURE__ */ kind(
+const KEYS: Validator<Iterable<Key>> = /* @__PURE__ */ validator(
   'an iterable of keys, such as an array',
   (value) =>
     typeof value === 'object' &&
@@ -56,7 +56,7 @@ export function planMigration(
 ): Move<Region | Key>[] {
   argument('planMigration: the view before', before, VIEW);
   argument('planMigration: the view after', after, VIEW);
-  const fields = { copies: wholeNumber(1), keys: KEYS };
+  const fields = { copies: integer(1), keys: KEYS };
   const { copies = 1, keys } = {
     ...checkOptions<typeof options>('planMigration', options, fields),
   };

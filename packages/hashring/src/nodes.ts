@@ -1,5 +1,12 @@
 /** The nodes of a view: validated, sorted by id, and frozen. */
-import { checkOptions, type Fields, type Kind, kind, type Needed, needed } from '@ds/arguments';
+import {
+  checkOptions,
+  type Fields,
+  type RequiredValidator,
+  required,
+  type Validator,
+  validator,
+} from '@ds/internal';
 import { HashringError } from './errors.ts';
 
 export interface Node {
@@ -13,24 +20,24 @@ export interface Node {
 export type GivenNode = string | (Partial<Node> & { readonly id: string });
 
 /** Ids are hashed as UTF-8, in which all lone surrogates would collide. */
-const NAME: Kind<string> = /* @__PURE__ */ kind(
-  'a non-empty, well-formed string',
+const NAME: Validator<string> = /* @__PURE__ */ validator(
+  'a non-empty Unicode string',
   (value) => typeof value === 'string' && /^\P{Surrogate}+$/u.test(value),
   'string',
 );
 /** A weight, or a multiplier of weights. */
-export const WEIGHT: Kind<number> = /* @__PURE__ */ kind(
+export const WEIGHT: Validator<number> = /* @__PURE__ */ validator(
   'a finite number of at least 0',
   (value) => Number.isFinite(value) && (value as number) >= 0,
   'number',
 );
 const FIELDS: Fields<GivenNode & object> = {
-  id: /* @__PURE__ */ needed(NAME),
+  id: /* @__PURE__ */ required(NAME),
   weight: WEIGHT,
   zone: NAME,
 };
-export const NODES: Needed<readonly GivenNode[]> = /* @__PURE__ */ needed(
-  /* @__PURE__ */ kind('an array of names or { id, weight, zone }', Array.isArray),
+export const NODES: RequiredValidator<readonly GivenNode[]> = /* @__PURE__ */ required(
+  /* @__PURE__ */ validator('an array of names or { id, weight, zone }', Array.isArray),
 );
 
 export function readNodes(who: string, given: readonly GivenNode[]): readonly Node[] {
@@ -43,7 +50,7 @@ export function readNodes(who: string, given: readonly GivenNode[]): readonly No
   const doubled = nodes.find(({ id }, i) => id === nodes[i + 1]?.id);
   if (doubled) throw new RangeError(`${who}: two nodes are '${doubled.id}'`);
   if (!nodes.some(({ weight }) => weight)) {
-    throw new HashringError('HASHRING_NO_NODES', `${who}: no node has a weight above 0`);
+    throw new HashringError('HASHRING_NO_NODES', `${who}: no node has a weight`);
   }
   return Object.freeze(nodes);
 }

@@ -1,19 +1,19 @@
 /** Ownership tables in their serializable form: `[start, node]` pairs. */
-import { type Kind, kind } from '@ds/arguments';
+import { type Validator, validator } from '@ds/internal';
 import type { View } from './view.ts';
 
 /** The start of a range, or a key, and the id of its owner. */
 export type Owned<Start extends string | number> = readonly [start: Start, node: string];
 
 export function pairs<Start extends string | number>(
-  start: Kind<Start>,
-): Kind<readonly Owned<Start>[]> {
+  start: Validator<Start>,
+): Validator<readonly Owned<Start>[]> {
   const isPair = (pair: unknown): boolean =>
     Array.isArray(pair) &&
     pair.length === 2 &&
     start.accepts(pair[0]) &&
     typeof pair[1] === 'string';
-  return kind(
+  return validator(
     `an array of pairs, each ${start.words} and the name of its node`,
     (value) => Array.isArray(value) && value.every(isPair),
   );

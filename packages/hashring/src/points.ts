@@ -33,7 +33,7 @@ export class Points {
       0,
     );
     if (!(total > 0 && total <= MAX_POINTS)) {
-      throw new RangeError(`a ring must have 1 to ${MAX_POINTS} whole points: scale the weights`);
+      throw new RangeError(`a ring needs 1 to ${MAX_POINTS} whole points: scale the weights`);
     }
     const points = new Float64Array(total);
     let index = 0;

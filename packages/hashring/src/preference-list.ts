@@ -12,12 +12,12 @@
  *
  * Source: the preference lists of G. DeCandia et al., "Dynamo", SOSP 2007, with Cassandra's zones.
  */
-import { argument, type Kind, wholeNumber } from '@ds/arguments';
+import { argument, integer, type Validator } from '@ds/internal';
 import type { Key } from './hash/key.ts';
 import type { IsOut, View } from './view.ts';
 import { VIEW } from './view.ts';
 
-const COUNT: Kind<number> = /* @__PURE__ */ wholeNumber(1);
+const COUNT: Validator<number> = /* @__PURE__ */ integer(1);
 
 /** Returns `count` distinct nodes, or all nodes if there are fewer. */
 export function preferenceList(view: View, key: Key, count: number): string[] {

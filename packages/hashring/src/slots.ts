@@ -7,7 +7,7 @@
  *
  * Each node gets exactly its weighted share, and the next view moves as few slots as possible.
  */
-import { wholeNumber } from '@ds/arguments';
+import { integer } from '@ds/internal';
 import { crc16 } from './hash/crc16.ts';
 import type { Key } from './hash/key.ts';
 import { HrwScores } from './hrw-scores.ts';
@@ -24,7 +24,7 @@ export interface SlotsOptions extends ViewOptions {
   readonly owners?: readonly Owned<number>[];
 }
 
-const FIELDS = { slots: wholeNumber(1, 65_536), owners: pairs(wholeNumber(0, 65_535)) };
+const FIELDS = { slots: integer(1, 65_536), owners: pairs(integer(0, 65_535)) };
 
 /**
  * Blocks of 16 adjacent slots share their successors. Without blocks, membership changes would

@@ -4,7 +4,7 @@
  *
  * Source: M. Mitzenmacher, "The Power of Two Choices in Randomized Load Balancing", 2001.
  */
-import { callable } from '@ds/arguments';
+import { callable } from '@ds/internal';
 import { Balancer, type BalancerOptions, load } from './balancer.ts';
 import type { IsOut } from './view.ts';
 

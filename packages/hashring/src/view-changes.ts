@@ -1,5 +1,5 @@
 /** Membership changes: deriving and comparing views, and locating data across them. */
-import { argument, kind } from '@ds/arguments';
+import { argument, validator } from '@ds/internal';
 import { HashringError } from './errors.ts';
 import type { Key } from './hash/key.ts';
 import { NODES, readNodes } from './nodes.ts';
@@ -67,7 +67,7 @@ export function holderOf(before: View, after: View, key: Key, copies: number): O
   return node === undefined ? undefined : { node, epoch: after.epoch };
 }
 
-const VIEWS = /* @__PURE__ */ kind<readonly View[]>(
+const VIEWS = /* @__PURE__ */ validator<readonly View[]>(
   'an array of views, the newest last',
   (value) =>
     Array.isArray(value) &&

@@ -7,7 +7,13 @@
  * Invariants: a view is immutable. A key's owner depends only on the nodes and settings, never on
  * the epoch or the order of the nodes.
  */
-import { checkOptions, type Kind, kind as kindOf, type Needed, needed } from '@ds/arguments';
+import {
+  checkOptions,
+  validator as kindOf,
+  type RequiredValidator,
+  required,
+  type Validator,
+} from '@ds/internal';
 import { type Key, SEED } from './hash/key.ts';
 import { type GivenNode, NODES, type Node, readNodes } from './nodes.ts';
 
@@ -31,7 +37,7 @@ export interface ViewOptions {
 /** Whether the node with this index is excluded. */
 export type IsOut = (node: number) => boolean;
 
-export const EPOCH: Needed<number> = /* @__PURE__ */ needed(
+export const EPOCH: RequiredValidator<number> = /* @__PURE__ */ required(
   /* @__PURE__ */ kindOf(
     'an integer of at least 0',
     (value) => Number.isSafeInteger(value) && (value as number) >= 0,
@@ -93,7 +99,7 @@ export abstract class View implements ViewOptions {
 
 /** Validates that an argument is a view. */
 
-export const VIEW: Kind<View> = /* @__PURE__ */ kindOf(
+export const VIEW: Validator<View> = /* @__PURE__ */ kindOf(
   'a view, such as a HashRing',
   (value) => value instanceof View,
 );

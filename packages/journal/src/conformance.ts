@@ -9,7 +9,7 @@
  * is declared by handing in the ability; a rule that needs an absent one is not registered, and its
  * title is listed in `uncovered`, so that nothing passes by silence.
  */
-export type { Coverage } from '@ds/arguments';
+export type { Coverage } from '@ds/internal';
 export {
   type JournalAbilities,
   type JournalConformance,

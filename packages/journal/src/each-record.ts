@@ -1,4 +1,4 @@
-import { insist } from '@ds/arguments';
+import { assertArgument } from '@ds/internal';
 import type { Recorded } from './journal.ts';
 
 /**
@@ -8,6 +8,6 @@ import type { Recorded } from './journal.ts';
 export async function* eachRecord(
   pages: AsyncIterable<readonly Recorded[]>,
 ): AsyncGenerator<Recorded, void, undefined> {
-  insist(pages?.[Symbol.asyncIterator], 'eachRecord takes what journal.read gives');
+  assertArgument(pages?.[Symbol.asyncIterator], 'eachRecord takes what journal.read gives');
   for await (const page of pages) yield* page;
 }

@@ -5,7 +5,7 @@
  * store it may do twice, when a crash comes between the deed and the checkpoint; what it writes by
  * `update` is in one commit with the checkpoint, and so there exactly once.
  */
-import { argument, callable, checkOptions, needed, object, signal } from '@ds/arguments';
+import { argument, callable, checkOptions, object, required, signal } from '@ds/internal';
 import { categoryName, shortWord } from './input.ts';
 import type { Journal, Recorded } from './journal.ts';
 
@@ -28,7 +28,7 @@ export interface FollowOptions<Tx> {
 export async function follow<Tx>(journal: Journal<Tx>, options: FollowOptions<Tx>): Promise<never> {
   argument('follow: the journal', journal, JOURNAL);
   const given = checkOptions('follow', options as FollowOptions<never>, {
-    name: needed(shortWord),
+    name: required(shortWord),
     category: categoryName,
     handle: callable,
     update: callable,

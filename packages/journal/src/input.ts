@@ -6,16 +6,16 @@ import {
   checkOptions,
   type Fields,
   flag,
+  integer,
   isPlainObject,
-  type Kind,
-  kind,
-  needed,
   number,
+  required,
   signal,
   unknownKey,
-  wholeNumber,
+  type Validator,
+  validator,
   word,
-} from '@ds/arguments';
+} from '@ds/internal';
 import type {
   AppendOptions,
   NewRecord,
@@ -28,33 +28,36 @@ import type {
 const MAX_STREAM_BYTES = 256;
 const MAX_WORD_BYTES = 128;
 
-export const streamName: Kind<string> = word(MAX_STREAM_BYTES);
-export const shortWord: Kind<string> = word(MAX_WORD_BYTES);
+export const streamName: Validator<string> = word(MAX_STREAM_BYTES);
+export const shortWord: Validator<string> = word(MAX_WORD_BYTES);
 /** With a slash it would be that of no stream, and reading it would give nothing for ever. */
-export const categoryName: Kind<string> = kind(
+export const categoryName: Validator<string> = validator(
   "what stands before the first '/' of its streams' names, as 'order'",
   (value) => streamName.accepts(value) && !(value as string).includes('/'),
   'string',
 );
 
-const list: Kind<readonly never[]> = kind('an array', Array.isArray);
-const anything: Kind = kind('anything', () => true);
-const facts: Kind<Readonly<Record<string, unknown>>> = kind('a plain object', isPlainObject);
+const list: Validator<readonly never[]> = validator('an array', Array.isArray);
+const anything: Validator = validator('anything', () => true);
+const facts: Validator<Readonly<Record<string, unknown>>> = validator(
+  'a plain object',
+  isPlainObject,
+);
 
-const expected: Kind<number | 'exists'> = kind(
+const expected: Validator<number | 'exists'> = validator(
   "a version, 0 for a stream that is not there yet, or 'exists'",
   (value) => value === 'exists' || (Number.isSafeInteger(value) && (value as number) >= 0),
   'number',
 );
 
 const WRITE: Fields<StreamWrite> = {
-  stream: needed(streamName),
-  records: needed(list),
+  stream: required(streamName),
+  records: required(list),
   expectedVersion: expected,
 };
 
 const RECORD: Fields<NewRecord> = {
-  type: needed(shortWord),
+  type: required(shortWord),
   data: anything,
   metadata: facts,
   id: shortWord,
@@ -67,26 +70,26 @@ const APPEND: Fields<AppendOptions> = { with: callable, signal };
 const NO_OPTIONS = {};
 
 const RETENTION: Fields<Retention> = {
-  maxRecords: wholeNumber(1),
-  maxBytes: wholeNumber(0),
+  maxRecords: integer(1),
+  maxBytes: integer(0),
   maxAgeMs: number(0),
-  fromVersion: wholeNumber(1),
+  fromVersion: integer(1),
 };
 
 const PROGRESS: Fields<Progress> = {
-  from: needed(wholeNumber(0)),
-  to: needed(wholeNumber(0)),
+  from: required(integer(0)),
+  to: required(integer(0)),
   category: categoryName,
 };
 
 const READ: Fields<ReadOptions> = {
   stream: streamName,
   category: categoryName,
-  after: wholeNumber(0),
-  before: wholeNumber(1),
+  after: integer(0),
+  before: integer(1),
   sinceMs: number(0),
   reverse: flag,
-  limit: wholeNumber(1),
+  limit: integer(1),
   follow: flag,
   signal,
 };

@@ -2,7 +2,7 @@
  * Pages that come from another process. A generator would not do: its `return` waits until the page
  * that was asked for has come, and a follower may wait for that for ever.
  */
-import { offAbort, onAbort, orAborted } from '@ds/arguments';
+import { offAbort, onAbort, orAborted } from '@ds/internal';
 import type { Recorded } from './journal.ts';
 
 export type Page = readonly Recorded[];

@@ -1,4 +1,4 @@
-import { CodedError } from '@ds/arguments';
+import { CodedError } from '@ds/internal';
 
 /** The reasons why a migration fails; the README gives the remedy for each. */
 export type MigrateErrorCode =

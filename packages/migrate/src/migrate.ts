@@ -6,10 +6,10 @@ import {
   type Fields,
   flag,
   name,
-  needed,
   object,
   oneOf,
-} from '@ds/arguments';
+  required,
+} from '@ds/internal';
 import type { FileSystem } from '@ds/storage';
 import type { BlockCodec } from '@ds/storage-lsm';
 import {
@@ -73,7 +73,7 @@ export interface MigrateReport {
 }
 
 const FIELDS: Fields<MigrateOptions> = {
-  directory: needed(name),
+  directory: required(name),
   dryRun: flag,
   btreeKind: oneOf('plain', 'forest'),
   codecs: arrayOf(object<BlockCodec>('a codec', 'compress', 'decompress')),

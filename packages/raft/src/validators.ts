@@ -1,11 +1,20 @@
 /** Kinds of arguments that several borders of this package take. */
-import { type Fields, flag, type Kind, kind, needed, object, signal } from '@ds/arguments';
+
 import type { Clock } from '@ds/clock';
+import {
+  type Fields,
+  flag,
+  object,
+  required,
+  signal,
+  type Validator,
+  validator,
+} from '@ds/internal';
 import type { FileSystem, KeyValueStore } from '@ds/storage';
 import { checkNodeId, type NodeId, type Transport } from '@ds/transport';
 import { isCount, type SessionTag } from './log/entry.ts';
 
-export const nodeId: Kind<NodeId> = kind(
+export const nodeId: Validator<NodeId> = validator(
   "a node's id, a string of 1 to 128 bytes",
   (value) => {
     try {
@@ -19,7 +28,7 @@ export const nodeId: Kind<NodeId> = kind(
 );
 
 /** Opaque, but for what the bytes of a configuration hold. */
-export const address: Kind<string> = kind(
+export const address: Validator<string> = validator(
   'a string of whole characters, up to 250 bytes',
   (value) =>
     typeof value === 'string' &&
@@ -28,10 +37,14 @@ export const address: Kind<string> = kind(
   'string',
 );
 
-export const clock: Kind<Clock> = object<Clock>('a Clock', 'monotonic', 'setTimer');
-export const transport: Kind<Transport> = object<Transport>('a Transport', 'channel', 'onPeer');
-export const fileSystem: Kind<FileSystem> = object<FileSystem>('a FileSystem', 'open', 'lock');
-export const store: Kind<KeyValueStore> = object<KeyValueStore>(
+export const clock: Validator<Clock> = object<Clock>('a Clock', 'monotonic', 'setTimer');
+export const transport: Validator<Transport> = object<Transport>(
+  'a Transport',
+  'channel',
+  'onPeer',
+);
+export const fileSystem: Validator<FileSystem> = object<FileSystem>('a FileSystem', 'open', 'lock');
+export const store: Validator<KeyValueStore> = object<KeyValueStore>(
   'a KeyValueStore',
   'get',
   'range',
@@ -41,12 +54,16 @@ export const store: Kind<KeyValueStore> = object<KeyValueStore>(
 );
 
 /** A number that every member takes: see `entry.ts`. */
-export const count: Kind<number> = kind('a whole number from 0 to 2 ** 49', isCount, 'number');
+export const count: Validator<number> = validator(
+  'a whole number from 0 to 2 ** 49',
+  isCount,
+  'number',
+);
 
 export const TAG: Fields<SessionTag> = {
-  session: needed(count),
-  sequence: needed(count),
-  acknowledged: needed(count),
+  session: required(count),
+  sequence: required(count),
+  acknowledged: required(count),
 };
 
 /** What every call takes that waits. */

@@ -7,14 +7,14 @@ import {
   argument,
   checkOptions,
   type Fields,
-  type Kind,
-  kind,
-  needed,
+  integer,
   object,
-  refusePromise,
+  rejectPromise,
+  required,
   text,
-  wholeNumber,
-} from '@ds/arguments';
+  type Validator,
+  validator,
+} from '@ds/internal';
 import { type AsyncLimiter, DECISION, type Decision, type Limiter } from './limiter.ts';
 
 /** A limiter that gives back, wherever it counts. */
@@ -31,22 +31,22 @@ export interface Check<Of extends RefundingLimiter = Limiter> {
 }
 
 const FIELDS: Fields<Check> = {
-  limiter: /* @__PURE__ */ needed(
+  limiter: /* @__PURE__ */ required(
     /* @__PURE__ */ object<Limiter>(
       'a limiter that answers at once (for others: await decideAllAsync)',
       ...(['decide', 'peek', 'refund'] as const),
     ),
   ),
-  key: /* @__PURE__ */ needed(text),
-  cost: /* @__PURE__ */ wholeNumber(0),
+  key: /* @__PURE__ */ required(text),
+  cost: /* @__PURE__ */ integer(0),
 };
 const ASYNC_FIELDS: Fields<Check<RefundingLimiter>> = {
   ...FIELDS,
-  limiter: /* @__PURE__ */ needed(
+  limiter: /* @__PURE__ */ required(
     /* @__PURE__ */ object<RefundingLimiter>('a limiter', 'decide', 'refund'),
   ),
 };
-const CHECKS: Kind<readonly Check[]> = /* @__PURE__ */ kind(
+const CHECKS: Validator<readonly Check[]> = /* @__PURE__ */ validator(
   'an array of { limiter, key, cost }',
   Array.isArray,
 );
@@ -68,7 +68,7 @@ export function decideAll(checks: readonly Check[]): Decision {
       const isRefused = taken.length < decisions.length;
       const decision = isRefused ? limiter.peek(key, cost) : limiter.decide(key, cost);
       // It has no number in it, and would admit whoever only looks for one.
-      refusePromise(decision, 'decideAll: a limiter answers later: use await decideAllAsync(...)');
+      rejectPromise(decision, 'decideAll: a limiter answers later: use await decideAllAsync(...)');
       decisions.push(argument('decideAll: what a limiter answers', decision, DECISION));
       if (!isRefused && decision.allowed) taken.push(check);
     }

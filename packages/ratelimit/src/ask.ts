@@ -5,7 +5,7 @@
  * function is refused when it is handed over, and the promise of any other one here. What takes
  * time, such as finding a user, belongs into a step before the limit, or behind it.
  */
-import { argument, type Kind, refusePromise, show } from '@ds/arguments';
+import { argument, rejectPromise, show, type Validator } from '@ds/internal';
 
 /**
  * @param who whom the function was given to
@@ -17,7 +17,7 @@ export function ask<Subject, Answer>(
   name: string,
   question: (subject: Subject) => unknown,
   subject: Subject,
-  kind: Kind<Answer>,
+  kind: Validator<Answer>,
 ): Answer {
   let answer: unknown;
   try {
@@ -27,7 +27,7 @@ export function ask<Subject, Answer>(
   }
   if (kind.accepts(answer)) return answer as Answer;
   const late = 'has to answer at once, and returned a promise: do what takes time before';
-  refusePromise(answer, `${who}: ${name}() ${late}`);
+  rejectPromise(answer, `${who}: ${name}() ${late}`);
   return argument(`${who}: what ${name}() returns`, answer, kind);
 }
 

@@ -1,5 +1,5 @@
 /** What every limiter answers, whatever its algorithm and wherever it counts. */
-import { type Kind, kind } from '@ds/arguments';
+import { type Validator, validator } from '@ds/internal';
 
 /** The answer to one request. */
 export interface Decision {
@@ -17,7 +17,7 @@ export interface Decision {
 }
 
 /** Limiters of other makers are welcome, so their answers are checked. */
-export const DECISION: Kind<Decision> = /* @__PURE__ */ kind(
+export const DECISION: Validator<Decision> = /* @__PURE__ */ validator(
   '{ allowed, remaining, retryAfterMs, resetAfterMs }: true or false, and three numbers',
   (value) => {
     const { allowed, remaining, retryAfterMs, resetAfterMs } = (value ?? {}) as Partial<Decision>;

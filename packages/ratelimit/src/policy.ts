@@ -5,16 +5,17 @@
  * and some day one too many would be let in. So time counts in whole microseconds (milliseconds
  * where the numbers would become too large), and every sum is a whole number below 2^53.
  */
+
+import type { Clock } from '@ds/clock';
 import {
   checkOptions,
   type Fields,
-  needed,
+  integer,
   object,
   oneOf,
   positive,
-  wholeNumber,
-} from '@ds/arguments';
-import type { Clock } from '@ds/clock';
+  required,
+} from '@ds/internal';
 
 const MS = {
   second: 1_000,
@@ -65,11 +66,11 @@ export type BucketOptions = Omit<RateLimiterOptions, 'algorithm'>;
 const MAX_LOG = 10_000;
 
 export const BUCKET_FIELDS: Fields<BucketOptions> = {
-  limit: /* @__PURE__ */ needed(/* @__PURE__ */ wholeNumber(1)),
+  limit: /* @__PURE__ */ required(/* @__PURE__ */ integer(1)),
   per: /* @__PURE__ */ oneOf(...(Object.keys(MS) as Period[])),
   windowMs: positive,
-  burst: /* @__PURE__ */ wholeNumber(1),
-  maxKeys: /* @__PURE__ */ wholeNumber(1, 2 ** 24),
+  burst: /* @__PURE__ */ integer(1),
+  maxKeys: /* @__PURE__ */ integer(1, 2 ** 24),
   clock: /* @__PURE__ */ object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
 };
 

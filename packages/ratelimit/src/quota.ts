@@ -12,17 +12,18 @@
  *
  * docs/format.md draws the entries. Cost: a read of the store for the first request after a save.
  */
+
+import { type Clock, systemClock, type Timer } from '@ds/clock';
 import {
   callable,
   checkOptions,
   type Fields,
+  invokeSafely,
   name,
-  needed,
   object,
   positive,
-  tell,
-} from '@ds/arguments';
-import { type Clock, systemClock, type Timer } from '@ds/clock';
+  required,
+} from '@ds/internal';
 import type { KeyValueStore, Operation } from '@ds/storage';
 import { RateLimitError } from './errors.ts';
 import type { Decision, Limiter } from './limiter.ts';
@@ -51,7 +52,7 @@ export interface QuotaStatus {
 const { burst: _burst, maxKeys: _maxKeys, ...POLICY_FIELDS } = BUCKET_FIELDS;
 const FIELDS: Fields<QuotaOptions> = {
   ...POLICY_FIELDS,
-  store: needed(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write')),
+  store: required(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write')),
   name,
   saveEveryMs: positive,
   onProblem: callable,
@@ -222,7 +223,8 @@ export class Quota implements Limiter, AsyncDisposable {
       // Nothing can be saved any more, and trying again would keep the process alive for ever.
       if ((error as { code?: unknown } | undefined)?.code === 'STORAGE_CLOSED') this.#closed = true;
       this.#keepUnsaved();
-      if (this.#onProblem) tell('@ds/ratelimit: onProblem of a Quota', this.#onProblem, error);
+      if (this.#onProblem)
+        invokeSafely('@ds/ratelimit: onProblem of a Quota', this.#onProblem, error);
       throw error;
     } finally {
       this.#saving = new Map();

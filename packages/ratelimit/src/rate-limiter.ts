@@ -5,8 +5,9 @@
  * is taken. Time is the clock's monotonic reading, so a wall clock that is set changes nothing.
  * There is no timer, neither for a key nor for the limiter, and nothing to close.
  */
-import { argument, type Kind, positive, text, wholeNumber } from '@ds/arguments';
+
 import { type Clock, systemClock } from '@ds/clock';
+import { argument, integer, positive, text, type Validator } from '@ds/internal';
 import type { Algorithm } from './algorithms/algorithm.ts';
 import { Bucket } from './algorithms/bucket.ts';
 import { FixedWindow } from './algorithms/fixed-window.ts';
@@ -31,7 +32,7 @@ export interface RateLimiterStatus {
 
 /** Longer keys would let callers decide how much memory a limiter takes. */
 const MAX_KEY_LENGTH = 1_024;
-const COST: Kind<number> = /* @__PURE__ */ wholeNumber(0);
+const COST: Validator<number> = /* @__PURE__ */ integer(0);
 
 export class RateLimiter implements Limiter {
   /** The limit in words: how much, and in which time. */

@@ -4,16 +4,17 @@
  * For calls of a service that allows so many a second, and refuses the others. Whoever gives up
  * leaves the line, and all behind move up. One timer runs while anybody waits.
  */
+
+import { type Clock, systemClock, type Timer } from '@ds/clock';
 import {
   checkOptions,
   type Fields,
+  integer,
   object,
   offAbort,
   onAbort,
   signal as signalKind,
-  wholeNumber,
-} from '@ds/arguments';
-import { type Clock, systemClock, type Timer } from '@ds/clock';
+} from '@ds/internal';
 import { RateLimitError } from './errors.ts';
 import { BUCKET_FIELDS, type BucketOptions, readPolicy } from './policy.ts';
 
@@ -29,7 +30,7 @@ export interface WaitOptions {
 const { limit, per, windowMs } = BUCKET_FIELDS;
 const FIELDS: Fields<ShaperOptions> = {
   ...{ limit, per, windowMs },
-  maxWaiting: wholeNumber(0, 1_000_000),
+  maxWaiting: integer(0, 1_000_000),
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
 };
 const WAIT: Fields<WaitOptions> = { signal: signalKind };

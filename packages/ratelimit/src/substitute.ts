@@ -2,7 +2,7 @@
  * What decides while whoever counts for all processes cannot be asked: a stated policy, at once.
  * Nobody is told that a quota is used up because of it.
  */
-import { argument, type Kind, kind } from '@ds/arguments';
+import { argument, type Validator, validator } from '@ds/internal';
 import { RateLimitError } from './errors.ts';
 import { type AsyncLimiter, DECISION, type Decision } from './limiter.ts';
 import type { RateLimiterOptions } from './policy.ts';
@@ -21,7 +21,7 @@ export interface OwnSubstitute extends AsyncLimiter {
  */
 export type WhenAway = 'alone' | 'refuse' | 'allow' | OwnSubstitute;
 
-export const WHEN_AWAY: Kind<WhenAway> = /* @__PURE__ */ kind(
+export const WHEN_AWAY: Validator<WhenAway> = /* @__PURE__ */ validator(
   "'alone', 'refuse', 'allow' or a limiter",
   (value) =>
     ['alone', 'refuse', 'allow'].includes(value as string) ||

@@ -8,11 +8,12 @@
  * a limit. The `AbortSignal` is only made for an operation that asks for it, since making one costs
  * more than all the rest.
  */
-import { type Kind, kind, offAbort, onAbort } from '@ds/arguments';
+
 import type { Clock, Timer } from '@ds/clock';
+import { offAbort, onAbort, type Validator, validator } from '@ds/internal';
 
 /** How often to try in all. */
-export const ATTEMPTS: Kind<number> = /* @__PURE__ */ kind(
+export const ATTEMPTS: Validator<number> = /* @__PURE__ */ validator(
   'a whole number of at least 1, since the first try counts as well',
   (value) => Number.isSafeInteger(value) && (value as number) >= 1,
   'number',

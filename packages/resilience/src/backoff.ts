@@ -10,14 +10,14 @@
  * and formulas these are (base = `initialMs`, cap = `maxMs`).
  */
 import {
-  answersAtOnce,
   argument,
   checkOptions,
   type Fields,
   number,
   oneOf,
   positive,
-} from '@ds/arguments';
+  syncFunction,
+} from '@ds/internal';
 
 export interface BackoffOptions {
   /** The first delay's upper bound; decorrelated jitter's lower bound. @default 50 */
@@ -71,7 +71,7 @@ const FIELDS: Fields<BackoffOptions> = {
   maxMs: positive,
   factor: number(1),
   jitter: oneOf('full', 'decorrelated', 'none'),
-  random: answersAtOnce,
+  random: syncFunction,
 };
 
 /** The delays of one client of one resource: grow with each failure, start over on success. */

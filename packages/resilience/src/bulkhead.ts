@@ -10,12 +10,12 @@ import {
   checkOperation,
   checkOptions,
   type Fields,
-  needed,
+  integer,
   offAbort,
   onAbort,
+  required,
   signal as signalKind,
-  wholeNumber,
-} from '@ds/arguments';
+} from '@ds/internal';
 import { ResilienceError } from './errors.ts';
 
 export interface BulkheadOptions {
@@ -26,8 +26,8 @@ export interface BulkheadOptions {
 }
 
 const FIELDS: Fields<BulkheadOptions> = {
-  maxConcurrent: needed(wholeNumber(1)),
-  maxQueue: wholeNumber(0),
+  maxConcurrent: required(integer(1)),
+  maxQueue: integer(0),
 };
 
 export class Bulkhead {

@@ -20,22 +20,23 @@
  *
  * Source: Michael Nygard, "Release It!", 2007, chapter "Circuit Breaker".
  */
+
+import { type Clock, systemClock } from '@ds/clock';
 import {
-  answersAtOnce,
   argument,
   callable,
   checkOperation,
   checkOptions,
   type Fields,
+  integer,
+  invokeSafely,
   number,
   object,
   oneOf,
   positive,
   signal as signalKind,
-  tell,
-  wholeNumber,
-} from '@ds/arguments';
-import { type Clock, systemClock } from '@ds/clock';
+  syncFunction,
+} from '@ds/internal';
 import { ResilienceError } from './errors.ts';
 import { FailureRate } from './failure-rate.ts';
 import { judge } from './judge.ts';
@@ -78,11 +79,11 @@ const FIELDS: Fields<CircuitBreakerOptions> = {
     words: 'a share of the calls, above 0 and up to 1, such as 0.5 for half of them',
   },
   windowMs: positive,
-  minimumCalls: wholeNumber(1),
+  minimumCalls: integer(1),
   openMs: positive,
   maxOpenMs: positive,
-  trials: wholeNumber(1),
-  isFailure: answersAtOnce,
+  trials: integer(1),
+  isFailure: syncFunction,
   onChange: callable,
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
 };
@@ -269,7 +270,11 @@ export class CircuitBreaker {
     this.#enter(open, openMs);
     // Two changes in one millisecond still have an order.
     this.#changedAt = Math.max(this.#changedAt + 1, this.#options.clock.now());
-    tell('@ds/resilience: onChange of a CircuitBreaker', this.#options.onChange, this.save());
+    invokeSafely(
+      '@ds/resilience: onChange of a CircuitBreaker',
+      this.#options.onChange,
+      this.save(),
+    );
   }
 
   #enter(open: boolean, openMs: number): void {

@@ -1,4 +1,4 @@
-import { CodedError } from '@ds/arguments';
+import { CodedError } from '@ds/internal';
 
 /** Why a call was not made, by code; the README has a heading for each. */
 export type ResilienceErrorCode =

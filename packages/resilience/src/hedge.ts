@@ -11,18 +11,19 @@
  *
  * Source: Dean and Barroso, "The Tail at Scale", CACM 2013.
  */
+
+import { type Clock, systemClock, type Timer } from '@ds/clock';
 import {
   checkOperation,
   checkOptions,
   type Fields,
-  needed,
   object,
   offAbort,
   onAbort,
   positive,
+  required,
   signal as signalKind,
-} from '@ds/arguments';
-import { type Clock, systemClock, type Timer } from '@ds/clock';
+} from '@ds/internal';
 import { ATTEMPTS, attemptOnce, type Operation } from './attempt.ts';
 
 export interface HedgeOptions {
@@ -36,7 +37,7 @@ export interface HedgeOptions {
 }
 
 const FIELDS: Fields<HedgeOptions> = {
-  afterMs: needed(positive),
+  afterMs: required(positive),
   attempts: ATTEMPTS,
   signal: signalKind,
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),

@@ -17,22 +17,23 @@
  * Cost: two durable writes for each new key, one read for each known one. The oldest keys are
  * removed as new ones come.
  */
+
+import { type Clock, systemClock } from '@ds/clock';
 import {
-  answersAtOnce,
   argument,
   callable,
   checkOperation,
   checkOptions,
   type Fields,
   jsonText,
-  kind,
   name,
-  needed,
   object,
   positive,
+  required,
+  syncFunction,
   text,
-} from '@ds/arguments';
-import { type Clock, systemClock } from '@ds/clock';
+  validator,
+} from '@ds/internal';
 import type { KeyValueStore, Operation } from '@ds/storage';
 import { ResilienceError } from './errors.ts';
 import { judge } from './judge.ts';
@@ -68,7 +69,7 @@ export interface IdempotentOptions<T> {
 }
 
 const FIELDS: Fields<IdempotentCallsOptions> = {
-  store: needed(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write')),
+  store: required(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write')),
   prefix: name,
   keepMs: positive,
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
@@ -77,10 +78,10 @@ const FIELDS: Fields<IdempotentCallsOptions> = {
 const CALL_FIELDS: Fields<IdempotentOptions<unknown>> = {
   request: text,
   whenUncertain: callable,
-  isUncertain: answersAtOnce,
+  isUncertain: syncFunction,
 };
 
-const KEY = kind<string>(
+const KEY = validator<string>(
   'a string of 1 to 200 characters',
   (value) => typeof value === 'string' && value !== '' && value.length <= 200,
   'string',

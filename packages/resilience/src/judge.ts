@@ -8,12 +8,12 @@
  * A promise would be yes as well, whatever comes of it. An `async` function was refused when it was
  * handed over. A function that returns the promise of another one is only noticed here.
  */
-import { refusePromise } from '@ds/arguments';
+import { rejectPromise } from '@ds/internal';
 
 export function judge(name: string, says: (error: unknown) => boolean, error: unknown): boolean {
   try {
     const verdict = says(error);
-    refusePromise(verdict, `${name} has to return true or false at once, got a promise`);
+    rejectPromise(verdict, `${name} has to return true or false at once, got a promise`);
     return verdict;
   } catch (thrown) {
     console.warn(`@ds/resilience: ${name} threw, which counts as true:`, thrown);

@@ -10,19 +10,20 @@
  * signal keeps its place in the bulkhead until it has ended: so the bulkhead tells the truth.
  * Whoever needs another order nests the parts by hand.
  */
+
+import { type Clock, systemClock } from '@ds/clock';
 import {
-  answersAtOnce,
   callable,
   checkOperation,
   checkOptions,
   type Fields,
-  kind,
+  integer,
   object,
   positive,
   signal as signalKind,
-  wholeNumber,
-} from '@ds/arguments';
-import { type Clock, systemClock } from '@ds/clock';
+  syncFunction,
+  validator,
+} from '@ds/internal';
 import { ATTEMPTS, attemptOnce, type Operation } from './attempt.ts';
 import { Backoff, type BackoffOptions } from './backoff.ts';
 import { Bulkhead } from './bulkhead.ts';
@@ -54,13 +55,13 @@ const FIELDS: Fields<ResilientOptions> = {
   timeoutMs: positive,
   attempts: ATTEMPTS,
   backoff: object('options for a Backoff'),
-  retryable: answersAtOnce,
-  breaker: kind(
+  retryable: syncFunction,
+  breaker: validator(
     'a CircuitBreaker, options for one, or false',
     (value) => value === false || (value !== null && typeof value === 'object'),
   ),
-  maxConcurrent: wholeNumber(1),
-  maxQueue: wholeNumber(0),
+  maxConcurrent: integer(1),
+  maxQueue: integer(0),
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
 };
 

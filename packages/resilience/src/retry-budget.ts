@@ -6,7 +6,7 @@
  *
  * Source: the retry throttling of gRPC (proposal A6) has the same aim and bound.
  */
-import { checkOptions, type Fields, number } from '@ds/arguments';
+import { checkOptions, type Fields, number } from '@ds/internal';
 
 export interface RetryBudgetOptions {
   /** Retries for each call, in the long run. @default 0.1 */

@@ -7,17 +7,18 @@
  *
  * Invariants: one attempt at a time; no timer and no listener is left behind when it settles.
  */
+
+import { type Clock, sleep, systemClock } from '@ds/clock';
 import {
-  answersAtOnce,
   checkOperation,
   checkOptions,
   type Fields,
-  kind,
   object,
   positive,
   signal as signalKind,
-} from '@ds/arguments';
-import { type Clock, sleep, systemClock } from '@ds/clock';
+  syncFunction,
+  validator,
+} from '@ds/internal';
 import { ATTEMPTS, attemptOnce, type Operation } from './attempt.ts';
 import { Backoff, type BackoffOptions } from './backoff.ts';
 import { judge } from './judge.ts';
@@ -51,9 +52,9 @@ const FIELDS: Fields<RetryOptions> = {
   },
   deadlineMs: positive,
   timeoutMs: positive,
-  budget: kind('a RetryBudget', (value) => value instanceof RetryBudget),
+  budget: validator('a RetryBudget', (value) => value instanceof RetryBudget),
   signal: signalKind,
-  retryable: answersAtOnce,
+  retryable: syncFunction,
 };
 
 /**

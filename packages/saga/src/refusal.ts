@@ -1,4 +1,4 @@
-import { argument, CodedError, text } from '@ds/arguments';
+import { argument, CodedError, text } from '@ds/internal';
 
 /**
  * A step throws this to say: nothing has happened, and trying again is useless.

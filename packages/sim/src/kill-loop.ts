@@ -17,10 +17,10 @@ import {
   checkOptions,
   type Fields,
   name,
-  needed,
   number,
   object,
-} from '@ds/arguments';
+  required,
+} from '@ds/internal';
 import type { KeyValueStore } from '@ds/storage';
 import { stepsIn, Violation } from './engines/judge.ts';
 import { batchOf, checkBatches } from './engines/numbered-batch.ts';
@@ -54,11 +54,11 @@ export interface KillLoopResult {
   readonly batches: number;
 }
 
-const TRIAL = { program: needed(name), folder: needed(name), open: needed(callable) };
+const TRIAL = { program: required(name), folder: required(name), open: required(callable) };
 const KILL_LOOP: Fields<KillLoopOptions> = {
   ...TRIAL,
-  kills: needed(number(0)),
-  seed: needed(number(0)),
+  kills: required(number(0)),
+  seed: required(number(0)),
   verify: callable,
   signal: aSignal,
   progress: callable,

@@ -4,7 +4,7 @@
  * A protocol that only ever refuses is safe, and useless. So after the chaos a chosen quorum is
  * left in peace, the others may stay down, and every measure of progress has to grow.
  */
-import { checkOptions } from '@ds/arguments';
+import { checkOptions } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
 import { PROGRESS } from './option-kinds.ts';
 import type { World } from './world.ts';

@@ -7,16 +7,16 @@ import {
   callable,
   type Fields,
   flag,
-  type Kind,
-  kind,
-  type Needed,
   name,
-  needed,
   number,
   object,
+  type RequiredValidator,
   recordOf,
+  required,
   signal,
-} from '@ds/arguments';
+  type Validator,
+  validator,
+} from '@ds/internal';
 import type { KeyValueModelOptions } from './checkers/models.ts';
 import type { SearchLimits } from './checkers/search-limits.ts';
 import type { Floor } from './checkers/strength.ts';
@@ -32,14 +32,14 @@ import type { WorldOptions } from './world-options.ts';
 /** What it may be is looked at elsewhere. */
 const plain = object<object>('an object');
 /** The range is looked at elsewhere. */
-export const anyNumber: Kind<number> = kind<number>(
+export const anyNumber: Validator<number> = validator<number>(
   'a number',
   (value) => typeof value === 'number',
   'number',
 );
 
 /** The floor itself is looked at where it counts. */
-export const FLOORS: Kind<Floor> = plain;
+export const FLOORS: Validator<Floor> = plain;
 
 export const FLOOR: Fields<Floor> = {
   minOperations: anyNumber,
@@ -55,7 +55,7 @@ export const SEARCH: Fields<Partial<SearchLimits> & { floor?: Floor; partition?:
 };
 
 export const KEY_VALUE: Fields<KeyValueModelOptions> = {
-  absent: kind('what a read of an absent key answers', () => true),
+  absent: validator('what a read of an absent key answers', () => true),
 };
 
 export const DISK: Fields<Partial<DiskOptions>> = {
@@ -82,8 +82,8 @@ export const TOLERANCE: Fields<Tolerance> = {
 };
 
 export const CLOCKS: Fields<ClockFaults> = {
-  maxOffsetMs: needed(number(0)),
-  maxDriftPpm: needed(number(0)),
+  maxOffsetMs: required(number(0)),
+  maxDriftPpm: required(number(0)),
 };
 
 export const EXPLORE: Fields<ExploreSettings<unknown>> = {
@@ -100,16 +100,16 @@ export const EXPLORE: Fields<ExploreSettings<unknown>> = {
 };
 
 export const SOAK: Fields<SoakOptions> = {
-  firstSeed: needed(number(0)),
-  seeds: needed(number(0, Number.POSITIVE_INFINITY)),
-  signal: needed(signal),
-  progress: needed(callable),
+  firstSeed: required(number(0)),
+  seeds: required(number(0, Number.POSITIVE_INFINITY)),
+  signal: required(signal),
+  progress: required(callable),
 };
 
 export const PROGRESS: Fields<LivenessOptions> = {
-  progress: needed(recordOf(callable)) as Needed,
+  progress: required(recordOf(callable)) as RequiredValidator,
   by: anyNumber,
-  withinMs: needed(number(0)),
+  withinMs: required(number(0)),
   without: arrayOf(name),
   signal,
 };
@@ -120,7 +120,7 @@ export const SCHEDULE: Fields<ScheduleOptions> = {
 };
 
 export const WORLD: Fields<WorldOptions> = {
-  seed: needed(anyNumber),
+  seed: required(anyNumber),
   schedule: object<{ govern: unknown; takes: unknown }>('a Schedule', 'govern', 'takes'),
   network: plain,
   disk: plain,

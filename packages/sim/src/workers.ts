@@ -10,8 +10,8 @@
  */
 import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
-import { checkOptions, kind, needed, number, wholeNumber } from '@ds/arguments';
 import { systemClock, type Timer } from '@ds/clock';
+import { checkOptions, integer, number, required, validator } from '@ds/internal';
 import { SimulationError } from './errors.ts';
 import { EXPLORE } from './option-kinds.ts';
 import { type ExploreSettings, replayLine } from './runner/explore.ts';
@@ -38,8 +38,8 @@ export interface WorkerOptions<Result> extends ExploreSettings<Result> {
 
 const IN_WORKERS = {
   ...EXPLORE,
-  scenario: needed(kind('the URL of a module', isUrl, 'string')),
-  workers: wholeNumber(1, 1_024),
+  scenario: required(validator('the URL of a module', isUrl, 'string')),
+  workers: integer(1, 1_024),
   maxRunMs: number(1, 2 ** 31 - 1),
 };
 

@@ -1,5 +1,5 @@
 /** The options of a world, the limits of waiting for it, and its counts. */
-import { got } from '@ds/arguments';
+import { got } from '@ds/internal';
 import type { DiskOptions } from './disk/disk-options.ts';
 import type { SimulationError } from './errors.ts';
 import type { NetworkCounts } from './network/network.ts';

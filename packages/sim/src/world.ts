@@ -8,8 +8,9 @@
  *
  * Cost: one turn of the host's queue per event, which lets promises run; none under `runForSync`.
  */
-import { checkOptions } from '@ds/arguments';
+
 import type { Timer } from '@ds/clock';
+import { checkOptions } from '@ds/internal';
 import { checkNodeId, type NodeId } from '@ds/transport';
 import { SimDisk } from './disk/disk.ts';
 import { type DiskOptions, resolveDiskOptions } from './disk/disk-options.ts';

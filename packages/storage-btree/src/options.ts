@@ -3,12 +3,12 @@ import {
   checkOptions,
   type Fields,
   flag,
-  kind,
+  integer,
   name,
-  needed,
   object,
-  wholeNumber,
-} from '@ds/arguments';
+  required,
+  validator,
+} from '@ds/internal';
 import { type BasicFileSystem, DEFAULT_LIMITS, type FileSystem } from '@ds/storage';
 import { completeFileSystem } from '@ds/storage/engine';
 import { SAFE_DECISIONS, type SafetyDecisions } from './decisions.ts';
@@ -72,22 +72,22 @@ export interface ResolvedOptions extends Required<Omit<BtreeStoreOptions, 'readO
 
 /** What each option may be. */
 const FIELDS: Fields<Omit<BtreeStoreOptions, 'readOnly'> & { readonly readOnly?: boolean }> = {
-  directory: needed(name),
-  fileSystem: needed(
+  directory: required(name),
+  fileSystem: required(
     object<BasicFileSystem>('a FileSystem, such as nodeFileSystem(),', 'open', 'lock'),
   ),
   readOnly: flag,
-  maxValueBytes: wholeNumber(0, 512 * MIB),
-  pageBytes: kind(
+  maxValueBytes: integer(0, 512 * MIB),
+  pageBytes: validator(
     'a power of two from 512 to 32768',
     (value) => typeof value === 'number' && isPageSize(value),
     'number',
   ),
-  cacheBytes: wholeNumber(0, 64 * KIB * MIB),
-  extentBytes: wholeNumber(0, 512 * MIB),
-  bufferBytes: wholeNumber(KIB, 512 * MIB),
-  logPreallocateBytes: wholeNumber(0, 512 * MIB),
-  logBufferBytes: wholeNumber(0, 64 * MIB),
+  cacheBytes: integer(0, 64 * KIB * MIB),
+  extentBytes: integer(0, 512 * MIB),
+  bufferBytes: integer(KIB, 512 * MIB),
+  logPreallocateBytes: integer(0, 512 * MIB),
+  logBufferBytes: integer(0, 64 * MIB),
 };
 
 /** @throws {TypeError | RangeError} with a sentence that names the option */

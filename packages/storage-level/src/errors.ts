@@ -4,7 +4,7 @@
  * The original error is the `cause`, with its own code, path and offset. The other codes of Level
  * (`LEVEL_DECODE_ERROR`, `LEVEL_ITERATOR_BUSY`, ...) come from abstract-level.
  */
-import { CodedError } from '@ds/arguments';
+import { CodedError } from '@ds/internal';
 import { StorageError, type StorageErrorCode } from '@ds/storage';
 
 /** What this package adds to Level's own errors; the README has a heading for each. */

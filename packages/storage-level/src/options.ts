@@ -1,5 +1,5 @@
 /** The options of users, and those that abstract-level passes to its private methods. */
-import { callable, type Fields, flag, kind, object } from '@ds/arguments';
+import { callable, type Fields, flag, object, validator } from '@ds/internal';
 import { type Bounds, type DeleteRange, halfOpen } from '@ds/storage';
 import type { PaceClock } from '@ds/storage/engine';
 import type { AbstractDatabaseOptions, AbstractSnapshot } from 'abstract-level';
@@ -31,7 +31,7 @@ export interface StoreLevelOptions<K = string, V = string> extends AbstractDatab
   readonly clock?: PaceClock | undefined;
 }
 
-const encoding = kind('the name of an encoding, or one', (value) =>
+const encoding = validator('the name of an encoding, or one', (value) =>
   ['string', 'object'].includes(typeof value),
 );
 

@@ -13,8 +13,9 @@
  *
  * Source: abstract-level 3, "Private API for implementors".
  */
-import { checkOptions, kind } from '@ds/arguments';
+
 import { systemClock } from '@ds/clock';
+import { checkOptions, validator } from '@ds/internal';
 import type { Bounds, KeyValueStore, Operation, Reader, WriteOptions } from '@ds/storage';
 import { Pace } from '@ds/storage/engine';
 import {
@@ -60,7 +61,7 @@ type EncodedOperation =
   | { readonly type: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }
   | { readonly type: 'del'; readonly key: Uint8Array };
 
-const ANYTHING = kind('anything', () => true);
+const ANYTHING = validator('anything', () => true);
 
 const BUFFERED: WriteOptions = { durable: false };
 const DURABLE: WriteOptions = { durable: true };

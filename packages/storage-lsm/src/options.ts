@@ -4,11 +4,11 @@ import {
   checkOptions,
   type Fields,
   flag,
+  integer,
   name,
-  needed,
   object,
-  wholeNumber,
-} from '@ds/arguments';
+  required,
+} from '@ds/internal';
 import { type BasicFileSystem, DEFAULT_LIMITS, type FileSystem } from '@ds/storage';
 import { completeFileSystem } from '@ds/storage/engine';
 import { type BlockCodec, codecsByNumber } from './block/block-codec.ts';
@@ -109,34 +109,34 @@ export interface ResolvedOptions extends Settings {
 
 /** What each option may be. */
 const FIELDS: Fields<Omit<LsmStoreOptions, 'readOnly'> & { readonly readOnly?: boolean }> = {
-  directory: needed(name),
-  fileSystem: needed(
+  directory: required(name),
+  fileSystem: required(
     object<BasicFileSystem>('a FileSystem, such as nodeFileSystem(),', 'open', 'lock'),
   ),
   readOnly: flag,
-  maxKeyBytes: wholeNumber(1, 16 * MIB),
-  maxValueBytes: wholeNumber(0, 512 * MIB),
-  memtableBytes: wholeNumber(KIB, 512 * MIB),
-  maxImmutableMemtables: wholeNumber(1, 64),
-  blockCacheBytes: wholeNumber(0, 64 * KIB * MIB),
-  maxOpenTables: wholeNumber(2, 100_000),
-  blockBytes: wholeNumber(64, MIB),
-  bloomBitsPerKey: wholeNumber(0, 32),
+  maxKeyBytes: integer(1, 16 * MIB),
+  maxValueBytes: integer(0, 512 * MIB),
+  memtableBytes: integer(KIB, 512 * MIB),
+  maxImmutableMemtables: integer(1, 64),
+  blockCacheBytes: integer(0, 64 * KIB * MIB),
+  maxOpenTables: integer(2, 100_000),
+  blockBytes: integer(64, MIB),
+  bloomBitsPerKey: integer(0, 32),
   compression: object<BlockCodec>('a codec, such as deflateCodec(),', 'compress', 'decompress'),
   codecs: arrayOf(object<BlockCodec>('a codec', 'compress', 'decompress')),
-  tableBytes: wholeNumber(KIB, KIB * MIB),
-  logPreallocateBytes: wholeNumber(0, 512 * MIB),
-  logBufferBytes: wholeNumber(0, 64 * MIB),
-  manifestGrowthBytes: wholeNumber(0, 512 * MIB),
-  levelZeroTrigger: wholeNumber(1, 1000),
-  levelZeroSlowdown: wholeNumber(1, 1000),
-  levelZeroStop: wholeNumber(1, 1000),
-  levelOneBytes: wholeNumber(KIB, MIB * MIB),
-  slowdownDebtBytes: wholeNumber(1, MIB * MIB),
-  stopDebtBytes: wholeNumber(1, MIB * MIB),
-  mergeSliceBytes: wholeNumber(KIB, 64 * MIB),
+  tableBytes: integer(KIB, KIB * MIB),
+  logPreallocateBytes: integer(0, 512 * MIB),
+  logBufferBytes: integer(0, 64 * MIB),
+  manifestGrowthBytes: integer(0, 512 * MIB),
+  levelZeroTrigger: integer(1, 1000),
+  levelZeroSlowdown: integer(1, 1000),
+  levelZeroStop: integer(1, 1000),
+  levelOneBytes: integer(KIB, MIB * MIB),
+  slowdownDebtBytes: integer(1, MIB * MIB),
+  stopDebtBytes: integer(1, MIB * MIB),
+  mergeSliceBytes: integer(KIB, 64 * MIB),
   compactor: object<Compactor>('a Compactor, such as workerCompactor(),', 'listen', 'close'),
-  compactorPatienceMs: wholeNumber(1, 3_600_000),
+  compactorPatienceMs: integer(1, 3_600_000),
 };
 
 /** @throws {TypeError | RangeError} with a sentence that names the option */

@@ -3,7 +3,7 @@
  * common tools can verify the files and a native implementation can handle long ranges: see
  * {@link useHostCrc32}.
  */
-import { crc32 as portableCrc32 } from '@ds/arguments';
+import { crc32 as portableCrc32 } from '@ds/internal';
 
 /** From this length on the call of a host's function costs less than the loop, in bytes. */
 const HOST_WORTH_BYTES = 128;

@@ -10,7 +10,7 @@
  * registered; its title is listed in `uncovered`, so that you know what was not checked.
  */
 
-export type { Coverage } from '@ds/arguments';
+export type { Coverage } from '@ds/internal';
 export {
   type FileSystemAbilities,
   type FileSystemConformance,

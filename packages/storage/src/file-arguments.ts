@@ -1,9 +1,9 @@
 /** Checks the arguments of a file system's methods, in the same way for every implementation. */
-import { argument, bytes, checkOptions, needed, oneOf, text } from '@ds/arguments';
+import { argument, bytes, checkOptions, oneOf, required, text } from '@ds/internal';
 import type { OpenOptions } from './file-system.ts';
 import { checkWholeNumber } from './limits.ts';
 
-const MODE = { mode: needed(oneOf('read', 'write', 'create')) };
+const MODE = { mode: required(oneOf('read', 'write', 'create')) };
 
 /** @throws {TypeError} for what is no string */
 export function checkPath(path: string): string {

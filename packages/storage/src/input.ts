@@ -8,7 +8,7 @@
  * and the count is right, there are no others. The names are looked at only when the count is
  * wrong.
  */
-import { show, unknownKey } from '@ds/arguments';
+import { show, unknownKey } from '@ds/internal';
 import { StorageError, type StorageErrorCode } from './errors.ts';
 import type { Batch, Bounds, DeleteRange, KeyRange, WriteOptions } from './key-value-store.ts';
 import type { Limits } from './limits.ts';

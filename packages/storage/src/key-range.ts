@@ -3,7 +3,7 @@
  *
  * {@link halfOpen} turns all of these into one form, so that a store has to know only that one.
  */
-import { argument, bytes } from '@ds/arguments';
+import { argument, bytes } from '@ds/internal';
 import { compareBytes, laterKey, successor } from './bytes.ts';
 import type { Bounds, KeyRange } from './key-value-store.ts';
 

@@ -1,6 +1,6 @@
 /** How long keys and values may be, and the numbers that options hold. */
 
-import { show } from '@ds/arguments';
+import { show } from '@ds/internal';
 
 /** The longest key and the longest value a store takes, in bytes. */
 export interface Limits {

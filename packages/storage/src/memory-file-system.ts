@@ -8,7 +8,7 @@
  * Invariant: the sizes of all living files together are at most `maxBytes`.
  * Cost: O(path length) to open, O(bytes) to read and write.
  */
-import { checkOptions, wholeNumber } from '@ds/arguments';
+import { checkOptions, integer } from '@ds/internal';
 import { StorageError } from './errors.ts';
 import { checkOpening, checkPath, checkTransfer } from './file-arguments.ts';
 import type { File, FileSystem, Lock, OpenOptions } from './file-system.ts';
@@ -40,7 +40,7 @@ export class MemoryFileSystem implements FileSystem {
 
   constructor(options?: MemoryFileSystemOptions) {
     const { maxBytes = 1024 * 1024 * 1024 } = checkOptions('MemoryFileSystem', options, {
-      maxBytes: wholeNumber(0),
+      maxBytes: integer(0),
     });
     this.#maxBytes = maxBytes;
   }

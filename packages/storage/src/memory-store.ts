@@ -9,8 +9,9 @@
  * Cost: O(log n) per read and per operation of a batch, and per key that a `deleteRange` deletes;
  * bytes in and out are copied once.
  */
-import { checkOptions, object, wholeNumber } from '@ds/arguments';
+
 import { type Clock, systemClock } from '@ds/clock';
+import { checkOptions, integer, object } from '@ds/internal';
 import { Pace, PacedIterator } from './engine/pace.ts';
 import { StorageError } from './errors.ts';
 import { checkBatch, checkBounds, checkKey, isDurable } from './input.ts';
@@ -65,9 +66,9 @@ export class MemoryStore implements KeyValueStore {
       maxBytes = 1024 * 1024 * 1024,
       clock,
     } = checkOptions('MemoryStore', options, {
-      maxKeyBytes: wholeNumber(1),
-      maxValueBytes: wholeNumber(0),
-      maxBytes: wholeNumber(0),
+      maxKeyBytes: integer(1),
+      maxValueBytes: integer(0),
+      maxBytes: integer(0),
       clock: object<Clock>('a Clock', 'monotonic', 'setTimer'),
     });
     this.maxKeyBytes = maxKeyBytes;

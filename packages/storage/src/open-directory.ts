@@ -5,7 +5,7 @@
  * before it synced the parent. So levels are made one at a time, each synced before anything is put
  * into it, and of those found only the last can be in doubt: its parent is synced at every opening.
  */
-import { argument, object } from '@ds/arguments';
+import { argument, object } from '@ds/internal';
 import { StorageError } from './errors.ts';
 import type { BasicFileSystem } from './file-system.ts';
 

@@ -1,6 +1,15 @@
 /** The options of a client's transport: their defaults, and the checks on them. */
-import { callable, checkOptions, type Fields, kind, needed, object, text } from '@ds/arguments';
+
 import { type Clock, systemClock } from '@ds/clock';
+import {
+  callable,
+  checkOptions,
+  type Fields,
+  object,
+  required,
+  text,
+  validator,
+} from '@ds/internal';
 import { Backoff, type BackoffOptions } from '@ds/resilience';
 import { checkNodeId, type HandlerErrorListener, type NodeId } from '@ds/transport';
 import { ownWebSocket } from './browser-socket.ts';
@@ -59,12 +68,12 @@ export interface BrowserTransportOptions {
 
 const FIELDS: Fields<BrowserTransportOptions> = {
   ...COMMON_FIELDS,
-  self: needed(text),
-  nodes: needed(addresses),
-  token: kind('a string, or a function that returns one', (value) =>
+  self: required(text),
+  nodes: required(addresses),
+  token: validator('a string, or a function that returns one', (value) =>
     ['string', 'function'].includes(typeof value),
   ),
-  WebSocket: kind('a class that has the interface of WebSocket', isClass),
+  WebSocket: validator('a class that has the interface of WebSocket', isClass),
   random: callable,
   backoff: object('options for the waits between dials'),
 };

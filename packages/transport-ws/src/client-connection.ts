@@ -5,7 +5,7 @@
  * answers after the connection has ended changes nothing; a client says nothing between its token
  * and its welcome.
  */
-import { offAbort, onAbort } from '@ds/arguments';
+import { offAbort, onAbort } from '@ds/internal';
 import type { NodeId, SendResult } from '@ds/transport';
 import type {
   ClientIdentity,

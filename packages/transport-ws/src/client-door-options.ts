@@ -1,15 +1,16 @@
 /** The options of a node's door for clients: their defaults, and the checks on them. */
+
+import { type Clock, systemClock } from '@ds/clock';
 import {
   arrayOf,
   callable,
   checkOptions,
   type Fields,
-  needed,
   object,
+  required,
   signal,
   text,
-} from '@ds/arguments';
-import { type Clock, systemClock } from '@ds/clock';
+} from '@ds/internal';
 import { checkNodeId, type HandlerErrorListener, type NodeId } from '@ds/transport';
 import { COMMON_FIELDS, checkFrameLimits, limit } from './limits.ts';
 import { type ListenOn, type ResolvedListenOn, resolveListenOn } from './listen-options.ts';
@@ -94,9 +95,9 @@ export interface ClientDoorOptions {
 
 const FIELDS: Fields<ClientDoorOptions> = {
   ...COMMON_FIELDS,
-  self: needed(text),
-  listen: needed(object('{ server, path } or { host, port }')),
-  authenticate: needed(callable),
+  self: required(text),
+  listen: required(object('{ server, path } or { host, port }')),
+  authenticate: required(callable),
   origins: arrayOf(text),
   maxClients: limit,
   maxPerIdentity: limit,

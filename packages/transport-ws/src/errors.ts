@@ -1,4 +1,4 @@
-import { CodedError } from '@ds/arguments';
+import { CodedError } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
 import type { RefusalReason } from './refusal.ts';
 

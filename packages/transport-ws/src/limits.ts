@@ -1,15 +1,16 @@
 /** The options that a node, a door for clients and a client have in common, and their checks. */
+
+import type { Clock } from '@ds/clock';
 import {
   argument,
   callable,
   type Fields,
-  type Kind,
-  kind,
   object,
   recordOf,
   text,
-} from '@ds/arguments';
-import type { Clock } from '@ds/clock';
+  type Validator,
+  validator,
+} from '@ds/internal';
 import { checkNodeId, type HandlerErrorListener, type NodeId } from '@ds/transport';
 import { MAX_CHANNEL_BYTES } from './frame-writer.ts';
 import type { ProblemListener } from './problem.ts';
@@ -17,7 +18,7 @@ import type { ProblemListener } from './problem.ts';
 const MIN_FRAME_BYTES = 131_072;
 
 /** Every limit is finite, and fits a timer. */
-export const limit: Kind<number> = kind(
+export const limit: Validator<number> = validator(
   'a number above 0 and below 2^31',
   (value) => typeof value === 'number' && value > 0 && value < 2 ** 31,
   'number',
@@ -47,13 +48,13 @@ export const COMMON_FIELDS: Fields<CommonOptions> = {
   onProblem: callable,
 };
 
-export const pem: Kind<string | Uint8Array> = kind(
+export const pem: Validator<string | Uint8Array> = validator(
   'certificates in PEM, as a string or bytes',
   (value) => typeof value === 'string' || value instanceof Uint8Array,
 );
 
 /** Nodes by name, each with its address; see {@link checkPeer}. */
-export const addresses: Kind<Readonly<Record<string, string>>> = recordOf(text);
+export const addresses: Validator<Readonly<Record<string, string>>> = recordOf(text);
 
 export interface FrameLimits {
   readonly heartbeatMs: number;

@@ -3,12 +3,12 @@ import {
   callable,
   checkOptions,
   type Fields,
-  kind,
+  integer,
   name,
-  needed,
   object,
-  wholeNumber,
-} from '@ds/arguments';
+  required,
+  validator,
+} from '@ds/internal';
 
 /**
  * An HTTP or HTTPS server: the part of Node's that is used. It is not closed with what listens
@@ -52,11 +52,11 @@ export type ResolvedPort = OwnPort & { readonly host: string };
 
 export type ResolvedListenOn = ResolvedPort | SharedServer;
 
-const OWN: Fields<OwnPort> = { host: name, port: needed(wholeNumber(0, 65_535)), tls: callable };
+const OWN: Fields<OwnPort> = { host: name, port: required(integer(0, 65_535)), tls: callable };
 
 const SHARED: Fields<SharedServer> = {
-  server: needed(object<UpgradingServer>('an HTTP server', 'on', 'off', 'listeners', 'address')),
-  path: kind("a path that begins with '/'", beginsWithSlash, 'string'),
+  server: required(object<UpgradingServer>('an HTTP server', 'on', 'off', 'listeners', 'address')),
+  path: validator("a path that begins with '/'", beginsWithSlash, 'string'),
 };
 
 function beginsWithSlash(path: unknown): boolean {

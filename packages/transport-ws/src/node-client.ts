@@ -2,7 +2,7 @@
  * A client outside of browsers: the transport of the browser entry, on Node's sockets. Node has a
  * WebSocket of its own only from version 22 on; this one also leaves compression out.
  */
-import { argument } from '@ds/arguments';
+import { argument } from '@ds/internal';
 import { WebSocket } from 'ws';
 import type { BrowserTransportOptions, WebSocketConstructor } from './browser-options.ts';
 import { type BrowserTransport, openBrowserTransport } from './browser-transport.ts';

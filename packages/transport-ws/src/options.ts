@@ -1,16 +1,17 @@
 /** The options of a WebSocket transport: their defaults, and the checks on them. */
+
+import { type Clock, systemClock } from '@ds/clock';
 import {
   callable,
   checkOptions,
   type Fields,
-  type Kind,
-  kind,
-  needed,
   object,
+  required,
   signal,
   text,
-} from '@ds/arguments';
-import { type Clock, systemClock } from '@ds/clock';
+  type Validator,
+  validator,
+} from '@ds/internal';
 import { Backoff, type BackoffOptions } from '@ds/resilience';
 import { checkNodeId, type HandlerErrorListener, type NodeId } from '@ds/transport';
 import { addresses, COMMON_FIELDS, checkFrameLimits, checkPeer, limit, pem } from './limits.ts';
@@ -83,7 +84,7 @@ export interface WebSocketTransportOptions {
   readonly signal?: AbortSignal;
 }
 
-const key: Kind<Uint8Array> = kind(
+const key: Validator<Uint8Array> = validator(
   'a Uint8Array of 16 bytes or more, the same on every node',
   (value) => value instanceof Uint8Array && value.length >= 16,
   'object',
@@ -91,10 +92,10 @@ const key: Kind<Uint8Array> = kind(
 
 const FIELDS: Fields<WebSocketTransportOptions> = {
   ...COMMON_FIELDS,
-  self: needed(text),
+  self: required(text),
   listen: object('{ host, port } or { server, path }'),
   peers: addresses,
-  key: needed(key),
+  key: required(key),
   accept: callable,
   ca: pem,
   tls: callable,

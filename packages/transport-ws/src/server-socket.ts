@@ -13,8 +13,8 @@ import { createServer, type IncomingMessage, type RequestListener, type Server }
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { offAbort, onAbort } from '@ds/arguments';
 import type { Clock, Timer } from '@ds/clock';
+import { offAbort, onAbort } from '@ds/internal';
 import type { HandlerErrorListener } from '@ds/transport';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { WebSocketTransportError } from './errors.ts';

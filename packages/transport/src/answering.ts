@@ -3,8 +3,9 @@
  *
  * Invariant: a request is run once, however often it arrives while it runs.
  */
-import { DeadlineTimer } from '@ds/arguments';
+
 import type { Clock } from '@ds/clock';
+import { DeadlineTimer } from '@ds/internal';
 import { Answers } from './answers.ts';
 import {
   errorFrame,

@@ -4,19 +4,20 @@
  * Invariants: each request settles once, by the node that was asked; what waits to be sent was
  * copied, so that the caller may change it.
  */
+
+import type { Clock } from '@ds/clock';
 import {
   checkOptions,
   DeadlineTimer,
   type Fields,
   flag,
-  needed,
   offAbort,
   onAbort,
   positive,
+  required,
   signal as signalKind,
   unknownKey,
-} from '@ds/arguments';
-import type { Clock } from '@ds/clock';
+} from '@ds/internal';
 import { TransportError } from './errors.ts';
 import { CANCEL, type FailureFrame, type Frame, failureOf, REQUEST } from './request-frames.ts';
 import type { NodeId, SendResult } from './transport.ts';
@@ -36,7 +37,7 @@ export interface RequestOptions {
 }
 
 const FIELDS: Fields<RequestOptions> = {
-  timeoutMs: needed(positive),
+  timeoutMs: required(positive),
   signal: signalKind,
   wait: flag,
 };

@@ -11,11 +11,11 @@ import {
   callable,
   checkOptions,
   type Fields,
-  type Kind,
-  kind,
-  needed,
   positive,
-} from '@ds/arguments';
+  required,
+  type Validator,
+  validator,
+} from '@ds/internal';
 import { TransportError } from './errors.ts';
 import type {
   Channel,
@@ -44,8 +44,8 @@ export interface ChannelTableOptions {
 }
 
 const FIELDS: Fields<ChannelTableOptions> = {
-  maxMessageBytes: needed(positive),
-  submit: needed(callable),
+  maxMessageBytes: required(positive),
+  submit: required(callable),
   onHandlerError: callable,
   onRejected: callable,
 };
@@ -239,12 +239,12 @@ export function checkNodeId(id: NodeId): void {
   argument('a node id', id, NODE_ID);
 }
 
-function nameOf(maxBytes: number): Kind<string> {
+function nameOf(maxBytes: number): Validator<string> {
   const fits = (value: unknown): boolean => {
     if (typeof value !== 'string' || value.length > maxBytes || !value.isWellFormed()) return false;
     return value !== '' && new TextEncoder().encode(value).length <= maxBytes;
   };
-  return kind(`a name of 1 to ${maxBytes} bytes`, fits, 'string');
+  return validator(`a name of 1 to ${maxBytes} bytes`, fits, 'string');
 }
 
 function rethrowUnhandled(error: unknown): void {

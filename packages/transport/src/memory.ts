@@ -8,8 +8,9 @@
  * Invariants: a link never has more than `maxQueuedBytes` under way; a link that was cut delivers
  * nothing that was sent before the cut. Cost: one copy per message, O(size).
  */
-import { callable, checkOptions, type Fields, number, object, positive } from '@ds/arguments';
+
 import { type Clock, systemClock, type Timer } from '@ds/clock';
+import { callable, checkOptions, type Fields, number, object, positive } from '@ds/internal';
 import { ChannelTable, checkNodeId, type HandlerErrorListener } from './channel-table.ts';
 import { TransportError } from './errors.ts';
 import type {

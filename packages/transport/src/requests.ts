@@ -15,17 +15,18 @@
  * Cost: one message each way, and one more for a request given up. All deadlines of one side share
  * a timer, which looks through what is waiting when it fires: at most once per deadline.
  */
+
+import type { Clock } from '@ds/clock';
 import {
   argument,
   callable,
   checkOptions,
   type Fields,
+  integer,
   name as nameKind,
-  needed,
   object,
-  wholeNumber,
-} from '@ds/arguments';
-import type { Clock } from '@ds/clock';
+  required,
+} from '@ds/internal';
 import { Answering, type RequestHandler } from './answering.ts';
 import { Asking, type RequestOptions } from './asking.ts';
 import { TransportError } from './errors.ts';
@@ -52,15 +53,15 @@ export interface RequestsOptions<Request, Response> {
 }
 
 const FIELDS: Fields<RequestsOptions<unknown, unknown>> = {
-  transport: needed(object<Transport>('a Transport', 'channel', 'onPeer')),
-  clock: needed(object<Clock>('a Clock', 'now', 'monotonic', 'setTimer')),
-  name: needed(nameKind),
-  decodeRequest: needed(callable),
-  decodeResponse: needed(callable),
+  transport: required(object<Transport>('a Transport', 'channel', 'onPeer')),
+  clock: required(object<Clock>('a Clock', 'now', 'monotonic', 'setTimer')),
+  name: required(nameKind),
+  decodeRequest: required(callable),
+  decodeResponse: required(callable),
   random: callable,
-  maxPending: wholeNumber(1),
-  maxServing: wholeNumber(1),
-  maxHeldBytes: wholeNumber(1),
+  maxPending: integer(1),
+  maxServing: integer(1),
+  maxHeldBytes: integer(1),
 };
 
 export interface RequestsStatus {

@@ -27,7 +27,7 @@
  * 11. An argument that is not understood throws a `TypeError` or `RangeError` at once: a channel
  *     without `decode`, a handler that is no function, a name that is none.
  */
-import { copyWireData, measureWireData, WireDataError } from '@ds/arguments';
+import { copyWireData, measureWireData, WireDataError } from '@ds/internal';
 import { TransportError } from './errors.ts';
 
 /** A node's name: a well-formed string of 1 to 128 bytes in UTF-8. */

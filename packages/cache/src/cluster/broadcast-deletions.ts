@@ -10,19 +10,20 @@
  * spoke. While two are cut off from one another, only the time of an entry bounds how long it is
  * served.
  */
+
+import { type Clock, systemClock, type Timer } from '@ds/clock';
 import {
   argument,
   checkOptions,
   type Fields,
-  kind,
+  integer,
   name as nameKind,
-  needed,
   object,
   positive,
+  required,
   text,
-  wholeNumber,
-} from '@ds/arguments';
-import { type Clock, systemClock, type Timer } from '@ds/clock';
+  validator,
+} from '@ds/internal';
 import type { Channel, NodeId, Transport } from '@ds/transport';
 import type { Cache } from '../cache.ts';
 
@@ -56,14 +57,14 @@ interface Message {
 export type Heard = Pick<Message, 'life' | 'count'>;
 
 const FIELDS: Fields<BroadcastDeletionsOptions<never>> = {
-  cache: needed(object<Cache<string, never>>('a Cache', 'delete', 'deleteTag', 'clear')),
-  transport: needed(object<Transport>('a Transport', 'channel', 'peers', 'onPeer')),
+  cache: required(object<Cache<string, never>>('a Cache', 'delete', 'deleteTag', 'clear')),
+  transport: required(object<Transport>('a Transport', 'channel', 'peers', 'onPeer')),
   name: nameKind,
   repeatMs: positive,
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
-  random: kind('a function', (value) => typeof value === 'function'),
+  random: validator('a function', (value) => typeof value === 'function'),
 };
-const COUNT = wholeNumber(0);
+const COUNT = integer(0);
 
 export class BroadcastDeletions<V> implements Disposable {
   readonly #cache: Cache<string, V>;

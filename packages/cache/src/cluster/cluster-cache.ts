@@ -6,6 +6,8 @@
  * directory.ts, those of a holder in fetching.ts and memory.ts. This file connects them to the
  * ports: time, and messages.
  */
+
+import { type Clock, sleep, systemClock, type Timer } from '@ds/clock';
 import {
   argument,
   arrayOf,
@@ -15,8 +17,7 @@ import {
   positive,
   signal as signalKind,
   text,
-} from '@ds/arguments';
-import { type Clock, sleep, systemClock, type Timer } from '@ds/clock';
+} from '@ds/internal';
 import { type NodeId, Requests } from '@ds/transport';
 import { Cache, type CacheStatus, type FetchOptions, type Loader } from '../cache.ts';
 import { CacheError } from '../errors.ts';

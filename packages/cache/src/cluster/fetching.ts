@@ -7,8 +7,9 @@
  * it. A value that is loaded without an owner, who could tell of invalidations, is for those alone
  * who came before the load began.
  */
-import { show } from '@ds/arguments';
+
 import type { Clock } from '@ds/clock';
+import { show } from '@ds/internal';
 import { copyPlain, type NodeId, TransportError } from '@ds/transport';
 import type { Cache, EntryOptions, LoadContext, Loader } from '../cache.ts';
 import { instant, Lease } from '../lease.ts';

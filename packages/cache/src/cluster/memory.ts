@@ -5,8 +5,9 @@
  * copy is covered by its lease. A value of the node's own is covered by the node's ownership, and
  * by a lease on itself: it ends when the node has not looked at the view for too long.
  */
-import { deepFreeze } from '@ds/arguments';
+
 import type { Clock } from '@ds/clock';
+import { deepFreeze } from '@ds/internal';
 import { copyPlain } from '@ds/transport';
 import type { Cache } from '../cache.ts';
 import type { Lease } from '../lease.ts';

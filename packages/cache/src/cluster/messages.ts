@@ -1,5 +1,5 @@
 /** What the nodes say to one another. */
-import { arrayOf, type Kind, kind, name, number, text, wholeNumber } from '@ds/arguments';
+import { arrayOf, integer, name, number, text, type Validator, validator } from '@ds/internal';
 
 /** What an invalidation concerns: one key, or all that have a tag, or that begin alike. */
 export interface Scope {
@@ -63,24 +63,24 @@ export type ClusterResponse =
   | { readonly type: 'refused' }
   | { readonly type: 'done' };
 
-const id: Kind<number> = wholeNumber(0);
-const keepMs: Kind<KeepMs> = kind('a time in ms, or null', (value) => {
+const id: Validator<number> = integer(0);
+const keepMs: Validator<KeepMs> = validator('a time in ms, or null', (value) => {
   return value === null || number(0).accepts(value);
 });
-const scope: Kind<Scope> = kind('a scope', (value) => {
+const scope: Validator<Scope> = validator('a scope', (value) => {
   const { by, text: what } = (value ?? {}) as Partial<Scope>;
   return (by === 'key' || by === 'tag' || by === 'prefix') && typeof what === 'string';
 });
-const value: Kind = kind('anything', () => true);
+const value: Validator = validator('anything', () => true);
 const tags = arrayOf(text);
 const loads = arrayOf<readonly [string, number]>(
-  kind('a key and its token', (pair) => {
+  validator('a key and its token', (pair) => {
     return Array.isArray(pair) && typeof pair[0] === 'string' && id.accepts(pair[1]);
   }),
 );
 const shared = { value, keepMs, tags };
 
-type Shape = Readonly<Record<string, Kind>>;
+type Shape = Readonly<Record<string, Validator>>;
 
 const REQUESTS: Readonly<Record<ClusterRequest['type'], Shape>> = {
   ask: { life: id, id, key: text, version: id },

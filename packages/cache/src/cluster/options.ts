@@ -1,13 +1,13 @@
 import {
   callable,
   type Fields,
+  integer,
   name,
-  needed,
   number,
   object,
   positive,
-  wholeNumber,
-} from '@ds/arguments';
+  required,
+} from '@ds/internal';
 import type { Transport } from '@ds/transport';
 import { CACHE_FIELDS, type CacheOptions } from '../options.ts';
 import type { ClusterView } from './view.ts';
@@ -58,11 +58,11 @@ const { missingTtlMs, loadTimeoutMs, policy, clock, random } = CACHE_FIELDS;
 export const CLUSTER_FIELDS: Fields<ClusterCacheOptions<never>> = {
   ...{ maxEntries, maxWeight, weigh, ttlMs, ttlJitter },
   ...{ missingTtlMs, loadTimeoutMs, policy, clock, random },
-  transport: needed(object<Transport>('a Transport', 'channel', 'onPeer')),
-  view: needed(callable),
+  transport: required(object<Transport>('a Transport', 'channel', 'onPeer')),
+  view: required(callable),
   name,
   leaseMs: positive,
   viewLagMs: number(0),
   maxClockDrift: number(0, 0.5),
-  maxTrackedKeys: wholeNumber(1),
+  maxTrackedKeys: integer(1),
 };

@@ -3,8 +3,9 @@
  *
  * The node's own questions take the same way, without a message.
  */
-import { offAbort, onAbort } from '@ds/arguments';
+
 import { type Clock, sleep } from '@ds/clock';
+import { offAbort, onAbort } from '@ds/internal';
 import type { NodeId, Requests } from '@ds/transport';
 import type { Asker, Directory, Effect } from './directory.ts';
 import type { ClusterRequest, ClusterResponse, Scope } from './messages.ts';

@@ -16,17 +16,18 @@
  * Sources: the Redis documentation, "Client-side caching"; Nishtala and others, "Scaling Memcache
  * at Facebook", NSDI 2013, for claims (there: leases).
  */
+
+import { type Clock, systemClock, type Timer } from '@ds/clock';
 import {
   checkOptions,
   type Fields,
-  type Kind,
-  kind,
-  needed,
   object,
   positive,
+  required,
   text,
-} from '@ds/arguments';
-import { type Clock, systemClock, type Timer } from '@ds/clock';
+  type Validator,
+  validator,
+} from '@ds/internal';
 import { tierAway } from '../diagnostics.ts';
 import { CacheError } from '../errors.ts';
 import { type Instant, instant, Lease } from '../lease.ts';
@@ -50,20 +51,23 @@ export interface RedisTierOptions {
   readonly random?: () => number;
 }
 
-const REDIS: Kind<RedisClient> = kind('a client of ioredis, and not of a cluster', (value) => {
-  const client = value as { duplicate?: unknown; call?: unknown; isCluster?: unknown } | null;
-  const isClient = typeof client?.duplicate === 'function' && typeof client.call === 'function';
-  return isClient && client.isCluster !== true;
-});
+const REDIS: Validator<RedisClient> = validator(
+  'a client of ioredis, and not of a cluster',
+  (value) => {
+    const client = value as { duplicate?: unknown; call?: unknown; isCluster?: unknown } | null;
+    const isClient = typeof client?.duplicate === 'function' && typeof client.call === 'function';
+    return isClient && client.isCluster !== true;
+  },
+);
 
 const FIELDS: Fields<RedisTierOptions> = {
-  redis: needed(REDIS),
+  redis: required(REDIS),
   prefix: text,
   maxStaleMs: positive,
   timeoutMs: positive,
   claimMs: positive,
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
-  random: kind('a function', (value) => typeof value === 'function'),
+  random: validator('a function', (value) => typeof value === 'function'),
 };
 
 /** What was loaded begins so, and a claim so. */

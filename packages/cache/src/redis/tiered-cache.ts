@@ -8,6 +8,8 @@
  * Invariant: no value is served for longer than `maxStaleMs` after it was deleted, by whomever, and
  * none at all by the process that has deleted it.
  */
+
+import { type Clock, sleep, systemClock } from '@ds/clock';
 import {
   argument,
   callable,
@@ -15,16 +17,15 @@ import {
   deepFreeze,
   type Fields,
   lenientJsonText,
-  needed,
   number,
   object,
   offAbort,
   onAbort,
   positive,
+  required,
   signal as signalKind,
   text,
-} from '@ds/arguments';
-import { type Clock, sleep, systemClock } from '@ds/clock';
+} from '@ds/internal';
 import { Cache, type CacheStatus, type LoadContext, type Loader } from '../cache.ts';
 import { CacheError } from '../errors.ts';
 import { instant, Lease } from '../lease.ts';
@@ -65,7 +66,7 @@ const { maxEntries, maxWeight, weigh, loadTimeoutMs, policy, clock, random } = C
 
 const FIELDS: Fields<TieredCacheOptions<never>> = {
   ...{ maxEntries, maxWeight, weigh, loadTimeoutMs, policy, clock, random },
-  tier: needed(
+  tier: required(
     object<Tier>('a Tier', 'get', 'take', 'fill', 'release', 'delete', 'clear', 'onChange'),
   ),
   ttlMs: positive,

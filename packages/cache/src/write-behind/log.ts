@@ -7,7 +7,7 @@
  * Why no older value comes back after a crash: batches reach the disk in the order in which they
  * were written. So a record that has gone for good took all earlier records of its key along.
  */
-import { deepCopy } from '@ds/arguments';
+import { deepCopy } from '@ds/internal';
 import { CacheError } from '../errors.ts';
 import type { Queued } from './queue.ts';
 

@@ -1,4 +1,4 @@
-import { sweepBorders } from '@ds/arguments/sweep';
+import { sweepValidation } from '@ds/internal/sweep';
 import suite from '@keyv/test-suite';
 import Keyv from 'keyv';
 import * as vitest from 'vitest';
@@ -30,7 +30,7 @@ vitest.describe('a cache behind Keyv', () => {
 });
 
 const key = { args: () => ['a'] };
-sweepBorders(entry, {
+sweepValidation(entry, {
   KeyvStore: {
     args: () => [cache],
     methods: {

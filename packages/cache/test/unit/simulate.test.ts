@@ -2,14 +2,14 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { sweepBorders } from '@ds/arguments/sweep';
+import { sweepValidation } from '@ds/internal/sweep';
 import { build } from 'tsup';
 import { afterAll, describe, expect, it } from 'vitest';
 // @boundaries-ignore how programs are built for tests is decided once, at the root
 import program from '../../../../scripts/build/program.ts';
 import * as simulate from '../../src/simulate.ts';
 
-sweepBorders(simulate, { countHits: { args: () => ['lru', 2, ['a', 'b', 'a'], () => 0.5] } });
+sweepValidation(simulate, { countHits: { args: () => ['lru', 2, ['a', 'b', 'a'], () => 0.5] } });
 
 describe('past requests', () => {
   it('have a best answer, which no policy beats', () => {

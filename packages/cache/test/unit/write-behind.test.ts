@@ -1,5 +1,5 @@
-import { sweepBorders } from '@ds/arguments/sweep';
 import { ManualClock } from '@ds/clock/memory';
+import { sweepValidation } from '@ds/internal/sweep';
 import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
 import { Cache } from '../../src/index.ts';
@@ -254,7 +254,7 @@ describe('a queue', () => {
 });
 
 const cache = new Cache({ maxEntries: 3 });
-sweepBorders(entry, {
+sweepValidation(entry, {
   openWriteBehind: {
     args: () => [
       { cache, write: async () => {}, name: 'n', delayMs: 1, maxBatch: 2, maxWaiting: 9 },

@@ -1,5 +1,5 @@
-import { sweepBorders } from '@ds/arguments/sweep';
 import { ManualClock } from '@ds/clock/memory';
+import { sweepValidation } from '@ds/internal/sweep';
 import { follow } from '@ds/journal';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Change, Cluster, Held } from '../../src/index.ts';
@@ -339,7 +339,7 @@ it('a member that is closed asks nobody who owns a key, for as long as the proce
   expect(clock.pendingTimers).toBe(0);
 });
 
-sweepBorders(memory, {
+sweepValidation(memory, {
   openMemoryCluster: {
     args: () => [{ members: ['a'] }],
     close: (cluster: memory.MemoryCluster) => cluster.close(),

@@ -9,16 +9,17 @@
  * Invariants: what is in the list can be applied, whatever else is lost; what was changed before a
  * page ends is there when the document is opened again, unless the status has said otherwise.
  */
+
+import { type Clock, systemClock } from '@ds/clock';
 import {
   callable,
   checkOptions,
   type Fields,
-  kind,
   name as nameKind,
-  needed,
   object,
-} from '@ds/arguments';
-import { type Clock, systemClock } from '@ds/clock';
+  required,
+  validator,
+} from '@ds/internal';
 import { Document } from '../document/document.ts';
 import type { Forgetting } from '../document/forgetting.ts';
 import type { DocumentSchema } from '../document/options.ts';
@@ -45,8 +46,8 @@ export interface OpenDocumentOptions<S extends DocumentSchema> {
 /** More updates than these are made one when the document is opened. */
 const MAX_UPDATES = 200;
 const FIELDS: Fields<OpenDocumentOptions<DocumentSchema>> = {
-  name: needed(nameKind),
-  schema: needed(kind('an object with what the document holds, by name', isRecord)),
+  name: required(nameKind),
+  schema: required(validator('an object with what the document holds, by name', isRecord)),
   forgetting: object<Forgetting>('`forgetting` of @ds/crdt/document', 'forget', 'receive'),
   storage: callable,
   clock: object<Pick<Clock, 'setTimer'>>('a clock', 'setTimer'),

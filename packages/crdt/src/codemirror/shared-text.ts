@@ -8,7 +8,7 @@
 
 import { Annotation, EditorState, type Extension, Transaction } from '@codemirror/state';
 import { EditorView, keymap, ViewPlugin, type ViewUpdate } from '@codemirror/view';
-import { argument, checkOptions, type Fields, object } from '@ds/arguments';
+import { argument, checkOptions, type Fields, object } from '@ds/internal';
 import { aPath } from '../document/anchor.ts';
 import { BoundText, type TextEdit } from '../document/bound-text.ts';
 import type { Document } from '../document/document.ts';

@@ -5,13 +5,13 @@
 import {
   argument,
   arrayOf,
-  type Kind,
-  kind,
+  integer,
   object,
   oneOf,
   text as textKind,
-  wholeNumber,
-} from '@ds/arguments';
+  type Validator,
+  validator,
+} from '@ds/internal';
 import type { EventGraph } from '../text/event-graph.ts';
 import { type Container, type Item, latest } from './contents.ts';
 import { type Document, type DocumentParts, partsOf } from './document.ts';
@@ -26,9 +26,9 @@ export interface PlaceInText {
   readonly position: number;
 }
 
-const aDocument: Kind<Document<DocumentSchema>> = object('a Document', 'change', 'keyOf');
-export const aPath: Kind<Path> = arrayOf(
-  kind<string | number>('the name of a field, a key or an index', (value) =>
+const aDocument: Validator<Document<DocumentSchema>> = object('a Document', 'change', 'keyOf');
+export const aPath: Validator<Path> = arrayOf(
+  validator<string | number>('the name of a field, a key or an index', (value) =>
     ['string', 'number'].includes(typeof value),
   ),
 );
@@ -51,7 +51,7 @@ export function anchorAt<S extends DocumentSchema>(
   const parts = partsOf(document);
   const field = fieldAt(parts.state, path);
   const length = parts.state.container(field.item, field.key)?.length ?? 0;
-  argument('anchorAt: the position', position, wholeNumber(0, length));
+  argument('anchorAt: the position', position, integer(0, length));
   return anchorIn(parts, field, position, side);
 }
 

@@ -16,10 +16,10 @@ import {
   callable,
   checkOptions,
   type Fields,
-  needed,
+  integer,
   positive,
-  wholeNumber,
-} from '@ds/arguments';
+  required,
+} from '@ds/internal';
 import { replicaId } from '../arguments.ts';
 import { CrdtError, malformed } from '../errors.ts';
 import { Listeners } from '../listeners.ts';
@@ -168,7 +168,7 @@ export class Document<S extends DocumentSchema> {
    * @param edits or than so many {@link edits} of this copy
    */
   clearUndo(edits: number = this.edits): void {
-    this.#steps.clear(argument('clearUndo: the edits', edits, wholeNumber(0)));
+    this.#steps.clear(argument('clearUndo: the edits', edits, integer(0)));
   }
 
   /**
@@ -190,7 +190,7 @@ export class Document<S extends DocumentSchema> {
    * what is returned, and leave this copy.
    */
   renewed(options: { readonly replica: number }): Document<S> {
-    const { replica } = checkOptions('renewed', options, { replica: needed(replicaId) });
+    const { replica } = checkOptions('renewed', options, { replica: required(replicaId) });
     if (replica === this.replica) throw new RangeError('renewed: take another replica id');
     this.#checkIdle('renewed');
     const renewed = new Document({ ...this.#options, replica });

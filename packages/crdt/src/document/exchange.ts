@@ -8,7 +8,7 @@
  * be those that are here. Invariant: nothing is applied that follows on events of one copy where
  * those of another are known.
  */
-import { crc32 } from '@ds/arguments';
+import { crc32 } from '@ds/internal';
 import { ByteReader, ByteWriter, readWord, writeWord } from '../bytes.ts';
 import { ADVICE, forgotten, malformed, type Parting, replicaTaken } from '../errors.ts';
 import { exceeds } from '../sync/known.ts';

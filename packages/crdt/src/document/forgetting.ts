@@ -7,7 +7,7 @@
  * Invariant: a document that has forgotten and one that has not show the same after the same
  * updates. Cost: O(n log n) for all that a copy has heard.
  */
-import { argument } from '@ds/arguments';
+import { argument } from '@ds/internal';
 import { ByteReader, ByteWriter } from '../bytes.ts';
 import { ADVICE, forgotten } from '../errors.ts';
 import { exceeds } from '../sync/known.ts';

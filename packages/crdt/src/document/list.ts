@@ -1,5 +1,5 @@
 /** Lists, whose items can be moved while others change or move them. */
-import { argument, type Kind, kind, wholeNumber } from '@ds/arguments';
+import { argument, integer, type Validator, validator } from '@ds/internal';
 import type { Container, Item, Place } from './contents.ts';
 import { unlessSame } from './registers.ts';
 import type { ValueOf } from './schema.ts';
@@ -69,7 +69,7 @@ function bindItem(items: Schema, depth: number): Field {
   return field;
 }
 
-const anArray: Kind<readonly unknown[]> = /* @__PURE__ */ kind('an array', Array.isArray);
+const anArray: Validator<readonly unknown[]> = /* @__PURE__ */ validator('an array', Array.isArray);
 
 /** The plain value of an item; the one before where nothing in it has changed. */
 export function readItem(state: State, item: Item, field: Field): unknown {
@@ -202,7 +202,7 @@ class Draft implements ListDraft<object, unknown, unknown> {
   }
 
   insert(index: number, ...items: readonly unknown[]): void {
-    const start = argument('insert: the index', index, wholeNumber(0, this.length));
+    const start = argument('insert: the index', index, integer(0, this.length));
     this.#field.insert(this.#transaction, this.#item, start, items);
   }
 
@@ -213,7 +213,7 @@ class Draft implements ListDraft<object, unknown, unknown> {
   delete(which: Which<object>, count = 1): void {
     if (count === 0) return;
     const index = this.#indexOf('delete', which);
-    argument('delete: the count', count, wholeNumber(0, this.length - index));
+    argument('delete: the count', count, integer(0, this.length - index));
     for (let rest = count; rest > 0; rest -= 1) this.#transaction.remove(this.#itemAt(index));
   }
 
@@ -225,7 +225,7 @@ class Draft implements ListDraft<object, unknown, unknown> {
     }
     const from = moved.place.list === this.#list ? this.#indexOf('move', which) : -1;
     const last = from < 0 ? this.length : this.length - 1;
-    argument('move: the index', index, wholeNumber(0, last));
+    argument('move: the index', index, integer(0, last));
     if (from === index) return;
     for (let each: Item | undefined = this.#item; each; each = each.home?.item) {
       if (each === moved) throw new RangeError('move: an item cannot go into itself');
@@ -251,7 +251,7 @@ class Draft implements ListDraft<object, unknown, unknown> {
     const index = typeof which === 'number' ? which : this.#placeOf(this.#known(who, which));
     if (typeof which !== 'number' && index < 0) throw new RangeError(`${who}: ${GONE}`);
     if (this.length === 0) throw new RangeError(`${who}: this list is empty`);
-    return argument(`${who}: the index`, index, wholeNumber(0, this.length - 1));
+    return argument(`${who}: the index`, index, integer(0, this.length - 1));
   }
 
   #find(who: string, which: Which<object>): Item {

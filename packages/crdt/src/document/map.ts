@@ -1,5 +1,5 @@
 /** Maps whose keys come and go, and sets. */
-import { argument, type Kind, kind } from '@ds/arguments';
+import { argument, type Validator, validator } from '@ds/internal';
 import { compareKeys, type Key } from '../keys.ts';
 import { isWellFormed } from '../plain.ts';
 import { type Container, type Entry, type Item, latest } from './contents.ts';
@@ -53,7 +53,7 @@ export function map<S extends Schema>(
   };
 }
 
-const keyKind: Kind<string> = /* @__PURE__ */ kind(
+const keyKind: Validator<string> = /* @__PURE__ */ validator(
   'a string of whole characters, and not __proto__',
   (value) => typeof value === 'string' && value !== '__proto__' && isWellFormed(value),
 );
@@ -65,7 +65,7 @@ function entryOf(container: Container | undefined, key: Key): Entry | undefined 
 }
 
 /** Keys in one order everywhere, of those that are there and `accepts` takes. */
-function keysOf<K extends Key>(container: Container | undefined, { accepts }: Kind<K>): K[] {
+function keysOf<K extends Key>(container: Container | undefined, { accepts }: Validator<K>): K[] {
   const keys = [...(container?.entries.keys() ?? [])] as K[];
   return keys.filter((key) => accepts(key) && entryOf(container, key)).sort(compareKeys);
 }
@@ -180,14 +180,14 @@ export function set<T extends Key = string>(): Type<readonly T[], SetDraft<T>, r
   return { bind: (name) => new SetField(`s${name}`) };
 }
 
-const element: Kind<Key> = /* @__PURE__ */ kind(
+const element: Validator<Key> = /* @__PURE__ */ validator(
   'a string of whole characters, a finite number, true, false or null',
   (value) =>
     typeof value === 'string'
       ? isWellFormed(value)
       : value === null || typeof value === 'boolean' || Number.isFinite(value),
 );
-const elements = /* @__PURE__ */ kind<readonly Key[]>(
+const elements = /* @__PURE__ */ validator<readonly Key[]>(
   `an array, each element ${element.words}`,
   (value) => Array.isArray(value) && value.every(element.accepts),
 );

@@ -1,5 +1,5 @@
 /** What a document is made with, and what it gives to those who listen. */
-import { type Fields, flag, kind, needed, object, positive, wholeNumber } from '@ds/arguments';
+import { type Fields, flag, integer, object, positive, required, validator } from '@ds/internal';
 import { replicaId } from '../arguments.ts';
 import type { DocumentChange } from './document-change.ts';
 import type { Forgetting } from './forgetting.ts';
@@ -44,9 +44,9 @@ export type Store<Value> = readonly [
 export type DocumentListener = (change: DocumentChange, origin: 'local' | 'remote') => void;
 
 export const FIELDS: Fields<DocumentOptions<DocumentSchema>> = {
-  replica: needed(replicaId),
-  schema: needed(kind('an object with what the document holds, by name', isRecord)),
-  maxUndoSteps: wholeNumber(1),
+  replica: required(replicaId),
+  schema: required(validator('an object with what the document holds, by name', isRecord)),
+  maxUndoSteps: integer(1),
   maxPendingBytes: positive,
   forgetting: object<Forgetting>('`forgetting` of @ds/crdt/document', 'forget', 'receive'),
 };

@@ -1,5 +1,5 @@
 /** Fields that hold a value. Each kind says what becomes of values that were set at once. */
-import { argument, type Kind, kind } from '@ds/arguments';
+import { argument, type Validator, validator } from '@ds/internal';
 import { plain } from '../arguments.ts';
 import type { Plain } from '../plain.ts';
 import { plainCopy } from '../plain.ts';
@@ -143,23 +143,30 @@ export function unlessSame<T>(before: unknown, list: readonly T[]): readonly T[]
   return isSame ? old : Object.freeze(list);
 }
 
-const finite: Kind<number> = /* @__PURE__ */ kind('a finite number', Number.isFinite, 'number');
+const finite: Validator<number> = /* @__PURE__ */ validator(
+  'a finite number',
+  Number.isFinite,
+  'number',
+);
 
-function isValue({ isAddition, value }: Write, { accepts }: Kind): boolean {
+function isValue({ isAddition, value }: Write, { accepts }: Validator): boolean {
   return !isAddition && accepts(value);
 }
 
 /** What may stand where `initial` stands. In the place of null that is any plain data. */
-function like(initial: Plain): Kind<Plain> {
+function like(initial: Plain): Validator<Plain> {
   argument('a value to begin with', initial, plain);
   if (initial === null) return plain;
   const type = typeof initial;
   if (type === 'number') return finite;
   if (type !== 'object') {
-    return kind(type === 'string' ? 'a string' : 'true or false', (value) => typeof value === type);
+    return validator(
+      type === 'string' ? 'a string' : 'true or false',
+      (value) => typeof value === type,
+    );
   }
   const isList = Array.isArray(initial);
-  return kind(
+  return validator(
     `an ${isList ? 'array' : 'object'} of ${plain.words}`,
     (value) =>
       typeof value === 'object' &&

@@ -10,7 +10,7 @@
  * Source: G. Litt, S. Lim, M. Kleppmann, P. van Hardenberg, "Peritext: A CRDT for Collaborative
  * Rich Text Editing", 2022.
  */
-import { argument, type Kind, kind, oneOf, recordOf, wholeNumber } from '@ds/arguments';
+import { argument, integer, oneOf, recordOf, type Validator, validator } from '@ds/internal';
 import { plain } from '../arguments.ts';
 import type { Plain } from '../plain.ts';
 import { plainCopy } from '../plain.ts';
@@ -100,7 +100,7 @@ class RichTextField extends TextField {
   }
 }
 
-const spansKind: Kind<readonly Span[]> = /* @__PURE__ */ kind(
+const spansKind: Validator<readonly Span[]> = /* @__PURE__ */ validator(
   'a string, or an array of { text, marks }',
   (value) =>
     Array.isArray(value) &&
@@ -121,8 +121,8 @@ class Draft extends PlainTextDraft implements RichTextDraft<string> {
 
   mark(position: number, count: number, name: string, ...values: readonly Plain[]): void {
     const { growth, key } = this.#field;
-    argument('mark: the position', position, wholeNumber(0, this.length));
-    argument('mark: the count', count, wholeNumber(0, this.length - position));
+    argument('mark: the position', position, integer(0, this.length));
+    argument('mark: the count', count, integer(0, this.length - position));
     argument('mark: the name', name, oneOf(...growth.keys()));
     // An address that is undefined by mistake is none.
     const value = values.length > 0 ? values[0] : true;

@@ -6,7 +6,7 @@
  * add fields; older copies keep and pass on what they do not know. What a field cannot hold, such
  * as a number in place of a text, it does not show.
  */
-import { argument, type Kind, kind, show } from '@ds/arguments';
+import { argument, show, type Validator, validator } from '@ds/internal';
 import { isWellFormed } from '../plain.ts';
 import type { Item } from './contents.ts';
 import { last } from './registers.ts';
@@ -70,11 +70,11 @@ export type GivenOf<S> =
 
 const MAX_DEPTH = 32;
 
-const schemaKind = kind<Schema>(
+const schemaKind = validator<Schema>(
   'a value to begin with, an object, or what `list` and so on return',
   (value) => ['string', 'number', 'boolean'].includes(typeof value) || isRecord(value),
 );
-export const record: Kind<Readonly<Record<string, unknown>>> = /* @__PURE__ */ kind<
+export const record: Validator<Readonly<Record<string, unknown>>> = /* @__PURE__ */ validator<
   Readonly<Record<string, unknown>>
 >('an object', isRecord);
 

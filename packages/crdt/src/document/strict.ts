@@ -2,7 +2,7 @@
  * Tells of what a draft does not have. Without it `todos[0] = milk` or `cart.apples = 3` would set
  * a property that nobody reads, and the change would be lost.
  */
-import { show } from '@ds/arguments';
+import { show } from '@ds/internal';
 
 /** Whether `await`, `JSON.stringify` and others ask any object for it. */
 export function isForeign(name: string | symbol): boolean {

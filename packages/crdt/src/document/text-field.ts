@@ -1,5 +1,5 @@
 /** Texts in a document, in which several people type at once. */
-import { argument, text as textKind, wholeNumber } from '@ds/arguments';
+import { argument, integer, text as textKind } from '@ds/internal';
 import { changeBetween } from '../text/difference.ts';
 import type { Container, Item } from './contents.ts';
 import type { Field, Type } from './schema.ts';
@@ -75,14 +75,14 @@ export class PlainTextDraft implements TextDraft {
   }
 
   insert(position: number, text: string): void {
-    argument('insert: the position', position, wholeNumber(0, this.length));
+    argument('insert: the position', position, integer(0, this.length));
     argument('insert: the text', text, textKind);
     this.#transaction.type(this.#item, this.#field.key, position, text);
   }
 
   delete(position: number, count = 1): void {
-    argument('delete: the position', position, wholeNumber(0, this.length));
-    argument('delete: the count', count, wholeNumber(0, this.length - position));
+    argument('delete: the position', position, integer(0, this.length));
+    argument('delete: the count', count, integer(0, this.length - position));
     this.#transaction.erase(this.#item, this.#field.key, position, count);
   }
 

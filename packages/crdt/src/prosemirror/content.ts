@@ -6,7 +6,7 @@
  * What stands among the words and is none, such as an image or a line break, is one character with
  * a mark of its own.
  */
-import { argument, object } from '@ds/arguments';
+import { argument, object } from '@ds/internal';
 import type { Schema } from 'prosemirror-model';
 import type { ListDraft } from '../document/list.ts';
 import { type MapDraft, map } from '../document/map.ts';

@@ -5,7 +5,7 @@
  * made under a name that depends on nothing but what they are: both make the same blocks, write in
  * the same title, and their words come together in one line.
  */
-import { crc32 } from '@ds/arguments';
+import { crc32 } from '@ds/internal';
 import type { Node, Schema } from 'prosemirror-model';
 import { Document } from '../document/document.ts';
 import type { DocumentSchema } from '../document/options.ts';

@@ -4,7 +4,7 @@
  *
  * Invariant: after each transaction the editor shows the blocks (shown-blocks.ts).
  */
-import { argument, checkOptions, type Fields, object } from '@ds/arguments';
+import { argument, checkOptions, type Fields, object } from '@ds/internal';
 import type { Node, ResolvedPos, Schema } from 'prosemirror-model';
 import {
   type Command,

@@ -5,8 +5,17 @@
  * It says `join` to every server that it is connected with, again after each break, and again while
  * it does not know that everything is saved: then the server compares. So any message may be lost.
  */
-import { argument, checkOptions, type Fields, kind, needed, number, object } from '@ds/arguments';
+
 import { type Clock, systemClock, type Timer } from '@ds/clock';
+import {
+  argument,
+  checkOptions,
+  type Fields,
+  number,
+  object,
+  required,
+  validator,
+} from '@ds/internal';
 import type { CrdtError } from '../errors.ts';
 import { Status } from '../status.ts';
 import { decodeKnown, type Known } from '../sync/known.ts';
@@ -52,10 +61,10 @@ export interface SharedDocument extends Replicated {
   onChange(listener: (change: unknown, origin: 'local' | 'remote') => void): () => void;
 }
 
-const PRESENCE = kind('an object of a few short strings, numbers and booleans', isPresence);
+const PRESENCE = validator('an object of a few short strings, numbers and booleans', isPresence);
 const FIELDS: Fields<RoomOptions> = {
-  name: needed(ROOM_NAME),
-  transport: needed(object<RoomTransport>('a Transport', 'channel', 'peers', 'onPeer')),
+  name: required(ROOM_NAME),
+  transport: required(object<RoomTransport>('a Transport', 'channel', 'peers', 'onPeer')),
   presence: PRESENCE,
   exchangeMs: number(1, 2 ** 31 - 1),
   clock: object<Pick<Clock, 'setTimer'>>('a clock', 'setTimer'),

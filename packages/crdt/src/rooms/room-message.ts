@@ -15,7 +15,7 @@
  * Any of these may be lost, doubled or late. A page says `join` again until it is answered, and
  * whoever hears from a page that is not in a room tells it so.
  */
-import { type Kind, kind as kindOf } from '@ds/arguments';
+import { validator as kindOf, type Validator } from '@ds/internal';
 import { malformed } from '../errors.ts';
 import { decodeKnown } from '../sync/known.ts';
 import { decodeSyncMessage, type SyncMessage } from '../sync/sync-message.ts';
@@ -71,7 +71,7 @@ const REASONS: readonly RefusalReason[] = [
 const MAX_NAME_LENGTH = 128;
 
 /** What can be the name of a room. */
-export const ROOM_NAME: Kind<string> = /* @__PURE__ */ kindOf(
+export const ROOM_NAME: Validator<string> = /* @__PURE__ */ kindOf(
   'a string of 1 to 128 characters, none of them a control character',
   (name) => {
     if (typeof name !== 'string' || name === '' || name.length > MAX_NAME_LENGTH) return false;

@@ -8,18 +8,19 @@
  * them on this connection; a message costs its sender something, so that nobody can keep the server
  * from the others.
  */
+
+import { type Clock, systemClock, type Timer } from '@ds/clock';
 import {
   argument,
   callable,
   checkOptions,
   type Fields,
-  needed,
   number,
   object,
   oneOf,
   positive,
-} from '@ds/arguments';
-import { type Clock, systemClock, type Timer } from '@ds/clock';
+  required,
+} from '@ds/internal';
 import type { SyncMessage } from '../sync/sync-message.ts';
 import { HostedRoom, type Newcomer } from './hosted-room.ts';
 import { deletionOf, type Remembering, RoomLog, type RoomStore } from './room-log.ts';
@@ -85,9 +86,9 @@ const MAX_DELAY_MS = 2 ** 31 - 1;
 const MAX_LINGERING = 200;
 const CROWDED_LINGER_MS = 20;
 const FIELDS: Fields<RoomsOptions> = {
-  transport: needed(object<RoomTransport>('a Transport', 'channel', 'peers', 'onPeer')),
-  store: needed(object<RoomStore>('a KeyValueStore', 'get', 'range', 'write')),
-  access: needed(callable),
+  transport: required(object<RoomTransport>('a Transport', 'channel', 'peers', 'onPeer')),
+  store: required(object<RoomStore>('a KeyValueStore', 'get', 'range', 'write')),
+  access: required(callable),
   onFailure: callable,
   maxDocumentBytes: positive,
   forgetAfterMs: number(60_000),

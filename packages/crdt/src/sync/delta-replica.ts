@@ -14,12 +14,12 @@ import {
   callable,
   checkOptions,
   type Fields,
-  type Kind,
-  kind,
-  needed,
+  integer,
   object,
-  wholeNumber,
-} from '@ds/arguments';
+  required,
+  type Validator,
+  validator,
+} from '@ds/internal';
 import { ByteReader, ByteWriter } from '../bytes.ts';
 import type { Lattice, ReplicaId } from '../crdt.ts';
 import { malformed } from '../errors.ts';
@@ -35,16 +35,16 @@ export interface DeltaReplicaOptions<State> {
 }
 
 const FIELDS: Fields<DeltaReplicaOptions<unknown>> = {
-  type: needed(
+  type: required(
     object<Lattice<unknown>>(
       'a replicated type, such as gCounter or orSet(),',
       ...(['initial', 'value', 'join', 'absorb', 'write', 'read'] as const),
     ),
   ),
-  replica: needed(replicaId),
-  maxDeltas: wholeNumber(1, 2 ** 30),
+  replica: required(replicaId),
+  maxDeltas: integer(1, 2 ** 30),
 };
-const state: Kind<never> = kind(
+const state: Validator<never> = validator(
   'a state',
   (value) => Object(value) === value && !(value instanceof Promise),
 );

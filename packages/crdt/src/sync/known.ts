@@ -1,5 +1,5 @@
 /** Version vectors in bytes: for each replica, how many of its changes are known. */
-import { argument, bytes as bytesKind } from '@ds/arguments';
+import { argument, bytes as bytesKind } from '@ds/internal';
 import { ByteReader, ByteWriter } from '../bytes.ts';
 import type { ReplicaId } from '../crdt.ts';
 import { malformed } from '../errors.ts';

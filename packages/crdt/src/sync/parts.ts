@@ -7,7 +7,7 @@
  * Invariants: parts of different updates are never mixed, for each names the sum of its whole; for
  * each peer it keeps only bytes that the peer has really sent, and at most `MAX_BYTES`.
  */
-import { crc32 } from '@ds/arguments';
+import { crc32 } from '@ds/internal';
 import { ByteReader, ByteWriter } from '../bytes.ts';
 import { CrdtError, malformed } from '../errors.ts';
 import type { SyncChannel } from './replicator-options.ts';

@@ -1,5 +1,5 @@
 /** The short way to a {@link Replicator}: a document and a transport. */
-import { argument, checkOptions, type Fields, name as nameKind, object } from '@ds/arguments';
+import { argument, checkOptions, type Fields, name as nameKind, object } from '@ds/internal';
 import { Replicator } from './replicator.ts';
 import {
   type Neighbours,

@@ -1,6 +1,7 @@
 /** What a replicator is given. */
-import { callable, checkOptions, type Fields, needed, number, object } from '@ds/arguments';
+
 import type { Clock } from '@ds/clock';
+import { callable, checkOptions, type Fields, number, object, required } from '@ds/internal';
 import type { CrdtError } from '../errors.ts';
 import type { Known } from './known.ts';
 import type { SyncMessage } from './sync-message.ts';
@@ -83,11 +84,11 @@ export const SETTINGS: Fields<Omit<ReplicatorOptions, 'replicated' | 'channel' |
   onRejected: callable,
 };
 const FIELDS: Fields<ReplicatorOptions> = {
-  replicated: needed(
+  replicated: required(
     object<Replicated>('a Text, a DeltaReplica, or an object', 'known', 'updateSince', 'apply'),
   ),
-  channel: needed(object<SyncChannel>('a channel', 'send', 'onMessage')),
-  neighbours: needed(object<Neighbours>('a transport', 'peers', 'onPeer')),
+  channel: required(object<SyncChannel>('a channel', 'send', 'onMessage')),
+  neighbours: required(object<Neighbours>('a transport', 'peers', 'onPeer')),
   ...SETTINGS,
 };
 

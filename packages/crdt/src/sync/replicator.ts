@@ -12,8 +12,9 @@
  * for a change grow with the number of replicas that ever made one. An exchange takes O(replicas)
  * of time.
  */
-import { argument, callable } from '@ds/arguments';
+
 import { systemClock, type Timer } from '@ds/clock';
+import { argument, callable } from '@ds/internal';
 import { CrdtError } from '../errors.ts';
 import {
   bitsFor,

@@ -2,7 +2,7 @@
  * A place in a text that keeps its meaning while the text changes around it: a cursor, the end of a
  * selection, a comment. It is attached to a character, even after that character is deleted.
  */
-import { argument, type Kind, kind, object, oneOf, wholeNumber } from '@ds/arguments';
+import { argument, integer, object, oneOf, type Validator, validator } from '@ds/internal';
 import type { Text } from './text.ts';
 import { type EventName, eventName } from './update.ts';
 
@@ -19,7 +19,7 @@ export interface Anchor {
 const TEXT = /* @__PURE__ */ object<Text>('a Text', 'charactersAt', 'locate');
 const SIDE = /* @__PURE__ */ oneOf('left', 'right');
 
-export const anchorKind: Kind<Anchor> = /* @__PURE__ */ kind(
+export const anchorKind: Validator<Anchor> = /* @__PURE__ */ validator(
   'an anchor, as anchorAt returns it',
   (value) => {
     const { side, character } = (value ?? {}) as Partial<Anchor>;
@@ -30,7 +30,7 @@ export const anchorKind: Kind<Anchor> = /* @__PURE__ */ kind(
 /** The anchor of `position`. */
 export function anchorAt(text: Text, position: number, side: Anchor['side'] = 'left'): Anchor {
   argument('anchorAt: the first argument', text, TEXT);
-  argument('anchorAt: the position', position, wholeNumber(0, text.length));
+  argument('anchorAt: the position', position, integer(0, text.length));
   argument('anchorAt: the side', side, SIDE);
   const at = side === 'left' ? position - 1 : position;
   if (at < 0 || at >= text.length) return { side };

@@ -1,5 +1,5 @@
 /** Which characters stand where: what anchors hold on to. */
-import { argument, wholeNumber } from '@ds/arguments';
+import { argument, integer } from '@ds/internal';
 import type { History } from './history.ts';
 import { characterOf, nameOf } from './names.ts';
 import type { CharacterRun, EventName } from './update.ts';
@@ -42,6 +42,6 @@ export function checkRange(length: number, start: number, count: number): void {
   if (Number.isInteger(start) && Number.isInteger(count) && start >= 0 && count >= 0) {
     if (start + count <= length) return;
   }
-  argument('a position in this text', start, wholeNumber(0, length));
-  argument('a number of characters from there on', count, wholeNumber(0, length - start));
+  argument('a position in this text', start, integer(0, length));
+  argument('a number of characters from there on', count, integer(0, length - start));
 }

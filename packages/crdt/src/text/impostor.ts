@@ -7,7 +7,7 @@
  * Cost: O(length) of an update that was known already; of one that is new O(1) for each event that
  * it follows on.
  */
-import { crc32 } from '@ds/arguments';
+import { crc32 } from '@ds/internal';
 import { ByteWriter } from '../bytes.ts';
 import type { Parting } from '../errors.ts';
 import type { History } from './history.ts';

@@ -1,5 +1,5 @@
 /** What a text is made with. */
-import { type Fields, needed, object, positive } from '@ds/arguments';
+import { type Fields, object, positive, required } from '@ds/internal';
 import { replicaId } from '../arguments.ts';
 import type { Forgetting } from './forgetting.ts';
 
@@ -21,7 +21,7 @@ export interface TextOptions {
 
 export const DEFAULT_MAX_PENDING_BYTES: number = 16 * 2 ** 20;
 export const FIELDS: Fields<TextOptions> = {
-  replica: needed(replicaId),
+  replica: required(replicaId),
   maxPendingBytes: positive,
   forgetting: /* @__PURE__ */ object<Forgetting>(
     'what `forgetting` is',

@@ -5,7 +5,15 @@
  * messages may be lost, doubled and reordered. A replica without a message for `maxAgeMs` counts as
  * gone, so send one again well before that. Time is handed in.
  */
-import { argument, checkOptions, type Kind, kind, number, object, positive } from '@ds/arguments';
+import {
+  argument,
+  checkOptions,
+  number,
+  object,
+  positive,
+  type Validator,
+  validator,
+} from '@ds/internal';
 import { type Anchor, anchorAt, anchorKind, positionOf } from './anchor.ts';
 import type { Text } from './text.ts';
 
@@ -46,14 +54,14 @@ interface Heard<User> {
 
 const TEXT = /* @__PURE__ */ object<Text>('a Text', 'charactersAt', 'locate');
 const TIME = /* @__PURE__ */ number(0);
-const selectionKind: Kind<Selection> = /* @__PURE__ */ kind(
+const selectionKind: Validator<Selection> = /* @__PURE__ */ validator(
   'an object with an anchor and a head',
   (value) => {
     const { anchor, head } = (value ?? {}) as Partial<Selection>;
     return Number.isInteger(anchor) && Number.isInteger(head);
   },
 );
-const messageKind: Kind<PresenceMessage<never>> = /* @__PURE__ */ kind(
+const messageKind: Validator<PresenceMessage<never>> = /* @__PURE__ */ validator(
   'a message of a Presence',
   (value) => {
     const { replica, count, anchor, head } = (value ?? {}) as Partial<PresenceMessage<never>>;

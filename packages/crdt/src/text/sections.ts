@@ -1,5 +1,5 @@
 /** The parts of what is saved: sections under a checksum, made of columns that are compressed. */
-import { crc32 } from '@ds/arguments';
+import { crc32 } from '@ds/internal';
 import { ByteReader, type ByteWriter, readWord, writeWord } from '../bytes.ts';
 import { malformed } from '../errors.ts';
 import { compress, decompress } from './compression.ts';

@@ -15,10 +15,10 @@ import {
   argument,
   bytes as bytesKind,
   checkOptions,
+  integer,
   positive,
   text as textKind,
-  wholeNumber,
-} from '@ds/arguments';
+} from '@ds/internal';
 import { ByteReader, ByteWriter } from '../bytes.ts';
 import { forgotten, replicaTaken } from '../errors.ts';
 import { Listeners } from '../listeners.ts';
@@ -158,7 +158,7 @@ export class Text {
    * with the next edit, and will not forget them.
    */
   keep(undo: object, first: number): void {
-    argument('keep: the first edit', first, wholeNumber(0, this.edits));
+    argument('keep: the first edit', first, integer(0, this.edits));
     this.#kept.set(undo, first);
     const told = this.#history.promises.get(this.replica)?.first;
     if (told !== undefined && this.#forgetting === undefined) return;
@@ -174,8 +174,8 @@ export class Text {
    */
   revert(first: number, count: number): Uint8Array {
     const { edits } = this;
-    argument('revert: the first edit', first, wholeNumber(0, Math.max(0, edits - 1)));
-    argument('revert: the number of edits', count, wholeNumber(1, edits - first));
+    argument('revert: the first edit', first, integer(0, Math.max(0, edits - 1)));
+    argument('revert: the number of edits', count, integer(1, edits - first));
     this.#edit(REVERT, first, count, '');
     return this.#told();
   }
@@ -309,7 +309,7 @@ export class Text {
    */
   locate(name: EventName, count = 1): CharacterPlace | undefined {
     argument('locate: the name of a character', name, eventName);
-    argument('locate: the count', count, wholeNumber(1));
+    argument('locate: the count', count, integer(1));
     return placeOf(this.#history, name, count);
   }
 

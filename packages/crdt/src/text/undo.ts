@@ -7,7 +7,7 @@
  *
  * Cost: undo and redo O(log n) for each run of characters; memory a few numbers for each group.
  */
-import { argument, checkOptions, object, wholeNumber } from '@ds/arguments';
+import { argument, checkOptions, integer, object } from '@ds/internal';
 import type { Text } from './text.ts';
 
 /** Consecutive edits of this copy. */
@@ -32,7 +32,7 @@ export class Undo {
   #isKept = false;
 
   constructor(text: Text, options: UndoOptions = {}) {
-    const { maxGroups = 1000 } = checkOptions('Undo', options, { maxGroups: wholeNumber(1) });
+    const { maxGroups = 1000 } = checkOptions('Undo', options, { maxGroups: integer(1) });
     this.#text = argument('Undo: the first argument', text, TEXT);
     this.#maxGroups = maxGroups;
   }

@@ -6,7 +6,7 @@
  * Positions are relative to the end of the author's last edit. Most edits continue there and need
  * no position, so a typed ASCII character takes one byte and its name.
  */
-import { type Kind, kind } from '@ds/arguments';
+import { type Validator, validator } from '@ds/internal';
 import { type ByteReader, type ByteWriter, readWord, writeWord } from '../bytes.ts';
 import { CrdtError, malformed } from '../errors.ts';
 import {
@@ -48,17 +48,17 @@ export interface Segment extends EventName {
   readonly past?: number | undefined;
 }
 
-export const knownMap: Kind<KnownEvents> = /* @__PURE__ */ kind(
+export const knownMap: Validator<KnownEvents> = /* @__PURE__ */ validator(
   'a Map as known() returns it',
   (value) => value instanceof Map,
 );
 
-export const reportMap: Kind<ReadonlyMap<number, KnownEvents>> = /* @__PURE__ */ kind(
+export const reportMap: Validator<ReadonlyMap<number, KnownEvents>> = /* @__PURE__ */ validator(
   'a Map from each other copy to what its known() returned',
   (value) => value instanceof Map && [...value.values()].every((each) => each instanceof Map),
 );
 
-export const eventName: Kind<EventName> = /* @__PURE__ */ kind(
+export const eventName: Validator<EventName> = /* @__PURE__ */ validator(
   'an object with a replica and a sequence, both whole numbers',
   (value) => {
     const { replica, sequence } = (value ?? {}) as Partial<EventName>;

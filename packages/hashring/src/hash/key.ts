@@ -4,15 +4,15 @@
  * A string is hashed as its UTF-8 bytes, so both forms have the same owner. A lone surrogate
  * becomes U+FFFD, as in `TextEncoder`.
  */
-import { argument, type Kind, kind } from '@ds/arguments';
+import { argument, type Validator, validator } from '@ds/internal';
 
 export type Key = string | Uint8Array;
 
-const KEY: Kind<Key> = /* @__PURE__ */ kind(
+const KEY: Validator<Key> = /* @__PURE__ */ validator(
   'a string or a Uint8Array',
   (value) => value instanceof Uint8Array,
 );
-export const SEED: Kind<number> = /* @__PURE__ */ kind(
+export const SEED: Validator<number> = /* @__PURE__ */ validator(
   'an integer below 2**32',
   (value) => Number.isSafeInteger(value) && (value as number) >>> 0 === value,
   'number',

@@ -58,7 +58,7 @@ describe('weights are kept', () => {
     expect(a).toBeCloseTo(1, 4);
     expect(b * KEYS).toBeLessThan(5 * 1e6);
     expect(() => new HashRing({ epoch: 1, nodes: view.nodes })).toThrow(
-      'a ring must have 1 to 2097152 whole points: scale the weights',
+      'a ring needs 1 to 2097152 whole points: scale the weights',
     );
   });
 });

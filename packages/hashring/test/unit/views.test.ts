@@ -93,7 +93,7 @@ describe('input validation', () => {
   it('a ring without points is rejected', () => {
     const members = { epoch: 1, nodes: ['a', 'b'], points: 0 };
     for (const Placement of [HashRing, MultiProbe, Directory]) {
-      expect(() => new Placement(members)).toThrow('a ring must have 1 to 2097152 whole points');
+      expect(() => new Placement(members)).toThrow('a ring needs 1 to 2097152 whole points');
     }
   });
 

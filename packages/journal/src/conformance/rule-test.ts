@@ -1,6 +1,7 @@
 /** One test of one rule; it gets a fresh subject. */
-import type { RuleTest as SharedRuleTest } from '@ds/arguments';
+
 import type { Expectation } from '@ds/clock/conformance';
+import type { RuleTest as SharedRuleTest } from '@ds/internal';
 import type { Journal, ReadOptions, Recorded } from '../journal.ts';
 
 export interface Context {

@@ -1,7 +1,8 @@
 /** Runs the rules of the port on a journal. */
-import { type Coverage, checkFunctions, registerRules } from '@ds/arguments';
+
 import { type Clock, systemClock } from '@ds/clock';
 import type { TestRunner } from '@ds/clock/conformance';
+import { type Coverage, checkFunctions, registerRules } from '@ds/internal';
 import type { Journal } from '../journal.ts';
 import { appendingRules } from './appending-rules.ts';
 import { borderRules } from './border-rules.ts';

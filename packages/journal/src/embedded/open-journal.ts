@@ -1,6 +1,7 @@
 /** The journal that is embedded in an ordered store. */
-import { argument, checkOptions, needed, object, orAborted } from '@ds/arguments';
+
 import { type Clock, systemClock } from '@ds/clock';
+import { argument, checkOptions, object, orAborted, required } from '@ds/internal';
 import type { KeyValueStore } from '@ds/storage';
 import { Pace } from '@ds/storage/engine';
 import { closed, displaced } from '../errors.ts';
@@ -60,7 +61,7 @@ const inUse = new WeakSet<KeyValueStore>();
  * @throws {TypeError} when the store has a journal open already
  */
 export async function openJournal(options: JournalOptions): Promise<Journal> {
-  const given = checkOptions('openJournal', options, { store: needed(store), clock });
+  const given = checkOptions('openJournal', options, { store: required(store), clock });
   // What a former process has written may be in the store and not yet on the disk.
   await given.store.sync();
   const journal = new EmbeddedJournal(given);

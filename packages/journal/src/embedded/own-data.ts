@@ -1,7 +1,7 @@
 /**
  * What `with` gets: the caller's keys, and none of the journal's. It lives until `with` returns.
  */
-import { argument, bytes } from '@ds/arguments';
+import { argument, bytes } from '@ds/internal';
 import {
   type Bounds,
   checkBounds,

@@ -4,7 +4,7 @@
  * A page is read in one go, so it is consistent in itself. Between two pages others have their
  * turn, however short their waiting. Nothing is held between pages but a place in the order.
  */
-import { offAbort, onAbort } from '@ds/arguments';
+import { offAbort, onAbort } from '@ds/internal';
 import type { Reader } from '@ds/storage';
 import type { Pace } from '@ds/storage/engine';
 import { ahead, closed, removed, retained } from '../errors.ts';

@@ -6,7 +6,7 @@
  * clearing away those of deleted streams. Whoever asked for it asks for the next step. If that one
  * dies, the next deletion by anybody goes on with what is left; readers pass over it meanwhile.
  */
-import { argument, bytes } from '@ds/arguments';
+import { argument, bytes } from '@ds/internal';
 import { type Operation as Change, prefixBounds, type Transaction } from '@ds/storage';
 import { Appending, readEnd } from '../embedded/appending.ts';
 import { encodeCheckpoint, readCheckpoint } from '../embedded/checkpoints.ts';

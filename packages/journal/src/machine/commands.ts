@@ -13,7 +13,7 @@
  * What arrives may have been made up by somebody who was let in. A record that no journal would
  * take must not get into one, or nobody could read it any more: so all is checked here again.
  */
-import { argument, checkJson, insist, isPlainObject, wholeNumber } from '@ds/arguments';
+import { argument, assertArgument, checkJson, integer, isPlainObject } from '@ds/internal';
 import { ByteReader, ByteWriter } from '@ds/storage/engine';
 import { type PreparedWrite, prepare } from '../embedded/prepared-write.ts';
 import { type EncodedRecord, KIND } from '../embedded/record-text.ts';
@@ -76,23 +76,23 @@ export function decodeCommand(command: Uint8Array): Command {
   const reader = new ByteReader(command, 'a command of a journal');
   const kind = reader.u8();
   const now = reader.varint();
-  insist(kind <= OTHER && now < MAX_TIME, 'a command has a kind and a time');
+  assertArgument(kind <= OTHER && now < MAX_TIME, 'a command has a kind and a time');
   if (kind === OTHER) {
     const text = decoder.decode(reader.take(reader.end - reader.at));
     return { now, operation: checkOperation(JSON.parse(text)) };
   }
   const writes = listOf(reader, decodeWrite);
   const streams = new Set(writes.map(({ stream }) => stream));
-  insist(reader.done && streams.size === writes.length, 'an append names a stream once');
+  assertArgument(reader.done && streams.size === writes.length, 'an append names a stream once');
   return { now, writes };
 }
 
 function checkOperation(given: unknown): Operation {
-  insist(Array.isArray(given), 'an operation is a list');
+  assertArgument(Array.isArray(given), 'an operation is a list');
   const [name, first, second] = given as unknown[];
   switch (name) {
     case 'clear':
-      return [name, argument('clear: from', first, wholeNumber(0))];
+      return [name, argument('clear: from', first, integer(0))];
     case 'delete':
       return [name, argument('delete: the stream', first, streamName)];
     case 'retain': {
@@ -139,7 +139,7 @@ function decodeRecord(reader: ByteReader): EncodedRecord {
     data !== undefined &&
     isPlainObject(metadata) &&
     more.length === 0;
-  insist(isRight, 'a record is not what a journal takes');
+  assertArgument(isRight, 'a record is not what a journal takes');
   // Text can say more than data may be: what is nested without end could be sent to nobody.
   checkJson('data', data);
   checkJson('metadata', metadata);

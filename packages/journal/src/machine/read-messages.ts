@@ -8,7 +8,7 @@
  * The member keeps nothing of who reads: each question says where the reader is, so any member can
  * answer the next one, and the same one twice.
  */
-import { argument, insist, isPlainObject, wholeNumber } from '@ds/arguments';
+import { argument, assertArgument, integer, isPlainObject } from '@ds/internal';
 import { ByteReader, ByteWriter } from '@ds/storage/engine';
 import type { ReadingPlace } from '../embedded/page-reader.ts';
 import { checkReadOptions, shortWord, streamName } from '../input.ts';
@@ -33,7 +33,7 @@ export interface PageAnswer {
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
-const count = wholeNumber(0);
+const count = integer(0);
 
 export function encodeQuestion(question: Question): Uint8Array {
   return encoder.encode(JSON.stringify(question));
@@ -42,22 +42,22 @@ export function encodeQuestion(question: Question): Uint8Array {
 /** @throws {TypeError} and others, for what no client asks */
 export function decodeQuestion(bytes: Uint8Array): Question {
   const question: unknown = JSON.parse(decoder.decode(bytes));
-  insist(Array.isArray(question), 'a question is a list');
+  assertArgument(Array.isArray(question), 'a question is a list');
   const [kind, first, second] = question as unknown[];
   if (kind === 'head') return [kind, argument('head: the stream', first, streamName)];
   if (kind === 'checkpoint') return [kind, argument('checkpoint: the follower', first, shortWord)];
-  insist(kind === 'page', 'a journal does not know this question');
+  assertArgument(kind === 'page', 'a journal does not know this question');
   const place = (second ?? undefined) as ReadingPlace | undefined;
   if (place !== undefined) checkPlace(place);
   return ['page', checkReadOptions(first as ReadOptions), place];
 }
 
 function checkPlace(place: ReadingPlace): void {
-  insist(isPlainObject(place), 'a place is an object');
+  assertArgument(isPlainObject(place), 'a place is an object');
   const { after = 0, before, until = 0, list = 0, known = { removed: 0, forgotten: 0 } } = place;
-  insist(isPlainObject(known), 'what is known is an object');
+  assertArgument(isPlainObject(known), 'what is known is an object');
   const numbers = [after, before, until, list, known.removed, known.forgotten];
-  insist(numbers.every(count.accepts), 'a place is made of whole numbers');
+  assertArgument(numbers.every(count.accepts), 'a place is made of whole numbers');
 }
 
 export function encodeNumber(value: number): Uint8Array {

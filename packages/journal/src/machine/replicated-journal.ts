@@ -4,6 +4,8 @@
  * answered before; any other process asks a member to do so. So all have the same journal, and
  * whoever reads on at another member has missed nothing.
  */
+
+import { type Clock, systemClock } from '@ds/clock';
 import {
   argument,
   arrayOf,
@@ -11,13 +13,12 @@ import {
   checkConditions,
   checkOptions,
   type Fields,
-  kind,
   name,
-  needed,
   object,
+  required,
   signal,
-} from '@ds/arguments';
-import { type Clock, systemClock } from '@ds/clock';
+  validator,
+} from '@ds/internal';
 import { Pace } from '@ds/storage/engine';
 import { closed } from '../errors.ts';
 import {
@@ -88,21 +89,21 @@ export interface ReplicatedJournal<Conditions = unknown> extends Journal<never> 
   ): Promise<void>;
 }
 
-const anything = kind('anything', () => true);
+const anything = validator('anything', () => true);
 
 const GROUP: Fields<GroupOptions> = {
-  propose: needed(callable),
+  propose: required(callable),
   conditions: arrayOf(name),
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
 };
 
 const MEMBER: Fields<ReplicatedJournalOptions> = {
   ...GROUP,
-  machine: needed(object<JournalMachine>('a StoreMachine', 'get', 'range', 'onApplied')),
-  readIndex: needed(callable),
+  machine: required(object<JournalMachine>('a StoreMachine', 'get', 'range', 'onApplied')),
+  readIndex: required(callable),
 };
 
-const CLIENT: Fields<ConnectReplicatedJournalOptions> = { ...GROUP, query: needed(callable) };
+const CLIENT: Fields<ConnectReplicatedJournalOptions> = { ...GROUP, query: required(callable) };
 
 /** That of a member. Closing it ends its readers; the machine and the group go on. */
 export function openReplicatedJournal<Conditions = unknown>(

@@ -4,8 +4,9 @@
  * Cost: nothing is kept between two questions. A follower that has read everything asks about once
  * a second.
  */
-import { checkOptions, needed, object, wholeNumber } from '@ds/arguments';
+
 import { type Clock, systemClock } from '@ds/clock';
+import { checkOptions, integer, object, required } from '@ds/internal';
 import type { ReadingPlace } from '../embedded/page-reader.ts';
 import type { ReadOptions } from '../journal.ts';
 import { type JournalMachine, MachineReads } from './machine-reads.ts';
@@ -41,8 +42,8 @@ const HEAD_BYTES = 512;
 
 export function serveReplicatedJournal(options: ServeReadsOptions): ServedReads {
   const given = checkOptions('serveReplicatedJournal', options, {
-    machine: needed(object<JournalMachine>('a StoreMachine', 'get', 'range', 'onApplied')),
-    maxBytes: needed(wholeNumber(2 * HEAD_BYTES)),
+    machine: required(object<JournalMachine>('a StoreMachine', 'get', 'range', 'onApplied')),
+    maxBytes: required(integer(2 * HEAD_BYTES)),
     clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
   });
   const { clock = systemClock, maxBytes } = given;

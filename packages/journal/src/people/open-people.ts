@@ -12,9 +12,9 @@ import {
   checkJson,
   checkOptions,
   isPlainObject,
-  needed,
   object,
-} from '@ds/arguments';
+  required,
+} from '@ds/internal';
 import type { KeyValueStore } from '@ds/storage';
 import { nameKey, SPACE } from '../embedded/keys.ts';
 import { JournalError } from '../errors.ts';
@@ -56,8 +56,8 @@ const TAG_BYTES = 16;
 
 export function openPeople(options: PeopleOptions): People {
   const given = checkOptions('openPeople', options, {
-    store: needed(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write', 'sync')),
-    randomBytes: needed(callable),
+    store: required(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write', 'sync')),
+    randomBytes: required(callable),
   });
   return new KeysOfPeople(given);
 }

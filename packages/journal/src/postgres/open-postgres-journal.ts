@@ -1,6 +1,15 @@
 /** The journal in tables of a PostgreSQL, to which any number of processes may append. */
-import { argument, checkOptions, type Kind, kind, needed, object, orAborted } from '@ds/arguments';
+
 import { type Clock, systemClock } from '@ds/clock';
+import {
+  argument,
+  checkOptions,
+  object,
+  orAborted,
+  required,
+  type Validator,
+  validator,
+} from '@ds/internal';
 import { closed } from '../errors.ts';
 import {
   checkAppendOptions,
@@ -46,17 +55,20 @@ export interface PostgresJournalOptions<Client extends PostgresClient = Postgres
   readonly clock?: Clock | undefined;
 }
 
-const pool: Kind<PostgresPool> = kind('a Pool of pg for at least 3 connections', (value) => {
-  const { connect, options } = (value ?? {}) as {
-    connect?: unknown;
-    options?: { max?: number };
-  };
-  // A single client connects, too.
-  const isClient = typeof connect === 'function' && 'processID' in (value as object);
-  return typeof connect === 'function' && !isClient && (options?.max ?? 3) >= 3;
-});
+const pool: Validator<PostgresPool> = validator(
+  'a Pool of pg for at least 3 connections',
+  (value) => {
+    const { connect, options } = (value ?? {}) as {
+      connect?: unknown;
+      options?: { max?: number };
+    };
+    // A single client connects, too.
+    const isClient = typeof connect === 'function' && 'processID' in (value as object);
+    return typeof connect === 'function' && !isClient && (options?.max ?? 3) >= 3;
+  },
+);
 
-const schemaName: Kind<string> = kind(
+const schemaName: Validator<string> = validator(
   'a name of 1 to 63 small letters, digits and _, beginning with a letter',
   (value) => typeof value === 'string' && /^[a-z][a-z0-9_]{0,62}$/.test(value),
   'string',
@@ -72,7 +84,7 @@ const clock = object<Clock>('a Clock', 'now', 'monotonic', 'setTimer');
 export async function openPostgresJournal<Client extends PostgresClient>(
   options: PostgresJournalOptions<Client>,
 ): Promise<Journal<Client>> {
-  const fields = { pool: needed(pool), schema: schemaName, clock };
+  const fields = { pool: required(pool), schema: schemaName, clock };
   const given = checkOptions('openPostgresJournal', options as PostgresJournalOptions, fields);
   const { schema = 'journal' } = given;
   await createTables(given.pool, schema);

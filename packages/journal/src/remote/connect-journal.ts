@@ -1,6 +1,7 @@
 /** The far side: a journal whose records lie with a peer. */
-import { argument, checkOptions, name, needed, object, orAborted, positive } from '@ds/arguments';
+
 import { type Clock, systemClock } from '@ds/clock';
+import { argument, checkOptions, name, object, orAborted, positive, required } from '@ds/internal';
 import { type NodeId, Requests, type Transport, TransportError } from '@ds/transport';
 import { closed, JournalError } from '../errors.ts';
 import {
@@ -50,8 +51,8 @@ export interface ConnectJournalOptions {
  */
 export function connectJournal(options: ConnectJournalOptions): Journal<never> {
   const given = checkOptions('connectJournal', options, {
-    transport: needed(object<Transport>('a Transport', 'channel', 'onPeer')),
-    to: needed(name),
+    transport: required(object<Transport>('a Transport', 'channel', 'onPeer')),
+    to: required(name),
     timeoutMs: positive,
     clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
   });

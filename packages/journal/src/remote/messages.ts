@@ -5,7 +5,7 @@
  * A hostile peer may have made up what arrives: shapes are checked here, and what stands in them by
  * the journal itself, as for any caller.
  */
-import { insist } from '@ds/arguments';
+import { assertArgument } from '@ds/internal';
 import { JournalError, type JournalErrorCode } from '../errors.ts';
 import type { NewRecord, Recorded, StreamWrite } from '../journal.ts';
 
@@ -29,13 +29,16 @@ export type Response = readonly ['done', result: unknown] | Thrown;
 export type PageMessage = readonly unknown[] | 'end' | 'later';
 
 export function decodeRequest(plain: unknown): Request {
-  insist(Array.isArray(plain) && typeof plain[0] === 'string', 'a request is a list with a name');
+  assertArgument(
+    Array.isArray(plain) && typeof plain[0] === 'string',
+    'a request is a list with a name',
+  );
   return plain as unknown as Request;
 }
 
 export function decodeResponse(plain: unknown): Response {
   const isResponse = Array.isArray(plain) && (plain[0] === 'done' || plain[0] === 'thrown');
-  insist(isResponse, 'a response is a result or an error');
+  assertArgument(isResponse, 'a response is a result or an error');
   return plain as unknown as Response;
 }
 
@@ -116,11 +119,11 @@ function encodeData(data: unknown): unknown {
 function decodeData(plain: unknown): unknown {
   // Copied: what a transport hands over may share its memory with other messages.
   if (plain instanceof Uint8Array) return new Uint8Array(plain);
-  insist(typeof plain === 'string', 'data travels as JSON or as bytes');
+  assertArgument(typeof plain === 'string', 'data travels as JSON or as bytes');
   return JSON.parse(plain as string);
 }
 
 function listOf(plain: unknown): readonly unknown[] {
-  insist(Array.isArray(plain), 'a list is missing in a message of a journal');
+  assertArgument(Array.isArray(plain), 'a list is missing in a message of a journal');
   return plain as readonly unknown[];
 }

@@ -1,6 +1,7 @@
 /** The side that has the journal: answers whoever the transport lets in. */
-import { checkOptions, insist, needed, object } from '@ds/arguments';
+
 import { type Clock, systemClock } from '@ds/clock';
+import { assertArgument, checkOptions, object, required } from '@ds/internal';
 import { measurePlain, type NodeId, Requests, type Transport } from '@ds/transport';
 import { JournalError } from '../errors.ts';
 import type { Journal, Progress, ReadOptions, Recorded, Retention } from '../journal.ts';
@@ -50,8 +51,8 @@ interface Reader {
 /** Serves a journal to the peers of a transport; they call `connectJournal`. */
 export function serveJournal(options: ServeJournalOptions): ServedJournal {
   const given = checkOptions('serveJournal', options, {
-    journal: needed(object<Journal<never>>('a Journal', 'append', 'read', 'checkpoint')),
-    transport: needed(object<Transport>('a Transport', 'channel', 'onPeer')),
+    journal: required(object<Journal<never>>('a Journal', 'append', 'read', 'checkpoint')),
+    transport: required(object<Transport>('a Transport', 'channel', 'onPeer')),
     clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
   });
   return new Serving(given);
@@ -143,7 +144,7 @@ class Serving implements ServedJournal {
   }
 
   async #next(reader: Reader, waitMs: unknown): Promise<PageMessage> {
-    insist(typeof waitMs === 'number' && waitMs > 0, 'a reader says how long it waits');
+    assertArgument(typeof waitMs === 'number' && waitMs > 0, 'a reader says how long it waits');
     if (reader.left.length === 0) {
       reader.coming ??= this.#ask(reader);
       if (!reader.hasCome) await this.#wait(reader, Math.min(waitMs, MAX_WAIT_MS));

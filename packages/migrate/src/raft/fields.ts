@@ -1,5 +1,5 @@
 /** Big-endian and LEB128 fields, as the formats of `@ds/raft` use them. */
-import { ByteReader } from '@ds/arguments';
+import { ByteReader } from '@ds/internal';
 
 /** Reads fields in order. Every method throws a `RangeError` if the input ends early. */
 export class FieldReader extends ByteReader {

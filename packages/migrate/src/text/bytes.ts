@@ -1,5 +1,5 @@
 /** The primitives of the text formats: LEB128 integers, zigzag integers and WTF-8 strings. */
-import { ByteReader as BaseReader, ByteWriter as BaseWriter } from '@ds/arguments';
+import { ByteReader as BaseReader, ByteWriter as BaseWriter } from '@ds/internal';
 import { MigrateError } from '../errors.ts';
 
 /** The largest sequence number, position or length. */

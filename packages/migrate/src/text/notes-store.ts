@@ -8,9 +8,10 @@
  * one note, whose title is its first line. A document cannot hold the history of a `Text`, so the
  * old keys are kept, in the current text formats, under the prefix `migrated/`.
  */
-import { argument, object } from '@ds/arguments';
+
 import { CrdtError, type Plain, Text } from '@ds/crdt';
 import { Document, last, list, map, richText, tree } from '@ds/crdt/document';
+import { argument, object } from '@ds/internal';
 import { crc32, type KeyValueStore, type Operation } from '@ds/storage';
 import { MigrateError } from '../errors.ts';
 import { malformed } from './bytes.ts';

@@ -1,6 +1,7 @@
 /** Converts saved texts of release 78e7923 by replaying their history into a current `Text`. */
-import { argument, bytes } from '@ds/arguments';
+
 import { CrdtError, forgetting, Text } from '@ds/crdt';
+import { argument, bytes } from '@ds/internal';
 import { MigrateError } from '../errors.ts';
 import { formatOf, isOldFormat, readArchive } from './archive.ts';
 import { malformed } from './bytes.ts';

@@ -1,5 +1,5 @@
 /** Converts text updates of release 78e7923. */
-import { argument, bytes } from '@ds/arguments';
+import { argument, bytes } from '@ds/internal';
 import { MigrateError } from '../errors.ts';
 import { ByteReader, MAX_EVENTS, MAX_REPLICA, malformed } from './bytes.ts';
 import {

@@ -7,11 +7,11 @@
  * Invariants: a sequence is given out once; `acknowledged` counts only sequences that will not be
  * sent again. Cost: O(1) per command, a set of those that were answered out of turn.
  */
-import { argument, wholeNumber } from '@ds/arguments';
+import { argument, integer } from '@ds/internal';
 import type { SessionTag } from '../log/entry.ts';
 import { MAX_UNACKNOWLEDGED } from '../state-machine/sessions.ts';
 
-const ID = wholeNumber(1);
+const ID = integer(1);
 
 export class ClientSession {
   /** What `registerSession` has returned. */

@@ -10,6 +10,8 @@
  * Invariants: every sequence of a session is one command; `acknowledged` covers settled ones only.
  * Cost: a request per attempt; nothing is kept of what is settled.
  */
+
+import { type Clock, sleep, systemClock } from '@ds/clock';
 import {
   argument,
   arrayOf,
@@ -19,13 +21,12 @@ import {
   eitherSignal,
   type Fields,
   name as nameKind,
-  needed,
   number,
   object,
   orAborted,
   positive,
-} from '@ds/arguments';
-import { type Clock, sleep, systemClock } from '@ds/clock';
+  required,
+} from '@ds/internal';
 import { Backoff, type BackoffOptions } from '@ds/resilience';
 import { type NodeId, Requests, type Transport, TransportError } from '@ds/transport';
 import { OperatorAlerts } from '../driver/monitoring/alerts.ts';
@@ -90,8 +91,8 @@ export interface QueryOptions extends CallOptions {
 }
 
 const FIELDS: Fields<RaftClientOptions> = {
-  servers: needed(arrayOf(nodeId)),
-  transport: needed(transportKind),
+  servers: required(arrayOf(nodeId)),
+  transport: required(transportKind),
   member: object<RaftNode>('a RaftNode', 'propose', 'readIndex', 'registerSession', 'status'),
   door: object<ProxyOptions>('{ transport, query }', 'query'),
   clock: clockKind,

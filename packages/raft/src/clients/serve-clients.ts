@@ -1,14 +1,7 @@
 /** Lets clients on the transport use a member: the other end of client.ts. */
-import {
-  callable,
-  checkOptions,
-  type Fields,
-  name,
-  needed,
-  object,
-  wholeNumber,
-} from '@ds/arguments';
+
 import { type Clock, systemClock } from '@ds/clock';
+import { callable, checkOptions, type Fields, integer, name, object, required } from '@ds/internal';
 import { type NodeId, Requests, type Transport } from '@ds/transport';
 import { MESSAGE_OVERHEAD_BYTES } from '../core/message.ts';
 import { messageOf, RaftError } from '../errors.ts';
@@ -47,13 +40,15 @@ export interface ServeClientsOptions {
 }
 
 const FIELDS: Fields<ServeClientsOptions> = {
-  node: needed(object<RaftNode>('a RaftNode', 'propose', 'readIndex', 'registerSession', 'status')),
-  transport: needed(transportKind),
+  node: required(
+    object<RaftNode>('a RaftNode', 'propose', 'readIndex', 'registerSession', 'status'),
+  ),
+  transport: required(transportKind),
   clock: clockKind,
   random: callable,
-  query: needed(callable),
+  query: required(callable),
   channelName: name,
-  maxServing: wholeNumber(1),
+  maxServing: integer(1),
 };
 
 /** Serves until the result is called. Whoever may use the transport may use the member. */

@@ -16,7 +16,7 @@
  * Invariants: what decodes encodes to the same bytes. Decoding trusts nothing, reads each byte once
  * and allocates no more than the input is long; keys and values are views of the input.
  */
-import { ByteReader, varintBytes, writeVarint } from '@ds/arguments';
+import { ByteReader, varintBytes, writeVarint } from '@ds/internal';
 
 /** The longest key. Every member must read a command the same way, so no option changes it. */
 export const MAX_KEY_BYTES = 1_024;

@@ -8,11 +8,11 @@ import {
   checkOptions,
   type Fields,
   flag,
-  kind as kindOf,
-  needed,
+  validator as kindOf,
   oneOf,
+  required,
   unknownKey,
-} from '@ds/arguments';
+} from '@ds/internal';
 import {
   type Batch,
   type Condition,
@@ -98,18 +98,18 @@ const onlyIf = kindOf<Fence>('{ key, version }', (value) => {
 type Kind = CoordinationCommand['kind'];
 type Of<Name extends Kind> = Extract<CoordinationCommand, { kind: Name }>;
 
-const kind = needed(
+const kind = required(
   oneOf('batch', 'put', 'delete', 'grant', 'keep-alive', 'revoke', 'advance', 'apply'),
 );
 const FIELDS: { readonly [Name in Kind]: Fields<Of<Name>> } = {
-  batch: { kind, operations: needed(operations), lease },
-  put: { kind, key: needed(text), value: needed(text), ifVersion: number, lease, onlyIf },
-  delete: { kind, key: needed(text), ifVersion: number, onlyIf },
-  grant: { kind, ttlMs: needed(number) },
-  'keep-alive': { kind, lease: needed(number) },
-  revoke: { kind, lease: needed(number) },
-  advance: { kind, elapsedMs: needed(number) },
-  apply: { kind, command: needed(bytesKind), onlyIf },
+  batch: { kind, operations: required(operations), lease },
+  put: { kind, key: required(text), value: required(text), ifVersion: number, lease, onlyIf },
+  delete: { kind, key: required(text), ifVersion: number, onlyIf },
+  grant: { kind, ttlMs: required(number) },
+  'keep-alive': { kind, lease: required(number) },
+  revoke: { kind, lease: required(number) },
+  advance: { kind, elapsedMs: required(number) },
+  apply: { kind, command: required(bytesKind), onlyIf },
 };
 const FIELDS_OF_BATCH = { kind: true, operations: true, lease: true } as const;
 const FIELDS_OF_PUT = { type: true, key: true, value: true, condition: true, look: true } as const;

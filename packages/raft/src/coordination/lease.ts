@@ -8,8 +8,9 @@
  * Invariants: it is kept alive until it is released or lost; `lost` aborts once. Cost: a command to
  * begin, and one every third of its time.
  */
-import { callable, checkOptions, type Fields, needed, orAborted, wholeNumber } from '@ds/arguments';
+
 import { type Clock, deadline, sleep, systemClock, type Timer } from '@ds/clock';
+import { callable, checkOptions, type Fields, integer, orAborted, required } from '@ds/internal';
 import { RaftError } from '../errors.ts';
 import { clock as clockKind, WAIT } from '../validators.ts';
 import { type CoordinationCommand, encodeCommand } from './commands.ts';
@@ -42,9 +43,9 @@ export interface Lease extends AsyncDisposable {
 }
 
 export const LEASE_FIELDS: Fields<LeaseOptions> = {
-  execute: needed(callable),
+  execute: required(callable),
   clock: clockKind,
-  ttlMs: wholeNumber(1, MAX_TTL_MS),
+  ttlMs: integer(1, MAX_TTL_MS),
 };
 
 /** @throws {RaftError} `RAFT_OVERLOADED` when there are too many leases; what `execute` throws. */

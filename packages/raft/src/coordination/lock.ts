@@ -11,17 +11,18 @@
  * Invariant: `lost` aborts before anybody else can hold the lock, as long as clocks keep to the
  * lease's bound. Cost: a command to take it and one to give it back, and those of its lease.
  */
+
+import { type Clock, sleep, systemClock } from '@ds/clock';
 import {
   callable,
   checkOptions,
   type Fields,
-  needed,
   object,
   offAbort,
   onAbort,
   orAborted,
-} from '@ds/arguments';
-import { type Clock, sleep, systemClock } from '@ds/clock';
+  required,
+} from '@ds/internal';
 import { Backoff } from '@ds/resilience';
 import type { Unsubscribe } from '@ds/transport';
 import { RaftError } from '../errors.ts';
@@ -69,7 +70,7 @@ const WATCHING_MS = 30_000;
 
 const FIELDS: Fields<LockOptions> = {
   ...LEASE_FIELDS,
-  key: needed(text),
+  key: required(text),
   owner: text,
   lease: object<Lease>('a Lease', 'release'),
   machine: object<Pick<CoordinationMachine, 'watch'>>('a CoordinationMachine', 'watch'),

@@ -1,5 +1,5 @@
 /** Reads the keys of a coordination machine, or of a snapshot of one. */
-import { checkOptions, type Fields, flag, wholeNumber } from '@ds/arguments';
+import { checkOptions, type Fields, flag, integer } from '@ds/internal';
 import type { Entry, Reader } from '@ds/storage';
 import { keyBytes } from './commands.ts';
 import { type CoordinationRecord, decodeRecord, recordKey } from './records.ts';
@@ -23,7 +23,7 @@ export interface EntriesOptions {
   readonly views?: boolean | undefined;
 }
 
-const FIELDS: Fields<EntriesOptions> = { after: text, limit: wholeNumber(0), views: flag };
+const FIELDS: Fields<EntriesOptions> = { after: text, limit: integer(0), views: flag };
 
 export function lookupIn(reader: Reader, key: Text): CoordinationRecord | undefined {
   const stored = reader.get(recordKey(keyBytes(key)));

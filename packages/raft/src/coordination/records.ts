@@ -9,7 +9,7 @@
  *     't'                           now | number of leases | number of keys that hang on them
  *     00 ...                        what the machine's own `apply` keeps, if it has one
  */
-import { ByteReader, varintBytes, writeVarint } from '@ds/arguments';
+import { ByteReader, varintBytes, writeVarint } from '@ds/internal';
 import type { Bounds } from '@ds/storage';
 import { readU64, writeU64 } from '../big-endian.ts';
 

@@ -9,7 +9,7 @@
  * Found, one byte for each operation: 0 nobody looked, 1 there was a value, 2 there was none.
  * Numbers are LEB128 varints. Decoding trusts nothing.
  */
-import { argument, ByteReader, bytes as bytesKind, varintBytes, writeVarint } from '@ds/arguments';
+import { argument, ByteReader, bytes as bytesKind, varintBytes, writeVarint } from '@ds/internal';
 import { MAX_OPERATIONS } from './command-codec.ts';
 
 /**

@@ -18,16 +18,17 @@
  * value once; conditions, deletes, and puts while keys hang on leases look at the former record.
  * Letting a lease go costs a deletion for each of its keys.
  */
+
+import type { Clock } from '@ds/clock';
 import {
   argument,
   callable,
   checkOptions,
   type Fields,
   flag,
-  needed,
-  wholeNumber,
-} from '@ds/arguments';
-import type { Clock } from '@ds/clock';
+  integer,
+  required,
+} from '@ds/internal';
 import type { KeyValueStore, Transaction } from '@ds/storage';
 import { Listeners, type Unsubscribe } from '@ds/transport';
 import type { CommittedEntry } from '../log/entry.ts';
@@ -105,11 +106,11 @@ export async function openCoordinationMachine(
 }
 
 const FIELDS: Fields<CoordinationMachineOptions> = {
-  store: needed(storeKind),
-  maxSessions: wholeNumber(1),
-  maxLeases: wholeNumber(1),
-  maxLeasedKeys: wholeNumber(1),
-  maxKeyBytes: wholeNumber(1, MAX_KEY_BYTES),
+  store: required(storeKind),
+  maxSessions: integer(1),
+  maxLeases: integer(1),
+  maxLeasedKeys: integer(1),
+  maxKeyBytes: integer(1, MAX_KEY_BYTES),
   countsBytes: flag,
   apply: callable,
 };

@@ -4,13 +4,13 @@
  * Two different strings are two different names. So a string with half of a character is refused:
  * in UTF-8 all of them would become the same replacement.
  */
-import { argument, type Kind, kind } from '@ds/arguments';
+import { argument, type Validator, validator } from '@ds/internal';
 
 export type Text = string | Uint8Array;
 
 const encoder = new TextEncoder();
 
-export const text: Kind<Text> = kind(
+export const text: Validator<Text> = validator(
   'a string of whole characters, or a Uint8Array',
   (value) => (typeof value === 'string' && value.isWellFormed()) || value instanceof Uint8Array,
   'string',

@@ -10,8 +10,9 @@
  * A failed write, sync or apply ends this node's part in the group: what reached the disk is then
  * unknown, and a member that guesses is worse than one that is missing.
  */
-import { DeadlineTimer } from '@ds/arguments';
+
 import type { Clock } from '@ds/clock';
+import { DeadlineTimer } from '@ds/internal';
 import type { Channel, NodeId, Unsubscribe } from '@ds/transport';
 import { RaftCore } from '../core/core.ts';
 import type { RaftEvent, Ready } from '../core/events.ts';

@@ -2,7 +2,7 @@
  * Opening a log on disk: making it, or reading what is there and putting right what a crash has
  * left behind.
  */
-import { checkOptions, type Fields, name, needed, wholeNumber } from '@ds/arguments';
+import { checkOptions, type Fields, integer, name, required } from '@ds/internal';
 import { type BasicFileSystem, type FileSystem, openDirectory } from '@ds/storage';
 import {
   checkUnoccupied,
@@ -44,11 +44,11 @@ const MAX_SEGMENT_BYTES = 2 ** 30;
 const ORIGIN: LogPosition = { index: 0, term: 0 };
 
 const FIELDS: Fields<RaftLogOptions> = {
-  fileSystem: needed(fileSystemKind),
-  directory: needed(name),
-  self: needed(nodeId),
-  clusterId: needed(name),
-  segmentBytes: wholeNumber(MIN_SEGMENT_BYTES, MAX_SEGMENT_BYTES),
+  fileSystem: required(fileSystemKind),
+  directory: required(name),
+  self: required(nodeId),
+  clusterId: required(name),
+  segmentBytes: integer(MIN_SEGMENT_BYTES, MAX_SEGMENT_BYTES),
 };
 
 /**

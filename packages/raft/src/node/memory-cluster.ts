@@ -2,18 +2,19 @@
  * A group of members inside one process, over an in-memory network, with logs and stores in memory:
  * the shortest way to try an `apply` function, and to see it survive the loss of a leader.
  */
+
+import { type Clock, systemClock } from '@ds/clock';
 import {
   argument,
   arrayOf,
   callable,
   checkOptions,
   type Fields,
-  needed,
   object,
   offAbort,
   onAbort,
-} from '@ds/arguments';
-import { type Clock, systemClock } from '@ds/clock';
+  required,
+} from '@ds/internal';
 import { MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { RaftError } from '../errors.ts';
@@ -54,7 +55,7 @@ export interface MemoryCluster extends AsyncDisposable {
 }
 
 const FIELDS: Fields<MemoryClusterOptions> = {
-  apply: needed(callable),
+  apply: required(callable),
   members: arrayOf(nodeId),
   clock: clockKind,
   node: object('an object of options for openRaftNode'),

@@ -1,7 +1,7 @@
 /**
  * One open member as its user sees it: every call is checked here, and handed to the driver.
  */
-import { argument, callable, checkOptions, offAbort, onAbort } from '@ds/arguments';
+import { argument, callable, checkOptions, offAbort, onAbort } from '@ds/internal';
 import type { NodeId, Unsubscribe } from '@ds/transport';
 import type { RaftCore } from '../core/core.ts';
 import { type Rules, raftRules } from '../core/safety-rules.ts';

@@ -1,17 +1,18 @@
 /** The settings of one member, with their defaults, checked once. */
+
+import { systemClock } from '@ds/clock';
 import {
   arrayOf,
   callable,
   checkOptions,
   type Fields,
   flag,
+  integer,
   name,
-  needed,
   number,
   object,
-  wholeNumber,
-} from '@ds/arguments';
-import { systemClock } from '@ds/clock';
+  required,
+} from '@ds/internal';
 import { MESSAGE_OVERHEAD_BYTES } from '../core/message.ts';
 import { ENTRY_OVERHEAD_BYTES, MAX_COUNT } from '../log/entry.ts';
 import type { RaftLog } from '../log/raft-log.ts';
@@ -34,17 +35,17 @@ const MIB = KIB * KIB;
 const limit = number(1);
 
 const FIELDS: Fields<RaftNodeOptions> = {
-  self: needed(nodeId),
-  members: needed(arrayOf(nodeId)),
+  self: required(nodeId),
+  members: required(arrayOf(nodeId)),
   address,
   foundAlone: flag,
   onProblem: callable,
-  clusterId: needed(name),
-  transport: needed(transport),
+  clusterId: required(name),
+  transport: required(transport),
   clock: clockKind,
   random: callable,
-  log: needed(object<RaftLog>('a RaftLog', 'recovered', 'write', 'read', 'sync')),
-  machine: needed(object<StateMachine>('a StateMachine', 'apply', 'sync', 'snapshot', 'restore')),
+  log: required(object<RaftLog>('a RaftLog', 'recovered', 'write', 'read', 'sync')),
+  machine: required(object<StateMachine>('a StateMachine', 'apply', 'sync', 'snapshot', 'restore')),
   electionTimeoutMs: limit,
   heartbeatIntervalMs: limit,
   electionPriority: number(0, 1),
@@ -58,8 +59,8 @@ const FIELDS: Fields<RaftNodeOptions> = {
   maxCacheBytes: limit,
   snapshotEveryBytes: limit,
   snapshotEveryEntries: limit,
-  compactionTailEntries: wholeNumber(0),
-  snapshotChunkBytes: wholeNumber(1),
+  compactionTailEntries: integer(0),
+  snapshotChunkBytes: integer(1),
   snapshotWindowChunks: limit,
   channelName: name,
 };

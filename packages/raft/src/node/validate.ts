@@ -8,13 +8,13 @@ import {
   bytes,
   checkOptions,
   type Fields,
-  kind,
-  needed,
   number,
   oneOf,
+  required,
   signal,
   unknownKey,
-} from '@ds/arguments';
+  validator,
+} from '@ds/internal';
 import { copyPlain } from '@ds/transport';
 import type { SessionTag } from '../log/entry.ts';
 import type { MemberChange } from '../members/configuration.ts';
@@ -25,11 +25,11 @@ const NO_OPTIONS: ProposeOptions = {};
 const PROPOSE: Readonly<Record<string, true>> = { tag: true, signal: true };
 export const READ: Fields<ReadOptions> = { ...WAIT, maxStalenessMs: number(0) };
 const CHANGE = {
-  type: needed(oneOf('voter', 'learner', 'moved', 'remove')),
-  id: needed(nodeId),
+  type: required(oneOf('voter', 'learner', 'moved', 'remove')),
+  id: required(nodeId),
   address,
 };
-const changesKind = arrayOf(kind('a change of a member', (item) => typeof item === 'object'));
+const changesKind = arrayOf(validator('a change of a member', (item) => typeof item === 'object'));
 
 /**
  * A copy of the command. Checked by hand, since this is the hottest path of all. `copyPlain` puts
@@ -50,7 +50,10 @@ export function checkedCommand(command: Uint8Array, maxBytes: number): Uint8Arra
 export function checkedProposeOptions(options: ProposeOptions | undefined): ProposeOptions {
   if (options === undefined) return NO_OPTIONS;
   if (options === null || typeof options !== 'object' || unknownKey(options, PROPOSE)) {
-    checkOptions<ProposeOptions>('propose', options, { tag: kind('a tag', () => true), signal });
+    checkOptions<ProposeOptions>('propose', options, {
+      tag: validator('a tag', () => true),
+      signal,
+    });
   }
   if (options.signal !== undefined) argument('propose: signal', options.signal, signal);
   return { tag: checkedTag(options.tag), signal: options.signal };

@@ -27,9 +27,9 @@ import {
   callable,
   checkOptions,
   type Fields,
-  needed,
-  wholeNumber,
-} from '@ds/arguments';
+  integer,
+  required,
+} from '@ds/internal';
 import {
   type Bounds,
   checkBounds,
@@ -114,12 +114,12 @@ export async function openStoreMachine(options: StoreMachineOptions): Promise<St
 }
 
 const FIELDS: Fields<StoreMachineOptions> = {
-  store: needed(storeKind),
-  apply: needed(callable),
-  maxSessions: wholeNumber(1),
-  maxAnswerBytes: wholeNumber(1),
-  maxKeyBytes: wholeNumber(1),
-  maxValueBytes: wholeNumber(0),
+  store: required(storeKind),
+  apply: required(callable),
+  maxSessions: integer(1),
+  maxAnswerBytes: integer(1),
+  maxKeyBytes: integer(1),
+  maxValueBytes: integer(0),
 };
 
 /** What a group of entries came to. */

@@ -9,7 +9,7 @@
  * Cost: one map entry per key touched. The first range sorts the keys changed so far; from then on
  * a range costs what it yields, however much the group has changed.
  */
-import { argument, bytes } from '@ds/arguments';
+import { argument, bytes } from '@ds/internal';
 import {
   type Bounds,
   checkBounds,

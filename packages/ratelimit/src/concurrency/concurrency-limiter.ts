@@ -5,22 +5,23 @@
  * would wait in vain are told so at once, the less important ones first. One timer runs while
  * anybody waits.
  */
+
+import { type Clock, systemClock } from '@ds/clock';
 import {
-  answersAtOnce,
   checkOperation,
   checkOptions,
   DeadlineTimer,
   type Fields,
-  needed,
+  integer,
   object,
   offAbort,
   onAbort,
   oneOf,
   positive,
+  required,
   signal as signalKind,
-  wholeNumber,
-} from '@ds/arguments';
-import { type Clock, systemClock } from '@ds/clock';
+  syncFunction,
+} from '@ds/internal';
 import { ask } from '../ask.ts';
 import { RateLimitError } from '../errors.ts';
 import { Aimd, type AimdOptions } from './aimd.ts';
@@ -60,17 +61,16 @@ export interface ConcurrencyLimiterStatus {
   readonly shed: number;
 }
 
-const LIMIT = wholeNumber(1);
+const LIMIT = integer(1);
 /** There may be none for a while, as when all servers are away. */
-const PLACES = wholeNumber(0);
+const PLACES = integer(0);
 const FIELDS: Fields<ConcurrencyLimiterOptions> = {
-  limit: needed({
+  limit: required({
     words: "a whole number of at least 1, a function that returns one at once, or 'adaptive'",
-    accepts: (value) =>
-      value === 'adaptive' || answersAtOnce.accepts(value) || LIMIT.accepts(value),
+    accepts: (value) => value === 'adaptive' || syncFunction.accepts(value) || LIMIT.accepts(value),
   }),
   adaptive: object<AimdOptions>('{ initial, min, max, slowMs }'),
-  maxWaiting: wholeNumber(0, 1_000_000),
+  maxWaiting: integer(0, 1_000_000),
   patienceMs: positive,
   targetMs: positive,
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),

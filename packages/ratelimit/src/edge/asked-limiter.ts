@@ -5,8 +5,9 @@
  * longer is unavailable, which is told by a warning now and then. One that answers with something
  * else than a decision is a mistake, and admits nobody.
  */
-import { argument } from '@ds/arguments';
+
 import type { Clock, Timer } from '@ds/clock';
+import { argument } from '@ds/internal';
 import { type AsyncLimiter, DECISION, type Decision } from '../limiter.ts';
 
 export interface AskedLimiterOptions {

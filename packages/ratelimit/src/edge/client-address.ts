@@ -6,9 +6,9 @@
  * has one IPv6 address usually has the 2^64 of its network, so these count as one.
  */
 
-import { argument, type Kind, kind, text, wholeNumber } from '@ds/arguments';
+import { argument, integer, text, type Validator, validator } from '@ds/internal';
 
-const REQUEST: Kind<IncomingRequest> = /* @__PURE__ */ kind(
+const REQUEST: Validator<IncomingRequest> = /* @__PURE__ */ validator(
   'one of node:http, with headers and a socket',
   (value) => {
     const { headers, socket } = (value ?? {}) as Partial<IncomingRequest>;
@@ -16,7 +16,7 @@ const REQUEST: Kind<IncomingRequest> = /* @__PURE__ */ kind(
   },
 );
 
-export const TRUSTED_PROXIES: Kind<number> = /* @__PURE__ */ wholeNumber(0, 100);
+export const TRUSTED_PROXIES: Validator<number> = /* @__PURE__ */ integer(0, 100);
 
 /** The parts of a request of `node:http`, and of what is built on it. */
 export interface IncomingRequest {

@@ -2,16 +2,9 @@
  * A `Store` for express-rate-limit: counts every request of a window that begins with a key's first
  * one. Memory is bounded, and there is no timer to shut down.
  */
-import {
-  argument,
-  checkOptions,
-  type Fields,
-  object,
-  positive,
-  text,
-  wholeNumber,
-} from '@ds/arguments';
+
 import { type Clock, systemClock } from '@ds/clock';
+import { argument, checkOptions, type Fields, integer, object, positive, text } from '@ds/internal';
 import { FixedWindow } from '../algorithms/fixed-window.ts';
 import { NOBODY, Slots } from '../slots.ts';
 
@@ -23,7 +16,7 @@ export interface ExpressStoreOptions {
 }
 
 const FIELDS: Fields<ExpressStoreOptions> = {
-  maxKeys: wholeNumber(1, 2 ** 24),
+  maxKeys: integer(1, 2 ** 24),
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
 };
 

@@ -1,5 +1,5 @@
 /** For handlers from a `Request` to a `Response`: workers, Bun, Deno, Next.js, Hono. */
-import { argument, callable } from '@ds/arguments';
+import { argument, callable } from '@ds/internal';
 import { besides } from './answer.ts';
 import { type GateOptions, gate, type Limit } from './gate.ts';
 

@@ -1,17 +1,18 @@
 /** The decision about one request, the same for every framework. */
+
+import { type Clock, systemClock } from '@ds/clock';
 import {
-  answersAtOnce,
   argument,
   checkOptions,
   type Fields,
-  type Kind,
-  kind,
+  integer,
   object,
   oneOf,
   positive,
-  wholeNumber,
-} from '@ds/arguments';
-import { type Clock, systemClock } from '@ds/clock';
+  syncFunction,
+  type Validator,
+  validator,
+} from '@ds/internal';
 import { ask } from '../ask.ts';
 import type { AsyncLimiter, Decision } from '../limiter.ts';
 import type { RateLimiterOptions } from '../policy.ts';
@@ -54,15 +55,15 @@ export interface GateOptions<Request> {
 }
 
 /** It goes into headers. */
-export const POLICY_NAME: Kind<string> = kind(
+export const POLICY_NAME: Validator<string> = validator(
   'a short name of letters, digits and - _ .',
   (value) => typeof value === 'string' && /^[\w.-]{1,64}$/.test(value),
   'string',
 );
 
 const FIELDS: Fields<GateOptions<never>> = {
-  key: answersAtOnce,
-  cost: answersAtOnce,
+  key: syncFunction,
+  cost: syncFunction,
   trustedProxies: TRUSTED_PROXIES,
   name: POLICY_NAME,
   whenUnavailable: oneOf('refuse', 'allow'),
@@ -71,12 +72,12 @@ const FIELDS: Fields<GateOptions<never>> = {
 };
 
 /** Not `undefined`, which comes from a header that is not there, or from a forgotten `return`. */
-const KEY = kind<string | false>(
+const KEY = validator<string | false>(
   'a string, or false for a request that is not limited',
   (value) => value === false || typeof value === 'string',
 );
-const COST = wholeNumber(0);
-const LIMITER = kind<AsyncLimiter>(
+const COST = integer(0);
+const LIMITER = validator<AsyncLimiter>(
   'the options of a RateLimiter, or a limiter with decide() and policy: { limit, windowMs }',
   (value) => {
     const { decide, policy } = value as Partial<AsyncLimiter>;

@@ -1,5 +1,5 @@
 /** For `node:http`, Express, Connect, and whatever else calls `(request, response, next)`. */
-import { argument, callable } from '@ds/arguments';
+import { argument, callable } from '@ds/internal';
 import { errorOf } from '../ask.ts';
 import { besides } from './answer.ts';
 import type { IncomingRequest } from './client-address.ts';

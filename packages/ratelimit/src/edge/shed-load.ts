@@ -1,5 +1,5 @@
 /** Load shedding for each kind of server. */
-import { argument, callable } from '@ds/arguments';
+import { argument, callable } from '@ds/internal';
 import { errorOf } from '../ask.ts';
 import type {
   ConcurrencyLimiter,

@@ -2,7 +2,7 @@
  * Load shedding in front of a server: so many requests at a time, and when more come than can be
  * served, the less important are told so at once. The same for every framework.
  */
-import { answersAtOnce, argument, checkOptions, type Fields, object, oneOf } from '@ds/arguments';
+import { argument, checkOptions, type Fields, object, oneOf, syncFunction } from '@ds/internal';
 import { ask } from '../ask.ts';
 import {
   ConcurrencyLimiter,
@@ -21,7 +21,7 @@ export interface ShedOptions<Request> {
   readonly name?: string;
 }
 
-const FIELDS: Fields<ShedOptions<never>> = { priority: answersAtOnce, name: POLICY_NAME };
+const FIELDS: Fields<ShedOptions<never>> = { priority: syncFunction, name: POLICY_NAME };
 const LIMITER = object<ConcurrencyLimiter>('a ConcurrencyLimiter', 'run', 'status');
 const PRIORITY = oneOf<Priority>('high', 'normal', 'low');
 

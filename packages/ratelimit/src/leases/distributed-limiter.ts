@@ -6,19 +6,20 @@
  * messages to one node in one turn travel together. One timer runs while anybody waits or holds a
  * lease, and none otherwise.
  */
+
+import { type Clock, systemClock, type Timer } from '@ds/clock';
 import {
-  answersAtOnce,
   checkOptions,
   type Fields,
-  kind as kindOf,
+  validator as kindOf,
   name,
-  needed,
   number,
   object,
   oneOf,
   positive,
-} from '@ds/arguments';
-import { type Clock, systemClock, type Timer } from '@ds/clock';
+  required,
+  syncFunction,
+} from '@ds/internal';
 import type { Channel, Transport } from '@ds/transport';
 import { ask } from '../ask.ts';
 import { RateLimitError } from '../errors.ts';
@@ -79,14 +80,14 @@ export interface DistributedLimiterStatus {
 
 const FIELDS: Fields<DistributedLimiterOptions> = {
   ...BUCKET_FIELDS,
-  transport: needed(object<Transport>('a Transport', 'channel', 'onPeer')),
-  ownerOf: needed(answersAtOnce),
+  transport: required(object<Transport>('a Transport', 'channel', 'onPeer')),
+  ownerOf: required(syncFunction),
   name,
   leaseMs: positive,
   newOwner: oneOf('full', 'empty'),
   timeoutMs: positive,
   whenAway: WHEN_AWAY,
-  random: answersAtOnce,
+  random: syncFunction,
 };
 
 const OWNER = kindOf<Owner | undefined>(

@@ -3,8 +3,9 @@
  *
  * All waits are alike, so they end in the order in which they began, and one timer serves them all.
  */
-import { DeadlineTimer } from '@ds/arguments';
+
 import type { Clock } from '@ds/clock';
+import { DeadlineTimer } from '@ds/internal';
 
 interface Wait {
   readonly endsAtMs: number;

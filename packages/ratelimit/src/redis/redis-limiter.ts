@@ -6,8 +6,9 @@
  * While the server does not answer, a stated policy decides, and one call at a time tries whether
  * it is back.
  */
-import { checkOptions, type Fields, kind, name, needed, positive } from '@ds/arguments';
+
 import { type Clock, systemClock } from '@ds/clock';
+import { checkOptions, type Fields, name, positive, required, validator } from '@ds/internal';
 import { allowance, type BucketSize, MAX_DEBT, refusal, sizeOf } from '../algorithms/bucket.ts';
 import { RateLimitError } from '../errors.ts';
 import type { AsyncLimiter, Decision } from '../limiter.ts';
@@ -43,8 +44,8 @@ export interface RedisLimiterStatus {
 
 const FIELDS: Fields<RedisLimiterOptions> = {
   ...BUCKET_FIELDS,
-  client: needed(
-    kind<RedisClient>(
+  client: required(
+    validator<RedisClient>(
       "a client of 'ioredis' or 'redis'",
       (value) =>
         typeof (value as { eval?: unknown } | null)?.eval === 'function' &&

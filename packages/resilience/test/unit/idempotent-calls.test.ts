@@ -1,14 +1,14 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { sweepBorders } from '@ds/arguments/sweep';
 import { ManualClock } from '@ds/clock/memory';
+import { sweepValidation } from '@ds/internal/sweep';
 import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
 import * as idempotency from '../../src/idempotency.ts';
 
 const { IdempotentCalls } = idempotency;
 
-sweepBorders(idempotency, {
+sweepValidation(idempotency, {
   IdempotentCalls: {
     args: () => [{ store: new MemoryStore(), prefix: 'calls/', keepMs: 1_000 }],
     methods: { run: { args: () => ['k1', () => 'done', { request: 'order 1' }] } },

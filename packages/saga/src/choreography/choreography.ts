@@ -10,11 +10,11 @@ import {
   callable,
   checkOptions,
   type Fields,
-  kind,
-  needed,
+  integer,
   number,
-  wholeNumber,
-} from '@ds/arguments';
+  required,
+  validator,
+} from '@ds/internal';
 import {
   duration,
   IS_SAGA,
@@ -84,8 +84,8 @@ export function choreography<Input = void>(
 ): Choreography<Input, { readonly started: Input }> {
   argument('choreography: the name', name, stepName);
   const { version = 1, timeoutMs } = checkOptions('choreography', options, {
-    version: wholeNumber(1),
-    timeoutMs: needed(duration),
+    version: integer(1),
+    timeoutMs: required(duration),
   });
   return new Builder(name, version, timeoutMs, []) as never;
 }
@@ -131,12 +131,12 @@ class Builder implements Ensemble {
     const heard = [STARTED, ...this.services.map(({ emits }) => emits)];
     const isElsewhere = (options as typeof options | undefined)?.run === undefined;
     const { on, emits, ...reaction } = checkOptions(who, options, {
-      on: needed(
-        kind<string>(`an event that there is: ${heard.join(', ')}`, (event) => {
+      on: required(
+        validator<string>(`an event that there is: ${heard.join(', ')}`, (event) => {
           return heard.includes(event as string);
         }),
       ),
-      emits: needed(stepName),
+      emits: required(stepName),
       ...(isElsewhere ? {} : REACTION),
     } as Fields<Cue<string, string> & Reaction<unknown, unknown>>);
     const names = this.services.map((service) => service.name);
@@ -209,8 +209,8 @@ class Builder implements Ensemble {
 type Listener = ReturnType<typeof saga<unknown>>;
 
 const REACTION = {
-  run: needed(callable),
-  compensate: needed(undo),
+  run: required(callable),
+  compensate: required(undo),
   retry: retryKind,
   timeoutMs: number(1),
 };

@@ -3,8 +3,9 @@
  * whole. What follows from an event is done through sagas that have their ids from it: so it does
  * no harm that after a crash, or in two programs, a listener hears the same once more.
  */
-import { offAbort, onAbort } from '@ds/arguments';
+
 import type { Clock, Timer } from '@ds/clock';
+import { offAbort, onAbort } from '@ds/internal';
 import { follow, type Journal, type Recorded } from '@ds/journal';
 import type { SagaEvent } from '../core/history.ts';
 import type { Typed } from '../definition/saga.ts';

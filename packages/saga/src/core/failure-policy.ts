@@ -1,5 +1,5 @@
 /** What follows when a step, or its compensation, has failed. */
-import { show } from '@ds/arguments';
+import { show } from '@ds/internal';
 import { exponentialMs, fullJitterMs } from '@ds/resilience';
 import type { RetryPolicy } from '../definition/steps.ts';
 import { Refusal } from '../refusal.ts';

@@ -5,7 +5,7 @@
  * (`verdict`, `atMs`, `branch`). So a replay asks none of them, and a changed retry policy never
  * changes the past.
  */
-import { freshFrozenCopy } from '@ds/arguments';
+import { freshFrozenCopy } from '@ds/internal';
 
 /** An error as a history holds it. */
 export interface RecordedError {

@@ -2,7 +2,7 @@
  * The events that need no effect outside: choices, waits that begin or are over, inner sagas, the
  * end. They go into the history in the same append as what led to them.
  */
-import { argument, requireSync } from '@ds/arguments';
+import { argument, requireSync } from '@ds/internal';
 import { duration } from '../definition/builder.ts';
 import type { Node, Sequence } from '../definition/steps.ts';
 import type { Action } from './actions.ts';

@@ -3,19 +3,19 @@
  * of several.
  */
 import {
-  answersAtOnce,
   argument,
   callable,
   checkOptions,
   type Fields,
-  type Kind,
-  kind,
+  integer,
   name as nameKind,
-  needed,
   number,
   recordOf,
-  wholeNumber,
-} from '@ds/arguments';
+  required,
+  syncFunction,
+  type Validator,
+  validator,
+} from '@ds/internal';
 import type { Transaction } from '@ds/storage';
 import type { Saga } from './saga.ts';
 import {
@@ -41,32 +41,32 @@ const DEFAULT_TIMEOUT_MS = 60_000;
 const MAX_MS = 100 * 365 * 86_400_000;
 
 const RETRY: Fields<RetryPolicy> = {
-  attempts: wholeNumber(1),
+  attempts: integer(1),
   initialMs: number(0, MAX_MS),
   maxMs: number(0, MAX_MS),
-  when: answersAtOnce as Kind<(error: unknown) => boolean>,
+  when: syncFunction as Validator<(error: unknown) => boolean>,
 };
-export const retryKind: Kind<RetryPolicy> = kind<RetryPolicy>(
+export const retryKind: Validator<RetryPolicy> = validator<RetryPolicy>(
   'an object',
   (value) => value !== null && typeof value === 'object',
 );
-export const duration: Kind<number> = number(0, MAX_MS);
+export const duration: Validator<number> = number(0, MAX_MS);
 /** Not 0, which elsewhere means "for ever": every step would be told to stop as it begins. */
 const patience = number(1, MAX_MS);
-export const stepName: Kind<string> = kind<string>(
+export const stepName: Validator<string> = validator<string>(
   'a name of letters, digits, - and _, beginning with a letter, and none that every object has',
   (value) => {
     return typeof value === 'string' && /^[a-zA-Z][\w-]{0,63}$/.test(value) && !(value in {});
   },
   'string',
 );
-export const undo: Kind<unknown> = kind(
+export const undo: Validator<unknown> = validator(
   'a function that undoes the step, or null when there is nothing to undo',
   (value) => value === null || typeof value === 'function',
 );
-const pause = kind(
+const pause = validator(
   'a duration in ms, or a function that returns one at once',
-  (value) => answersAtOnce.accepts(value) || duration.accepts(value),
+  (value) => syncFunction.accepts(value) || duration.accepts(value),
 );
 const branchesKind = recordOf(callable);
 
@@ -86,7 +86,7 @@ export function saga<Input = void, Tx = Transaction>(
   options?: SagaOptions,
 ): Saga<Input, object, Tx> {
   argument('saga: the name', name, stepName);
-  const { version = 1 } = checkOptions('saga', options, { version: wholeNumber(1) });
+  const { version = 1 } = checkOptions('saga', options, { version: integer(1) });
   return new Builder(name, version, []) as unknown as Saga<Input, object, Tx>;
 }
 
@@ -147,7 +147,7 @@ class Builder implements Definition {
   }
 
   signal(name: string, options?: { timeoutMs?: number; check?: () => unknown }): Builder {
-    const fields = { timeoutMs: duration, check: answersAtOnce };
+    const fields = { timeoutMs: duration, check: syncFunction };
     const { timeoutMs, check } = checkOptions(`signal '${checkName(name)}'`, options, fields);
     return this.#add({ kind: 'signal', name, timeoutMs, check: check as undefined });
   }
@@ -165,7 +165,7 @@ class Builder implements Definition {
     branches: Readonly<Record<string, () => unknown>>,
   ): Builder {
     const who = `choice '${checkName(name)}'`;
-    argument(`${who}: choose`, choose, answersAtOnce);
+    argument(`${who}: choose`, choose, syncFunction);
     const built = this.#branches('choice', who, branches);
     return this.#add({ kind: 'choice', name, choose, branches: built } satisfies ChoiceNode);
   }
@@ -173,7 +173,7 @@ class Builder implements Definition {
   include(name: string, saga: Builder, input: () => unknown): Builder {
     const who = `include '${checkName(name)}'`;
     if (!isBuilder(saga)) throw new TypeError(`${who}: the second argument is a saga`);
-    argument(`${who}: the function that gives its input`, input, answersAtOnce);
+    argument(`${who}: the function that gives its input`, input, syncFunction);
     if (this.isDecided || saga.isDecided) {
       throw new TypeError(`${who}: a saga is included before the pivot, and has none itself`);
     }
@@ -184,7 +184,7 @@ class Builder implements Definition {
   }
 
   continueAsNew(input: () => unknown): Builder {
-    argument('continueAsNew: the function that gives the next input', input, answersAtOnce);
+    argument('continueAsNew: the function that gives the next input', input, syncFunction);
     if (this.#within === 'parallel') {
       throw new TypeError('continueAsNew cannot stand in a parallel branch; put it behind them');
     }
@@ -204,8 +204,8 @@ class Builder implements Definition {
       throw new TypeError(`${who} ${where}, so it is never undone: leave out compensate`);
     }
     const { run, compensate, retry, timeoutMs } = checkOptions<GivenStep>(who, given, {
-      run: needed(callable),
-      ...(isDecided ? {} : { compensate: needed(undo) }),
+      run: required(callable),
+      ...(isDecided ? {} : { compensate: required(undo) }),
       ...(kind === 'step' ? { retry: retryKind, timeoutMs: patience } : {}),
     } as Fields<GivenStep>);
     const { attempts, initialMs, maxMs, when } = checkOptions(`${who}: retry`, retry, RETRY);
@@ -275,4 +275,7 @@ function* namesIn(steps: Sequence): Generator<string> {
 }
 
 /** What `openSagas` and `start` take. */
-export const sagaKind: Kind<Definition> = kind<Definition>('a saga, as saga() makes it', isBuilder);
+export const sagaKind: Validator<Definition> = validator<Definition>(
+  'a saga, as saga() makes it',
+  isBuilder,
+);

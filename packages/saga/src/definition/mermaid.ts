@@ -2,7 +2,7 @@
  * A saga as a Mermaid flowchart, which GitHub and most wikis draw. With the status of one that was
  * started, each step shows how far it has come.
  */
-import { argument, kind } from '@ds/arguments';
+import { argument, validator } from '@ds/internal';
 import { isChoreography, type Service } from '../choreography/choreography.ts';
 import { sagaKind } from './builder.ts';
 import type { Definition, Node, Sequence } from './steps.ts';
@@ -36,7 +36,7 @@ const SHAPES: Readonly<Record<Exclude<Node['kind'], 'parallel'>, readonly [strin
   again: ['("', '")'],
 };
 
-const progressKind = kind<Progressed>('what sagas.show() gives', (value) => {
+const progressKind = validator<Progressed>('what sagas.show() gives', (value) => {
   const { steps } = (value ?? {}) as Partial<Progressed>;
   const isKnown = (state: unknown): boolean => typeof state === 'string' && state in STYLES;
   return typeof steps === 'object' && steps !== null && Object.values(steps).every(isKnown);

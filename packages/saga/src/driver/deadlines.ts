@@ -5,8 +5,9 @@
  * nothing due, and is set again. Without any deadline there is no timer, so none keeps a program
  * alive. Cost: O(1) to set and cancel one, O(n) each time that the timer fires.
  */
-import { DeadlineTimer } from '@ds/arguments';
+
 import type { Clock, Timer } from '@ds/clock';
+import { DeadlineTimer } from '@ds/internal';
 
 class Deadline implements Timer {
   readonly atMs: number;

@@ -2,8 +2,9 @@
  * The histories of sagas, each a stream of the journal. Every append expects the version that the
  * saga is known to have, so of two programs that work on one saga only one goes on.
  */
-import { freshFrozenCopy } from '@ds/arguments';
+
 import type { Clock } from '@ds/clock';
+import { freshFrozenCopy } from '@ds/internal';
 import { type Journal, JournalError, type Recorded, type StreamWrite } from '@ds/journal';
 import { isShortage, StorageError } from '@ds/storage';
 import type { SagaEvent } from '../core/history.ts';

@@ -1,14 +1,14 @@
+import { type Clock, systemClock } from '@ds/clock';
 import {
   arrayOf,
   callable,
   checkOptions,
   type Fields,
-  needed,
+  integer,
   number,
   object,
-  wholeNumber,
-} from '@ds/arguments';
-import { type Clock, systemClock } from '@ds/clock';
+  required,
+} from '@ds/internal';
 import { type Journal, openJournal } from '@ds/journal';
 import type { KeyValueStore, Transaction } from '@ds/storage';
 import { isChoreography } from '../choreography/choreography.ts';
@@ -58,7 +58,7 @@ export interface SagasOptions<Tx = Transaction> {
 
 export const SAGAS_FIELDS: Fields<SagasOptions> = {
   store: object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write', 'sync'),
-  sagas: needed(arrayOf(sagaKind)),
+  sagas: required(arrayOf(sagaKind)),
   journal: object<Journal>('a Journal', 'append', 'read', 'head'),
   index: object<RunIndex<Transaction>>(
     'a RunIndex',
@@ -69,7 +69,7 @@ export const SAGAS_FIELDS: Fields<SagasOptions> = {
     'keepResult',
   ),
   leaseMs: number(100),
-  maxRunning: wholeNumber(1),
+  maxRunning: integer(1),
   keepEndedMs: number(0),
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
   random: callable,

@@ -2,7 +2,7 @@
  * Those who wait for the end of a saga, by its id. While it is in the memory, it tells them itself.
  * Otherwise its history is followed for them: another program may bring it to its end.
  */
-import { offAbort, onAbort } from '@ds/arguments';
+import { offAbort, onAbort } from '@ds/internal';
 import { type IndexState, indexStateOf } from '../core/index-entry.ts';
 import type { RunCore } from '../core/run-core.ts';
 import { SagaError } from '../errors.ts';

@@ -1,5 +1,5 @@
 /** A saga as people see it, and what a history would lead to. */
-import { argument, kind } from '@ds/arguments';
+import { argument, validator } from '@ds/internal';
 import type { Action } from '../core/actions.ts';
 import type { Ending, RecordedError, SagaEvent } from '../core/history.ts';
 import { indexStateOf, type State } from '../core/index-entry.ts';
@@ -60,7 +60,7 @@ export function replay(saga: Definition, history: readonly SagaEvent[]): RunStat
   return statusOf(core);
 }
 
-const historyKind = kind<readonly SagaEvent[]>(
+const historyKind = validator<readonly SagaEvent[]>(
   'what sagas.history() gives, as an array',
   (value) => {
     const isEvent = (event: unknown): boolean => {

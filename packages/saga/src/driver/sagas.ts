@@ -4,16 +4,16 @@ import {
   callable,
   checkOptions,
   type Fields,
+  integer,
   jsonEqual,
-  type Kind,
-  kind,
   number,
   oneOf,
   requireSync,
   signal as signalKind,
   text,
-  wholeNumber,
-} from '@ds/arguments';
+  type Validator,
+  validator,
+} from '@ds/internal';
 import type { Transaction } from '@ds/storage';
 import { ACT } from '../choreography/choreography.ts';
 import { recordable, type SagaEvent } from '../core/history.ts';
@@ -71,7 +71,7 @@ export interface ListOptions {
 const MAX_UNREAD = 1_000;
 const MAX_UNREAD_LENGTH = 2 ** 20;
 const MAX_ID_BYTES = 200;
-const idKind: Kind<string> = kind(
+const idKind: Validator<string> = validator(
   `a string of 1 to ${MAX_ID_BYTES} bytes, of whole characters and without a zero byte`,
   (value) =>
     typeof value === 'string' &&
@@ -84,7 +84,7 @@ const idKind: Kind<string> = kind(
 );
 
 /** Room is left for a time. */
-const scheduleName: Kind<string> = kind(
+const scheduleName: Validator<string> = validator(
   'a string that begins ids, of 1 to 175 bytes',
   (value) =>
     typeof value === 'string' && value !== '' && idKind.accepts(`${value}/${' '.repeat(24)}`),
@@ -94,11 +94,11 @@ const scheduleName: Kind<string> = kind(
 const WAIT: Fields<WaitOptions> = { signal: signalKind };
 const LIST: Fields<ListOptions> = {
   state: { ...oneOf('ready', 'asleep', 'waiting', 'parked', 'ended'), needed: true },
-  after: kind<Entry>('an entry of the list before', (value) => {
+  after: validator<Entry>('an entry of the list before', (value) => {
     const { id, atMs } = (value ?? {}) as Partial<Entry>;
     return idKind.accepts(id) && number(0).accepts(atMs);
   }),
-  limit: wholeNumber(1, 10_000),
+  limit: integer(1, 10_000),
 };
 
 /** See `openSagas`. */
@@ -295,7 +295,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   /** All that has happened to a saga, or what is new of it. */
   async *history(id: string, options?: HistoryOptions): AsyncGenerator<HistoryEntry> {
     argument('history: the id', id, idKind);
-    const { after = 0 } = checkOptions('history', options, { after: wholeNumber(0) });
+    const { after = 0 } = checkOptions('history', options, { after: integer(0) });
     this.#checkOpen();
     for await (const { event, record } of this.#executor.histories.read(id, after)) {
       yield { ...event, number: record.version, recordedAt: record.recordedAt };

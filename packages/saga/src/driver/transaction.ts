@@ -4,7 +4,7 @@
  * In an embedded store a commit takes no time, and so the transaction is synchronous. On a database
  * that is elsewhere it may wait for what it asks.
  */
-import { requireSync } from '@ds/arguments';
+import { requireSync } from '@ds/internal';
 import type { Effect } from '../core/actions.ts';
 import { recordable } from '../core/history.ts';
 

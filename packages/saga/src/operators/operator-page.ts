@@ -1,5 +1,12 @@
 /** A page and an interface for whoever looks after sagas. */
-import { checkOptions, type Fields, type Kind, kind, needed, object } from '@ds/arguments';
+import {
+  checkOptions,
+  type Fields,
+  object,
+  required,
+  type Validator,
+  validator,
+} from '@ds/internal';
 import type { Sagas } from '../driver/sagas.ts';
 import { type Answer, answerTo } from './calls.ts';
 import { PAGE } from './page.ts';
@@ -24,13 +31,13 @@ export interface OutgoingResponse {
 const MAX_BODY_BYTES = 2 ** 20;
 
 /** A header holds nothing else: with a line's end, as files have it, no token would be right. */
-const secret: Kind<string> = kind(
+const secret: Validator<string> = validator(
   'a secret of at least 16 characters, all ASCII, without spaces or line ends around it',
   (value) => typeof value === 'string' && /^[!-~][ -~]{14,}[!-~]$/.test(value),
 );
 const FIELDS: Fields<OperatorOptions> = {
-  sagas: needed(object<OperatorOptions['sagas']>('what openSagas() gives', 'show', 'list')),
-  token: needed(secret),
+  sagas: required(object<OperatorOptions['sagas']>('what openSagas() gives', 'show', 'list')),
+  token: required(secret),
 };
 
 const HEADERS = {

@@ -1,4 +1,4 @@
-import { checkOptions, type Fields, needed, object } from '@ds/arguments';
+import { checkOptions, type Fields, object, required } from '@ds/internal';
 import type { Journal } from '@ds/journal';
 import { openPostgresJournal, type PostgresClient, type PostgresPool } from '@ds/journal/postgres';
 import { sagaRules } from '../core/rules.ts';
@@ -19,7 +19,7 @@ export interface PostgresSagasOptions<Client extends PostgresClient = PostgresCl
 const { store: _, index: __, ...COMMON } = SAGAS_FIELDS;
 const FIELDS = {
   ...COMMON,
-  pool: needed(object<PostgresPool>('a Pool of pg', 'connect')),
+  pool: required(object<PostgresPool>('a Pool of pg', 'connect')),
   schema: schemaName,
 } as unknown as Fields<PostgresSagasOptions<never>>;
 

@@ -5,12 +5,12 @@
  *   saga.runs GROUP BY state` is yours.
  * - `results`: what transactions have returned.
  */
-import { type Kind, kind } from '@ds/arguments';
+import { type Validator, validator } from '@ds/internal';
 import type { PostgresClient, PostgresPool } from '@ds/journal/postgres';
 import type { IndexState } from '../core/index-entry.ts';
 import type { Entry, ListOptions, RunIndex } from '../driver/run-index.ts';
 
-export const schemaName: Kind<string> = kind(
+export const schemaName: Validator<string> = validator(
   'a name of 1 to 63 small letters, digits and _, beginning with a letter',
   (value) => typeof value === 'string' && /^[a-z][a-z0-9_]{0,62}$/.test(value),
   'string',

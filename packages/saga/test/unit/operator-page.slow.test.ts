@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { sweepBorders } from '@ds/arguments/sweep';
+import { sweepValidation } from '@ds/internal/sweep';
 import { MemoryStore } from '@ds/storage/memory';
 import { type Browser, chromium } from 'playwright-core';
 import { build } from 'tsup';
@@ -63,7 +63,7 @@ const post = (body: string, secret = token): Promise<Response> =>
   fetch(url, { method: 'POST', body, headers: { authorization: `Bearer ${secret}` } });
 
 const options = { sagas: { show: () => {}, list: () => {} }, token };
-sweepBorders(operators, {
+sweepValidation(operators, {
   operatorPage: { args: () => [options], anyKey: ['0.sagas'] },
   operatorFetch: { args: () => [options], anyKey: ['0.sagas'] },
 });

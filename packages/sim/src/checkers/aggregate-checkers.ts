@@ -7,7 +7,7 @@
  * mistakes that a search would find. An operation without a return may have happened at any time
  * after its call, or never. Source: the workloads of the Jepsen tests.
  */
-import { checkOptions, flag, needed } from '@ds/arguments';
+import { checkOptions, flag, required } from '@ds/internal';
 import { anyNumber, FLOORS } from '../option-kinds.ts';
 import type { Operation } from './history.ts';
 import { checkStrength, type Floor, type Strength, strengthOf } from './strength.ts';
@@ -130,7 +130,7 @@ export function checkBank(
   history: readonly Operation<BankInput, BankOutput>[],
   given: AggregateOptions & { readonly total: number; readonly allowNegative?: boolean },
 ): AggregateResult {
-  const fields = { floor: FLOORS, total: needed(anyNumber), allowNegative: flag };
+  const fields = { floor: FLOORS, total: required(anyNumber), allowNegative: flag };
   const { total, allowNegative = false, ...options } = checkOptions('checkBank', given, fields);
   return judge(history, options, ({ output }) => {
     if (output?.balances === undefined) return [];

@@ -6,7 +6,7 @@
  * observations have to show one state. Replicas that were not observed after the bound prove
  * nothing, and are reported as an error. Cost: linear.
  */
-import { arrayOf, checkOptions, type Fields, name, needed } from '@ds/arguments';
+import { arrayOf, checkOptions, type Fields, name, required } from '@ds/internal';
 import { SimulationError } from '../errors.ts';
 import { anyNumber } from '../option-kinds.ts';
 
@@ -45,8 +45,8 @@ export interface ConvergenceResult {
 }
 
 const FIELDS: Fields<ConvergenceOptions> = {
-  quietAtMs: needed(anyNumber),
-  withinMs: needed(anyNumber),
+  quietAtMs: required(anyNumber),
+  withinMs: required(anyNumber),
   nodes: arrayOf(name),
   minStates: anyNumber,
 };

@@ -14,7 +14,7 @@
  * `maxBytes`, beyond which the verdict is `'undecided'`. Source: Wing and Gong, "Testing and
  * verifying concurrent objects", 1993; Lowe, "Testing for linearizability", 2017.
  */
-import { checkOptions } from '@ds/arguments';
+import { checkOptions } from '@ds/internal';
 import { SEARCH } from '../option-kinds.ts';
 import { ConfigurationSet } from './configuration-set.ts';
 import type { Operation } from './history.ts';

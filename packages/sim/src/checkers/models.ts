@@ -2,7 +2,7 @@
  * Sequential specifications: what an object answers when operations come one at a time. The checker
  * asks whether a concurrent history could have come from one.
  */
-import { checkOptions } from '@ds/arguments';
+import { checkOptions } from '@ds/internal';
 import { KEY_VALUE } from '../option-kinds.ts';
 import { hashText, StateMap, type ValueKind } from './state-map.ts';
 

@@ -13,7 +13,7 @@
  * `'undecided'`. Source: Lamport, "How to make a multiprocessor computer that correctly executes
  * multiprocess programs", 1979.
  */
-import { checkOptions } from '@ds/arguments';
+import { checkOptions } from '@ds/internal';
 import { SEARCH } from '../option-kinds.ts';
 import { ConfigurationSet } from './configuration-set.ts';
 import type { Operation } from './history.ts';

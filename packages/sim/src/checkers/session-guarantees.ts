@@ -11,7 +11,7 @@
  * n operations over k keys. Source: Terry et al., "Session guarantees for weakly consistent
  * replicated data", 1994.
  */
-import { arrayOf, checkOptions, oneOf } from '@ds/arguments';
+import { arrayOf, checkOptions, oneOf } from '@ds/internal';
 import { FLOORS } from '../option-kinds.ts';
 import type { Operation } from './history.ts';
 import { checkStrength, type Floor, type Strength, strengthOf } from './strength.ts';

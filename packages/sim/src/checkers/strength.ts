@@ -5,7 +5,7 @@
  * Every checker reports the strength of what it judged, and with a floor given it refuses to judge
  * less. Cost: O(n log n) in the operations.
  */
-import { checkOptions } from '@ds/arguments';
+import { checkOptions } from '@ds/internal';
 import { SimulationError } from '../errors.ts';
 import { FLOOR } from '../option-kinds.ts';
 import type { Operation } from './history.ts';

@@ -1,6 +1,6 @@
 /** How a disk behaves, and what can happen to one call. */
 
-import { checkOptions } from '@ds/arguments';
+import { checkOptions } from '@ds/internal';
 import { checkProbability } from '../kernel/random.ts';
 import { checkLatency, type Latency } from '../network/latency.ts';
 import { DISK } from '../option-kinds.ts';

@@ -9,7 +9,7 @@
  * crash no older view, file or lock works. A directory's first sync also makes it durable that the
  * directory and those above it exist.
  */
-import { checkFunctions } from '@ds/arguments';
+import { checkFunctions } from '@ds/internal';
 import type { FileSystem } from '@ds/storage';
 import { drawChance, drawInteger, drawOne, type Random } from '../kernel/random.ts';
 import { drawLatency } from '../network/latency.ts';

@@ -1,5 +1,5 @@
 /** Which calls, to which kinds of file, have met which faults. */
-import { argument } from '@ds/arguments';
+import { argument } from '@ds/internal';
 import type { DiskCall, DiskOperation } from '../disk/disk-options.ts';
 import type { Engine } from './engine.ts';
 import { COVERAGE } from './option-kinds.ts';

@@ -2,7 +2,7 @@
  * Damage at rest: reads the files that a workload has left, with one bit flipped, with one file cut
  * short, or with one missing. Either all data is right, or the damage is reported.
  */
-import { argument, checkOptions } from '@ds/arguments';
+import { argument, checkOptions } from '@ds/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { takeTurn } from '../kernel/scheduler.ts';
 import { fileKind } from './coverage.ts';

@@ -13,12 +13,12 @@ import {
   callable,
   checkOptions,
   type Fields,
-  needed,
+  integer,
   object,
   recordOf,
+  required,
   signal,
-  wholeNumber,
-} from '@ds/arguments';
+} from '@ds/internal';
 import type { File, FileSystem, KeyValueStore, Operation } from '@ds/storage';
 import { SimulationError } from '../errors.ts';
 import { drawInteger, type Random, seededRandom } from '../kernel/random.ts';
@@ -48,13 +48,13 @@ export interface LongLifeOptions {
 export type LifeFigures = Readonly<Record<string, readonly number[]>>;
 
 const OPTIONS: Fields<LongLifeOptions> = {
-  seed: needed(wholeNumber(0)),
-  fileSystem: needed(object<FileSystem>('a FileSystem', 'open', 'list')),
-  directory: needed(aName),
-  open: needed(callable),
-  lives: wholeNumber(1, 100_000),
-  keys: wholeNumber(1, 100_000_000),
-  operations: wholeNumber(1),
+  seed: required(integer(0)),
+  fileSystem: required(object<FileSystem>('a FileSystem', 'open', 'list')),
+  directory: required(aName),
+  open: required(callable),
+  lives: integer(1, 100_000),
+  keys: integer(1, 100_000_000),
+  operations: integer(1),
   watched: recordOf(callable),
   signal,
 };

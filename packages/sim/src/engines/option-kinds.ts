@@ -6,15 +6,15 @@ import {
   checkOptions,
   type Fields,
   flag,
-  type Kind,
-  kind,
-  needed,
   number,
   object,
   oneOf,
   recordOf,
+  required,
   signal,
-} from '@ds/arguments';
+  type Validator,
+  validator,
+} from '@ds/internal';
 import type { KeyValueStore } from '@ds/storage';
 import type { Damage, DamageOptions } from './damage.ts';
 import type { Action, BatchWriter, CopyAbility, Engine } from './engine.ts';
@@ -28,7 +28,7 @@ const anything = object<object>('an object');
 const FAULT = oneOf<FaultName>(...FAULT_NAMES);
 
 const ENGINE: Fields<Engine> = {
-  open: needed(callable),
+  open: required(callable),
   fileKind: callable,
   valueBytes: callable,
   verify: callable,
@@ -42,27 +42,30 @@ const ENGINE: Fields<Engine> = {
 const WRITER: Fields<BatchWriter> = {
   ascendingPuts: flag,
   isDurable: flag,
-  write: needed(callable),
+  write: required(callable),
 };
-const ACTION: Fields<Action> = { afterSnapshot: flag, run: needed(callable) };
+const ACTION: Fields<Action> = { afterSnapshot: flag, run: required(callable) };
 const COPY: Fields<CopyAbility> = {
-  make: needed(callable),
-  open: needed(callable),
+  make: required(callable),
+  open: required(callable),
   verify: callable,
 };
 
-const FAULT_AT = { callIndex: needed(number(0)), fault: needed(FAULT) } satisfies Fields<FaultAt>;
-const POINT: Fields<FaultPoint> = { seed: needed(number(0)), ...FAULT_AT, again: anything };
+const FAULT_AT = {
+  callIndex: required(number(0)),
+  fault: required(FAULT),
+} satisfies Fields<FaultAt>;
+const POINT: Fields<FaultPoint> = { seed: required(number(0)), ...FAULT_AT, again: anything };
 
 /** Of a sweep: what has been covered so far is added to. */
-export const COVERAGE: Kind<Readonly<Record<string, number>>> = recordOf(
-  kind<number>('a number', (value) => typeof value === 'number', 'number'),
+export const COVERAGE: Validator<Readonly<Record<string, number>>> = recordOf(
+  validator<number>('a number', (value) => typeof value === 'number', 'number'),
 );
 
 export const SWEEP: Fields<SweepOptions> = { coverage: COVERAGE, signal };
 export const EVERYWHERE: Fields<EverywhereOptions> = {
-  seed: needed(number(0)),
-  fault: needed(FAULT),
+  seed: required(number(0)),
+  fault: required(FAULT),
   takes: callable,
   signal,
 };
@@ -73,7 +76,7 @@ export const DAMAGE: Fields<DamageOptions> = {
   takes: callable,
   signal,
 };
-export const DAMAGES: Kind<Damage> = oneOf('flipped bit', 'cut short', 'missing');
+export const DAMAGES: Validator<Damage> = oneOf('flipped bit', 'cut short', 'missing');
 
 /** @throws {TypeError | RangeError} with a sentence that names what is wrong */
 export function checkEngine(who: string, engine: Engine): void {

@@ -3,7 +3,15 @@
  * from outside. Also a file system with some calls replaced: most mistakes are planted like this.
  */
 
-import { argument, checkOptions, type Fields, needed, object, recordOf, text } from '@ds/arguments';
+import {
+  argument,
+  checkOptions,
+  type Fields,
+  object,
+  recordOf,
+  required,
+  text,
+} from '@ds/internal';
 import type { BasicFileSystem, File, FileSystem } from '@ds/storage';
 import { completeFileSystem } from '@ds/storage/engine';
 import { SimulationError } from '../errors.ts';
@@ -15,7 +23,7 @@ import { checkEngine } from './option-kinds.ts';
 import { SEEDS_PER_WORKLOAD, sweep, sweepBeginning } from './sweep.ts';
 
 const engine = object<Engine>('an engine', 'open');
-const BUG: Fields<PlantedEngine> = { planted: needed(engine), sound: needed(engine) };
+const BUG: Fields<PlantedEngine> = { planted: required(engine), sound: required(engine) };
 const BUGS = recordOf(object<PlantedEngine>('an object with planted and sound'));
 
 /** An engine with a mistake, and the same without, by which the catch is checked. */

@@ -6,7 +6,7 @@
  * Source: SQLite's tests fail each call in turn; RocksDB's stress test keeps the expected values
  * outside of the store; what survives a power cut follows Pillai et al., OSDI 2014.
  */
-import { checkOptions } from '@ds/arguments';
+import { checkOptions } from '@ds/internal';
 import type { DiskCall } from '../disk/disk-options.ts';
 import { drawInteger, seededRandom } from '../kernel/random.ts';
 import { type Coverage, callKind, cover, fileKind } from './coverage.ts';

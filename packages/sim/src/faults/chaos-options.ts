@@ -1,5 +1,5 @@
 /** How often faults happen, how bad they are, and which nodes they may hit. */
-import { arrayOf, callable, checkOptions, type Fields, name } from '@ds/arguments';
+import { arrayOf, callable, checkOptions, type Fields, name } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
 import type { PartitionKind } from '../network/partitions.ts';
 import type { NodeFactory } from '../node.ts';

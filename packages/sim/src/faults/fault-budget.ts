@@ -16,7 +16,7 @@
  * by place on the disk, here by whole nodes, which is coarser and needs no knowledge of a format);
  * FoundationDB's asks whether the processes that are left suffice before it kills one.
  */
-import { argument, arrayOf, got, insist, name } from '@ds/arguments';
+import { argument, arrayOf, assertArgument, got, name } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
 import { drawOne, type Random } from '../kernel/random.ts';
 import type { World } from '../world.ts';
@@ -54,7 +54,7 @@ export class FaultBudget {
 
   /** @throws {RangeError} for a number that is not possible with these nodes. */
   constructor(world: World, options: BudgetOptions = {}) {
-    insist(options, 'FaultBudget takes its options as an object');
+    assertArgument(options, 'FaultBudget takes its options as an object');
     const { nodes = world.nodes.map(({ id }) => id) } = options;
     argument('nodes', nodes, arrayOf(name));
     const minority = Math.max(0, Math.floor((nodes.length - 1) / 2));

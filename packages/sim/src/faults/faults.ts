@@ -6,7 +6,7 @@
  * TigerBeetle's simulator.
  */
 
-import { checkOptions } from '@ds/arguments';
+import { checkOptions } from '@ds/internal';
 import type { DiskOptions } from '../disk/disk-options.ts';
 import { drawChance, drawOne, type Random } from '../kernel/random.ts';
 import type { Latency } from '../network/latency.ts';

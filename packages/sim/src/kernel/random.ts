@@ -8,7 +8,7 @@
  * PractRand, 2010), seeded through the finalizer of MurmurHash3 (Austin Appleby, 2011).
  */
 
-import { got, insist } from '@ds/arguments';
+import { assertArgument, got } from '@ds/internal';
 
 /** A number in [0, 1). */
 export type Random = () => number;
@@ -38,13 +38,16 @@ export class Forks {
 
 /** Refuses anything but a function that returns random numbers. */
 export function checkRandom(random: Random): void {
-  insist(typeof random === 'function', 'random has to be a function, such as seededRandom(7)');
+  assertArgument(
+    typeof random === 'function',
+    'random has to be a function, such as seededRandom(7)',
+  );
 }
 
 /** The stream of `seed` called `name`: the same two give the same numbers, everywhere. */
 export function seededRandom(seed: number, name = ''): Random {
-  insist(typeof seed === 'number', `a seed is a number, ${got(seed)}`);
-  insist(typeof name === 'string', 'the name of a stream is a string');
+  assertArgument(typeof seed === 'number', `a seed is a number, ${got(seed)}`);
+  assertArgument(typeof name === 'string', 'the name of a stream is a string');
   let a = mix(seed >>> 0, 0x9e3779b9);
   let b = mix(Math.floor(seed / 2 ** 32) ^ a, 0x85ebca6b);
   let c = b;
@@ -73,14 +76,17 @@ function mix(value: number, salt: number): number {
 /** A whole number from `low` to `high`, both included. */
 export function drawInteger(random: Random, low: number, high: number): number {
   const areNumbers = typeof low === 'number' && typeof high === 'number';
-  insist(areNumbers && typeof random === 'function', 'drawInteger takes random, low and high');
+  assertArgument(
+    areNumbers && typeof random === 'function',
+    'drawInteger takes random, low and high',
+  );
   return low + Math.floor(random() * (high - low + 1));
 }
 
 /** One of `choices`, each as likely. */
 export function drawOne<T>(random: Random, choices: readonly T[]): T {
   const areRight = typeof random === 'function' && Array.isArray(choices);
-  insist(areRight, 'drawOne takes random and an array of choices');
+  assertArgument(areRight, 'drawOne takes random and an array of choices');
   return choices[Math.floor(random() * choices.length)]!;
 }
 

@@ -4,7 +4,7 @@
  *
  * Source: the nemeses of Jepsen (K. Kingsbury), the bridge and the ring of majorities among them.
  */
-import { argument, arrayOf, name, oneOf } from '@ds/arguments';
+import { argument, arrayOf, name, oneOf } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
 import { checkRandom, drawInteger, drawOne, type Random, shuffled } from '../kernel/random.ts';
 

@@ -5,7 +5,7 @@
  * Over worker threads: workers.ts. As a test: vitest.ts.
  */
 
-import { callable, checkOptions, needed } from '@ds/arguments';
+import { callable, checkOptions, required } from '@ds/internal';
 import { EXPLORE } from '../option-kinds.ts';
 import type { World } from '../world.ts';
 import {
@@ -59,7 +59,7 @@ export interface ExploreOptions<Result> extends ExploreSettings<Result> {
 export async function collectFailures<Result>(
   options: ExploreOptions<Result>,
 ): Promise<Exploration> {
-  checkOptions('explore', options, { ...EXPLORE, scenario: needed(callable) });
+  checkOptions('explore', options, { ...EXPLORE, scenario: required(callable) });
   const { scenario, maxFailures = 1, onArtifact, onRun, onProgress, signal } = options;
   const { first, count } = seedRange(options);
   const failures: Failure[] = [];

@@ -2,7 +2,7 @@
  * Searches for a mistake that was planted on purpose. This shows that a check can fail: a check
  * that has never failed may be useless.
  */
-import { argument, callable, checkOptions, text } from '@ds/arguments';
+import { argument, callable, checkOptions, text } from '@ds/internal';
 import { SOAK } from '../option-kinds.ts';
 import type { SoakOptions } from './soak.ts';
 

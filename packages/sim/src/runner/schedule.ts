@@ -11,7 +11,7 @@
  *
  * Invariant: the same seed and the same `only` give the same run.
  */
-import { checkOptions } from '@ds/arguments';
+import { checkOptions } from '@ds/internal';
 import { SCHEDULE } from '../option-kinds.ts';
 
 /** A step that was taken. */

@@ -4,7 +4,7 @@
  * A soak without faults proves nothing, so each run reports what it has covered; the sums are the
  * evidence.
  */
-import { argument, callable, checkOptions } from '@ds/arguments';
+import { argument, callable, checkOptions } from '@ds/internal';
 import { SOAK } from '../option-kinds.ts';
 export interface SoakOptions {
   readonly firstSeed: number;

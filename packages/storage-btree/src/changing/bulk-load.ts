@@ -6,7 +6,7 @@
  *
  * Cost: a pass over the entries, and each page written once, where the keys come after all others.
  */
-import { offAbort, onAbort } from '@ds/arguments';
+import { offAbort, onAbort } from '@ds/internal';
 import { checkKey, checkValue, type Entry, type Limits, StorageError } from '@ds/storage';
 import { ByteWriter, compareRanges } from '@ds/storage/engine';
 import { type ChangeCursor, Changes } from './changes.ts';

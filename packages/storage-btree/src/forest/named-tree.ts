@@ -1,5 +1,5 @@
 /** One tree of a forest, as a store. */
-import { show } from '@ds/arguments';
+import { show } from '@ds/internal';
 import {
   type Batch,
   checkBatch,

@@ -9,7 +9,7 @@
  * Cost: memory for what is written, twice; going back to a savepoint inserts the remaining writes
  * again.
  */
-import { argument, callable } from '@ds/arguments';
+import { argument, callable } from '@ds/internal';
 import {
   checkBatch,
   type DeleteRange,

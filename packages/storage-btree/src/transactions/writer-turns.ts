@@ -8,7 +8,7 @@
  * Invariants: turns are given in the order in which they were asked for; a writer keeps its turn
  * until it ends it. Cost: O(1), nothing while nobody has it.
  */
-import { offAbort, onAbort } from '@ds/arguments';
+import { offAbort, onAbort } from '@ds/internal';
 import { type FileSystem, StorageError } from '@ds/storage';
 import { WaitingLine } from '@ds/storage/engine';
 

@@ -105,7 +105,7 @@ describe('opening', () => {
       await expect(openBtreeStore({ ...options, ...bad })).rejects.toThrow(RangeError);
     }
     const nowhere = openBtreeStore({ ...options, directory: '' });
-    await expect(nowhere).rejects.toThrow('directory has to be a string that is not empty');
+    await expect(nowhere).rejects.toThrow('directory has to be a non-empty string');
   });
 
   it('takes a value of 64 MiB and gives it back, also after opening again', async () => {

@@ -87,7 +87,7 @@ describe('opening', () => {
       await expect(openLsmStore({ ...options, ...bad })).rejects.toThrow(RangeError);
     }
     const nowhere = openLsmStore({ ...options, directory: '' });
-    await expect(nowhere).rejects.toThrow('directory has to be a string that is not empty');
+    await expect(nowhere).rejects.toThrow('directory has to be a non-empty string');
   });
 
   it('refuses a compactor that another store has, and takes it after a failed opening', async () => {

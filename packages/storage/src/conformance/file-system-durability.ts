@@ -3,7 +3,7 @@
  * durable when.
  */
 
-import type { RuleTest } from '@ds/arguments';
+import type { RuleTest } from '@ds/internal';
 import { contentOf, type FileSystemContext, put, sameBytes } from './file-system-rules.ts';
 import { ascii, codeOf, hex, pattern, rejectedCode, thrownBy, thrownCode } from './observe.ts';
 

@@ -1,7 +1,7 @@
 /** What a file system owes a running process: rules 1, 2, 4, 7 and 8 of the port. */
 
-import type { RuleTest } from '@ds/arguments';
 import type { Expectation } from '@ds/clock/conformance';
+import type { RuleTest } from '@ds/internal';
 import { completeFileSystem } from '../complete-file-system.ts';
 import type { File, FileSystem } from '../file-system.ts';
 import { ascii, codeOf, hex, pattern, rejectedCode, thrownBy, thrownCode } from './observe.ts';

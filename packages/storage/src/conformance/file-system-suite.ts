@@ -1,7 +1,7 @@
 /** Runs the rules of the FileSystem port on a file system. */
 
-import { type Coverage, checkFunctions, registerRules, unsupported } from '@ds/arguments';
 import type { TestRunner } from '@ds/clock/conformance';
+import { type Coverage, checkFunctions, registerRules, unsupported } from '@ds/internal';
 import type { FileSystem } from '../file-system.ts';
 import { durabilityTests } from './file-system-durability.ts';
 import { type FileSystemContext, fileSystemTests } from './file-system-rules.ts';

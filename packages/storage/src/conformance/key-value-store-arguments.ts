@@ -1,6 +1,6 @@
 /** How an engine refuses arguments that it does not know: rule 11 of the port. */
 
-import type { RuleTest } from '@ds/arguments';
+import type { RuleTest } from '@ds/internal';
 import type { Batch, Bounds, WriteOptions } from '../key-value-store.ts';
 import { type KeyValueStoreContext, put, texts } from './key-value-store-writes.ts';
 import { ascii, rejectedCode, thrownCode } from './observe.ts';

@@ -1,6 +1,6 @@
 /** How an engine closes, and behaves after failures: rules 9 and 10 of the port. */
 
-import type { RuleTest } from '@ds/arguments';
+import type { RuleTest } from '@ds/internal';
 import type { KeyValueStore } from '../key-value-store.ts';
 import {
   CRASHES,

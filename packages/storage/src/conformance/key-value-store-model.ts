@@ -4,7 +4,7 @@
  * 0xff), many of them prefixes of others, some as long as the engine allows.
  */
 
-import type { RuleTest } from '@ds/arguments';
+import type { RuleTest } from '@ds/internal';
 import { compareBytes } from '../bytes.ts';
 import { withinBounds } from '../key-range.ts';
 import type { Batch, Bounds, Entry, Operation, Reader, Snapshot } from '../key-value-store.ts';

@@ -1,6 +1,6 @@
 /** What an engine owes those who read: rules 5 to 8 of the port. */
 
-import type { RuleTest } from '@ds/arguments';
+import type { RuleTest } from '@ds/internal';
 import type { Batch, Bounds, KeyValueStore, Reader } from '../key-value-store.ts';
 import { del, type KeyValueStoreContext, put, textOf, texts } from './key-value-store-writes.ts';
 import { ascii, hex, pattern, rejectedCode, thrownCode } from './observe.ts';

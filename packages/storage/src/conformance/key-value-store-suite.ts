@@ -1,7 +1,7 @@
 /** Runs the rules of the KeyValueStore port on an engine. */
 
-import { type Coverage, checkFunctions, registerRules, unsupported } from '@ds/arguments';
 import type { TestRunner } from '@ds/clock/conformance';
+import { type Coverage, checkFunctions, registerRules, unsupported } from '@ds/internal';
 import type { KeyValueStore } from '../key-value-store.ts';
 import { argumentTests } from './key-value-store-arguments.ts';
 import { failureTests } from './key-value-store-failures.ts';

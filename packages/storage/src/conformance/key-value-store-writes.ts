@@ -1,7 +1,7 @@
 /** What an engine owes those who write: rules 1 to 4 of the port. */
 
-import type { RuleTest } from '@ds/arguments';
 import type { Expectation } from '@ds/clock/conformance';
+import type { RuleTest } from '@ds/internal';
 import type {
   Batch,
   Entry,

@@ -4,7 +4,7 @@
  *
  * Cost: amortised O(1) per byte; the buffer is reused after `clear`.
  */
-import { grow, writeVarint } from '@ds/arguments';
+import { grow, writeVarint } from '@ds/internal';
 
 export class ByteWriter {
   bytes: Uint8Array;

@@ -8,7 +8,7 @@
  * that meets it stops, unless it has entries that the new group lacks: then a person has to see to
  * it (superseded-cluster.ts).
  */
-import { callable, checkOptions, type Fields, needed, object } from '@ds/arguments';
+import { callable, checkOptions, type Fields, object, required } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
 import { LogView } from '../../core/log-view.ts';
 import { RaftError } from '../../errors.ts';
@@ -38,8 +38,8 @@ export interface ContinuedAlone {
 }
 
 const FIELDS: Fields<ContinueAloneOptions> = {
-  log: needed(object<RaftLog>('a RaftLog', 'recovered', 'write', 'sync')),
-  self: needed(nodeId),
+  log: required(object<RaftLog>('a RaftLog', 'recovered', 'write', 'sync')),
+  self: required(nodeId),
   appliedIndex: count,
   random: callable,
 };

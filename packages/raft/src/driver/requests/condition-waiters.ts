@@ -2,7 +2,7 @@
  * Waiting for something to become true of the core: asked again after every flush, so that nothing
  * polls and nothing is missed. Cost: nothing while nobody waits.
  */
-import { offAbort, onAbort } from '@ds/arguments';
+import { offAbort, onAbort } from '@ds/internal';
 
 interface Condition {
   readonly holds: () => boolean;

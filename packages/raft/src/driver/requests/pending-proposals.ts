@@ -7,7 +7,7 @@
  * A caller that gave up keeps its place. Cost: O(1) per proposal.
  */
 
-import { offAbort, onAbort } from '@ds/arguments';
+import { offAbort, onAbort } from '@ds/internal';
 import type { Proposal, Proposed } from '../../core/events.ts';
 import { RaftError } from '../../errors.ts';
 import type { LogEntry } from '../../log/entry.ts';

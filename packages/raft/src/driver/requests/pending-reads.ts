@@ -5,7 +5,7 @@
  * The core keeps a read until it is answered, though its callers may have given up long ago. So it
  * gets at most `MAX_IN_FLIGHT`; later reads queue here, where an aborted read is removed.
  */
-import { offAbort, onAbort } from '@ds/arguments';
+import { offAbort, onAbort } from '@ds/internal';
 import type { RaftError } from '../../errors.ts';
 
 interface Waiter {

@@ -1,0 +1,54 @@
+import { sweepValidation } from '@ds/internal/sweep';
+import * as redis from '../../src/redis.ts';
+
+/** A client whose server never answers. */
+const client = { duplicate: () => ({ ...nobody }), call: () => {} };
+const nobody = {
+  on: () => {},
+  disconnect: () => {},
+  connect: () => Promise.reject(new Error('nobody is there')),
+};
+
+/** A store that is away. */
+const tier: redis.Tier = {
+  maxStaleMs: 10,
+  problem: undefined,
+  get: () => Promise.resolve(undefined),
+  take: () => Promise.reject(new redis.CacheError('CACHE_TIER_AWAY', 'away')),
+  fill: () => Promise.resolve(false),
+  release: () => Promise.resolve(),
+  delete: () => Promise.resolve(),
+  clear: () => Promise.resolve(),
+  onChange: () => {},
+  close: () => {},
+};
+
+sweepValidation(redis, {
+  RedisTier: {
+    args: () => [
+      {
+        ...{ redis: client, prefix: 'users', maxStaleMs: 50, timeoutMs: 50, claimMs: 50 },
+        random: () => 0.5,
+      },
+    ],
+    anyKey: ['0.redis'],
+    close: (made: redis.RedisTier) => made.close(),
+  },
+  TieredCache: {
+    args: () => [
+      {
+        ...{ tier, maxEntries: 3, maxWeight: 10, weigh: () => 1, ttlMs: 5 },
+        ...{ loadTimeoutMs: 50, policy: 'lru', random: () => 0.5 },
+      },
+    ],
+    anyKey: ['0.tier'],
+    methods: {
+      get: { args: () => ['a'] },
+      fetch: { args: () => ['a', () => 1, { ttlMs: 5 }] },
+      delete: { args: () => ['a'] },
+      clear: { args: () => [] },
+      status: { args: () => [] },
+    },
+  },
+  CacheError: 'made by this package alone',
+});

@@ -1,0 +1,63 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { sweepValidation } from '@ds/internal/sweep';
+import { afterAll } from 'vitest';
+import * as cluster from '../../src/index.ts';
+import { freeAddress } from '../free-address.ts';
+
+const data = mkdtempSync(join(tmpdir(), 'ds-cluster-'));
+const started = process.cwd();
+// Some of the wrong arguments are directories, and relative ones: they are made here.
+process.chdir(data);
+afterAll(() => {
+  process.chdir(started);
+  rmSync(data, { recursive: true, force: true });
+});
+let opened = 0;
+const token = 'a token of more than 32 characters';
+const members = { a: await freeAddress() };
+const served = await cluster.openCluster({
+  ...{ name: 'served', self: 'a', directory: join(data, 'served'), onProblem: () => {} },
+  ...{ members, token, key: 'a secret of more than 32 characters' },
+});
+afterAll(() => served.close());
+
+sweepValidation(cluster, {
+  ClusterError: 'made here, and only matched on elsewhere',
+  continueAlone: {
+    args: async () => {
+      opened += 1;
+      const options = { name: 'shop', self: 'a', directory: join(data, String(opened)) };
+      const member = await cluster.openCluster(options);
+      await member.put('key', 1);
+      await member.close();
+      return [options];
+    },
+  },
+  connectCluster: {
+    args: () => [{ members, token, signal: AbortSignal.timeout(2_000) }],
+    close: (client: cluster.ClusterClient) => client.close(),
+  },
+  openCluster: {
+    args: () => {
+      opened += 1;
+      return [{ name: 'shop', self: 'a', directory: join(data, String(opened)) }];
+    },
+    methods: {
+      get: { args: () => ['key'] },
+      entry: { args: () => ['key'] },
+      entries: { args: () => ['k'] },
+      put: { args: () => ['key', { any: 'value' }, {}], anyKey: ['1'] },
+      delete: { args: () => ['key', {}] },
+      lock: { args: () => ['name', () => 'done', {}] },
+      lead: { args: () => ['name', () => 'done', {}] },
+      watch: { args: () => ['k', {}] },
+      members: { args: () => [] },
+      ring: { args: () => [] },
+      add: { args: () => ['a', { signal: AbortSignal.timeout(2_000) }] },
+      remove: { args: () => ['b', { signal: AbortSignal.timeout(2_000) }] },
+    },
+    close: (opened: cluster.Cluster) => opened.close(),
+  },
+});

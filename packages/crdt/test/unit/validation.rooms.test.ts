@@ -1,0 +1,68 @@
+import { ManualClock } from '@ds/clock/memory';
+import { sweepValidation } from '@ds/internal/sweep';
+import { MemoryStore } from '@ds/storage/memory';
+import { MemoryNetwork } from '@ds/transport/memory';
+import * as browser from '../../src/browser.ts';
+import { Document, text } from '../../src/document.ts';
+import * as rooms from '../../src/rooms.ts';
+import { SharedStorage } from '../browser/shared-storage.ts';
+
+const none = { args: () => [] };
+const transport = () => new MemoryNetwork({ clock: new ManualClock() }).join('a');
+
+sweepValidation(rooms, {
+  CrdtError: 'says what whoever throws it has to say',
+  Rooms: {
+    args: () => [
+      {
+        transport: transport(),
+        store: new MemoryStore(),
+        access: () => 'write',
+        onFailure: () => {},
+        maxDocumentBytes: 1000,
+        forgetAfterMs: 60_000,
+        maxRoomsPerPeer: 10,
+        maxBytesPerSecond: 1000,
+        lingerMs: 10,
+        exchangeMs: 10,
+        clock: new ManualClock(),
+        random: () => 0.5,
+      },
+    ],
+    methods: {
+      status: none,
+      recheck: { args: () => ['a'] },
+      read: { args: () => ['a'] },
+      delete: { args: () => ['a'] },
+      close: none,
+    },
+  },
+  joinRoom: {
+    args: () => [
+      new Document({ replica: 1, schema: { note: text() } }),
+      {
+        name: 'a',
+        transport: transport(),
+        presence: { name: '' },
+        exchangeMs: 10,
+        clock: new ManualClock(),
+      },
+    ],
+    anyKey: ['0', '1.presence'],
+    methods: { setPresence: { args: () => [{ name: 'a' }], anyKey: ['0'] }, leave: none },
+    close: (room: rooms.Room) => room.leave(),
+  },
+});
+
+sweepValidation(browser, {
+  CrdtError: 'says what whoever throws it has to say',
+  openDocument: {
+    args: () => {
+      const storage = async () => new SharedStorage().tab();
+      const { random } = Math;
+      const schema = { note: text() };
+      return [{ name: 'a', schema, storage, random, clock: new ManualClock() }];
+    },
+    anyKey: ['0.schema', '0.schema.note'],
+  },
+});

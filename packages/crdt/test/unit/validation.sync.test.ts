@@ -1,0 +1,88 @@
+import { ManualClock } from '@ds/clock/memory';
+import { sweepValidation } from '@ds/internal/sweep';
+import { MemoryNetwork } from '@ds/transport/memory';
+import { expect, it } from 'vitest';
+import { gCounter, Text } from '../../src/index.ts';
+import * as sync from '../../src/sync.ts';
+
+const known = () => new Map([[7, 3]]);
+const options = () => ({ type: gCounter, replica: 7, maxDeltas: 10 });
+/** A type is somebody else's to make, with what else they like. */
+const typeIsOpen = (path: string): string[] => [`${path}.type`, `${path}.type.mutators`];
+
+function counted(): Uint8Array {
+  const counter = new sync.DeltaReplica({ ...options(), replica: 8 });
+  counter.change(gCounter.mutators.increment);
+  return counter.save();
+}
+
+sweepValidation(sync, {
+  Replicator: {
+    args: () => {
+      const transport = new MemoryNetwork().join('a');
+      return [
+        {
+          replicated: new Text({ replica: 1 }),
+          channel: transport.channel('text', sync.decodeSyncMessage),
+          neighbours: transport,
+          clock: new ManualClock(),
+          batchMs: 5,
+          exchangeMs: 50,
+          maxUpdateBytes: 1000,
+          onApplied: () => {},
+          onReport: () => {},
+          onRejected: () => {},
+        },
+      ];
+    },
+    // A channel may be anybody's.
+    anyKey: ['0.channel'],
+    close: (replicator: sync.Replicator) => replicator.close(),
+    methods: { changed: { args: () => [] }, status: { args: () => [] }, close: { args: () => [] } },
+  },
+  replicate: {
+    args: () => {
+      const transport = new MemoryNetwork().join('a');
+      const options = { name: 'text', clock: new ManualClock(), batchMs: 5 };
+      return [new Text({ replica: 1 }), transport, options];
+    },
+    close: (replicator: sync.Replicator) => replicator.close(),
+  },
+  DeltaReplica: {
+    args: () => [options()],
+    anyKey: typeIsOpen('0'),
+    methods: {
+      change: { args: () => [gCounter.mutators.increment] },
+      known: { args: () => [0] },
+      updateSince: { args: () => [known()] },
+      apply: { args: () => [counted()] },
+      save: { args: () => [] },
+      onChange: { args: () => [() => {}] },
+    },
+  },
+  encodeKnown: { args: () => [known()] },
+  decodeKnown: { args: () => [sync.encodeKnown(known())] },
+  decodeSyncMessage: {
+    args: () => [{ kind: 'update', bytes: new Uint8Array(0) }],
+    // What a newer version adds is left out.
+    anyKey: ['0'],
+  },
+});
+
+sweepValidation(
+  { load: sync.DeltaReplica.load },
+  {
+    load: {
+      args: () => [counted(), options()],
+      call: (bytes, given) => sync.DeltaReplica.load(bytes, given),
+      anyKey: typeIsOpen('1'),
+    },
+  },
+);
+
+it('DeltaReplica.change refuses a function that waits: its delta would come later', () => {
+  const counter = new sync.DeltaReplica(options());
+  const wait = async () => gCounter.initial();
+  expect(() => counter.change(wait as never)).toThrow('got a promise: await it');
+  expect(counter.value).toBe(0);
+});

@@ -1,0 +1,89 @@
+import { sweepValidation } from '@ds/internal/sweep';
+import * as crdt from '../../src/index.ts';
+import * as laws from '../../src/laws.ts';
+
+const { gCounter, Text, orSet, Undo, Presence } = crdt;
+
+function written(): crdt.Text {
+  const text = new Text({ replica: 7 });
+  text.insert(0, 'hello');
+  return text;
+}
+
+function undoing(): crdt.Text {
+  const text = new Text({ replica: 7 });
+  new Undo(text).insert(0, 'hello');
+  return text;
+}
+
+const quiet = { toEqual: () => {} };
+const runner = { describe: () => {}, it: () => {}, expect: () => quiet };
+/** A type may be anybody's, with what else they like. */
+const anyKey = ['0', '0.mutators', '0.storeType'];
+const none = { args: () => [] };
+
+sweepValidation(crdt, {
+  CausalContext: 'states hold one, and the types alone change it',
+  CrdtError: 'says what whoever throws it has to say',
+  encode: { args: () => [gCounter, [7, 3]], anyKey },
+  decode: { args: () => [gCounter, crdt.encode(gCounter, [7, 3])], anyKey },
+  gSet: none,
+  twoPhaseSet: none,
+  orSet: none,
+  lwwElementSet: none,
+  lwwMap: none,
+  lwwRegister: none,
+  mvRegister: none,
+  orderedList: none,
+  orMap: { args: () => [orSet()], anyKey },
+  anchorAt: { args: () => [written(), 2, 'left'] },
+  positionOf: {
+    args: () => [written(), { side: 'left', character: { replica: 7, sequence: 1 } }],
+    anyKey: ['1', '1.character'],
+  },
+  Text: {
+    args: () => [{ replica: 7, maxPendingBytes: 1000, forgetting: crdt.forgetting }],
+    anyKey: ['0.forgetting'],
+    methods: {
+      insert: { args: () => [0, 'word'] },
+      delete: { args: () => [0, 0] },
+      slice: { args: () => [0, 0] },
+      apply: { args: () => [written().updateSince()] },
+      known: none,
+      updateSince: { args: () => [new Map([[7, 3]]), 100] },
+      at: { args: () => [new Map()] },
+      forget: { args: () => [new Map([[8, new Map([[7, 0]])]])] },
+      charactersAt: { args: () => [0, 0] },
+      locate: { args: () => [{ replica: 7, sequence: 3 }, 1], anyKey: ['0'] },
+      onChange: { args: () => [() => {}] },
+      keep: { args: () => [{}, 0], anyKey: ['0'] },
+      save: none,
+    },
+  },
+  Undo: {
+    args: () => [undoing(), { maxGroups: 3 }],
+    methods: { insert: { args: () => [0, 'word'] }, delete: { args: () => [0, 1] }, undo: none },
+  },
+  Presence: {
+    args: () => [written(), { maxAgeMs: 9, maxReplicas: 3 }],
+    methods: {
+      announce: { args: () => ['Ada', { anchor: 1, head: 3 }, 5], anyKey: ['1'] },
+      leave: { args: () => [5] },
+      receive: {
+        args: () => [new Presence(new Text({ replica: 8 })).announce('Ben', undefined, 5), 5],
+        anyKey: ['0'],
+      },
+      others: { args: () => [5] },
+    },
+  },
+});
+
+sweepValidation(laws, {
+  crdtLaws: {
+    args: () => [
+      runner,
+      { name: 'sets', type: orSet<number>(), change: () => orSet<number>().initial(), runs: 1 },
+    ],
+    anyKey: ['0', '1.type', '1.type.mutators', '1.type.storeType'],
+  },
+});

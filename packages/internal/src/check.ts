@@ -1,0 +1,155 @@
+/**
+ * Validates arguments once, at a package's public API.
+ *
+ * Types do not protect plain JavaScript or options built by spreading, and a misspelled option that
+ * is ignored fails later and elsewhere. Invalid input therefore throws immediately, with a message
+ * that states the requirement.
+ *
+ * Cost: one lookup and one test per option. Hot paths use {@link unknownKey} and inline tests.
+ */
+
+/** A requirement on a value. */
+export interface Validator<T = unknown> {
+  /** Completes the message "x must be ...". */
+  readonly words: string;
+  readonly accepts: (value: unknown) => boolean;
+  /**
+   * The `typeof` of valid values. An invalid value of this type throws a `RangeError`; any other
+   * throws a `TypeError`.
+   */
+  readonly type?: string | undefined;
+  /** Never set. Carries the type of valid values for the compiler. */
+  readonly value?: T;
+}
+
+/** The validator of a required option. */
+export interface RequiredValidator<T = unknown> extends Validator<T> {
+  readonly needed: true;
+}
+
+/**
+ * A validator for each field of `Options`. The compiler reports a missing field, and a required
+ * field whose validator is not wrapped in {@link required}.
+ */
+export type Fields<Options> = {
+  readonly [Name in keyof Options]-?: object extends Pick<Options, Name>
+    ? Validator
+    : RequiredValidator;
+};
+
+export function required<T>(kind: Validator<T>): RequiredValidator<T> {
+  return { ...kind, needed: true };
+}
+
+/**
+ * Validates an options object: no unknown option, no invalid value, no missing required option. An
+ * `undefined` option counts as absent.
+ * @param who the public function or class, such as `openLsmStore`
+ * @returns a copy of the options; an empty object if there are none
+ * @throws {TypeError} for an unknown or missing option, or a wrong type
+ * @throws {RangeError} for a value of the right type that is out of range
+ */
+export function checkOptions<Options>(
+  who: string,
+  options: Options | undefined,
+  fields: Fields<Options>,
+): Options {
+  const given = (options === undefined ? {} : options) as Readonly<Record<string, unknown>>;
+  const known = fields as Readonly<Record<string, Validator & { readonly needed?: true }>>;
+  const names = Object.keys(known);
+  // A class instance with none of the options, such as a promise, is a caller's mistake.
+  if (
+    !given ||
+    typeof given !== 'object' ||
+    Array.isArray(given) ||
+    (classOf(given) !== 'Object' && !names.some((name) => name in given))
+  ) {
+    throw new TypeError(`${who} takes its options as an object, got ${show(given)}`);
+  }
+  for (const name in given) {
+    if (given[name] === undefined || names.includes(name)) continue;
+    throw new TypeError(`${who} has no option '${name}'; its options are ${names.join(', ')}`);
+  }
+  // Read each option once, because a getter could return another value the second time.
+  const taken: Record<string, unknown> = {};
+  for (const name of names) {
+    const kind = known[name]!;
+    const value = given[name];
+    if (value !== undefined || kind.needed) {
+      taken[name] = argument(`${who}: ${name}`, value, kind);
+    }
+  }
+  return taken as Options;
+}
+
+/**
+ * Validates one argument and returns it.
+ * @param what the subject of the error message, as in `hash: the key`
+ * @throws {TypeError} for a wrong type, {RangeError} for a value out of range
+ */
+export function argument<T>(what: string, value: unknown, kind: Validator<T>): T {
+  if (kind.accepts(value)) return value as T;
+  const { words } = kind;
+  const ErrorType = kind.type === typeof value ? RangeError : TypeError;
+  // A string passed instead of bytes may be a key or password, and errors end up in logs.
+  const isSecret = typeof value === 'string' && /Array|secret/.test(words);
+  throw new ErrorType(`${what} must be ${words}, got ${isSecret ? 'a string' : show(value)}`);
+}
+
+/** Returns the first key of `given` that is not in `known`. Cheap enough for hot paths. */
+export function unknownKey(
+  given: object,
+  known: Readonly<Record<string, true>>,
+): string | undefined {
+  for (const key in given) if (known[key] !== true) return key;
+  return undefined;
+}
+
+/**
+ * Describes an invalid value for an error message, briefly and without calling its `toString`.
+ *
+ * A promise is marked as handled: the caller gets an error instead of it, and its unhandled
+ * rejection would terminate the process.
+ */
+export function show(value: unknown): string {
+  if (typeof value === 'string') {
+    return value.length > 40 ? 'a string' : JSON.stringify(value);
+  }
+  if (typeof value === 'bigint') return `${value}n`;
+  if (Object(value) !== value) return String(value);
+  if (value instanceof Promise) {
+    value.catch(() => {});
+    return 'a promise: await it';
+  }
+  return `an instance of ${classOf(value as object)}`;
+}
+
+/** The name of the class of `value`: `Object` for a plain object. */
+function classOf(value: object): string {
+  return value.constructor?.name ?? 'Object';
+}
+
+/**
+ * Translates deprecated option names to current ones. Call it before {@link checkOptions}.
+ * @param renamed the current name for each deprecated name
+ * @throws {TypeError} if an option is given under both names
+ */
+export function renameOptions<Options>(
+  who: string,
+  options: Options,
+  renamed: Readonly<Record<string, string>>,
+): Options {
+  let result = options as Record<string, unknown> | undefined;
+  for (const [old, current] of Object.entries(renamed)) {
+    if (result?.[old] === undefined) continue;
+    if (result[current] !== undefined) {
+      throw new TypeError(`${who}: ${old} is a deprecated name of ${current}; pass only one`);
+    }
+    const copy = Object.assign(Object.create(Object.getPrototypeOf(result)), result);
+    result = Object.defineProperties(copy, {
+      [old]: { value: undefined, enumerable: false },
+      [current]: { value: result[old], enumerable: true },
+    });
+  }
+  return result as Options;
+}

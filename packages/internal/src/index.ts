@@ -1,0 +1,59 @@
+export {
+  assertArgument,
+  assertSameCopy,
+  checkFunctions,
+  checkList,
+  checkNames,
+  got,
+} from './assert.ts';
+export { ByteReader, ByteWriter, grow, varintBytes, writeVarint } from './bytes.ts';
+export {
+  argument,
+  checkOptions,
+  type Fields,
+  type RequiredValidator,
+  renameOptions,
+  required,
+  show,
+  unknownKey,
+  type Validator,
+} from './check.ts';
+export { CodedError } from './coded-error.ts';
+export { checkConditions } from './conditions.ts';
+export { crc32 } from './crc32.ts';
+export { DeadlineTimer } from './deadline-timer.ts';
+export {
+  checkJson,
+  deepCopy,
+  deepFreeze,
+  freshFrozenCopy,
+  frozenCopy,
+  isPlainObject,
+  isStrictJson,
+  jsonEqual,
+  jsonText,
+  lenientJsonText,
+} from './json.ts';
+export { eitherSignal, offAbort, onAbort, orAborted } from './on-abort.ts';
+export { checkOperation, rejectPromise, requireSync } from './promises.ts';
+export { type Coverage, type RuleTest, registerRules, unsupported } from './rule-tests.ts';
+export { invokeSafely } from './safe-callback.ts';
+export {
+  arrayOf,
+  bytes,
+  callable,
+  flag,
+  integer,
+  name,
+  number,
+  object,
+  oneOf,
+  positive,
+  recordOf,
+  signal,
+  syncFunction,
+  text,
+  validator,
+  word,
+} from './validators.ts';
+export { copyWireData, measureWireData, WireDataError } from './wire-data.ts';

@@ -1,0 +1,142 @@
+/** Validators for common argument types. They are marked pure, so bundlers drop the unused ones. */
+import type { Validator } from './check.ts';
+
+export function validator<T>(
+  words: string,
+  accepts: (value: unknown) => boolean,
+  type?: string,
+): Validator<T> {
+  return { words, accepts, type };
+}
+
+export const text: Validator<string> = /* @__PURE__ */ validator(
+  'a string',
+  (value) => typeof value === 'string',
+  'string',
+);
+
+/** A non-empty string. */
+export const name: Validator<string> = /* @__PURE__ */ validator(
+  'a non-empty string',
+  (value) => typeof value === 'string' && value !== '',
+  'string',
+);
+
+/** A string that is stored as an identifier, and so must survive UTF-8 encoding unchanged. */
+export function word(maxBytes: number): Validator<string> {
+  return validator(
+    `a well-formed string of 1 to ${maxBytes} bytes without a NUL character`,
+    (value) =>
+      typeof value === 'string' &&
+      value !== '' &&
+      fits(value, maxBytes) &&
+      !value.includes('\0') &&
+      value.isWellFormed(),
+    'string',
+  );
+}
+
+function fits(value: string, maxBytes: number): boolean {
+  // A UTF-16 code unit takes at most 3 bytes in UTF-8.
+  if (value.length * 3 <= maxBytes) return true;
+  return value.length <= maxBytes && new TextEncoder().encode(value).length <= maxBytes;
+}
+
+export const flag: Validator<boolean> = /* @__PURE__ */ validator(
+  'true or false',
+  (value) => typeof value === 'boolean',
+);
+
+export const bytes: Validator<Uint8Array> = /* @__PURE__ */ validator(
+  'a Uint8Array',
+  (value) => value instanceof Uint8Array,
+);
+
+export const callable: Validator<(...args: never[]) => unknown> = /* @__PURE__ */ validator(
+  'a function',
+  (value) => typeof value === 'function',
+);
+
+/**
+ * A callback whose result is needed synchronously. Async functions are rejected up front, because
+ * their promise would be read as true or as NaN.
+ */
+export const syncFunction: Validator<(...args: never[]) => unknown> = /* @__PURE__ */ validator(
+  'a synchronous function',
+  (value) =>
+    typeof value === 'function' && Object.prototype.toString.call(value) === '[object Function]',
+);
+
+/** Checked structurally, so that signals of other realms and of polyfills are accepted. */
+export const signal: Validator<AbortSignal> = /* @__PURE__ */ validator(
+  'an AbortSignal',
+  (value) => {
+    const like = value as Partial<AbortSignal> | null;
+    return typeof like?.aborted === 'boolean' && typeof like.addEventListener === 'function';
+  },
+);
+
+/** A finite number greater than 0. */
+export const positive: Validator<number> = /* @__PURE__ */ validator(
+  'a finite number greater than 0',
+  (value) => typeof value === 'number' && value > 0 && value < Number.POSITIVE_INFINITY,
+  'number',
+);
+
+/** A finite number from `least` to `most`. */
+export function number(least: number, most: number = Number.MAX_VALUE): Validator<number> {
+  const words = most === Number.MAX_VALUE ? `a finite number of at least ${least}` : undefined;
+  return validator(
+    words ?? `a number from ${least} to ${most}`,
+    (value) => typeof value === 'number' && value >= least && value <= most,
+    'number',
+  );
+}
+
+/** A safe integer from `least` to `most`. */
+export function integer(least: number, most: number = Number.MAX_SAFE_INTEGER): Validator<number> {
+  const words =
+    most === Number.MAX_SAFE_INTEGER
+      ? `an integer of at least ${least}`
+      : `an integer from ${least} to ${most}`;
+  return validator(
+    words,
+    (value) =>
+      Number.isSafeInteger(value) && (value as number) >= least && (value as number) <= most,
+    'number',
+  );
+}
+
+/** One of a few values, as in `oneOf('full', 'none')`. */
+export function oneOf<T extends string | number | boolean>(...values: readonly T[]): Validator<T> {
+  const words = values.map((value) => JSON.stringify(value)).join(' or ');
+  return validator(words, (value) => values.includes(value as T), typeof values[0]);
+}
+
+/**
+ * An object with these methods, as in `object<Clock>('a Clock', 'now', 'monotonic')`. The check is
+ * structural, so third-party implementations of a port are accepted.
+ */
+export function object<T>(words: string, ...methods: readonly (keyof T & string)[]): Validator<T> {
+  const list = methods.length > 0 ? ` with ${methods.map((each) => `${each}()`).join(', ')}` : '';
+  return validator(`${words}${list}`, (value) => {
+    if (value === null || (typeof value !== 'object' && typeof value !== 'function')) return false;
+    return methods.every((each) => typeof (value as Record<string, unknown>)[each] === 'function');
+  });
+}
+
+export function arrayOf<T>(items: Validator<T>): Validator<readonly T[]> {
+  return validator(
+    `an array, each item ${items.words}`,
+    (value) => Array.isArray(value) && value.every((item) => items.accepts(item)),
+  );
+}
+
+/** A plain object whose values all pass one validator. */
+export function recordOf<T>(values: Validator<T>): Validator<Readonly<Record<string, T>>> {
+  return validator(`a plain object, each value ${values.words}`, (value) => {
+    // A Map would otherwise pass as an empty object.
+    const isPlain = Object.prototype.toString.call(value) === '[object Object]';
+    return isPlain && Object.values(value as object).every((item) => values.accepts(item));
+  });
+}

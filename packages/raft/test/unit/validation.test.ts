@@ -1,0 +1,137 @@
+import { sweepValidation } from '@ds/internal/sweep';
+import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
+import { MemoryNetwork } from '@ds/transport/memory';
+import { afterAll } from 'vitest';
+import * as coordination from '../../src/coordination.ts';
+import * as raft from '../../src/index.ts';
+import { initialConfiguration } from '../../src/members/configuration.ts';
+import * as memory from '../../src/memory.ts';
+
+const ONE = Uint8Array.of(1);
+const quick = { electionTimeoutMs: 20, heartbeatIntervalMs: 5 };
+const soon = (ms = 3_000): { signal: AbortSignal } => ({ signal: AbortSignal.timeout(ms) });
+
+const apply = (_: unknown, command: Uint8Array): Uint8Array => command;
+/** One group for all spoiled calls: after each of them it has to go on. */
+const cluster = await memory.openMemoryCluster({ apply, members: ['a'] });
+const leader = await cluster.leader();
+const goesOn = async (): Promise<void> => {
+  await leader.propose(ONE, { signal: AbortSignal.timeout(2_000) });
+};
+const network = new MemoryNetwork();
+raft.serveClients({ node: leader, transport: network.join('server'), query: (query) => query });
+afterAll(() => cluster.close());
+
+let joined = 0;
+const transport = () => {
+  joined += 1;
+  return network.join(`node${joined}`);
+};
+
+sweepValidation(raft, {
+  RaftError: 'made by this package alone',
+  openRaftNode: {
+    args: async () => {
+      const door = new MemoryNetwork().join('a');
+      const machine = await raft.openStoreMachine({ store: new MemoryStore(), apply: () => ONE });
+      const log = new memory.MemoryRaftLog();
+      const who = { self: door.self, members: [door.self], clusterId: 'borders' };
+      return [{ ...who, ...quick, transport: door, log, machine, leaseReads: true }];
+    },
+    call: async (options: raft.RaftNodeOptions) => {
+      const node = await raft.openRaftNode(options);
+      // A spoiled one may never lead.
+      await node.readIndex(soon(100)).catch(() => {});
+      return node;
+    },
+    close: (node: raft.RaftNode) => node.close(),
+    methods: {
+      registerSession: { args: () => [soon()] },
+      readIndex: { args: () => [{ maxStalenessMs: 5, ...soon() }] },
+      propose: { args: () => [ONE, soon()] },
+      transferLeadership: { args: () => ['a', soon()] },
+      changeMembers: { args: () => [[{ type: 'learner', id: 'z' }], soon()] },
+      onChange: { args: () => [() => {}] },
+      close: { args: () => [{ transfer: false }] },
+    },
+  },
+  ClientSession: { args: () => [7] },
+  continueAlone: {
+    args: async () => {
+      const log = new memory.MemoryRaftLog();
+      const configuration = initialConfiguration(['a', 'b']);
+      log.write({ reset: { index: 0, term: 0, configuration }, entries: [] });
+      return [{ log, self: 'a', random: () => 0.5 }];
+    },
+  },
+  openRaftLog: {
+    args: () => [
+      { fileSystem: new MemoryFileSystem(), directory: 'log', self: 'a', clusterId: 'c' },
+    ],
+    close: (log: raft.RaftLog) => log.close(),
+  },
+  openStoreMachine: {
+    args: () => [{ store: new MemoryStore(), apply: () => ONE, maxSessions: 5, maxKeyBytes: 9 }],
+    methods: {
+      get: { args: () => [ONE] },
+      range: { args: () => [{ gte: ONE, limit: 1 }] },
+    },
+  },
+  RaftClient: {
+    args: () => [{ servers: ['server'], transport: transport(), timeoutMs: 900 }],
+    close: (client: raft.RaftClient) => client.close(),
+    methods: {
+      propose: { args: () => [ONE, soon()], intact: goesOn },
+      query: { args: () => [ONE, { maxStalenessMs: 5, ...soon() }] },
+    },
+  },
+  serveClients: {
+    args: () => [{ node: leader, transport: transport(), query: () => ONE, maxServing: 2 }],
+    close: (stop: () => void) => stop(),
+  },
+});
+
+sweepValidation(memory, {
+  MemoryRaftLog: 'has no arguments; its methods are for a node alone',
+  openMemoryCluster: {
+    args: () => [{ apply: () => ONE, members: ['a'], node: quick }],
+    close: (opened: memory.MemoryCluster) => opened.close(),
+    methods: {
+      join: { args: () => ['d'] },
+      leader: { args: () => [soon()] },
+    },
+  },
+});
+
+sweepValidation(coordination, {
+  LeaseClock: 'deprecated: accepts what it always did; see deprecated.test.ts',
+  openCoordinationMachine: {
+    args: () => [{ store: new MemoryStore(), maxLeases: 5 }],
+    methods: {
+      lookup: { args: () => ['key'] },
+      entries: {
+        args: () => ['k', { after: 'key', limit: 5, views: false }],
+      },
+      watch: { args: () => [() => {}, 'k'] },
+    },
+  },
+  encodeCommand: {
+    args: () => {
+      const condition = { ifVersion: 0, onlyIf: { key: 'lock', version: 1 } };
+      return [{ kind: 'put', key: 'key', value: 'value', lease: 1, ...condition }];
+    },
+  },
+  decodeCommand: { args: () => [new Uint8Array(9)] },
+  decodeAnswer: { args: () => [new Uint8Array(9)] },
+  openLease: {
+    args: () => [{ execute: async () => Uint8Array.of(0, 1), ttlMs: 1_000 }, soon()],
+    close: (lease: coordination.Lease) => lease.release(),
+  },
+  acquireLock: {
+    args: () => [
+      { key: 'lock', owner: 'me', execute: async () => Uint8Array.of(0, 1), ttlMs: 1_000 },
+      soon(),
+    ],
+    close: (lock: coordination.HeldLock) => lock.release(),
+  },
+});

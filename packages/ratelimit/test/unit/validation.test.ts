@@ -1,0 +1,88 @@
+import { sweepValidation } from '@ds/internal/sweep';
+import { MemoryStore } from '@ds/storage/memory';
+import { MemoryNetwork } from '@ds/transport/memory';
+import * as distributed from '../../src/distributed.ts';
+import * as ratelimit from '../../src/index.ts';
+import * as redis from '../../src/redis.ts';
+
+const key = { args: () => ['a', 1] };
+const none = { args: () => [] };
+const checks = {
+  args: () => [
+    [{ limiter: new ratelimit.RateLimiter({ limit: 5, per: 'minute' }), key: 'a', cost: 1 }],
+  ],
+};
+
+sweepValidation(ratelimit, {
+  RateLimiter: {
+    args: () => [{ limit: 5, per: 'minute', burst: 7, algorithm: 'gcra', maxKeys: 10 }],
+    methods: {
+      decide: key,
+      peek: key,
+      refund: key,
+      penalize: key,
+      block: { args: () => ['a', 50] },
+      reset: { args: () => ['a'] },
+      status: none,
+    },
+  },
+  Quota: {
+    args: () => [{ limit: 5, per: 'day', store: new MemoryStore(), name: 'q', saveEveryMs: 10 }],
+    methods: { decide: key, peek: key, refund: key, status: none, flush: none, close: none },
+  },
+  RateLimitError: 'thrown here, and made nowhere else',
+  ConcurrencyLimiter: {
+    args: () => [
+      { limit: 'adaptive', maxWaiting: 3, patienceMs: 10, targetMs: 1, adaptive: { min: 1 } },
+    ],
+    methods: { run: { args: () => [() => 1, { priority: 'low' }] }, status: none },
+  },
+  Shaper: {
+    args: () => [{ limit: 5, per: 'second', maxWaiting: 3 }],
+    methods: { turn: { args: () => [{ signal: new AbortController().signal }] } },
+  },
+  decideAll: checks,
+  decideAllAsync: checks,
+});
+
+sweepValidation(distributed, {
+  RateLimitError: 'thrown here, and made nowhere else',
+  DistributedLimiter: {
+    args: () => [
+      {
+        limit: 5,
+        per: 'minute',
+        transport: new MemoryNetwork().join('a'),
+        ownerOf: () => ({ node: 'a', epoch: 1 }),
+        leaseMs: 20,
+        // No busy machine is that slow.
+        timeoutMs: 10_000,
+        newOwner: 'full',
+        whenAway: 'allow',
+      },
+    ],
+    close: (limiter: distributed.DistributedLimiter) => limiter.close(),
+    methods: { decide: key, refund: key, penalize: key, status: none, close: none },
+  },
+});
+
+const client = {
+  evalsha: () => Promise.resolve([0]),
+  eval: () => Promise.resolve([0]),
+};
+
+sweepValidation(redis, {
+  RateLimitError: 'thrown here, and made nowhere else',
+  RedisLimiter: {
+    args: () => [{ limit: 5, per: 'minute', client, timeoutMs: 50, retryMs: 50, name: 'r' }],
+    anyKey: ['0.client'],
+    methods: {
+      decide: key,
+      peek: key,
+      refund: key,
+      penalize: key,
+      reset: { args: () => ['a'] },
+      status: none,
+    },
+  },
+});

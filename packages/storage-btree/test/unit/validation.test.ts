@@ -1,0 +1,36 @@
+import { sweepValidation } from '@ds/internal/sweep';
+import { MemoryFileSystem } from '@ds/storage/memory';
+import * as btree from '../../src/index.ts';
+
+const key = new Uint8Array([1]);
+const batch = [
+  { type: 'put', key, value: key },
+  { type: 'delete', key },
+  { type: 'deleteRange', gte: key, lt: new Uint8Array([2]) },
+];
+const bounds = { gte: key, lt: new Uint8Array([9]), reverse: true, limit: 2 };
+const options = (): object => ({
+  ...{ directory: 'd', fileSystem: new MemoryFileSystem(), pageBytes: 1_024 },
+  ...{ maxValueBytes: 1_000, cacheBytes: 65_536, bufferBytes: 4_096 },
+});
+
+sweepValidation(btree, {
+  openBtreeStore: {
+    args: () => [options()],
+    close: (store: btree.BtreeStore) => store.close(),
+    methods: {
+      write: { args: () => [batch, { durable: true }] },
+      get: { args: () => [key] },
+      getMany: { args: () => [[key]] },
+      range: { args: () => [bounds], close: (range: Iterable<unknown>) => [...range] },
+      snapshot: { args: () => [] },
+      checkpoint: { args: () => [] },
+      verify: { args: () => [] },
+      status: { args: () => [] },
+    },
+  },
+  openBtreeForest: {
+    args: () => [options()],
+    close: (forest: btree.BtreeForest) => forest.close(),
+  },
+});

@@ -1,0 +1,35 @@
+import { sweepValidation } from '@ds/internal/sweep';
+import { MemoryFileSystem } from '@ds/storage/memory';
+import * as lsm from '../../src/index.ts';
+
+const key = new Uint8Array([1]);
+const batch = [
+  { type: 'put', key, value: key },
+  { type: 'delete', key },
+  { type: 'deleteRange', gte: key, lt: new Uint8Array([2]) },
+];
+const bounds = { gte: key, lt: new Uint8Array([9]), reverse: true, limit: 2 };
+
+sweepValidation(lsm, {
+  openLsmStore: {
+    args: () => [
+      {
+        ...{ directory: 'd', fileSystem: new MemoryFileSystem(), maxKeyBytes: 100 },
+        ...{ maxValueBytes: 1_000, memtableBytes: 4_096, levelZeroTrigger: 2 },
+      },
+    ],
+    close: (store: lsm.LsmStore) => store.close(),
+    methods: {
+      write: { args: () => [batch, { durable: true }] },
+      get: { args: () => [key] },
+      has: { args: () => [key] },
+      getMany: { args: () => [[key]] },
+      range: { args: () => [bounds], close: (range: Iterable<unknown>) => [...range] },
+      snapshot: { args: () => [] },
+      sync: { args: () => [] },
+      status: { args: () => [] },
+    },
+  },
+  answerJob: 'the far side of a Compactor, which is handed what the store has made',
+  inspect: 'reads whatever files there are and describes what is wrong with them',
+});

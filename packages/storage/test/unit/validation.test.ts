@@ -1,0 +1,152 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { systemClock } from '@ds/clock';
+import { sweepValidation } from '@ds/internal/sweep';
+import { afterAll } from 'vitest';
+import * as conformance from '../../src/conformance.ts';
+import * as storage from '../../src/index.ts';
+import * as memory from '../../src/memory.ts';
+import * as node from '../../src/node.ts';
+
+const { DEFAULT_LIMITS } = storage;
+const { MemoryFileSystem, MemoryStore } = memory;
+
+const folder = mkdtempSync(join(tmpdir(), 'ds-storage-borders-'));
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+const none = { args: () => [] };
+const key = new Uint8Array([1]);
+const bounds = { gte: key, lt: new Uint8Array([9]), reverse: true, limit: 2 };
+const batch = [
+  { type: 'put', key, value: key },
+  { type: 'delete', key },
+  { type: 'deleteRange', gte: key, lt: new Uint8Array([2]) },
+];
+const read = { args: () => [bounds], close: (range: Iterable<unknown>) => [...range] };
+/** Not a plain object: what a file system is made of is its own affair. */
+const disk = (): memory.MemoryFileSystem => {
+  const files = new MemoryFileSystem();
+  files.open('/a', { mode: 'create' }).write(0, key);
+  return files;
+};
+
+/** Every method of a file system, tried each time on a new one with a file `a` in it. */
+function filesOf(make: () => { fileSystem: storage.FileSystem; root: string }) {
+  type Call<On> = (on: On, ...args: never[]) => unknown;
+  const on =
+    (call: Call<storage.FileSystem>) =>
+    (...args: unknown[]): unknown => {
+      const { fileSystem, root } = make();
+      fileSystem.open(`${root}/a`, { mode: 'write' }).close();
+      // Whatever a path is, it stays below the root.
+      const below = args.map((each) => (typeof each === 'string' ? `${root}/${each}` : each));
+      return call(fileSystem, ...(below as never[]));
+    };
+  const onFile = (call: Call<storage.File>) =>
+    on((fileSystem, path: string, ...args) =>
+      call(fileSystem.open(path, { mode: 'write' }), ...args),
+    );
+  return {
+    resolve: on((each, path) => each.resolve(path)),
+    open: on((each, path, options) => each.open(path, options).close()),
+    rename: on((each, from, to) => each.rename(from, to)),
+    link: on((each, from, to) => each.link(from, to)),
+    remove: on((each, path) => each.remove(path)),
+    list: on((each, path) => each.list(path)),
+    mkdir: on((each, path) => each.mkdir(path)),
+    lock: on((each, path) => each.lock(path).release()),
+    syncDirectory: on((each, path) => each.syncDirectory(path)),
+    read: onFile((file, position, target) => file.read(position, target)),
+    write: onFile((file, position, data) => file.write(position, data)),
+    truncate: onFile((file, size) => file.truncate(size)),
+    preallocate: onFile((file, size) => file.preallocate(size)),
+  };
+}
+
+const path = { args: () => ['a'] };
+const paths = { args: () => ['a', 'b'] };
+const directory = { args: () => ['.'] };
+const transfer = { args: () => ['a', 0, new Uint8Array(4)] };
+const size = { args: () => ['a', 4] };
+const fileBorders = {
+  ...{ resolve: path, remove: path, mkdir: directory, list: directory, syncDirectory: directory },
+  ...{ rename: paths, link: paths, lock: { args: () => ['LOCK'] } },
+  ...{ read: transfer, write: transfer, truncate: size, preallocate: size },
+  open: { args: () => ['b', { mode: 'write' }] },
+};
+
+sweepValidation(
+  filesOf(() => ({ fileSystem: new MemoryFileSystem(), root: '' })),
+  fileBorders,
+);
+sweepValidation(
+  filesOf(() => ({ fileSystem: node.nodeFileSystem(), root: mkdtempSync(join(folder, 'x')) })),
+  fileBorders,
+);
+
+const FOR_ENGINES = 'for engines, which hand over what they have checked';
+const INNERMOST = 'the innermost loop of engines, where a check would cost as much as the work';
+/** The limits are an engine's own. */
+const limited =
+  (check: (given: never, limits: storage.Limits) => void) =>
+  (given: never): void =>
+    check(given, DEFAULT_LIMITS);
+
+sweepValidation(storage, {
+  StorageError: 'says what whoever throws it has to say',
+  clearAway: FOR_ENGINES,
+  inTakenRoom: FOR_ENGINES,
+  isShortage: { args: () => [new Error('any')] },
+  unlessShortage: FOR_ENGINES,
+  compareBytes: INNERMOST,
+  crc32: INNERMOST,
+  checkBatch: { args: () => [batch], call: limited(storage.checkBatch) },
+  checkBounds: { args: () => [bounds] },
+  checkKey: { args: () => [key], call: limited(storage.checkKey) },
+  checkKeys: { args: () => [[key]], call: limited(storage.checkKeys) },
+  checkValue: { args: () => [key], call: limited(storage.checkValue) },
+  isDurable: { args: () => [{ durable: true }] },
+  halfOpen: FOR_ENGINES,
+  prefixBounds: { args: () => [key] },
+  withinBounds: FOR_ENGINES,
+  checkLimits: FOR_ENGINES,
+  openDirectory: { args: () => [disk(), '/b/c'] },
+});
+
+sweepValidation(memory, {
+  MemoryFileSystem: { args: () => [{ maxBytes: 1_000 }] },
+  MemoryStore: {
+    args: () => [
+      {
+        ...{ maxKeyBytes: 10, maxValueBytes: 10, maxBytes: 100 },
+        clock: Object.create(systemClock),
+      },
+    ],
+    close: (store: memory.MemoryStore) => store.close(),
+    methods: {
+      get: { args: () => [key] },
+      range: read,
+      write: { args: () => [batch, { durable: true }] },
+      snapshot: none,
+      status: none,
+      sync: none,
+    },
+  },
+});
+
+sweepValidation(
+  { snapshot: () => new MemoryStore().snapshot() },
+  { snapshot: { args: () => [], methods: { get: { args: () => [key] }, range: read } } },
+);
+
+sweepValidation(node, {
+  nodeFileSystem: none,
+  runInspect: 'the whole of a program: it reads the command line, prints and sets the exit code',
+});
+
+const quiet = { toBe: () => {}, toEqual: () => {} };
+const runner = { describe: () => {}, it: () => {}, expect: () => quiet };
+const suite = { args: () => [{ ...runner, create: () => ({}) }], anyKey: ['0'] };
+
+sweepValidation(conformance, { fileSystemConformance: suite, keyValueStoreConformance: suite });

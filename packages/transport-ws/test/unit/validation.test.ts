@@ -1,0 +1,102 @@
+import { createServer } from 'node:http';
+import { systemClock } from '@ds/clock';
+import { sweepValidation } from '@ds/internal/sweep';
+import { WebSocket } from 'ws';
+import * as browser from '../../src/browser.ts';
+import * as node from '../../src/index.ts';
+
+type Closing = { close(): Promise<void> };
+
+const asIs = (plain: unknown): unknown => plain;
+const close = (opened: Closing): Promise<void> => opened.close();
+const server = createServer();
+const listener = { args: () => [() => {}] };
+const channel = { args: () => [`channel ${Math.random()}`, asIs] };
+
+const common = () => ({
+  // Not a plain object: what a clock is made of is its own affair.
+  clock: Object.create(systemClock) as typeof systemClock,
+  heartbeatMs: 100,
+  deadAfterMs: 300,
+  handshakeTimeoutMs: 300,
+  maxMessageBytes: 1_000,
+  maxFrameBytes: 200_000,
+  maxQueuedBytes: 2_000,
+  onHandlerError: () => {},
+  onProblem: () => {},
+});
+
+const client = () => ({
+  ...common(),
+  self: 'alice/1',
+  nodes: { door: 'ws://127.0.0.1:1' },
+  token: 'secret',
+  random: () => 0.5,
+  backoff: { initialMs: 10, maxMs: 50 },
+});
+
+const methods = { channel, onPeer: listener };
+const problemWith = { args: () => ['door'] };
+
+sweepValidation(node, {
+  openWebSocketTransport: {
+    args: () => [
+      {
+        ...common(),
+        self: 'a',
+        listen: { host: '127.0.0.1', port: 0 },
+        peers: { b: 'ws://127.0.0.1:1' },
+        key: new Uint8Array(16),
+        accept: () => true,
+        ca: 'a certificate',
+        random: () => 0.5,
+        maxConnections: 10,
+        maxHandshakes: 10,
+        backoff: { initialMs: 10, maxMs: 50 },
+        signal: new AbortController().signal,
+      },
+    ],
+    anyKey: ['0.peers'],
+    close,
+    methods: {
+      ...methods,
+      problemWith,
+      setPeer: { args: () => ['b', 'ws://127.0.0.1:1'] },
+      removePeer: { args: () => ['b'] },
+    },
+  },
+  openClientDoor: {
+    args: () => [
+      {
+        ...common(),
+        self: 'door',
+        listen: { server, path: '/door' },
+        authenticate: () => ({ id: 'alice' }),
+        origins: ['https://notes.example'],
+        maxClients: 10,
+        maxPerIdentity: 10,
+        maxHandshakes: 10,
+        signal: new AbortController().signal,
+      },
+    ],
+    close,
+    methods: { ...methods, identityOf: { args: () => ['alice'] } },
+  },
+  openClientTransport: {
+    args: () => [{ ...client(), ca: 'a certificate' }],
+    anyKey: ['0.nodes'],
+    close,
+    methods: { ...methods, problemWith },
+  },
+  WebSocketTransportError: 'thrown by the package, not made by its users',
+});
+
+sweepValidation(browser, {
+  openBrowserTransport: {
+    args: () => [{ ...client(), WebSocket }],
+    anyKey: ['0.nodes'],
+    close,
+    methods: { ...methods, problemWith },
+  },
+  WebSocketTransportError: 'thrown by the package, not made by its users',
+});

@@ -1,0 +1,94 @@
+import { systemClock } from '@ds/clock';
+import { sweepValidation } from '@ds/internal/sweep';
+import * as transport from '../../src/index.ts';
+import * as memory from '../../src/memory.ts';
+
+const { MemoryNetwork } = memory;
+// Ports are somebody's own objects, with more in them than is asked for.
+const clock = ['0.clock'];
+const asIs = (plain: unknown): unknown => plain;
+const listener = { args: () => [() => {}] };
+
+const questions = () =>
+  new transport.Requests({
+    transport: new MemoryNetwork().join('a'),
+    clock: systemClock,
+    name: 'questions',
+    decodeRequest: asIs,
+    decodeResponse: asIs,
+  });
+
+const channel = {
+  send: { args: () => ['b', { text: 'hello', list: [1, 2] }], anyKey: ['1'] },
+  onMessage: listener,
+  onDrain: listener,
+  close: { args: () => [] },
+  isClosed: { args: () => [] },
+};
+
+sweepValidation(transport, {
+  ChannelTable: {
+    args: () => [{ maxMessageBytes: 1_000, submit: () => 'queued', onHandlerError: () => {} }],
+    methods: { open: { args: () => ['chat', asIs] }, onPeer: listener },
+  },
+  Listeners: { args: () => [() => {}], methods: { add: listener } },
+  Requests: {
+    args: () => [
+      {
+        transport: new MemoryNetwork().join('a'),
+        clock: systemClock,
+        name: 'questions',
+        decodeRequest: asIs,
+        decodeResponse: asIs,
+        random: () => 0.5,
+        maxPending: 10,
+        maxServing: 10,
+        maxHeldBytes: 1_000,
+      },
+    ],
+    anyKey: clock,
+    call: (options: never) => {
+      const requests = new transport.Requests<unknown, unknown>(options);
+      const stop = requests.serve((_, question) => question);
+      return Object.assign(requests, { stop });
+    },
+    close: (requests: { close(): void }) => requests.close(),
+    methods: {
+      request: { args: () => ['a', 'why', { timeoutMs: 20, wait: true }] },
+    },
+  },
+  TransportError: 'thrown by the package, not made by its users',
+  checkNodeId: { args: () => ['a'] },
+  copyPlain: { args: () => [{ any: 'data' }], anyKey: ['0'] },
+  measurePlain: { args: () => [{ any: 'data' }], anyKey: ['0'] },
+});
+
+sweepValidation(memory, {
+  MemoryNetwork: {
+    args: () => [
+      {
+        clock: systemClock,
+        latencyMs: 1,
+        maxMessageBytes: 1_000,
+        maxQueuedBytes: 2_000,
+        onHandlerError: () => {},
+      },
+    ],
+    anyKey: clock,
+    methods: {
+      join: { args: () => [`node ${Math.random()}`] },
+      cut: { args: () => ['a', 'b'] },
+      heal: { args: () => ['a', 'b'] },
+    },
+  },
+});
+
+sweepValidation(
+  { serve: (handler: never) => questions().serve(handler) },
+  { serve: { args: () => [() => 'because'] } },
+);
+
+sweepValidation(
+  { channel: () => new MemoryNetwork().join('a').channel('chat', asIs) },
+  { channel: { args: () => [], methods: channel } },
+);
