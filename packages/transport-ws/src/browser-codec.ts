@@ -5,7 +5,7 @@
  * from text, which a page's Content-Security-Policy rightly forbids.
  */
 import type { Codec, Packed } from './codec.ts';
-import { PlainWriter } from './plain-writer.ts';
+import { PlainWriter } from './msgpack-writer.ts';
 
 // `ignoreBOM`: a byte order mark is a character like any other, and is kept.
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });

@@ -13,6 +13,7 @@ import {
 import { Backoff, type BackoffOptions } from '@ds/resilience';
 import { checkNodeId, type HandlerErrorListener, type NodeId } from '@ds/transport';
 import { ownWebSocket } from './browser-socket.ts';
+import type { ProblemListener } from './connection-errors.ts';
 import {
   addresses,
   COMMON_FIELDS,
@@ -20,7 +21,6 @@ import {
   checkPeer,
   type FrameLimits,
 } from './limits.ts';
-import type { ProblemListener } from './problem.ts';
 
 export interface BrowserTransportOptions {
   /**

@@ -11,8 +11,8 @@
  */
 import type { Clock, Timer } from '@ds/clock';
 import type { WebSocketConstructor, WebSocketLike } from './browser-options.ts';
+import { CLOSE_CODES, type RefusalReason } from './close-reason.ts';
 import type { FrameSocket, SocketEvents } from './frame-socket.ts';
-import { CLOSE_CODES, type RefusalReason } from './refusal.ts';
 
 const LOOK_EVERY_MS = 20;
 const CLOSE_TIMEOUT_MS = 1_000;

@@ -21,10 +21,10 @@ import {
 } from './browser-options.ts';
 import { onOnline, randomBytes, warn } from './browser-socket.ts';
 import { CLIENT_INSTANCE_BYTES } from './client-handshake.ts';
+import { RefusalCounts, type RefusalReason } from './close-reason.ts';
+import { ConnectionErrors, notConnected } from './connection-errors.ts';
 import { LoopbackTable } from './loopback-table.ts';
-import { NodeConnection, type NodeEvents, type NodeLink } from './node-connection.ts';
-import { notConnected, Problems } from './problem.ts';
-import { RefusalCounts, type RefusalReason } from './refusal.ts';
+import { NodeConnection, type NodeEvents, type NodeLink } from './outbound-client.ts';
 
 export interface BrowserTransportStatus extends TransportStatus {
   /** Connections ended here for what the node did, by reason. */
@@ -57,7 +57,7 @@ class Client implements BrowserTransport {
   readonly maxMessageBytes: number;
   readonly #table: LoopbackTable;
   readonly #refused = new RefusalCounts();
-  readonly #problems: Problems;
+  readonly #problems: ConnectionErrors;
   readonly #nodes = new Map<NodeId, NodeConnection>();
   readonly #forgetOnline: () => void;
   #incarnation = 0;
@@ -68,7 +68,7 @@ class Client implements BrowserTransport {
     this.self = self;
     this.maxMessageBytes = maxMessageBytes;
     const { onProblem = ({ message }) => warn(message), onHandlerError } = options;
-    this.#problems = new Problems(onProblem, onHandlerError);
+    this.#problems = new ConnectionErrors(onProblem, onHandlerError);
     this.#table = new LoopbackTable(
       options,
       (node) => this.#nodes.get(node),

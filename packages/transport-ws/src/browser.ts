@@ -8,7 +8,7 @@ export {
   type BrowserTransportStatus,
   openBrowserTransport,
 } from './browser-transport.ts';
+export type { RefusalReason } from './close-reason.ts';
+export type { ProblemListener } from './connection-errors.ts';
 export { WebSocketTransportError } from './errors.ts';
-export type { NodeLink } from './node-connection.ts';
-export type { ProblemListener } from './problem.ts';
-export type { RefusalReason } from './refusal.ts';
+export type { NodeLink } from './outbound-client.ts';

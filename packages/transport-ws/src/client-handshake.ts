@@ -27,7 +27,7 @@
  * Invariants: no token is sent before the CHALLENGE fits; no frame is longer than its kind allows.
  */
 import type { NodeId } from '@ds/transport';
-import { Refusal } from './refusal.ts';
+import { ProtocolError } from './close-reason.ts';
 
 export const CLIENT_PROTOCOL_VERSION = 1;
 export const CLIENT_INSTANCE_BYTES = 16;
@@ -58,7 +58,7 @@ export function writeHello(name: NodeId, instance: Uint8Array): Uint8Array {
   return frame(HELLO, instance, encoder.encode(name));
 }
 
-/** @throws {Refusal} */
+/** @throws {ProtocolError} */
 export function readHello(bytes: Uint8Array): ClientHello {
   const body = bodyOf(bytes, HELLO, CLIENT_INSTANCE_BYTES + MAX_NAME_BYTES);
   const instance = body.subarray(0, CLIENT_INSTANCE_BYTES);
@@ -74,11 +74,11 @@ export function writeChallenge(node: NodeId): Uint8Array {
 
 /**
  * Checks that it is `node` that answers.
- * @throws {Refusal}
+ * @throws {ProtocolError}
  */
 export function readChallenge(bytes: Uint8Array, node: NodeId): void {
   const answered = readText(bodyOf(bytes, CHALLENGE, MAX_NAME_BYTES));
-  if (answered !== node) throw new Refusal('wrong-node', `dialled ${node}, got ${answered}`);
+  if (answered !== node) throw new ProtocolError('wrong-node', `dialled ${node}, got ${answered}`);
 }
 
 /** @throws {RangeError} for a token that is too long. */
@@ -90,7 +90,7 @@ export function writeToken(token: string): Uint8Array {
   return frame(TOKEN, bytes);
 }
 
-/** @throws {Refusal} */
+/** @throws {ProtocolError} */
 export function readToken(bytes: Uint8Array): string {
   const body = bodyOf(bytes, TOKEN, MAX_TOKEN_BYTES);
   return body.length === 0 ? '' : readText(body);
@@ -100,7 +100,7 @@ export function writeWelcome(): Uint8Array {
   return frame(WELCOME);
 }
 
-/** @throws {Refusal} */
+/** @throws {ProtocolError} */
 export function readWelcome(bytes: Uint8Array): void {
   bodyOf(bytes, WELCOME, 0);
 }
@@ -120,17 +120,18 @@ function frame(kind: number, ...fields: readonly Uint8Array[]): Uint8Array {
 
 function bodyOf(bytes: Uint8Array, kind: number, maxBytes: number): Uint8Array {
   if (bytes.length < HEAD_BYTES || MAGIC.some((byte, at) => bytes[at] !== byte)) {
-    throw new Refusal('bad-hello', 'not a frame of this handshake');
+    throw new ProtocolError('bad-hello', 'not a frame of this handshake');
   }
   if (bytes[4] !== CLIENT_PROTOCOL_VERSION) {
-    throw new Refusal('wrong-version', `speaks version ${bytes[4]}`);
+    throw new ProtocolError('wrong-version', `speaks version ${bytes[4]}`);
   }
-  if (bytes[5] !== kind) throw new Refusal('bad-hello', 'a frame came out of turn');
-  if (bytes.length - HEAD_BYTES > maxBytes) throw new Refusal('bad-hello', 'a frame is too long');
+  if (bytes[5] !== kind) throw new ProtocolError('bad-hello', 'a frame came out of turn');
+  if (bytes.length - HEAD_BYTES > maxBytes)
+    throw new ProtocolError('bad-hello', 'a frame is too long');
   return bytes.subarray(HEAD_BYTES);
 }
 
-/** @throws {Refusal} unless it is text, and not empty. */
+/** @throws {ProtocolError} unless it is text, and not empty. */
 function readText(bytes: Uint8Array): string {
   try {
     const text = strict.decode(bytes);
@@ -138,5 +139,5 @@ function readText(bytes: Uint8Array): string {
   } catch {
     // Not UTF-8: as bad as nothing.
   }
-  throw new Refusal('bad-hello', 'a name or a token is malformed');
+  throw new ProtocolError('bad-hello', 'a name or a token is malformed');
 }

@@ -1,6 +1,6 @@
 import { CodedError } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
-import type { RefusalReason } from './refusal.ts';
+import type { RefusalReason } from './close-reason.ts';
 
 /** What can go wrong, by code; the README has a heading for each. */
 export type WebSocketTransportErrorCode =

@@ -7,10 +7,11 @@
  *
  * Invariant: what is handed on is plain data of at most `maxMessageBytes`.
  */
+
+import { ProtocolError } from './close-reason.ts';
 import type { Codec } from './codec.ts';
 import { MAX_NUMBERED_CHANNELS } from './frame-writer.ts';
-import { PlainReader } from './plain-reader.ts';
-import { Refusal } from './refusal.ts';
+import { PlainReader } from './msgpack-reader.ts';
 
 const MAX_NAME_BYTES = 64;
 
@@ -33,7 +34,7 @@ export class FrameReader {
     this.#deliver = deliver;
   }
 
-  /** @throws {Refusal} the reason to end the connection with the sender. */
+  /** @throws {ProtocolError} the reason to end the connection with the sender. */
   read(frame: Uint8Array): void {
     const plain = this.#plain;
     plain.load(frame);
@@ -43,7 +44,7 @@ export class FrameReader {
         const start = plain.position;
         const message = plain.read();
         if (plain.position - start > this.#maxMessageBytes) {
-          throw new Refusal('too-large', `a message exceeds ${this.#maxMessageBytes} bytes`);
+          throw new ProtocolError('too-large', `a message exceeds ${this.#maxMessageBytes} bytes`);
         }
         if (!this.#deliver(channel, message)) return;
       }
@@ -64,6 +65,6 @@ export class FrameReader {
         return channel;
       }
     }
-    throw new Refusal('bad-frame', 'a frame names no channel');
+    throw new ProtocolError('bad-frame', 'a frame names no channel');
   }
 }

@@ -2,7 +2,7 @@
  * A connection that carries whole frames, whatever it is made of: `ws` in Node (socket.ts), the
  * browser's own (browser-socket.ts), or what a test plays.
  */
-import type { RefusalReason } from './refusal.ts';
+import type { RefusalReason } from './close-reason.ts';
 
 export interface SocketEvents {
   /** Only when dialled: frames may be sent from here on. */

@@ -28,7 +28,7 @@
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { NodeId } from '@ds/transport';
-import { Refusal } from './refusal.ts';
+import { ProtocolError } from './close-reason.ts';
 
 export const PROTOCOL_VERSION = 1;
 /** The largest frame of the handshake is a HELLO with two names of 128 bytes: 312. */
@@ -66,7 +66,7 @@ export interface HandshakeOptions {
   readonly nonce: Buffer;
 }
 
-/** The dialer's part. Every method may throw a {@link Refusal}. */
+/** The dialer's part. Every method may throw a {@link ProtocolError}. */
 export class DialerHandshake {
   readonly #options: HandshakeOptions & { readonly peer: NodeId };
   #transcript: Transcript | undefined;
@@ -133,7 +133,7 @@ export interface Authenticated {
   readonly accept: Buffer;
 }
 
-/** The listener's part. Every method may throw a {@link Refusal}. */
+/** The listener's part. Every method may throw a {@link ProtocolError}. */
 export class ListenerHandshake {
   readonly #options: HandshakeOptions;
   #transcript: Transcript | undefined;
@@ -152,8 +152,8 @@ export class ListenerHandshake {
     const dialer = fields.id();
     const listener = fields.id();
     fields.end();
-    if (dialer === self) throw new Refusal('self', 'the hello bears our own name');
-    if (listener !== self) throw new Refusal('wrong-node', 'the hello is for another node');
+    if (dialer === self) throw new ProtocolError('self', 'the hello bears our own name');
+    if (listener !== self) throw new ProtocolError('wrong-node', 'the hello is for another node');
     this.#transcript = {
       dialer,
       listener,
@@ -202,7 +202,7 @@ function prove(
 
 function check(claimed: Buffer, expected: Buffer): void {
   if (!timingSafeEqual(claimed, expected)) {
-    throw new Refusal('wrong-key', 'the proof does not fit the key');
+    throw new ProtocolError('wrong-key', 'the proof does not fit the key');
   }
 }
 
@@ -216,8 +216,8 @@ function prefixed(text: string): Buffer {
   return Buffer.concat([Buffer.of(bytes.length), bytes]);
 }
 
-function outOfTurn(): Refusal {
-  return new Refusal('bad-hello', 'a frame of the handshake came out of turn');
+function outOfTurn(): ProtocolError {
+  return new ProtocolError('bad-hello', 'a frame of the handshake came out of turn');
 }
 
 /** Reads the fields of one handshake frame. */
@@ -228,10 +228,10 @@ class Fields {
   constructor(bytes: Uint8Array, kind: number) {
     const sized = bytes.length >= this.#at && bytes.length <= MAX_HANDSHAKE_FRAME_BYTES;
     if (!sized || !MAGIC.equals(bytes.subarray(0, MAGIC.length))) {
-      throw new Refusal('bad-hello', 'not a frame of this handshake');
+      throw new ProtocolError('bad-hello', 'not a frame of this handshake');
     }
     if (bytes[MAGIC.length] !== PROTOCOL_VERSION) {
-      throw new Refusal('wrong-version', `speaks version ${bytes[MAGIC.length]}`);
+      throw new ProtocolError('wrong-version', `speaks version ${bytes[MAGIC.length]}`);
     }
     if (bytes[MAGIC.length + 1] !== kind) throw outOfTurn();
     // Copied, because the fields outlive the frame.
@@ -240,7 +240,7 @@ class Fields {
 
   take(length: number): Buffer {
     const field = this.#bytes.subarray(this.#at, this.#at + length);
-    if (field.length !== length) throw new Refusal('bad-hello', 'a frame is cut short');
+    if (field.length !== length) throw new ProtocolError('bad-hello', 'a frame is cut short');
     this.#at += length;
     return field;
   }
@@ -250,12 +250,13 @@ class Fields {
     const id = bytes.toString('utf8');
     const faithful = Buffer.from(id).equals(bytes);
     if (!faithful || bytes.length < 1 || bytes.length > MAX_ID_BYTES) {
-      throw new Refusal('bad-hello', 'a name is malformed');
+      throw new ProtocolError('bad-hello', 'a name is malformed');
     }
     return id;
   }
 
   end(): void {
-    if (this.#at !== this.#bytes.length) throw new Refusal('bad-hello', 'a frame is too long');
+    if (this.#at !== this.#bytes.length)
+      throw new ProtocolError('bad-hello', 'a frame is too long');
   }
 }

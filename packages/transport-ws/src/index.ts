@@ -1,10 +1,17 @@
-export { type ClientDoor, type ClientDoorStatus, openClientDoor } from './client-door.ts';
+export {
+  type ClientListener,
+  type ClientListenerStatus,
+  openClientListener,
+} from './client-listener.ts';
 export type {
-  ClientDoorOptions,
+  ClientHandshakeInfo,
+  ClientHandshakeSignal,
   ClientIdentity,
-  ClientOpening,
-  ClientOpeningSignal,
-} from './client-door-options.ts';
+  ClientListenerOptions,
+} from './client-listener-options.ts';
+export type { RefusalReason } from './close-reason.ts';
+export type { ProblemListener } from './connection-errors.ts';
+export * from './deprecated.ts';
 export {
   WebSocketTransportError,
   type WebSocketTransportErrorCode,
@@ -22,12 +29,10 @@ export {
   type ClientTransportOptions,
   openClientTransport,
 } from './node-client.ts';
-export type { OpeningRequest } from './opening-request.ts';
 export type { WebSocketTransportOptions } from './options.ts';
 export type { PeerLink } from './peering.ts';
-export type { ProblemListener } from './problem.ts';
-export type { RefusalReason } from './refusal.ts';
 export type { DialTls } from './tls-options.ts';
+export type { UpgradeRequest } from './upgrade-request.ts';
 export {
   openWebSocketTransport,
   type WebSocketTransport,

@@ -12,8 +12,8 @@ import {
   validator,
 } from '@ds/internal';
 import { checkNodeId, type HandlerErrorListener, type NodeId } from '@ds/transport';
+import type { ProblemListener } from './connection-errors.ts';
 import { MAX_CHANNEL_BYTES } from './frame-writer.ts';
-import type { ProblemListener } from './problem.ts';
 
 const MIN_FRAME_BYTES = 131_072;
 

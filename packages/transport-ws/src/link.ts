@@ -108,7 +108,7 @@ export class Link {
     this.#heardAt = this.#options.clock.monotonic();
   }
 
-  /** @throws {Refusal} the reason to end the connection with the sender. */
+  /** @throws {ProtocolError} the reason to end the connection with the sender. */
   receive(frame: Uint8Array): void {
     this.#heardAt = this.#options.clock.monotonic();
     // A page in the background gets its timers late or not at all, but its input at once.

@@ -8,8 +8,8 @@
  */
 import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
+import type { RefusalReason } from './close-reason.ts';
 import type { FrameSocket, SocketEvents } from './frame-socket.ts';
-import type { RefusalReason } from './refusal.ts';
 
 const CLOSE_TIMEOUT_MS = 1_000;
 

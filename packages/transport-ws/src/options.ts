@@ -14,9 +14,9 @@ import {
 } from '@ds/internal';
 import { Backoff, type BackoffOptions } from '@ds/resilience';
 import { checkNodeId, type HandlerErrorListener, type NodeId } from '@ds/transport';
+import type { ProblemListener } from './connection-errors.ts';
 import { addresses, COMMON_FIELDS, checkFrameLimits, checkPeer, limit, pem } from './limits.ts';
 import { type ListenOn, type ResolvedListenOn, resolveListenOn } from './listen-options.ts';
-import type { ProblemListener } from './problem.ts';
 import type { DialTls } from './tls-options.ts';
 
 export interface WebSocketTransportOptions {

@@ -26,12 +26,12 @@
 import type { Timer } from '@ds/clock';
 import type { Backoff } from '@ds/resilience';
 import type { NodeId, PeerEvent } from '@ds/transport';
-import { Connection, type ConnectionHost } from './connection.ts';
+import { RefusalCounts, type RefusalReason } from './close-reason.ts';
+import { ConnectionErrors, type Ending, notConnected } from './connection-errors.ts';
 import type { FrameSocket } from './frame-socket.ts';
 import { type Authenticated, INSTANCE_BYTES, NO_SESSION, NONCE_BYTES } from './handshake.ts';
 import type { ResolvedOptions } from './options.ts';
-import { type Ending, notConnected, Problems } from './problem.ts';
-import { RefusalCounts, type RefusalReason } from './refusal.ts';
+import { Connection, type ConnectionHost } from './peer-connection.ts';
 import type { Network } from './socket.ts';
 
 /** What is known of one peer, for people. */
@@ -71,7 +71,7 @@ export class Peering implements ConnectionHost {
   readonly #events: PeeringEvents;
   readonly #instance: Buffer;
   readonly #refused = new RefusalCounts();
-  readonly problems: Problems;
+  readonly problems: ConnectionErrors;
   readonly #peers = new Map<NodeId, Peer>();
   /** Every connection whose socket is not closed yet. */
   readonly #connections = new Set<Connection>();
@@ -85,7 +85,7 @@ export class Peering implements ConnectionHost {
     this.#events = events;
     this.#instance = network.randomBytes(INSTANCE_BYTES);
     const { onProblem = ({ message }) => network.warn(message), onHandlerError } = options;
-    this.problems = new Problems(onProblem, onHandlerError);
+    this.problems = new ConnectionErrors(onProblem, onHandlerError);
     for (const [id, url] of options.peers) this.#peer(id).url = url;
   }
 

@@ -17,6 +17,7 @@ import type { Clock, Timer } from '@ds/clock';
 import { offAbort, onAbort } from '@ds/internal';
 import type { HandlerErrorListener } from '@ds/transport';
 import { type WebSocket, WebSocketServer } from 'ws';
+import type { RefusalReason } from './close-reason.ts';
 import { WebSocketTransportError } from './errors.ts';
 import type { FrameSocket } from './frame-socket.ts';
 import type {
@@ -27,9 +28,8 @@ import type {
   UpgradingServer,
 } from './listen-options.ts';
 import { NodeSocket, wsOptions } from './node-socket.ts';
-import type { RawRequest } from './opening-request.ts';
-import type { RefusalReason } from './refusal.ts';
 import { pemOf } from './tls-options.ts';
+import type { RawRequest } from './upgrade-request.ts';
 
 const LIMITS = { maxHeaderSize: 8_192 };
 

@@ -8,10 +8,10 @@
  */
 import type { Timer } from '@ds/clock';
 import type { SendResult } from '@ds/transport';
+import { CLOSE_CODES, ProtocolError, type RefusalReason } from './close-reason.ts';
+import { type Ending, reasonIn } from './connection-errors.ts';
 import type { FrameSocket } from './frame-socket.ts';
 import { Link, type LinkOptions } from './link.ts';
-import { type Ending, reasonIn } from './problem.ts';
-import { CLOSE_CODES, Refusal, type RefusalReason } from './refusal.ts';
 
 const GOING_AWAY = 1001;
 
@@ -25,7 +25,7 @@ export interface SessionOptions extends LinkSettings {
 export interface SessionEvents {
   /** A dialled socket is open: the handshake may begin. */
   opened?(): void;
-  /** A frame of the handshake; may throw a {@link Refusal}. */
+  /** A frame of the handshake; may throw a {@link ProtocolError}. */
   handshake(frame: Uint8Array): void;
   deliver(channel: string, plain: unknown): void;
   drained(): void;
@@ -131,7 +131,7 @@ export class Session {
       if (this.#link) this.#link.receive(frame);
       else this.#events.handshake(frame);
     } catch (error) {
-      if (!(error instanceof Refusal)) throw error;
+      if (!(error instanceof ProtocolError)) throw error;
       this.refuse(error.reason, error.message);
     }
   }

@@ -6,9 +6,9 @@ import type { Channel } from '@ds/transport';
 import { sameMessage } from '@ds/transport/conformance';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { ClientDoor } from '../../src/index.ts';
+import type { ClientListener } from '../../src/index.ts';
 import { bundle } from '../support/bundle.ts';
-import { openDoor } from '../support/clients.ts';
+import { openListener } from '../support/clients.ts';
 import { until } from '../support/cluster.ts';
 import { Wire } from '../support/wire.ts';
 
@@ -52,7 +52,7 @@ declare const page: {
 declare function connect(self: string, url: string, token: string): void;
 
 describe.skipIf(executablePath === undefined)('a page in Chromium', () => {
-  let door: ClientDoor;
+  let door: ClientListener;
   let wire: Wire;
   let browser: Browser;
   let tab: Page;
@@ -62,7 +62,7 @@ describe.skipIf(executablePath === undefined)('a page in Chromium', () => {
   const complaints: string[] = [];
 
   beforeAll(async () => {
-    door = await openDoor('door');
+    door = await openListener('door');
     wire = await Wire.open(door.port);
     echo = door.channel('echo', (plain) => plain);
     echo.onMessage((_, message) => received.push(message));

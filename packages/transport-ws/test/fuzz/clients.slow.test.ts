@@ -7,22 +7,22 @@ import {
   readToken,
   readWelcome,
 } from '../../src/client-handshake.ts';
-import { type ClientDoor, openClientDoor } from '../../src/index.ts';
-import { CLOSE_CODES, Refusal, type RefusalReason } from '../../src/refusal.ts';
+import { CLOSE_CODES, ProtocolError, type RefusalReason } from '../../src/close-reason.ts';
+import { type ClientListener, openClientListener } from '../../src/index.ts';
 import { attacker } from '../support/attacker.ts';
 import { conversation, judge, refusals } from '../support/bystanders.ts';
-import { openClient, openDoor } from '../support/clients.ts';
+import { openClient, openListener } from '../support/clients.ts';
 import { until } from '../support/cluster.ts';
 import { HostileFrames } from '../support/hostile-frames.ts';
 import { HostileHandshakes } from '../support/hostile-handshakes.ts';
-import { Uninvited } from '../support/uninvited.ts';
+import { Uninvited } from '../support/unauthenticated.ts';
 
 const HANDSHAKES = 20_000;
 const STRANGERS = 400;
 const FRAMES = 400;
 
 /** An honest client talks with the door without end; `stop` tells how often. */
-function befriended(door: ClientDoor): { stop(): Promise<number> } {
+function befriended(door: ClientListener): { stop(): Promise<number> } {
   const friend = openClient('friend', { door: `ws://127.0.0.1:${door.port}` });
   return conversation(door, friend, 'mallory');
 }
@@ -44,7 +44,7 @@ describe('the handshake of clients', { timeout: 120_000 }, () => {
           read();
           taken += 1;
         } catch (error) {
-          if (!(error instanceof Refusal)) throw new Error(`seed ${seed}`, { cause: error });
+          if (!(error instanceof ProtocolError)) throw new Error(`seed ${seed}`, { cause: error });
           refused += 1;
         }
       }
@@ -59,7 +59,7 @@ describe('the handshake of clients', { timeout: 120_000 }, () => {
 describe('a door under attack', { timeout: 120_000 }, () => {
   it(`lets none of ${STRANGERS} strangers in, counts them, and reads none`, async () => {
     const asked: string[] = [];
-    const door = await openClientDoor({
+    const door = await openClientListener({
       self: 'door',
       listen: { port: 0 },
       authenticate: (token) => {
@@ -87,7 +87,7 @@ describe('a door under attack', { timeout: 120_000 }, () => {
   });
 
   it(`closes and counts a client with a token for what it deserves, ${FRAMES} times`, async () => {
-    const door = await openDoor('door');
+    const door = await openListener('door');
     const { stop } = befriended(door);
     const seed = Number(process.env.DS_FIRST_SEED ?? 1);
     const hostile = new HostileFrames(seed);

@@ -2,9 +2,9 @@
 import { measurePlain } from '@ds/transport';
 import { Unpackr } from 'msgpackr';
 import { describe, expect, it } from 'vitest';
+import { ProtocolError } from '../../src/close-reason.ts';
 import type { Codec } from '../../src/codec.ts';
 import { FrameReader } from '../../src/frame-reader.ts';
-import { Refusal } from '../../src/refusal.ts';
 import { codecs } from '../support/codecs.ts';
 import { HostileFrames } from '../support/hostile-frames.ts';
 
@@ -51,7 +51,7 @@ function attack(read: Read, seed: number, frames: number): Outcome {
         if (size > 2 * MAX_MESSAGE_BYTES) violations.push(`${kind}: ${size} bytes delivered`);
       });
     } catch (error) {
-      if (error instanceof Refusal) refused += 1;
+      if (error instanceof ProtocolError) refused += 1;
       else violations.push(`${kind}: ${String(error)}`);
     }
   }

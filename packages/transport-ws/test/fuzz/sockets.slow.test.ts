@@ -3,8 +3,8 @@
  * honest nodes talk.
  */
 import { describe, expect, it } from 'vitest';
+import { CLOSE_CODES } from '../../src/close-reason.ts';
 import type { RefusalReason, WebSocketTransport } from '../../src/index.ts';
-import { CLOSE_CODES } from '../../src/refusal.ts';
 import { attacker } from '../support/attacker.ts';
 import { conversation, judge, refusals } from '../support/bystanders.ts';
 import { open, until } from '../support/cluster.ts';

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import type { Codec } from '../../src/codec.ts';
 import { FrameReader } from '../../src/frame-reader.ts';
 import { FrameWriter, MAX_NUMBERED_CHANNELS } from '../../src/frame-writer.ts';
-import { PlainReader } from '../../src/plain-reader.ts';
+import { PlainReader } from '../../src/msgpack-reader.ts';
 import { codecs } from '../support/codecs.ts';
 
 const text = fc.string({ unit: 'binary', maxLength: 300 }).filter((value) => value.isWellFormed());

@@ -1,10 +1,10 @@
 /** Honest ones, who must notice nothing of an attack, and what one node counts of it. */
 import type { Transport } from '@ds/transport';
 import { expect } from 'vitest';
+import { ProtocolError } from '../../src/close-reason.ts';
 import { FrameReader } from '../../src/frame-reader.ts';
 import type { RefusalReason } from '../../src/index.ts';
 import { nodeCodec } from '../../src/node-codec.ts';
-import { Refusal } from '../../src/refusal.ts';
 import { until } from './cluster.ts';
 
 type Honest = Transport & { close(): Promise<void> };
@@ -50,7 +50,7 @@ export function judge(maxMessageBytes: number): (frame: Buffer) => RefusalReason
       reader.read(frame);
       return undefined;
     } catch (error) {
-      if (error instanceof Refusal) return error.reason;
+      if (error instanceof ProtocolError) return error.reason;
       throw error;
     }
   };

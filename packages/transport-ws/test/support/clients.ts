@@ -7,7 +7,11 @@ import {
   openBrowserTransport,
   type WebSocketConstructor,
 } from '../../src/browser.ts';
-import { type ClientDoor, type ClientDoorOptions, openClientDoor } from '../../src/index.ts';
+import {
+  type ClientListener,
+  type ClientListenerOptions,
+  openClientListener,
+} from '../../src/index.ts';
 import { settle } from './cluster.ts';
 import { Wire } from './wire.ts';
 
@@ -19,11 +23,11 @@ export function tokenOf(identity: string): string {
   return `token of ${identity}`;
 }
 
-export function openDoor(
+export function openListener(
   self: NodeId,
-  options: Partial<ClientDoorOptions> = {},
-): Promise<ClientDoor> {
-  return openClientDoor({
+  options: Partial<ClientListenerOptions> = {},
+): Promise<ClientListener> {
+  return openClientListener({
     self,
     listen: { port: 0 },
     onProblem: () => {},
@@ -55,7 +59,7 @@ export function openClient(
  * A node with two doors as one transport: for the third node of the conformance suite, which has to
  * be connected with a client and with a node. It forwards and judges nothing.
  */
-class TwoDoors implements Transport {
+class TwoListeners implements Transport {
   readonly self: NodeId;
   readonly maxMessageBytes: number;
   readonly #doors: readonly [Transport, Transport];
@@ -150,12 +154,12 @@ export class ClientNetwork {
       }
       return openClient(id, nodes, { onHandlerError });
     }
-    const door = await openDoor(id, { onHandlerError });
+    const door = await openListener(id, { onHandlerError });
     (await this.#wire(id)).lead(door.port);
     if (id !== 'c') return door;
     const other = this.#client === 'a' ? 'b' : 'a';
     const url = (await this.#wire(other)).url;
-    return new TwoDoors(door, openClient('c', { [other]: url }, { onHandlerError }));
+    return new TwoListeners(door, openClient('c', { [other]: url }, { onHandlerError }));
   }
 
   /** The wire to the door of `node`. */

@@ -1,12 +1,12 @@
 /** Release 78e7923 passed `authenticate` a signal; 3c1e9fa4 passes an object with a signal. */
 import { expect, it } from 'vitest';
-import type { ClientOpening } from '../../src/index.ts';
-import { openClient, openDoor } from '../support/clients.ts';
+import type { ClientHandshakeInfo } from '../../src/index.ts';
+import { openClient, openListener } from '../support/clients.ts';
 import { until } from '../support/cluster.ts';
 
 it('the second argument of authenticate is both a signal and the opening request', async () => {
   const seen: AbortSignal[] = [];
-  await using door = await openDoor('door', {
+  await using door = await openListener('door', {
     authenticate: (_token: string, signal: AbortSignal) => {
       seen.push(signal);
       return new Promise(() => {});
@@ -15,7 +15,7 @@ it('the second argument of authenticate is both a signal and the opening request
   await using client = openClient('alice', { door: `ws://127.0.0.1:${door.port}` }, {});
   await until(() => seen.length > 0);
   const signal = seen[0]!;
-  const { address, signal: field } = { ...(signal as AbortSignal & ClientOpening) };
+  const { address, signal: field } = { ...(signal as AbortSignal & ClientHandshakeInfo) };
   // Native APIs accept only a real signal.
   const derived = AbortSignal.any([signal]);
   expect([address, derived.aborted, field.aborted]).toEqual(['127.0.0.1', false, false]);

@@ -1,6 +1,7 @@
 /** The handshake admits those who hold the key, whatever the others replay or reflect. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { ProtocolError } from '../../src/close-reason.ts';
 import {
   type Authenticated,
   DialerHandshake,
@@ -8,7 +9,6 @@ import {
   MAX_HANDSHAKE_FRAME_BYTES,
   NO_SESSION,
 } from '../../src/handshake.ts';
-import { Refusal } from '../../src/refusal.ts';
 
 const KEY = Buffer.alloc(32, 1);
 let drawn = 0;
@@ -103,7 +103,7 @@ function breaks(Listener: ListenerClass): string[] {
       attack(listener(Listener), overheard(listener(Listener)));
       return [name];
     } catch (error) {
-      expect(error).toBeInstanceOf(Refusal);
+      expect(error).toBeInstanceOf(ProtocolError);
       return [];
     }
   });
@@ -131,7 +131,7 @@ describe('the handshake', () => {
     const reflected = Buffer.from(proof.subarray(0, 38));
     reflected[5] = 4;
     proof.copy(reflected, 6, 38);
-    expect(() => a.accepted(reflected)).toThrow(Refusal);
+    expect(() => a.accepted(reflected)).toThrow(ProtocolError);
   });
 
   it('answers any bytes with a refusal, never another error', () => {
@@ -155,7 +155,7 @@ describe('the handshake', () => {
             try {
               step();
             } catch (error) {
-              expect(error).toBeInstanceOf(Refusal);
+              expect(error).toBeInstanceOf(ProtocolError);
             }
           }
         },

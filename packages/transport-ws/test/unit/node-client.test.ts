@@ -2,7 +2,7 @@
 import { afterEach, expect, it } from 'vitest';
 import { openClientTransport } from '../../src/index.ts';
 import { CERTIFICATE, CERTIFICATE_KEY } from '../support/certificate.ts';
-import { openDoor, tokenOf } from '../support/clients.ts';
+import { openListener, tokenOf } from '../support/clients.ts';
 
 const closers: (() => Promise<void>)[] = [];
 afterEach(async () => {
@@ -10,7 +10,7 @@ afterEach(async () => {
 });
 
 it('messages go both ways, and the node knows whose they are', async () => {
-  const door = await openDoor('a');
+  const door = await openListener('a');
   const nodes = { a: `ws://127.0.0.1:${door.port}` };
   const client = openClientTransport({ self: 'alice/1', nodes, token: tokenOf('alice') });
   closers.push(
@@ -32,7 +32,7 @@ it('messages go both ways, and the node knows whose they are', async () => {
 
 it('says why it is not connected, as a node does', async () => {
   const tls = () => ({ cert: CERTIFICATE, key: CERTIFICATE_KEY });
-  const door = await openDoor('a', { listen: { port: 0, tls } });
+  const door = await openListener('a', { listen: { port: 0, tls } });
   const nodes = { a: `wss://127.0.0.1:${door.port}` };
   const client = openClientTransport({ self: 'alice', nodes, token: tokenOf('alice') });
   closers.push(
@@ -44,7 +44,7 @@ it('says why it is not connected, as a node does', async () => {
 });
 
 it('a token that is nobody’s is refused, and the client says so', async () => {
-  const door = await openDoor('a');
+  const door = await openListener('a');
   const nodes = { a: `ws://127.0.0.1:${door.port}` };
   const refused = new Promise<void>((resolve) => {
     const client = openClientTransport({

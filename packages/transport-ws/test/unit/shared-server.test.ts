@@ -4,9 +4,13 @@ import { type AddressInfo, connect } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import type { BrowserTransportOptions, WebSocketConstructor } from '../../src/browser.ts';
-import type { ClientDoor, ClientDoorOptions, ClientOpening } from '../../src/index.ts';
-import { readOpeningRequest } from '../../src/opening-request.ts';
-import { openClient, openDoor } from '../support/clients.ts';
+import type {
+  ClientHandshakeInfo,
+  ClientListener,
+  ClientListenerOptions,
+} from '../../src/index.ts';
+import { readOpeningRequest } from '../../src/upgrade-request.ts';
+import { openClient, openListener } from '../support/clients.ts';
 import { open as openNode, until } from '../support/cluster.ts';
 
 const closers: (() => unknown)[] = [];
@@ -29,9 +33,9 @@ function portOf(server: Server): number {
 async function doorOn(
   server: Server,
   path: string | undefined,
-  options: Partial<ClientDoorOptions> = {},
-): Promise<ClientDoor> {
-  const door = await openDoor('door', { listen: { server, path }, ...options });
+  options: Partial<ClientListenerOptions> = {},
+): Promise<ClientListener> {
+  const door = await openListener('door', { listen: { server, path }, ...options });
   closers.push(() => door.close());
   return door;
 }
@@ -71,7 +75,7 @@ function ask(port: number, path: string): Promise<string> {
 
 describe('a door on a server that is shared', () => {
   it('lets a page come back after a restart, by the cookie that its browser sends', async () => {
-    const authenticate: ClientDoorOptions['authenticate'] = (token, { cookies }) =>
+    const authenticate: ClientListenerOptions['authenticate'] = (token, { cookies }) =>
       token === '' && cookies.session === 's1' ? { id: 'alice' } : undefined;
     const first = await serve();
     const before = await doorOn(first, '/door', { authenticate });
@@ -89,7 +93,7 @@ describe('a door on a server that is shared', () => {
   });
 
   it('withholds cookies from pages of other sites, unless they are trusted', async () => {
-    const openings: ClientOpening[] = [];
+    const openings: ClientHandshakeInfo[] = [];
     const server = await serve();
     const url = `ws://127.0.0.1:${portOf(server)}/door?from=link`;
     await doorOn(server, undefined, {
@@ -99,7 +103,7 @@ describe('a door on a server that is shared', () => {
         return undefined;
       },
     });
-    const seen = async (origin: string | undefined): Promise<ClientOpening> => {
+    const seen = async (origin: string | undefined): Promise<ClientHandshakeInfo> => {
       const transport = page(url, { cookie: 'a=1; a=2; b', ...(origin && { origin }) });
       await until(() => openings.length > 0);
       await transport.close();
@@ -192,7 +196,7 @@ describe('a door on a server that is shared', () => {
     const limits = { maxHandshakes: 1, handshakeTimeoutMs: 100 };
     const a = await openNode('a', limits);
     closers.push(() => a.close());
-    const door = await openDoor('door', { listen: { server: a.server!, path: '/clients' } });
+    const door = await openListener('door', { listen: { server: a.server!, path: '/clients' } });
     closers.push(() => door.close());
     const b = await openNode('b', { peers: { a: `ws://127.0.0.1:${a.port}` } });
     closers.push(() => b.close());

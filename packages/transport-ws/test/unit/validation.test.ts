@@ -65,7 +65,7 @@ sweepValidation(node, {
       removePeer: { args: () => ['b'] },
     },
   },
-  openClientDoor: {
+  openClientListener: {
     args: () => [
       {
         ...common(),

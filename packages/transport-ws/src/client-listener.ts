@@ -18,33 +18,33 @@ import type {
   TransportStatus,
   Unsubscribe,
 } from '@ds/transport';
-import { ClientConnection, type ClientHost } from './client-connection.ts';
-import {
-  type ClientDoorOptions,
-  type ResolvedClientDoorOptions,
-  resolveClientDoorOptions,
-} from './client-door-options.ts';
 import { MAX_UNAUTHENTICATED_CLIENT_BYTES } from './client-handshake.ts';
+import {
+  type ClientListenerOptions,
+  type ResolvedClientListenerOptions,
+  resolveClientListenerOptions,
+} from './client-listener-options.ts';
+import { RefusalCounts, type RefusalReason } from './close-reason.ts';
+import { ConnectionErrors } from './connection-errors.ts';
 import type { FrameSocket } from './frame-socket.ts';
+import { ClientConnection, type ClientHost } from './inbound-client.ts';
 import { LoopbackTable } from './loopback-table.ts';
-import { type RawRequest, readOpeningRequest } from './opening-request.ts';
-import { Problems } from './problem.ts';
-import { RefusalCounts, type RefusalReason } from './refusal.ts';
 import type { Listening } from './server-socket.ts';
 import { type Network, nodeNetwork } from './socket.ts';
+import { type RawRequest, readOpeningRequest } from './upgrade-request.ts';
 
-export interface ClientDoorStatus extends TransportStatus {
+export interface ClientListenerStatus extends TransportStatus {
   /** Connections refused, or closed for what the client did, by reason. */
   readonly refused: Readonly<Record<RefusalReason, number>>;
 }
 
 /** Its peers are the clients; see the port's rules for everything else. */
-export interface ClientDoor extends Transport, AsyncDisposable {
+export interface ClientListener extends Transport, AsyncDisposable {
   /** On a server that is shared, 0 as long as that does not listen. */
   readonly port: number;
   /** Whose token a connected client has shown; undefined for others. */
   identityOf(client: NodeId): string | undefined;
-  status(): ClientDoorStatus;
+  status(): ClientListenerStatus;
 }
 
 /**
@@ -53,29 +53,29 @@ export interface ClientDoor extends Transport, AsyncDisposable {
  * @throws {RangeError} for wrong options.
  * @throws {WebSocketTransportError} `WS_TRANSPORT_PORT_IN_USE`, `WS_TRANSPORT_CANNOT_LISTEN`.
  */
-export function openClientDoor(options: ClientDoorOptions): Promise<ClientDoor> {
-  return openClientDoorOn(nodeNetwork, options);
+export function openClientListener(options: ClientListenerOptions): Promise<ClientListener> {
+  return openClientListenerOn(nodeNetwork, options);
 }
 
 /** The same on any network: for tests that play one. */
-export async function openClientDoorOn(
+export async function openClientListenerOn(
   network: Pick<Network, 'listen' | 'warn'>,
-  options: ClientDoorOptions,
-): Promise<ClientDoor> {
-  const resolved = resolveClientDoorOptions(options);
+  options: ClientListenerOptions,
+): Promise<ClientListener> {
+  const resolved = resolveClientListenerOptions(options);
   options.signal?.throwIfAborted();
-  const door = new Door(resolved, network);
+  const door = new Listener(resolved, network);
   await door.open(network, options.signal);
   return door;
 }
 
-class Door implements ClientDoor, ClientHost {
+class Listener implements ClientListener, ClientHost {
   readonly self: NodeId;
   readonly maxMessageBytes: number;
-  readonly options: ResolvedClientDoorOptions;
+  readonly options: ResolvedClientListenerOptions;
   readonly #table: LoopbackTable;
   readonly #refused = new RefusalCounts();
-  readonly #problems: Problems;
+  readonly #problems: ConnectionErrors;
   /** Those that are up, by name. */
   readonly #clients = new Map<NodeId, ClientConnection>();
   /** Every connection whose socket is not closed yet. */
@@ -85,9 +85,9 @@ class Door implements ClientDoor, ClientHost {
   #incarnation = 0;
   #closing: Promise<void> | undefined;
 
-  constructor(options: ResolvedClientDoorOptions, network: Pick<Network, 'warn'>) {
+  constructor(options: ResolvedClientListenerOptions, network: Pick<Network, 'warn'>) {
     const { onProblem = ({ message }) => network.warn(message), onHandlerError } = options;
-    this.#problems = new Problems(onProblem, onHandlerError);
+    this.#problems = new ConnectionErrors(onProblem, onHandlerError);
     this.self = options.self;
     this.maxMessageBytes = options.maxMessageBytes;
     this.options = options;
@@ -128,7 +128,7 @@ class Door implements ClientDoor, ClientHost {
     return this.#table.onPeer(listener);
   }
 
-  status(): ClientDoorStatus {
+  status(): ClientListenerStatus {
     return {
       self: this.self,
       peers: [...this.#clients.keys()],

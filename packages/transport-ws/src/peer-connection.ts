@@ -7,6 +7,8 @@
  * Invariant: `peer` is whom the other side has proved to be, or whom we dialled.
  */
 import type { NodeId, SendResult } from '@ds/transport';
+import { ProtocolError, type RefusalReason } from './close-reason.ts';
+import type { Ending } from './connection-errors.ts';
 import type { FrameSocket } from './frame-socket.ts';
 import {
   type Authenticated,
@@ -16,8 +18,6 @@ import {
 } from './handshake.ts';
 import { nodeCodec } from './node-codec.ts';
 import type { ResolvedOptions } from './options.ts';
-import type { Ending } from './problem.ts';
-import { Refusal, type RefusalReason } from './refusal.ts';
 import { Session } from './session.ts';
 
 export interface ConnectionHost {
@@ -136,12 +136,12 @@ export class Connection {
         this.#peerInstance = authenticated.peerInstance;
         this.#proof = authenticated.session;
         const refusal = this.#host.admit(this, authenticated);
-        if (refusal !== undefined) throw new Refusal(refusal, refusal);
+        if (refusal !== undefined) throw new ProtocolError(refusal, refusal);
         if (this.state === 'ended') return;
         this.#session.authenticated();
         this.#session.send(authenticated.accept);
         this.#onFrame = (ready) => {
-          if (ready.length > 0) throw new Refusal('bad-hello', 'traffic before READY');
+          if (ready.length > 0) throw new ProtocolError('bad-hello', 'traffic before READY');
           this.#up();
         };
       };

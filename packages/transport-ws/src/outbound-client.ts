@@ -12,8 +12,8 @@ import { browserCodec } from './browser-codec.ts';
 import type { ResolvedBrowserOptions } from './browser-options.ts';
 import { defer, dial } from './browser-socket.ts';
 import { readChallenge, readWelcome, writeHello, writeToken } from './client-handshake.ts';
-import { type Ending, notConnected, type Problems } from './problem.ts';
-import { Refusal, type RefusalReason } from './refusal.ts';
+import { ProtocolError, type RefusalReason } from './close-reason.ts';
+import { type ConnectionErrors, type Ending, notConnected } from './connection-errors.ts';
 import { Session } from './session.ts';
 
 /** What is known of one node, for people. */
@@ -43,7 +43,7 @@ export class NodeConnection {
   readonly #options: ResolvedBrowserOptions;
   readonly #events: NodeEvents;
   readonly #backoff: Backoff;
-  readonly #problems: Problems;
+  readonly #problems: ConnectionErrors;
   #session: Session | undefined;
   #redial: Timer | undefined;
   #isUp = false;
@@ -56,7 +56,7 @@ export class NodeConnection {
     { node, url, instance }: { node: NodeId; url: string; instance: Uint8Array },
     options: ResolvedBrowserOptions,
     events: NodeEvents,
-    problems: Problems,
+    problems: ConnectionErrors,
   ) {
     this.#problems = problems;
     this.#node = node;
@@ -181,5 +181,5 @@ export class NodeConnection {
 }
 
 function outOfTurn(): never {
-  throw new Refusal('bad-hello', 'a frame came before the token was shown');
+  throw new ProtocolError('bad-hello', 'a frame came before the token was shown');
 }

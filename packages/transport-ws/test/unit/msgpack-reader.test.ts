@@ -1,9 +1,9 @@
 /** What the reader refuses, byte by byte, and what it reads. */
 import { describe, expect, it } from 'vitest';
+import { ProtocolError } from '../../src/close-reason.ts';
 import type { Codec } from '../../src/codec.ts';
+import { PlainReader } from '../../src/msgpack-reader.ts';
 import { nodeCodec } from '../../src/node-codec.ts';
-import { PlainReader } from '../../src/plain-reader.ts';
-import { Refusal } from '../../src/refusal.ts';
 import { codecs } from '../support/codecs.ts';
 
 function read(hex: string, codec: Codec = nodeCodec): unknown {
@@ -18,7 +18,7 @@ function reasonOf(hex: string, codec: Codec): string {
   try {
     return `no refusal, but ${String(read(hex, codec))}`;
   } catch (error) {
-    return error instanceof Refusal ? error.reason : String(error);
+    return error instanceof ProtocolError ? error.reason : String(error);
   }
 }
 
@@ -77,7 +77,7 @@ describe.each(codecs)('the plain reader on %s refuses', (_host, codec) => {
     for (const hex of [`dd 00000100 ${'00'.repeat(255)}`, `df 00000080 ${'a16100'.repeat(80)}`]) {
       const reader = new PlainReader(codec);
       reader.load(Buffer.from(hex.replaceAll(' ', ''), 'hex'));
-      expect(() => reader.read()).toThrow(Refusal);
+      expect(() => reader.read()).toThrow(ProtocolError);
       expect(reader.position).toBe(5);
     }
   });

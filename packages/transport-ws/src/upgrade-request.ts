@@ -9,7 +9,7 @@
  * Source: RFC 6265, section 4.2; RFC 6455, section 10.2.
  */
 
-export interface OpeningRequest {
+export interface UpgradeRequest {
   /** The path and what follows `?`. */
   readonly url: string;
   /** With names in lower case. `cookie` is among them under the same condition as `cookies`. */
@@ -31,7 +31,7 @@ export interface RawRequest {
 export function readOpeningRequest(
   { url = '/', headers, socket }: RawRequest,
   origins: readonly string[],
-): OpeningRequest {
+): UpgradeRequest {
   const isSecure = socket.encrypted === true || headers['x-forwarded-proto'] === 'https';
   const trusted = isTrusted(headers.origin, headers.host, isSecure, origins);
   const { cookie, ...others } = headers;

@@ -10,7 +10,7 @@
  *
  * Accepted: nil, booleans, integers up to 32 bits, int 64 (as bigint), finite float 64, valid
  * UTF-8 strings, binary, arrays, and maps with string keys other than `__proto__`. Everything else
- * is a {@link Refusal}: extensions (record definitions among them), 0xc1, float 32 and uint 64,
+ * is a {@link ProtocolError}: extensions (record definitions among them), 0xc1, float 32 and uint 64,
  * which the writer never emits for plain data.
  *
  * Invariants: no read beyond the frame; no allocation larger than what the frame's own bytes pay
@@ -21,9 +21,9 @@
  * Source: https://github.com/msgpack/msgpack/blob/master/spec.md
  */
 import { MAX_PLAIN_DEPTH } from '@ds/transport';
+import { ProtocolError } from './close-reason.ts';
 import type { Codec } from './codec.ts';
 import { KeyCache } from './key-cache.ts';
-import { Refusal } from './refusal.ts';
 
 const EMPTY = new Uint8Array(0);
 // Up to this many bytes, joining characters is faster than a call of the host's decoder.
@@ -63,7 +63,7 @@ export class PlainReader {
 
   /**
    * The next value.
-   * @throws {Refusal} `bad-frame` or `too-deep`; the rest of the frame is then worthless.
+   * @throws {ProtocolError} `bad-frame` or `too-deep`; the rest of the frame is then worthless.
    */
   read(): unknown {
     return this.#value(0);
@@ -122,7 +122,10 @@ export class PlainReader {
       case 0xdf:
         return this.#map(this.#uint(4), depth);
       default:
-        throw new Refusal('bad-frame', `a frame holds 0x${head.toString(16)}, not plain data`);
+        throw new ProtocolError(
+          'bad-frame',
+          `a frame holds 0x${head.toString(16)}, not plain data`,
+        );
     }
   }
 
@@ -146,7 +149,7 @@ export class PlainReader {
 
   #float64(): number {
     const value = this.#codec.float64(this.#bytes, this.#take(8));
-    if (!Number.isFinite(value)) throw new Refusal('bad-frame', `a frame holds ${value}`);
+    if (!Number.isFinite(value)) throw new ProtocolError('bad-frame', `a frame holds ${value}`);
     return value === 0 ? 0 : value;
   }
 
@@ -162,7 +165,7 @@ export class PlainReader {
     if (short !== undefined) return short;
     const text = this.#codec.text(this.#bytes, start, end);
     if (text === undefined) {
-      throw new Refusal('bad-frame', 'a frame holds a string that is not valid UTF-8');
+      throw new ProtocolError('bad-frame', 'a frame holds a string that is not valid UTF-8');
     }
     return text;
   }
@@ -189,7 +192,7 @@ export class PlainReader {
     const head = this.#bytes[this.#at] ?? 0;
     const short = head >= 0xa0 && head < 0xc0;
     if (!short && (head < 0xd9 || head > 0xdb)) {
-      throw new Refusal('bad-frame', 'a frame holds a map with a key that is not a string');
+      throw new ProtocolError('bad-frame', 'a frame holds a map with a key that is not a string');
     }
     const start = this.#at + 1;
     const length = head & 0x1f;
@@ -202,7 +205,7 @@ export class PlainReader {
     }
     const key = this.#value(0) as string;
     if (key === '__proto__') {
-      throw new Refusal('bad-frame', 'a frame holds a map with the key __proto__');
+      throw new ProtocolError('bad-frame', 'a frame holds a map with the key __proto__');
     }
     if (short) this.#keys.keep(this.#bytes, start, length, key);
     return key;
@@ -227,11 +230,11 @@ export class PlainReader {
 
   /** Every element takes a byte at least, so a frame cannot hold more elements than bytes. */
   #enter(elements: number, depth: number): void {
-    if (depth >= MAX_PLAIN_DEPTH) throw new Refusal('too-deep', 'a frame nests too deep');
+    if (depth >= MAX_PLAIN_DEPTH) throw new ProtocolError('too-deep', 'a frame nests too deep');
     if (elements > this.#end - this.#at) throw truncated();
   }
 }
 
-function truncated(): Refusal {
-  return new Refusal('bad-frame', 'a frame ends within a value');
+function truncated(): ProtocolError {
+  return new ProtocolError('bad-frame', 'a frame ends within a value');
 }

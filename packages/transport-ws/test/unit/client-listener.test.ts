@@ -1,28 +1,32 @@
 /** Who gets in at the door for clients, who does not, and that nobody else notices. */
 import { afterEach, describe, expect, it } from 'vitest';
 import { writeHello, writeToken } from '../../src/client-handshake.ts';
-import type { ClientDoor, ClientDoorOptions, RefusalReason } from '../../src/index.ts';
+import type { ClientListener, ClientListenerOptions, RefusalReason } from '../../src/index.ts';
 import { attacker } from '../support/attacker.ts';
-import { openClient, openDoor, tokenOf } from '../support/clients.ts';
+import { openClient, openListener, tokenOf } from '../support/clients.ts';
 import { open as openNode, until } from '../support/cluster.ts';
-import { Uninvited } from '../support/uninvited.ts';
+import { Uninvited } from '../support/unauthenticated.ts';
 
 const opened: { close(): Promise<void> }[] = [];
 
-async function open(options: Partial<ClientDoorOptions> = {}): Promise<ClientDoor> {
-  const door = await openDoor('door', options);
+async function open(options: Partial<ClientListenerOptions> = {}): Promise<ClientListener> {
+  const door = await openListener('door', options);
   opened.push(door);
   return door;
 }
 
-function client(door: ClientDoor, self: string, options: Parameters<typeof openClient>[2] = {}) {
+function client(
+  door: ClientListener,
+  self: string,
+  options: Parameters<typeof openClient>[2] = {},
+) {
   const opening = openClient(self, { door: `ws://127.0.0.1:${door.port}` }, options);
   opened.push(opening);
   return opening;
 }
 
 /** The reasons counted so far, without those at 0. */
-function refused(door: ClientDoor): Partial<Record<RefusalReason, number>> {
+function refused(door: ClientListener): Partial<Record<RefusalReason, number>> {
   const counts = Object.entries(door.status().refused).filter(([, count]) => count > 0);
   return Object.fromEntries(counts);
 }
@@ -248,8 +252,8 @@ describe('a client', () => {
     const toBob = alice.channel('x', (plain) => plain);
     expect(toBob.send('bob', 1)).toBe('unreachable');
     expect(toBob.send('door', 1)).toBe('queued');
-    const fromDoor = door.channel('x', (plain) => plain);
-    expect(fromDoor.send('bob', 2)).toBe('queued');
+    const fromListener = door.channel('x', (plain) => plain);
+    expect(fromListener.send('bob', 2)).toBe('queued');
     await until(() => heard.length === 1);
     expect(heard).toEqual(['door']);
     expect([[...alice.peers()], [...bob.peers()]]).toEqual([['door'], ['door']]);
@@ -262,7 +266,7 @@ describe('a client', () => {
       { maxQueuedBytes: 10 },
       { heartbeatMs: 1_000, deadAfterMs: 1_500 },
     ]) {
-      await expect(openDoor('door', options)).rejects.toThrow(RangeError);
+      await expect(openListener('door', options)).rejects.toThrow(RangeError);
     }
     for (const nodes of [{ door: 'http://x' }, { door: 'x' }, { alice: 'ws://x' }]) {
       expect(() => openClient('alice', nodes)).toThrow(RangeError);

@@ -2,7 +2,7 @@
 import { systemClock } from '@ds/clock';
 import { Requests } from '@ds/transport';
 import { afterEach, expect, it } from 'vitest';
-import { openClient, openDoor } from '../support/clients.ts';
+import { openClient, openListener } from '../support/clients.ts';
 import { until } from '../support/cluster.ts';
 import { Wire } from '../support/wire.ts';
 
@@ -15,7 +15,7 @@ afterEach(async () => {
 });
 
 it('1,500 unread answers of 1 MB take a few megabytes, for a moment', async () => {
-  const door = await openDoor('door', { heartbeatMs: 100, deadAfterMs: 3_000 });
+  const door = await openListener('door', { heartbeatMs: 100, deadAfterMs: 3_000 });
   closers.push(() => door.close());
   const wire = await Wire.open(door.port);
   closers.push(() => wire.close());

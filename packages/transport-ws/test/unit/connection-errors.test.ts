@@ -3,9 +3,9 @@ import { connect } from 'node:net';
 import { systemClock } from '@ds/clock';
 import { Requests, type TransportError } from '@ds/transport';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { notConnected } from '../../src/connection-errors.ts';
 import type { WebSocketTransportError } from '../../src/index.ts';
-import { notConnected } from '../../src/problem.ts';
-import { openClient, openDoor } from '../support/clients.ts';
+import { openClient, openListener } from '../support/clients.ts';
 import { open as openNode, until } from '../support/cluster.ts';
 
 const opened: { close(): Promise<void> }[] = [];
@@ -111,7 +111,7 @@ describe('a node that nobody answers', () => {
 describe('a client that is refused', () => {
   it('reads why on its console, and the door on its own', async () => {
     const lines = vi.spyOn(console, 'warn').mockImplementation(() => {});
-    const door = await openDoor('door', { onProblem: undefined as never });
+    const door = await openListener('door', { onProblem: undefined as never });
     opened.push(door);
     const page = openClient(
       'alice',
@@ -130,7 +130,7 @@ describe('a client that is refused', () => {
 
   it('is not one that only opened a connection, as browsers do in advance', async () => {
     const { told, onProblem } = listening();
-    const door = await openDoor('door', { onProblem, handshakeTimeoutMs: 20 });
+    const door = await openListener('door', { onProblem, handshakeTimeoutMs: 20 });
     opened.push(door);
     const spare = connect(door.port, '127.0.0.1');
     spare.on('error', () => {});
@@ -141,7 +141,7 @@ describe('a client that is refused', () => {
 
   it('finds out that a listener of problems has thrown', async () => {
     const errors: unknown[] = [];
-    const door = await openDoor('door');
+    const door = await openListener('door');
     opened.push(door);
     const bug = new Error('a bug in onProblem');
     const page = openClient(

@@ -5,8 +5,8 @@
  * the end of the connection. Both tell, since people look at either.
  */
 import type { HandlerErrorListener, NodeId, Rejection } from '@ds/transport';
+import type { RefusalReason } from './close-reason.ts';
 import { WebSocketTransportError } from './errors.ts';
-import type { RefusalReason } from './refusal.ts';
 
 /** Takes a problem with a connection; each once per peer and reason, until they are connected. */
 export type ProblemListener = (problem: WebSocketTransportError) => void;
@@ -35,7 +35,7 @@ const WORDS: Readonly<Record<RefusalReason, string>> = {
 };
 
 /** These come and go by themselves, as when nodes start one after the other. */
-const PASSING: ReadonlySet<RefusalReason | undefined> = new Set([
+const TRANSIENT: ReadonlySet<RefusalReason | undefined> = new Set([
   undefined,
   'duplicate-id',
 ] as const);
@@ -50,7 +50,7 @@ const UNREMARKABLE: ReadonlySet<RefusalReason> = new Set([
 ] as const);
 /** The two will not trust each other by themselves. What has ended, or names another, is no such. */
 const UNTRUSTED = /certificate(?! has expired|'s altnames)/;
-const PATIENCE = 8;
+const MAX_SILENT_FAILURES = 8;
 const MAX_PEERS = 1_000;
 
 /** What is known of a connection that failed or ended. */
@@ -84,7 +84,7 @@ export function notConnected(
   return new WebSocketTransportError(code, message, { peer, reason });
 }
 
-export class Problems {
+export class ConnectionErrors {
   readonly #listener: ProblemListener;
   readonly #onListenerError: HandlerErrorListener;
   readonly #told = new Map<NodeId, Set<string>>();
@@ -98,8 +98,8 @@ export class Problems {
   failed(peer: NodeId, url: string | undefined, ending: Ending, failures: number): void {
     if (ending.reason === 'superseded') return;
     const problem = notConnected(peer, url, ending);
-    const isPassing = PASSING.has(ending.reason) && problem.code !== 'WS_TRANSPORT_UNTRUSTED';
-    if (isPassing && failures < PATIENCE) return;
+    const isPassing = TRANSIENT.has(ending.reason) && problem.code !== 'WS_TRANSPORT_UNTRUSTED';
+    if (isPassing && failures < MAX_SILENT_FAILURES) return;
     this.#tell(peer, ending.reason ?? problem.code, () => problem);
   }
 

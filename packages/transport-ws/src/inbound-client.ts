@@ -7,22 +7,22 @@
  */
 import { offAbort, onAbort } from '@ds/internal';
 import type { NodeId, SendResult } from '@ds/transport';
-import type {
-  ClientIdentity,
-  ClientOpeningSignal,
-  ResolvedClientDoorOptions,
-} from './client-door-options.ts';
 import { mayBear, readHello, readToken, writeChallenge, writeWelcome } from './client-handshake.ts';
+import type {
+  ClientHandshakeSignal,
+  ClientIdentity,
+  ResolvedClientListenerOptions,
+} from './client-listener-options.ts';
+import { ProtocolError, type RefusalReason } from './close-reason.ts';
 import type { FrameSocket } from './frame-socket.ts';
 import { nodeCodec } from './node-codec.ts';
-import type { OpeningRequest } from './opening-request.ts';
-import { Refusal, type RefusalReason } from './refusal.ts';
 import { Session } from './session.ts';
+import type { UpgradeRequest } from './upgrade-request.ts';
 
 const MAX_IDENTITY_BYTES = 100;
 
 export interface ClientHost {
-  readonly options: ResolvedClientDoorOptions;
+  readonly options: ResolvedClientListenerOptions;
   /** The client has authenticated. Returns the reason to refuse it, or undefined. */
   admit(connection: ClientConnection): RefusalReason | undefined;
   established(connection: ClientConnection): void;
@@ -42,13 +42,13 @@ export class ClientConnection {
   readonly #host: ClientHost;
   readonly #session: Session;
   readonly #leaving: AbortController = new AbortController();
-  readonly #opening: ClientOpeningSignal;
+  readonly #opening: ClientHandshakeSignal;
   #onFrame: (frame: Uint8Array) => void;
   #name: NodeId = '';
   #instance = '';
   #identity = '';
 
-  constructor(host: ClientHost, socket: FrameSocket, opening: OpeningRequest) {
+  constructor(host: ClientHost, socket: FrameSocket, opening: UpgradeRequest) {
     this.#host = host;
     // `authenticate` may use its argument as a signal. A signal that was its own `signal` field
     // would be circular, and `JSON.stringify` would throw: hence two.
@@ -101,14 +101,14 @@ export class ClientConnection {
   #greet(bytes: Uint8Array): void {
     const { self } = this.#host.options;
     const { name, instance } = readHello(bytes);
-    if (name === self) throw new Refusal('self', 'the hello bears our own name');
+    if (name === self) throw new ProtocolError('self', 'the hello bears our own name');
     this.#name = name;
     this.#instance = instance;
     this.#session.send(writeChallenge(self));
     this.#onFrame = (frame) => {
       const token = readToken(frame);
       this.#onFrame = () => {
-        throw new Refusal('bad-hello', 'traffic before WELCOME');
+        throw new ProtocolError('bad-hello', 'traffic before WELCOME');
       };
       void this.#identify(token);
     };

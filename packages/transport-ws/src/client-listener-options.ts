@@ -12,10 +12,10 @@ import {
   text,
 } from '@ds/internal';
 import { checkNodeId, type HandlerErrorListener, type NodeId } from '@ds/transport';
+import type { ProblemListener } from './connection-errors.ts';
 import { COMMON_FIELDS, checkFrameLimits, limit } from './limits.ts';
 import { type ListenOn, type ResolvedListenOn, resolveListenOn } from './listen-options.ts';
-import type { OpeningRequest } from './opening-request.ts';
-import type { ProblemListener } from './problem.ts';
+import type { UpgradeRequest } from './upgrade-request.ts';
 
 /** Whom a token belongs to. */
 export interface ClientIdentity {
@@ -32,15 +32,15 @@ export interface ClientIdentity {
 }
 
 /** What `authenticate` may look at besides the token. */
-export interface ClientOpening extends OpeningRequest {
+export interface ClientHandshakeInfo extends UpgradeRequest {
   /** Aborted when the client has left or has waited too long. */
   readonly signal: AbortSignal;
 }
 
-/** A {@link ClientOpening} that is itself an `AbortSignal`, which aborts with its `signal`. */
-export interface ClientOpeningSignal extends ClientOpening, AbortSignal {}
+/** A {@link ClientHandshakeInfo} that is itself an `AbortSignal`, which aborts with its `signal`. */
+export interface ClientHandshakeSignal extends ClientHandshakeInfo, AbortSignal {}
 
-export interface ClientDoorOptions {
+export interface ClientListenerOptions {
   /** This node's name; the same as in its cluster, where it is in one. */
   readonly self: NodeId;
   /**
@@ -55,7 +55,7 @@ export interface ClientDoorOptions {
    */
   readonly authenticate: (
     token: string,
-    opening: ClientOpeningSignal,
+    opening: ClientHandshakeSignal,
   ) => ClientIdentity | undefined | Promise<ClientIdentity | undefined>;
   /**
    * Sites whose pages may use their visitors' cookies here, as in `https://notes.example`; for a
@@ -93,7 +93,7 @@ export interface ClientDoorOptions {
   readonly signal?: AbortSignal;
 }
 
-const FIELDS: Fields<ClientDoorOptions> = {
+const FIELDS: Fields<ClientListenerOptions> = {
   ...COMMON_FIELDS,
   self: required(text),
   listen: required(object('{ server, path } or { host, port }')),
@@ -105,16 +105,21 @@ const FIELDS: Fields<ClientDoorOptions> = {
   signal,
 };
 
-export interface ResolvedClientDoorOptions
-  extends Omit<Required<ClientDoorOptions>, 'listen' | 'onHandlerError' | 'onProblem' | 'signal'> {
+export interface ResolvedClientListenerOptions
+  extends Omit<
+    Required<ClientListenerOptions>,
+    'listen' | 'onHandlerError' | 'onProblem' | 'signal'
+  > {
   readonly listen: ResolvedListenOn;
   readonly onHandlerError: HandlerErrorListener | undefined;
   readonly onProblem: ProblemListener | undefined;
 }
 
 /** @throws {TypeError | RangeError} that names the wrong option. */
-export function resolveClientDoorOptions(options: ClientDoorOptions): ResolvedClientDoorOptions {
-  return resolve(checkOptions('openClientDoor', options, FIELDS));
+export function resolveClientListenerOptions(
+  options: ClientListenerOptions,
+): ResolvedClientListenerOptions {
+  return resolve(checkOptions('openClientListener', options, FIELDS));
 }
 
 function resolve({
@@ -134,7 +139,7 @@ function resolve({
   maxHandshakes = 64,
   onHandlerError,
   onProblem,
-}: ClientDoorOptions): ResolvedClientDoorOptions {
+}: ClientListenerOptions): ResolvedClientListenerOptions {
   checkNodeId(self);
   const frames = { heartbeatMs, deadAfterMs, maxMessageBytes, maxFrameBytes, maxQueuedBytes };
   const counts = { handshakeTimeoutMs, maxClients, maxPerIdentity, maxHandshakes };

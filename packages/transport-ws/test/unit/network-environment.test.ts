@@ -4,7 +4,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { type DialTls, openClientTransport } from '../../src/index.ts';
 import { CERTIFICATE, CERTIFICATE_KEY } from '../support/certificate.ts';
-import { openDoor, tokenOf } from '../support/clients.ts';
+import { openListener, tokenOf } from '../support/clients.ts';
 import { open as openNode, until } from '../support/cluster.ts';
 import { Wire } from '../support/wire.ts';
 
@@ -45,7 +45,7 @@ describe('a node', () => {
     expect(wary.status().links.a?.problem).toMatch(/self-signed certificate/);
     expect(wary.problemWith('a')?.message).toMatch(/see the option ca/);
 
-    const door = await openDoor('door', { listen: { server, path: '/door' } });
+    const door = await openListener('door', { listen: { server, path: '/door' } });
     closers.push(() => door.close());
     const client = openClientTransport({
       self: 'alice',
@@ -67,7 +67,7 @@ describe('a node', () => {
     };
     const onHandlerError = (error: unknown) => void errors.push(error);
     const a = await open('a', { listen: { host: '127.0.0.1', port: 0, tls }, onHandlerError });
-    const door = await openDoor('a', { listen: { server: a.server!, path: '/door' } });
+    const door = await openListener('a', { listen: { server: a.server!, path: '/door' } });
     closers.push(() => door.close());
     const url = `wss://127.0.0.1:${a.port}`;
     await open('b', { peers: { a: url }, ca: CERTIFICATE });

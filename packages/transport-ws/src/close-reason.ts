@@ -49,7 +49,7 @@ export const CLOSE_CODES = {
 } as const;
 
 /** Thrown by whoever reads what a peer sent; caught where the connection is closed. */
-export class Refusal extends Error {
+export class ProtocolError extends Error {
   override readonly name = 'Refusal';
   readonly reason: RefusalReason;
 
