@@ -15,7 +15,7 @@
 import { createHash } from 'node:crypto';
 import type { CoordinationSnapshot } from '@ds/raft/coordination';
 import { KvError } from './errors.ts';
-import { entryToJson } from './json-form.ts';
+import { entryToJson } from './json-codec.ts';
 import { MAX_PAGE_ENTRIES, readPage } from './scan.ts';
 
 const FORMAT = 1;

@@ -19,7 +19,7 @@ import {
 import { ClientRetries } from './client-retries.ts';
 import { checkKvKey, type KvOperation } from './commands.ts';
 import { KvError } from './errors.ts';
-import { entryFromJson, foundFromJson, operationToJson } from './json-form.ts';
+import { entryFromJson, foundFromJson, operationToJson } from './json-codec.ts';
 import type { KvStatus } from './node-status.ts';
 import { percentEncode } from './percent-encoding.ts';
 import { problemToError } from './problem.ts';

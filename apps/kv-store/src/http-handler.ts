@@ -10,10 +10,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '@ds/clock';
 import { BackupSender } from './backup-sender.ts';
-import { ClientMemory } from './client-memory.ts';
+import { ClientMemory } from './memory-budget.ts';
 import { ConnectionQueue } from './connection-queue.ts';
 import { httpStatusOf, KvError } from './errors.ts';
-import { batchFromJson, entryToJson, foundToJson } from './json-form.ts';
+import { batchFromJson, entryToJson, foundToJson } from './json-codec.ts';
 import type { KvNode } from './kv-node.ts';
 import { changeLease, grantLease } from './lease-routes.ts';
 import { Metrics, type RequestKind } from './metrics.ts';

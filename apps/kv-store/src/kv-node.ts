@@ -21,7 +21,7 @@ import type { CoordinationSnapshot } from '@ds/raft/coordination';
 import { type NodeId, Requests } from '@ds/transport';
 import { checkKvKey, encodeBatch, type KvOperation } from './commands.ts';
 import { Deadlines, type Operation } from './deadlines.ts';
-import { Departure } from './departure.ts';
+import { Departure } from './removal-detector.ts';
 import {
   expired,
   isLeaderLost,
@@ -59,9 +59,9 @@ import { LatencyWindow } from './latency-window.ts';
 import { LeaderWait } from './leader-wait.ts';
 import { MemberChanges } from './member-changes.ts';
 import { describeNode, type KvStatus } from './node-status.ts';
-import { ReadPace, settleWith } from './read-pace.ts';
+import { ReadPace, settleWith } from './read-throttle.ts';
 import { pageBytes, readPage, type ScanPage, type ScanRequest, type Versioned } from './scan.ts';
-import { TurnBatch } from './turn-batch.ts';
+import { TurnBatch } from './tick-batcher.ts';
 import { isDone, readAnswer, type WriteResult } from './write-result.ts';
 
 // What the other fields of the messages that carry a command may take.

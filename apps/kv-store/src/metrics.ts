@@ -6,7 +6,7 @@
  */
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 import type { KvNode } from './kv-node.ts';
-import { Observations } from './observations.ts';
+import { Observations } from './histogram-buffer.ts';
 import { addRaftMetrics } from './raft-metrics.ts';
 
 const BUCKETS_SECONDS = [

@@ -8,7 +8,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { RaftDiagnostics } from '@ds/raft';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import type { KvNode } from './kv-node.ts';
-import { Observations } from './observations.ts';
+import { Observations } from './histogram-buffer.ts';
 
 const SYNC_BUCKETS_SECONDS = [0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5];
 

@@ -4,7 +4,7 @@
  * Cost: a body that came in one piece is not copied.
  */
 import type { IncomingMessage } from 'node:http';
-import type { ClientMemory } from './client-memory.ts';
+import type { ClientMemory } from './memory-budget.ts';
 import { KvError } from './errors.ts';
 
 export interface BodyLimits {

@@ -4,7 +4,7 @@
  * everything that can go wrong at the start one sentence and an exit code of its own.
  */
 import { systemClock } from '@ds/clock';
-import { goOnAlone } from './go-on-alone.ts';
+import { goOnAlone } from './force-new-cluster.ts';
 import { explainFailure } from './server-failure.ts';
 import { parseServerOptions, SERVER_USAGE, UsageError } from './server-options.ts';
 import { type RunningServer, startServer } from './start-server.ts';

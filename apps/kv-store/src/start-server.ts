@@ -8,13 +8,13 @@ import type { Lock } from '@ds/storage';
 import { nodeFileSystem } from '@ds/storage/node';
 import { Certificate } from './certificate.ts';
 import { watchFiles } from './file-watch.ts';
-import { foundersOf } from './founders.ts';
+import { foundersOf } from './bootstrap.ts';
 import { type HttpServer, openHttpServer } from './http.ts';
 import { IsolatingTransport } from './isolating-transport.ts';
 import type { KvNode } from './kv-node.ts';
 import { openNodeConnections, shownAddress } from './node-connections.ts';
 import { NodeLog } from './node-log.ts';
-import { type OpenDoor, openClients } from './open-clients.ts';
+import { type OpenDoor, openClients } from './open-binary-server.ts';
 import { openKvNode } from './open-kv-node.ts';
 import { type ServerOptions, UsageError } from './server-options.ts';
 

@@ -11,7 +11,7 @@
 import type { ServerResponse } from 'node:http';
 import { type Clock, sleep, type Timer } from '@ds/clock';
 import { KvError } from './errors.ts';
-import { deletionToJson, entryToJson } from './json-form.ts';
+import { deletionToJson, entryToJson } from './json-codec.ts';
 import type { KvNode } from './kv-node.ts';
 import { type KvEntry, MAX_PAGE_ENTRIES, readPage } from './scan.ts';
 

@@ -9,7 +9,7 @@ import {
 } from '@ds/journal/machine';
 import { RaftError } from '@ds/raft';
 import type { ClusterJournal, FenceOptions } from './cluster.ts';
-import { FENCE } from './session.ts';
+import { FENCE } from './cluster-api.ts';
 import { MAX_BYTES } from './values.ts';
 
 type Propose = ReplicatedJournalOptions<FenceOptions>['propose'];

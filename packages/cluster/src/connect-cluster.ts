@@ -15,7 +15,7 @@ import { nodeFileSystem } from '@ds/storage/node';
 import { type ClientTransport, openClientTransport } from '@ds/transport-ws';
 import { type ClusterTls, readPem } from './certificates.ts';
 import type { ClusterClient } from './cluster.ts';
-import { CLIENT, doorAt } from './door.ts';
+import { CLIENT, doorAt } from './client-listener.ts';
 import { ClusterError, warn } from './errors.ts';
 import { checkAddresses, isTls, TOKEN } from './open-cluster.ts';
 import { RemoteClient } from './remote-client.ts';

@@ -16,6 +16,6 @@ export {
   type ContinueAloneOptions,
   type ContinuedAlone,
   continueAlone,
-} from './continue-alone.ts';
+} from './force-new-cluster.ts';
 export { ClusterError, type ClusterErrorCode, type ClusterErrorOptions } from './errors.ts';
 export { type OpenClusterOptions, openCluster } from './open-cluster.ts';

@@ -15,10 +15,10 @@ import type { Change, Cluster, ClusterJournal, Entry, Members, WaitOptions } fro
 import { openMemberJournal } from './cluster-journal.ts';
 import { CurrentRing } from './current-ring.ts';
 import { MemberChanges } from './member-changes.ts';
-import { ServedReads } from './served-reads.ts';
-import { ClusterSession, WAIT } from './session.ts';
+import { ServedReads } from './read-server.ts';
+import { ClusterSession, WAIT } from './cluster-api.ts';
 import { decodeValue, keyOf, nameOf } from './values.ts';
-import { Watching } from './watching.ts';
+import { Watching } from './watcher.ts';
 
 export interface MemberParts {
   readonly node: RaftNode;

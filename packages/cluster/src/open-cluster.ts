@@ -18,7 +18,7 @@ import { MemoryNetwork } from '@ds/transport/memory';
 import { openWebSocketTransport } from '@ds/transport-ws';
 import { Certificates, type ClusterTls } from './certificates.ts';
 import type { Cluster } from './cluster.ts';
-import { openDoor } from './door.ts';
+import { openDoor } from './client-listener.ts';
 import { warn } from './errors.ts';
 import { type OpenMemberOptions, openMember } from './open-member.ts';
 

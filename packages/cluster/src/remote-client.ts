@@ -11,7 +11,7 @@ import type { Transport } from '@ds/transport';
 import type { Change, ClusterJournal, Entry } from './cluster.ts';
 import { openClientJournal } from './cluster-journal.ts';
 import { decodeEntry, decodePage, encodeQuestion, type Page } from './read-messages.ts';
-import { ClusterSession } from './session.ts';
+import { ClusterSession } from './cluster-api.ts';
 
 export interface RemoteClientOptions {
   /** Members to ask, the first one first. */

@@ -10,7 +10,7 @@ import { pipeline } from 'node:stream/promises';
 import { readBackup } from '../backup-format.ts';
 import type { KvClient, KvEntry, KvOperation } from '../client.ts';
 import { KvError } from '../errors.ts';
-import { entryFromJson } from '../json-form.ts';
+import { entryFromJson } from '../json-codec.ts';
 import { InputError } from './exit-codes.ts';
 import { writeOut } from './output.ts';
 

@@ -7,7 +7,7 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import type { KvClient } from '../client.ts';
 import { KvError } from '../errors.ts';
-import { entryFromJson } from '../json-form.ts';
+import { entryFromJson } from '../json-codec.ts';
 import { readCheckpoint, removeCheckpoint, Watermark, writeCheckpoint } from './checkpoint.ts';
 import { InputError } from './exit-codes.ts';
 import { Progress } from './progress.ts';

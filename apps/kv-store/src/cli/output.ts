@@ -1,7 +1,7 @@
 /** Entries and status as text on standard output, at the pace of whoever reads it. */
 import type { KvEntry, NodeStatus } from '../client.ts';
 import { KvError } from '../errors.ts';
-import { entryToJson } from '../json-form.ts';
+import { entryToJson } from '../json-codec.ts';
 import { OutputError } from './exit-codes.ts';
 
 export type EntryForm = 'text' | 'keys' | 'json';

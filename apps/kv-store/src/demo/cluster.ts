@@ -13,7 +13,7 @@ import { DemoError, freePorts } from '@ds/demo';
 import { KvClient, KvError } from '../client.ts';
 import type { EventLog } from './event-log.ts';
 import { createMember, type Member, type MemberOptions } from './member.ts';
-import { readRoll, writeRoll } from './roll.ts';
+import { readRoll, writeRoll } from './node-list.ts';
 import { MAX_NODES, MIN_NODES, type NodeState, type NodeStatus, type NodeView } from './state.ts';
 import type { Syncs } from './sync-count.ts';
 import { wait } from './wait.ts';

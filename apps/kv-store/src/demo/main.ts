@@ -11,13 +11,13 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { DemoError, play, type Terminal } from '@ds/demo';
-import { Closers } from './closers.ts';
+import { Closers } from './cleanup-stack.ts';
 import { openDashboard } from './dashboard.ts';
 import { loadCities } from './data-set.ts';
 import { EventLog } from './event-log.ts';
 import { HELP, OPTIONS, type Options } from './options.ts';
 import { type Outcome, outcomeOf, succeeded } from './outcome.ts';
-import { Story } from './story.ts';
+import { Story } from './narration.ts';
 import { Supervisor } from './supervisor.ts';
 import { requireStrace } from './sync-count.ts';
 

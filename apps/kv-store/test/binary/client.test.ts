@@ -6,7 +6,7 @@ import { MemoryNetwork } from '@ds/transport/memory';
 import { type ClientTransport, openClientDoor, openClientTransport } from '@ds/transport-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { BinaryClient } from '../../src/binary/client.ts';
-import { openBinaryDoor } from '../../src/binary/door.ts';
+import { openBinaryDoor } from '../../src/binary/server.ts';
 import { BINARY_CHANNEL, decodeAnswer, decodeRequest } from '../../src/binary/protocol.ts';
 import { encodeBatch } from '../../src/commands.ts';
 import { KvError } from '../../src/errors.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { openPlanted, replaced } from '../planted/open-planted.ts';
-import { runLeaseStory } from './lease-story.ts';
+import { runLeaseStory } from './lease-scenario.ts';
 import type { OpenNode } from './run-store.ts';
 
 const { DS_SEEDS = '1', DS_FIRST_SEED } = process.env;

@@ -1,7 +1,7 @@
 /** Clients that dawdle do not keep others out. */
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
-import { ClientMemory } from '../../src/client-memory.ts';
+import { ClientMemory } from '../../src/memory-budget.ts';
 
 class Connection {
   isCut = false;

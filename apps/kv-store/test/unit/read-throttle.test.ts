@@ -1,7 +1,7 @@
 /** Large values are read a few in a turn; small ones do not wait. */
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
-import { ReadPace } from '../../src/read-pace.ts';
+import { ReadPace } from '../../src/read-throttle.ts';
 
 const MIB = 2 ** 20;
 

@@ -1,7 +1,7 @@
 /** The door for binary clients, on this operating system. */
 import { systemClock } from '@ds/clock';
 import { openClientDoor } from '@ds/transport-ws';
-import { openBinaryDoor } from './binary/door.ts';
+import { openBinaryDoor } from './binary/server.ts';
 import type { Certificate } from './certificate.ts';
 import { listen } from './http.ts';
 import type { KvNode } from './kv-node.ts';

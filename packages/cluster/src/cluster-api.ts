@@ -46,8 +46,8 @@ import type {
 } from './cluster.ts';
 import { ClusterError, warn } from './errors.ts';
 import { keyOf, lockOf, valueToPut } from './values.ts';
-import { closable } from './watching.ts';
-import { doWork, isUnder } from './work.ts';
+import { closable } from './watcher.ts';
+import { doWork, isUnder } from './critical-section.ts';
 
 export interface SessionParts {
   readonly self: string;

@@ -2,7 +2,7 @@ import type { CoordinationEvent, CoordinationMachine } from '@ds/raft/coordinati
 import { expect, it } from 'vitest';
 import type { Change } from '../../src/index.ts';
 import { encodeValue } from '../../src/values.ts';
-import { Watching } from '../../src/watching.ts';
+import { Watching } from '../../src/watcher.ts';
 
 it('tells nothing that is older than what was seen, and after a snapshot only what has changed', async () => {
   const records = new Map([

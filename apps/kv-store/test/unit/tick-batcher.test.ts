@@ -1,7 +1,7 @@
 /** What one turn asks for starts together; what is alone does not wait. */
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
-import { TurnBatch } from '../../src/turn-batch.ts';
+import { TurnBatch } from '../../src/tick-batcher.ts';
 
 it('a request that is alone starts at once', () => {
   const batch = new TurnBatch(new ManualClock());

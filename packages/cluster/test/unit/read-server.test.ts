@@ -4,7 +4,7 @@ import { openCoordinationMachine } from '@ds/raft/coordination';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 import { decodePage, encodeQuestion } from '../../src/read-messages.ts';
-import { ServedReads } from '../../src/served-reads.ts';
+import { ServedReads } from '../../src/read-server.ts';
 
 async function member(self: string): Promise<ServedReads> {
   const machine = await openCoordinationMachine({ store: new MemoryStore() });

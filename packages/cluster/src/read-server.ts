@@ -20,7 +20,7 @@ import {
   type Question,
 } from './read-messages.ts';
 import { encodeValue, keyOf } from './values.ts';
-import { Watching } from './watching.ts';
+import { Watching } from './watcher.ts';
 
 export interface ServedReadsOptions {
   /** The name of this member. */
