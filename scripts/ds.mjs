@@ -1,10 +1,9 @@
-// The entry of every root command: `npm run demo|bench|compare|soak|planted` and `npm test`.
+// The entry point of every root command.
 //
-// A newcomer has Node and npm and nothing else, so this file and all it imports need no dependency:
-// they install the dependencies, build what the command needs, and only then hand over. Both are
-// skipped when nothing has changed. A failure ends in one sentence that says what to do about it.
-// Progress goes to the error stream: the output belongs to the command, and its last line is JSON
-// when `--json` asks for it.
+// A newcomer has only Node and npm, so this file and its imports use no dependency. They install
+// the dependencies and build the command's inputs, unless nothing has changed, and then run the
+// command. Failures print a message with a remedy. Progress goes to stderr, so that the last line
+// of stdout is the JSON document of `--json`.
 
 const OLDEST_NODE = [20, 19];
 const COMMANDS = ['demo', 'pack', 'test', 'bench', 'compare', 'soak', 'planted'];
@@ -20,7 +19,7 @@ process.env.TURBO_TELEMETRY_DISABLED = '1';
 process.env.DO_NOT_TRACK = '1';
 if (!process.stdout.isTTY) process.env.NO_COLOR = '1';
 
-// Loaded only now: an old Node would fail on their syntax before it could print the sentence above.
+// Imported after the version check, because an old Node would fail on their syntax.
 const { Stop } = await import('./setup/stop.mjs');
 try {
   const { install } = await import('./setup/install.mjs');

@@ -12,10 +12,10 @@ const folder = join(ROOT, 'packages', name);
 if (name === '' || name.startsWith('--')) stop(USAGE, 2);
 for (const each of [name, ...entries]) {
   if (/^[a-z][a-z0-9-]*$/.test(each)) continue;
-  stop(`'${each}' is no name: use small letters, digits and dashes.\n${USAGE}`, 2);
+  stop(`invalid name '${each}': use lower-case letters, digits and dashes.\n${USAGE}`, 2);
 }
 if (!LAYERS.includes(layer)) stop(`There is no layer '${layer}'.\n${USAGE}`, 2);
-if (existsSync(folder)) stop(`packages/${name} is there already`, 1);
+if (existsSync(folder)) stop(`packages/${name} already exists`, 1);
 
 write('package.json', json(manifest()));
 write('turbo.json', compactJson({ extends: ['//'], tags: [layer] }));
@@ -25,9 +25,9 @@ write(
 );
 write('tsup.config.ts', tsupConfig());
 for (const entry of ['index', ...entries]) write(`src/${entry}.ts`, 'export {};\n');
-write('test/unit/validation.test.ts', bordersTest());
+write('test/unit/validation.test.ts', validationTest());
 write('README.md', readme());
-console.log(`packages/${name} is laid out; next: \`npx pnpm@10 install\`, and its README`);
+console.log(`Created packages/${name}. Next: run \`npx pnpm@10 install\` and write its README.`);
 
 function manifest() {
   return {
@@ -85,8 +85,8 @@ export default defineConfig(base());
 `;
 }
 
-/** Fails for each export that has no call in its list yet. */
-function bordersTest() {
+/** A test that fails until every export has a valid call listed. */
+function validationTest() {
   return `import { sweepValidation } from '@ds/internal/sweep';
 import * as exported from '../../src/index.ts';
 
@@ -94,13 +94,13 @@ sweepValidation(exported, {});
 `;
 }
 
-/** The sections that every README has, for the author to fill: see scripts/rules/package-page.ts. */
+/** A README skeleton. scripts/rules/package-page.ts checks the result. */
 function readme() {
   const install =
     'The packages are not on a public registry yet. Run this in a clone of the repository, then ' +
     'run the `npm install` or `pnpm add` command that it prints in your project:\n\n' +
     `\`\`\`sh\nnpm run pack -- ${name}\n\`\`\``;
-  const rest = ['Guarantees, limits, and what it is not', 'Errors', 'How it works', 'References'];
+  const rest = ['Guarantees and limits', 'Performance', 'Documentation'];
   const sections = rest.map((title) => `## ${title}\n`);
   return [`# @ds/${name}\n`, `## Install\n\n${install}\n`, ...sections].join('\n');
 }

@@ -3,18 +3,20 @@ import { basename, join } from 'node:path';
 import type { Options } from 'tsup';
 import program from './program.ts';
 
-/** How an app is built: its programs into `dist`, from the sources of all packages, in seconds. */
+/** Bundles an app's programs into `dist` from the sources of all packages, in seconds. */
 export default function app(entry: Record<string, string>, external: string[] = []): Options {
   return {
     ...program({ ...threadPrograms('.'), ...entry }, 'dist', external),
     outExtension: () => ({ js: '.js' }),
     sourcemap: true,
-    // The page's build has a folder of its own in there.
+    // Keeps the web build, which is in a subfolder.
     clean: ['*.js', '*.js.map'],
   };
 }
 
-/** What the packages run in threads: each looks for its own program beside the code that asks. */
+/**
+ * The worker thread entries of all dependencies. Each is looked up beside the code that starts it.
+ */
 function threadPrograms(folder: string): Record<string, string> {
   const { dependencies = {}, ds = {} } = JSON.parse(
     readFileSync(join(folder, 'package.json'), 'utf8'),

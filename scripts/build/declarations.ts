@@ -1,6 +1,6 @@
 /**
- * The packages' declarations: `isolatedDeclarations` lets each file's be written without a look at
- * any other, which takes a second where the compiler takes twenty.
+ * Builds the packages' declarations. With `isolatedDeclarations`, each file is emitted
+ * independently, which takes one second instead of the compiler's twenty.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -19,13 +19,13 @@ export async function writeDeclarations(sources: readonly string[]): Promise<voi
   await bundle.close();
   mkdirSync('dist', { recursive: true });
   for (const chunk of output) {
-    if (chunk.type !== 'chunk') throw new Error(`${chunk.fileName} is no declaration`);
+    if (chunk.type !== 'chunk') throw new Error(`${chunk.fileName} is not a declaration file`);
     const { fileName } = chunk;
     // Neither an older `lib` setting nor a project without Node's types has these names.
     const usesDisposal = /\b(Async)?Disposable\b|\bSymbol\.(asyncD|d)ispose\b/.test(chunk.code);
     const code = (usesDisposal ? '/// <reference lib="esnext.disposable" />\n' : '') + chunk.code;
     writeFileSync(join('dist', fileName), code);
-    // The same types, but those of other files come from what `require` finds.
+    // The CommonJS declarations are identical, except that they import the `.cjs` chunks.
     const required = code.replace(/(from "\.\/[^"]+)\.js"/g, '$1.cjs"');
     writeFileSync(join('dist', fileName.replace(/\.ts$/, '.cts')), required);
   }

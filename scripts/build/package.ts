@@ -2,7 +2,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import type { Options } from 'tsup';
 import { writeDeclarations } from './declarations.ts';
 
-/** What to build follows from the `@ds/source` entries of the package's own exports. */
+/** Builds a package. The entries are the `@ds/source` targets of its `exports`. */
 export default function config(more: Options = {}): Options[] {
   const manifest = JSON.parse(readFileSync('package.json', 'utf8')) as {
     exports: Record<string, string | { '@ds/source'?: string }>;
@@ -18,21 +18,21 @@ export default function config(more: Options = {}): Options[] {
     splitting: true,
     ...more,
   };
-  // Here and not by `clean`, with which each of the two formats could remove the other's files.
+  // tsup's `clean` would let each format delete the other's files.
   rmSync('dist', { recursive: true, force: true });
   return [
     {
       ...both,
       format: 'esm',
-      // Maps point to the sources, which are published too, and do not repeat them.
+      // Source maps reference the published sources instead of embedding them.
       sourcemap: true,
       esbuildOptions: (options) => {
         options.sourcesContent = false;
       },
       onSuccess: () => writeDeclarations(sources),
     },
-    // Rollup turns the chunks into CommonJS when it may also shake them. What tsup takes otherwise,
-    // sucrase, has `this.#bytes = x` overwrite an export named `bytes`.
+    // `treeshake` makes Rollup convert the chunks to CommonJS. tsup's default, sucrase, lets
+    // `this.#bytes = x` overwrite an export named `bytes`.
     { ...both, format: 'cjs', treeshake: true },
   ];
 }

@@ -1,9 +1,9 @@
 import type { Options } from 'tsup';
 
 /**
- * A program to run: one file with all that it imports, bundled from the sources, so that no package
- * has to be built before it. `entry` has the sources by name; `name.mjs` comes out, in `outDir`.
- * @param external packages that are left out, and found in `node_modules` when the program runs
+ * Bundles executable programs from source, so that no package has to be built first. Each `entry`
+ * becomes `name.mjs` in `outDir`.
+ * @param external packages to resolve from `node_modules` at run time
  */
 export default function program(
   entry: Record<string, string>,
@@ -20,7 +20,7 @@ export default function program(
     outExtension: () => ({ js: '.mjs' }),
     noExternal: [/./],
     silent: true,
-    // What is CommonJS inside the bundle asks for Node's own modules by `require`.
+    // Bundled CommonJS code loads Node's built-in modules with `require`.
     banner: {
       js:
         "import { createRequire as requireFrom } from 'node:module';" +

@@ -4,7 +4,7 @@ import ts from 'typescript';
 /**
  * @typedef {object} Example
  * @property {string} code
- * @property {number} line where its fence stands, from 1
+ * @property {number} line the 1-based line of its opening fence
  */
 
 /**
@@ -19,7 +19,7 @@ export function runnableExamples(markdown) {
     .map(({ code, line }) => ({ code, line }));
 }
 
-/** All fenced blocks, with what stands behind the opening fence. */
+/** All fenced blocks, with their info strings. */
 export function codeBlocks(markdown) {
   const blocks = [];
   for (const match of markdown.matchAll(/^```([^\n`]*)\n(.*?)^```\s*$/gms)) {

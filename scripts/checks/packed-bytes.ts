@@ -1,4 +1,4 @@
-/** What a browser has to load for an import, minified and compressed; for tests of sizes. */
+/** Measures the minified and compressed browser bundle of an import, for size tests. */
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
@@ -7,21 +7,21 @@ interface Bundler {
   buildSync(options: object): { readonly outputFiles: readonly { contents: Uint8Array }[] };
 }
 
-// The bundler that builds the packages brings it along.
+// esbuild is resolved through tsup, which depends on it.
 const tsup = createRequire(import.meta.url).resolve('tsup');
 const { buildSync } = createRequire(tsup)('esbuild') as Bundler;
 
 /**
  * @param source the file with the exports
- * @param names what is imported of it, as in `HashRing, hashOf`
- * @returns bytes
+ * @param names the imports, as in `HashRing, hashOf`
+ * @returns the size in bytes
  */
 export function packedBytes(source: URL, names: string): number {
   const program = `export { ${names} } from ${JSON.stringify(fileURLToPath(source))};`;
   return gzipSync(bundleOf(program), { level: 9 }).length;
 }
 
-/** A program with all that it imports from sources, as one module for a browser. */
+/** Bundles a program from source into one browser module. */
 export function bundleOf(contents: string, resolveDir = '/'): Uint8Array {
   const { outputFiles } = buildSync({
     stdin: { contents, resolveDir },

@@ -1,5 +1,5 @@
-// Type-checks a few files under given options. The compiler runs in this process, because the
-// library's declarations, most of the work, are then read once for all programs.
+// Type-checks files under given options. The compiler runs in this process, so the standard
+// library's declarations, which are most of the work, are parsed only once.
 import { join } from 'node:path';
 import ts from 'typescript';
 import { ROOT } from '../setup/workspace.mjs';
@@ -10,7 +10,7 @@ const libraries = new Map();
 /**
  * @param {string[]} files
  * @param {ts.CompilerOptions} options
- * @returns {string} what the compiler has to say; empty when all is well
+ * @returns {string} the diagnostics; empty on success
  */
 export function typeCheck(files, options) {
   const all = { ...options, noEmit: true };
@@ -32,7 +32,7 @@ export function typeCheck(files, options) {
   });
 }
 
-/** How strict a demanding user's own settings are. */
+/** The compiler settings of a strict user project. */
 export const STRICT_USER = {
   strict: true,
   exactOptionalPropertyTypes: true,
@@ -41,7 +41,7 @@ export const STRICT_USER = {
   lib: ['lib.es2023.d.ts', 'lib.dom.d.ts', 'lib.esnext.disposable.d.ts'],
 };
 
-/** The settings of many projects that were begun some years ago. */
+/** The compiler settings of a typical older project. */
 export const OLDER_USER = {
   exactOptionalPropertyTypes: false,
   noUncheckedIndexedAccess: false,
@@ -50,7 +50,7 @@ export const OLDER_USER = {
   moduleResolution: ts.ModuleResolutionKind.Node10,
 };
 
-/** This repository's own settings, for code that is not declared but run. */
+/** This repository's settings, without declaration emit. */
 export function ownOptions() {
   const { config } = ts.readConfigFile(join(ROOT, 'tsconfig.base.json'), ts.sys.readFile);
   const { options } = ts.parseJsonConfigFileContent(config, ts.sys, ROOT);

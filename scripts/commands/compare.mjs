@@ -1,8 +1,8 @@
-// `npm run compare -- COMMIT [--pairs N]`: have the hot paths become slower since that commit?
+// `npm run compare -- COMMIT [--pairs N]`: checks the hot paths for regressions since a commit.
 //
-// Old and new run in turn, each time in a fresh process, and only CPU time counts. So other work on
-// the machine affects both equally. Each round runs the old code twice. The difference between
-// these two runs is noise; a difference between old and new that is no larger means nothing.
+// Old and new code alternate, each run in a fresh process, and only CPU time counts, so background
+// load affects both equally. Each round runs the old code twice. The difference between those two
+// runs is the noise; a smaller difference between old and new is not significant.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -28,7 +28,7 @@ export async function run(args) {
   const rounds = [];
   for (let pair = 1; pair <= pairs; pair += 1) {
     console.error(`… pair ${pair} of ${pairs}`);
-    // Who goes first changes with every pair.
+    // The order alternates between pairs.
     const first = pair % 2 === 1 ? await measured(old) : undefined;
     const figures = await measured(now);
     rounds.push({ old: first ?? (await measured(old)), now: figures, again: await measured(old) });
@@ -58,7 +58,7 @@ function understood(args) {
   }
 }
 
-/** One file with all sources of `packages` that the program needs: nothing is installed for it. */
+/** Bundles the program with the sources in `packages`, so that nothing has to be installed. */
 async function bundled(packages, file) {
   const { rolldown } = await import('rolldown');
   const bundle = await rolldown({

@@ -1,7 +1,7 @@
-// What `soak` and `planted` share: each runs a package's test/soak.ts or test/planted.ts.
+// The shared runner of `soak` and `planted`, which call `run(options)` of a package's test/soak.ts
+// or test/planted.ts (see CONTRIBUTING.md).
 //
-// Such a file exports `run(options)`, see CONTRIBUTING.md. It is loaded from its sources, so that
-// no package has to be built; `--dist` takes the packages as they would be published instead.
+// The file is loaded from source, so no build is needed. `--dist` uses the built packages instead.
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -103,13 +103,12 @@ function parse(name, defaultSeeds, defaultFirstSeed, args) {
 function wholeNumber(option, text, least) {
   const number = Number(text);
   if (text.trim() !== '' && Number.isSafeInteger(number) && number >= least) return number;
-  throw new Stop(`${option} takes a whole number from ${least} on, not '${text}'.`);
+  throw new Stop(`${option} must be an integer of at least ${least}, got '${text}'.`);
 }
 
 /**
- * Imports a TypeScript module. First it is made one file with all that it imports: module by
- * module, as the tests are loaded, every call from one to another costs more, and a long simulation
- * takes half as long again.
+ * Bundles and imports a TypeScript module. Loading it module by module, as vitest does, makes
+ * cross-module calls slower and a long simulation 50% slower.
  */
 async function load(file, dist) {
   const { build } = await import('vite');
@@ -139,7 +138,7 @@ async function load(file, dist) {
   }
 }
 
-/** What was installed stays where it is: some of it is not made to be part of another file. */
+/** Keeps installed dependencies external, because some cannot be bundled. */
 async function leaveOut(source, importer, options) {
   if (/^(\.|\/|node:)/.test(source)) return null;
   const found = await this.resolve(source, importer, { ...options, skipSelf: true });
@@ -147,7 +146,7 @@ async function leaveOut(source, importer, options) {
   return isInstalled ? { id: pathToFileURL(found.id).href, external: true } : null;
 }
 
-/** A module that looks for files beside itself finds them there also from within the one file. */
+/** Preserves each module's `import.meta.url`, so that it still finds its sibling files. */
 function transform(code, id) {
   const isOurs = /[\\/](packages|apps)[\\/]/.test(id);
   if (!isOurs || !code.includes('import.meta.url')) return null;

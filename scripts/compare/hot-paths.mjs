@@ -1,7 +1,7 @@
-// The hot paths of the packages, each for a moment: prints CPU time per operation, in us, as JSON.
+// Microbenchmarks of the packages' hot paths. Prints CPU microseconds per operation as JSON.
 //
-// compare.mjs bundles this file once with the packages of an older commit and once with those of
-// the work tree, so it uses only what both have. Everything is in memory: no disk, no socket.
+// compare.mjs bundles this file against an older commit and against the work tree, so it may use
+// only APIs that both have. Everything runs in memory.
 import { Text } from '@ds/crdt';
 import { openMemoryCluster } from '@ds/raft/memory';
 import { MemoryFileSystem } from '@ds/storage/memory';
@@ -24,7 +24,7 @@ async function measure(name, operations, work) {
   const during = async () => {
     const before = process.cpuUsage();
     let [done, usedUs] = [0, 0];
-    // Measures CPU time, so that a busy machine measures as much work as a quiet one.
+    // CPU time is insensitive to other load on the machine.
     while (usedUs < LEAST_US) {
       await work();
       done += operations;
@@ -57,7 +57,7 @@ for (const [name, open] of Object.entries({ lsm: openLsmStore, btree: openBtreeS
 
 const cluster = await openMemoryCluster({ apply: (_transaction, command) => command });
 const leader = await cluster.leader();
-// The first thousands cost up to twenty times as much: until then the compiler is what is measured.
+// Warm-up: before JIT compilation, a commit costs up to twenty times as much.
 for (let i = 0; i < 5_000; i += 1) await leader.propose(value);
 await measure('raft commit, one at a time', 100, async () => {
   for (let i = 0; i < 100; i += 1) await leader.propose(value);

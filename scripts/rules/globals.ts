@@ -1,22 +1,23 @@
 /**
- * Where a package may touch the world: time, chance, timers, files, sockets, threads, the process.
+ * Restricts nondeterminism and I/O (time, randomness, timers, files, sockets, threads, the process)
+ * to a few files.
  *
- * Everything else is handed port objects, or a simulator could not run it. The rule reads the
- * syntax tree with its scopes, so a comment, a string, a property or a local variable of the same
- * name does not trip it.
+ * All other code uses the ports, so that the simulator can run it. The rule resolves scopes, so
+ * comments, strings, properties and local variables of the same name are not reported. Biome's
+ * `noRestrictedGlobals` cannot express members such as `Date.now`.
  */
 import { builtinModules } from 'node:module';
 import ts from 'typescript';
 import { importsOf } from './imports.ts';
 import { type Fault, fault, type Source } from './sources.ts';
 
-/** The only files of packages/ that may do so, each for its reason. */
+/** The only files under packages/ that are exempt. */
 const ALLOWED = [
   // The system's clock.
   /^packages\/clock\/src\/system\.ts$/,
   // The file system of Node.
   /^packages\/storage\/src\/node([-/][\w/-]+)?\.ts$/,
-  // What the tabs of a browser share of a document.
+  // IndexedDB persistence of documents.
   /^packages\/crdt\/src\/browser\/indexed-db\.ts$/,
   // The socket file of a transport.
   /^packages\/transport-\w+\/src\/([\w-]+-)?socket\.ts$/,
@@ -27,15 +28,15 @@ const ALLOWED = [
   // Its runner for worker threads, the program of these threads, its integration with vitest, and
   // the loop that kills real processes.
   /^packages\/sim\/src\/(workers|worker|vitest|kill-loop)\.ts$/,
-  // Diagnostics channels, asked for at run time so that bundles for browsers hold nothing of them.
+  // Diagnostics channels, loaded at run time so that browser bundles exclude them.
   /^packages\/[\w-]+\/src\/([\w-]+\/)?diagnostics\.ts$/,
-  // The frame of the demos, which are programs.
+  // The demo runner.
   /^packages\/demo\/src\/[\w-]+\.ts$/,
-  // What runs as a program.
+  // Command-line entry points.
   /^packages\/[\w-]+\/src\/bin(\/[\w-]+)?\.ts$/,
 ];
 
-/** What only computes, or remembers: the same result in the same program, and no effect. */
+/** Deterministic, side-effect-free imports from Node's modules. */
 const PURE: Record<string, readonly string[]> = {
   'node:async_hooks': ['AsyncLocalStorage'],
   'node:buffer': ['Buffer', 'isUtf8'],
@@ -62,7 +63,7 @@ export function mayTouchGlobals(file: string): boolean {
   return ALLOWED.some((pattern) => pattern.test(file));
 }
 
-/** Every use of the outside world in `source`. */
+/** Reports every use of a restricted global or module in `source`. */
 export function globalsUsed(source: Source): Fault[] {
   const builtins = importsOf(source)
     .filter(({ specifier, typeOnly }) => !typeOnly && isBuiltin(specifier))
@@ -151,15 +152,15 @@ function forbiddenUse(node: ts.Identifier): string | undefined {
   }
 }
 
-/** `random = Math.random`: the caller may hand in another, and the simulator does. */
+/** `random = Math.random` as a default is allowed, because the simulator overrides it. */
 function isDefault(node: ts.Node): boolean {
   const { parent } = node;
   return (ts.isParameter(parent) || ts.isBindingElement(parent)) && parent.initializer === node;
 }
 
 /**
- * Diagnostics reach their channel by `globalThis.process?.getBuiltinModule?.(...)`, so that a
- * bundle for browsers holds nothing of it.
+ * Diagnostics load their channel with `globalThis.process?.getBuiltinModule?.(...)`, so that
+ * browser bundles exclude it.
  */
 function isDiagnostics(node: ts.Identifier): boolean {
   let callee: ts.Node = node;

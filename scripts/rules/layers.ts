@@ -1,16 +1,16 @@
 /**
- * Who may import whom, in what is published or run. Tests may import more. So turbo's boundaries,
- * which do not distinguish tests from the product, have to allow more than this rule.
+ * The import rules for production code. `turbo boundaries` cannot tell tests from sources, so it
+ * has to allow more than this rule.
  *
  * ```
  * apps        anything below; never another app
  * kits        anything below but apps and other kits
  * mechanisms  ports, the journal, and values
  * drivers     ports and values; sim: ports
- * values      ports: of transport and storage only the types
- * journal     ports; it is one itself, but stands on the others, and drivers know nothing of it
+ * values      ports; only the types of transport and storage
+ * journal     ports; drivers must not import it
  * ports       clock: nothing; transport and storage: clock
- * bundled     nothing; anything may import it, since the build copies it into what imports it
+ * bundled     nothing; anything may import it, since the build inlines it
  * ```
  */
 import { builtinModules } from 'node:module';
@@ -34,7 +34,7 @@ export interface Member {
   readonly layer: Layer;
   /** The folder from the root, as in `packages/raft`. */
   readonly folder: string;
-  /** What its users install along with it. */
+  /** Its runtime and peer dependencies. */
   readonly dependencies: readonly string[];
 }
 
@@ -60,8 +60,8 @@ export function mayImport(from: Member, to: Member): Verdict {
   return to.layer === 'port' || to.layer === 'value' ? 'yes' : 'no';
 }
 
-/** The arrows in one file of `member` that point where they must not. */
-export function wrongArrows(source: Source, member: Member, all: readonly Member[]): Fault[] {
+/** Reports the imports in one file of `member` that violate the layers. */
+export function layerViolations(source: Source, member: Member, all: readonly Member[]): Fault[] {
   return importsOf(source).flatMap(({ specifier, typeOnly, position }) => {
     const wrong = whyNot(specifier, typeOnly, source.file, member, all);
     return wrong ? [fault(source, position, wrong)] : [];

@@ -1,4 +1,4 @@
-/** What a user sees of a package before its code: its manifest and its README. */
+/** Checks a public package's manifest and README. */
 import { codeBlocks, installedNames, registryNames, runnableExamples } from '../checks/example.mjs';
 import { importsOf } from './imports.ts';
 import { packageOf } from './layers.ts';

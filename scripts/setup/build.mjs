@@ -1,4 +1,4 @@
-// Builds what a command needs. turbo knows what has changed, so a second build takes a moment.
+// Builds a command's inputs. turbo's cache makes repeated builds fast.
 import { capture } from './child.mjs';
 import { pnpm } from './pnpm.mjs';
 import { Progress } from './progress.mjs';
@@ -17,7 +17,7 @@ export function turbo(task, flags, onText) {
   return pnpm(['exec', 'turbo', ...args], { cwd: ROOT, onText });
 }
 
-/** @param {string[]} packageNames as in their manifests; what they depend on is built as well */
+/** @param {string[]} packageNames as in their manifests; their dependencies are built too */
 export function build(packageNames) {
   const flags = [...packageNames.map((name) => `--filter=${name}`), '--output-logs=new-only'];
   return showing((onText) => turbo('build', flags, onText));

@@ -15,7 +15,7 @@ export function toolEnvironment(extra = {}) {
 }
 
 /**
- * Runs a tool to its end and keeps what it printed, both streams in one.
+ * Runs a tool to completion and captures its output, with both streams interleaved.
  * @param {string} command
  * @param {string[]} args
  * @param {{ cwd?: string, env?: Record<string, string>, timeoutMs?: number,
@@ -97,8 +97,8 @@ export function handOver(command, args, { cwd, env } = {}) {
 }
 
 /**
- * A signal to `npm run` ends npm and its shell, and does not reach this process. All that can be
- * noticed here is that the parent is gone.
+ * A signal to `npm run` terminates npm and its shell without reaching this process, so poll for the
+ * loss of the parent.
  * @param {() => void} act
  */
 function onceOrphaned(act) {

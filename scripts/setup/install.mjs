@@ -42,7 +42,7 @@ function workspaceManifests() {
   return [...files, join(ROOT, 'pnpm-workspace.yaml')];
 }
 
-/** What is installed depends on these files and on this Node; paths count, modes and times do not. */
+/** Hashes the inputs of an install: the Node version, and these files' paths and contents. */
 function fingerprint(files) {
   const hash = createHash('sha256').update(`${process.version} ${process.arch}`);
   for (const file of files) hash.update(`\n${file}\n`).update(readFileSync(file));

@@ -1,5 +1,5 @@
-// One line on the error stream that says what is going on. On a terminal it is rewritten in place;
-// elsewhere a new line is printed now and then.
+// A progress line on stderr. It is rewritten in place on a terminal, and printed periodically
+// elsewhere.
 
 const QUIET_MS = 5_000;
 

@@ -1,4 +1,4 @@
-// What went wrong, said in one sentence to the person at the terminal: no stack, no tool's jargon.
+// An expected failure of a root command. It is printed as a message, without a stack trace.
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -41,17 +41,17 @@ export const INSTALL_CAUSES = [DISK_FULL, NO_NPM, LOCKFILE_DIFFERS, NOT_ALLOWED,
 export const BUILD_CAUSES = [DISK_FULL, NO_NPM];
 
 /**
- * The sentence for a step that failed, from what its tools printed; all of that goes into a log.
- * @param {string} step what was being done, as in "installing the dependencies"
- * @param {string} output what the tools printed
+ * Classifies a failed step from its output, and saves the output to a log file.
+ * @param {string} step the activity, as in "installing the dependencies"
+ * @param {string} output the tools' output
  * @param {string} logName
- * @param {{ sign: RegExp, sentence: string }[]} causes what it may have been
+ * @param {{ sign: RegExp, sentence: string }[]} causes the known causes
  */
 export function explain(step, output, logName, causes) {
   const cause = causes.find(({ sign }) => sign.test(output));
   const sentence = cause?.sentence ?? `Something went wrong while ${step}.`;
   const logFile = keepLog(output, logName);
-  return new Stop(logFile ? `${sentence} The whole log: ${logFile}` : sentence);
+  return new Stop(logFile ? `${sentence} Full log: ${logFile}` : sentence);
 }
 
 /** Undefined if the log cannot be written, for example because the disk is full. */

@@ -1,21 +1,21 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { type Layer, type Member, wrongArrows } from '../rules/layers.ts';
+import { type Layer, type Member, layerViolations } from '../rules/layers.ts';
 import { members, ROOT } from '../rules/repository.ts';
 import { sourcesUnder } from '../rules/sources.ts';
 
 // apps/compat consists of tests only.
 const all = members().filter(({ name }) => name !== '@ds/compat');
 
-describe('no wrong arrow leaves', () => {
+describe('imports follow the layers in', () => {
   it.each(all.map((member) => [member.name, member] as const))('%s', (_name, member) => {
     const sources = sourcesUnder(ROOT, join(member.folder, 'src'));
     expect(sources.length).toBeGreaterThan(0);
-    expect(sources.flatMap((source) => wrongArrows(source, member, all))).toEqual([]);
+    expect(sources.flatMap((source) => layerViolations(source, member, all))).toEqual([]);
   });
 });
 
-describe('a wrong arrow is found', () => {
+describe('a layer violation is detected', () => {
   const NAMES = ['clock', 'transport', 'storage', 'crdt', 'resilience', 'sim', 'storage-lsm'];
   NAMES.push(
     'journal',
@@ -46,7 +46,7 @@ describe('a wrong arrow is found', () => {
   const faults = (name: string, text: string): string[] => {
     const from = kit.find((candidate) => candidate.name === `@ds/${name}`);
     if (!from) throw new Error(name);
-    return wrongArrows({ file: `${from.folder}/src/index.ts`, text }, from, kit);
+    return layerViolations({ file: `${from.folder}/src/index.ts`, text }, from, kit);
   };
 
   it.each([
@@ -94,7 +94,7 @@ describe('a wrong arrow is found', () => {
     ['cluster', `import { Raft } from '@ds/raft'; import { Lsm } from '@ds/storage-lsm';`],
     ['kv-store', `import { openCluster } from '@ds/cluster';`],
     ['kv-store', `import { Raft } from '@ds/raft'; import { Lsm } from '@ds/storage-lsm';`],
-  ])('and a right one is let be, in %s: %s', (name, text) => {
+  ])('and a legal import is accepted, in %s: %s', (name, text) => {
     expect(faults(name, text)).toEqual([]);
   });
 });

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { type PackagePage, pageFaults } from '../rules/package-page.ts';
 import { packagePages } from '../rules/repository.ts';
 
-describe('a package presents itself whole', () => {
+describe('the manifest and README follow the rules', () => {
   const pages = packagePages();
   it.each(pages.map((page) => [page.manifest.name, page] as const))('%s', (_name, page) => {
     expect(pageFaults(page)).toEqual([]);
@@ -30,7 +30,7 @@ const GOOD: PackagePage = {
   ].join('\n'),
 };
 
-describe('a fault in how a package presents itself is found', () => {
+describe('the package rules detect', () => {
   const withReadme = (from: string, to: string): PackagePage => {
     expect(GOOD.readme).toContain(from);
     return { ...GOOD, readme: GOOD.readme.replace(from, to) };

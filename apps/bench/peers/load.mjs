@@ -1,4 +1,4 @@
-// Imports a library from where this file lies: from the node_modules beside it.
+// Imports a peer library from the node_modules beside this file.
 
 /** @param {string} name */
 export function load(name) {

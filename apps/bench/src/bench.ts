@@ -1,33 +1,33 @@
 /**
- * What a package's bench declares: which libraries run, what is measured, and what we aim at.
+ * The declaration of a benchmark: its contenders, measures and targets.
  *
- * The file src/<package>/index.ts exports a `bench`; beside it lies one program for each contender
- * (see contender.ts), so that every library has a process of its own.
+ * src/<package>/index.ts exports a `bench`. Each contender is a program beside it (see
+ * contender.ts), so every library runs in its own process.
  */
 
-/** What counts as met: our own figure, or how many times better than the peer it is. */
+/** A bound on our figure, or on its ratio to the peer's. */
 export type Target = `${'ours' | 'ratio'} ${'>=' | '<='} ${number}`;
 
-/** One thing that each contender measures under this name. */
+/** A figure that each contender reports under this name. */
 export interface Measure {
   readonly name: string;
   readonly unit: string;
   readonly better: 'higher' | 'lower';
   readonly target?: Target;
-  /** The program of the one peer that the target is about. @default every peer */
+  /** The program of the peer that the target applies to. @default every peer */
   readonly against?: string;
 }
 
 /** A part of each program that is run once more under strace. */
 export interface SyncedPart {
-  /** The row made of it: syncs per operation. */
+  /** The resulting row: syncs per operation. */
   readonly measure: Measure;
-  /** What makes a program run this part only. */
+  /** The arguments that select this part. */
   readonly arguments: readonly string[];
   readonly operations: number;
 }
 
-/** What a bench's other ways to run are given. */
+/** The input of a benchmark's alternative modes. */
 export interface RunContext {
   /** The folder of the programs. */
   readonly folder: string;
@@ -41,11 +41,11 @@ export interface Bench {
   readonly ours: string;
   readonly peers: readonly string[];
   readonly measures: readonly Measure[];
-  /** Options of the command line and their defaults; programs are handed `--name=value`. */
+  /** Command-line options and their defaults, passed to the programs as `--name=value`. */
   readonly settings?: Readonly<Record<string, string>>;
-  /** What `--syncs` counts. @default all syncs of the whole program, without a row */
+  /** The part that `--syncs` counts. @default the entire program, without a row */
   readonly syncs?: SyncedPart;
-  /** Flags that run something else instead; what it returns is printed. */
+  /** Flags that select an alternative mode, whose result is printed. */
   readonly instead?: Readonly<Record<string, (context: RunContext) => Promise<object>>>;
 }
 
@@ -62,7 +62,7 @@ export interface Row {
   readonly met: boolean | null;
 }
 
-/** What a contender's program reports of one round. */
+/** A contender's report of one round. */
 export interface RoundReport {
   readonly name: string;
   readonly version: string;
@@ -70,7 +70,7 @@ export interface RoundReport {
   readonly figures: Readonly<Record<string, number>>;
 }
 
-/** Calls that put data on disk, as seen from outside the processes in one round of their own. */
+/** Sync system calls per program, counted by strace in a separate round. */
 export type SyncCounts = Readonly<Record<string, number>>;
 
 export interface Result {

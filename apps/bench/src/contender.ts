@@ -1,7 +1,7 @@
 /**
- * The side of a contender: a program that measures one library, prints one line of JSON, and ends.
+ * The harness of a contender: a program that measures one library and prints one line of JSON.
  *
- * A library that was not installed by the workspace is loaded with `peer`.
+ * Libraries outside the workspace are loaded with `peer`.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import type { RoundReport } from './bench.ts';
 /** Each takes about `durationMs` and returns its figure, in the unit that the bench declares. */
 export type Measurements = Readonly<Record<string, (durationMs: number) => Promise<number>>>;
 
-/** How long each measurement takes, the first time for nothing. */
+/** The durations of the warm-up and of each measurement. */
 export interface Pace {
   /** @default 300 */
   readonly warmUpMs?: number;
@@ -38,8 +38,8 @@ const BENCH = fileURLToPath(import.meta.url).replace(/[/\\](dist|src)[/\\].*$/, 
 const PEERS = join(BENCH, 'peers');
 
 /**
- * Loads a library of peers/package.json. The caller says how much of it it uses: the library's own
- * types are absent wherever nobody benches.
+ * Loads a library of peers/package.json. The caller declares the types that it uses, because the
+ * peers are installed only for benchmarks.
  */
 export async function peer<T>(name: string): Promise<T> {
   const { load } = await import(pathToFileURL(join(PEERS, 'load.mjs')).href);

@@ -115,7 +115,7 @@ async function syncsOf(given: readonly string[]): Promise<SyncCounts> {
   return counts;
 }
 
-/** Syncs per operation, where the bench says what it counts. */
+/** Syncs per operation, if the benchmark declares the part to count. */
 function syncRows(
   reports: ReadonlyMap<string, readonly RoundReport[]>,
   counts: SyncCounts,

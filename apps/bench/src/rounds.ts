@@ -1,6 +1,6 @@
 /**
- * Runs the contenders' programs in alternating rounds, each in a fresh process: what the machine
- * does meanwhile, and what one library leaves in memory, then falls on all of them alike.
+ * Runs the contenders in alternating rounds, each in a fresh process, so that background load and
+ * leftover memory affect all of them equally.
  */
 import { spawn } from 'node:child_process';
 import type { Bench, RoundReport } from './bench.ts';
@@ -26,7 +26,7 @@ export async function runRounds({
   const programs = [bench.ours, ...bench.peers];
   const reports = new Map<string, RoundReport[]>(programs.map((program) => [program, []]));
   for (let round = 0; round < rounds; round += 1) {
-    // Who goes first changes with every round.
+    // The order rotates with every round.
     const order = programs.map((_, place) => programs[(place + round) % programs.length] ?? '');
     for (const program of order) {
       progress(`round ${round + 1} of ${rounds}: ${program}`);

@@ -1,4 +1,4 @@
-/** A table in SQLite that keeps what it was given: rows by themselves, or groups made by hand. */
+/** A durable SQLite table, with a commit per row or hand-written group commit. */
 import { join } from 'node:path';
 import { peer, peerVersion } from './contender.ts';
 
@@ -21,7 +21,7 @@ export interface SqliteTable {
   readonly version: string;
   /** Adds a row by a commit of its own. */
   insert(...row: readonly unknown[]): unknown;
-  /** Adds a row; what is asked for during one commit shares the next. */
+  /** Adds a row. Rows submitted during one commit share the next. */
   insertInGroup(...row: readonly unknown[]): Promise<void>;
 }
 

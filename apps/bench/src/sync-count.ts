@@ -1,6 +1,6 @@
 /**
- * How often a program asks the disk to keep something, counted by strace: from outside, so that
- * nobody has to believe the program itself. Slows it down, hence in a round of its own.
+ * Counts a program's sync system calls externally, with strace. That slows it down, so it runs in a
+ * separate round.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';

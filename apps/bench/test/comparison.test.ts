@@ -22,7 +22,7 @@ const report = (name: string, figures: Record<string, number>): RoundReport => (
 });
 
 describe('a comparison', () => {
-  it('takes medians, and says how many times better ours is, whichever way is better', () => {
+  it('takes medians, and computes the ratio so that above 1 is better', () => {
     const rows = compare(
       bench,
       new Map([

@@ -1,6 +1,6 @@
 /**
- * Memory over Redis beside Redis alone: 100,000 records, of which some are asked for far more often
- * than others, and memory for a tenth of them. Needs `redis-server`; each program starts its own.
+ * Compares a memory tier over Redis with Redis alone: 100,000 records, Zipf-distributed requests,
+ * and memory for a tenth of the records. Each program starts its own `redis-server`.
  */
 import type { Bench } from '../bench.ts';
 

@@ -1,4 +1,4 @@
-/** What both programs do alike: the same server, the same records, the same requests. */
+/** The shared workload: server setup, records and requests. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { type Measurements, peer } from '../contender.ts';
 
 const RECORDS = 100_000;
-/** How much more often the first are asked for than the last, as in YCSB. */
+/** The Zipf exponent, as in YCSB. */
 const SKEW = 0.99;
 
 export interface Redis {
@@ -23,7 +23,7 @@ export interface RedisServer extends Disposable {
   readonly redis: Redis;
 }
 
-/** A server of this program alone, and a client that sends together what is asked at once. */
+/** Starts a private server, and a client with auto-pipelining. */
 export async function startRedis(): Promise<RedisServer> {
   const probe = createServer().listen(0, '127.0.0.1');
   await once(probe, 'listening');
@@ -54,7 +54,7 @@ export function recordOf(key: string): object {
   return { key, name: 'Ada Lovelace', mail: 'ada@example.com', roles: ['admin', 'author'] };
 }
 
-/** Puts every record where it belongs, many at a time. */
+/** Writes all records, concurrently. */
 export async function fill(put: (key: string) => Promise<unknown>): Promise<void> {
   for (let from = 0; from < RECORDS; from += 1_000) {
     await Promise.all(Array.from({ length: 1_000 }, (_, i) => put(keyOf(from + i))));
@@ -85,7 +85,7 @@ function zipf(count: number): string[] {
   });
 }
 
-/** Gets a second, when so many callers each wait for one before they ask for the next. */
+/** Gets per second with a fixed number of closed-loop callers. */
 export function gets(
   get: (key: string) => Promise<{ readonly key: string }>,
   callers: number,

@@ -1,4 +1,4 @@
-/** Memory for a tenth of the records answers what it can. */
+/** A memory tier for a tenth of the records, over Redis. */
 import { RedisTier, TieredCache } from '@ds/cache/redis';
 import { ownVersion, runContender } from '../contender.ts';
 import { fill, gets, recordOf, startRedis } from './load.ts';

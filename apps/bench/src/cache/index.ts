@@ -1,6 +1,6 @@
 /**
- * The cache beside those of npm: `lru-cache`, which most take; `mnemonist`, whose two are the
- * quickest; `quick-lru` and `tiny-lru`. First as it comes, then with LRU, which is what they do.
+ * Compares the cache with `lru-cache` (the most used), `mnemonist` (the fastest), `quick-lru` and
+ * `tiny-lru`: with the default policy, and with LRU, which the peers implement.
  */
 import type { Bench, Measure } from '../bench.ts';
 import { OPERATIONS } from './operations.ts';

@@ -1,11 +1,9 @@
 /**
- * What all programs measure alike: reads that find their key, reads that do not, new values for
- * keys that are there, new keys in a full cache, and reads of which some keys get the most, each
- * followed by a write if it found nothing. In nanoseconds of CPU time an operation.
+ * The shared workload, in CPU nanoseconds per operation: hits, misses, updates, inserts into a full
+ * cache, and Zipf-distributed reads that insert on a miss.
  *
- * What a library does in one way changes how fast it does it in another, since the compiler learns
- * from both. So each variant of a library (a policy, a time to live) has a process of its own, and
- * so has the measurement of memory.
+ * JIT feedback from one configuration changes the speed of another, so each variant of a library
+ * (policy, TTL) and the memory measurement run in separate processes.
  */
 import { execFileSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
@@ -25,12 +23,12 @@ const { values: given } = parseArgs({
 });
 const CAPACITY = Number(given.capacity);
 const ENTRIES_WEIGHED = 1_000_000;
-/** Operations between two looks at the clock. */
+/** Operations between clock readings. */
 const REQUESTS = 1 << 16;
 
 export type Key = string | number;
 
-/** What every library here offers. */
+/** The interface common to all contenders. */
 export interface Store {
   get(key: Key): unknown;
   set(key: Key, value: number): unknown;
@@ -63,12 +61,12 @@ export async function run<Name extends string>(
   console.log(JSON.stringify({ ...about, figures } satisfies RoundReport));
 }
 
-/** The names that the bench declares, of what one variant took for each operation. */
+/** Maps one variant's figures to the declared measure names. */
 export function times(variant: string, figures: Figures): Record<string, number> {
   return Object.fromEntries(OPERATIONS.map((each) => [`${variant}: ${each}`, figures[each]]));
 }
 
-/** By how much more an operation costs with a time to live, in per cent. */
+/** The overhead of a TTL per operation, in per cent. */
 export function costs(without: Figures, timed: Figures): Record<string, number> {
   return Object.fromEntries(
     OPERATIONS.map((each) => [`a TTL costs: ${each}`, 100 * (timed[each] / without[each] - 1)]),
@@ -91,7 +89,7 @@ function apart(variant: string, only: string): RoundReport['figures'] {
   return (JSON.parse(output) as RoundReport).figures;
 }
 
-/** Strings in one piece, as they come from a parser. */
+/** Flat strings, as a parser produces them. */
 const key: (i: number) => Key =
   given.keys === 'numbers' ? (i) => i : (i) => Buffer.from(`user:${i}:session`).toString('latin1');
 
@@ -175,7 +173,9 @@ function cpuNsPerKey(keys: readonly Key[], work: () => unknown): Measurements[st
   };
 }
 
-/** What a million entries need beside their keys and values, which are small numbers here. */
+/**
+ * The memory overhead per entry with a million entries, whose keys and values are small integers.
+ */
 function weigh(make: Variant): Measurements[string] {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
@@ -186,7 +186,7 @@ function weigh(make: Variant): Measurements[string] {
     const { heapUsed, external } = process.memoryUsage();
     return heapUsed + external;
   };
-  // Once: a second cache would be weighed while something still holds the first.
+  // Measured once, because the first cache could still be reachable during a second measurement.
   const measured = (() => {
     const before = used();
     const cache = make(ENTRIES_WEIGHED);

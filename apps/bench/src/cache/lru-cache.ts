@@ -1,4 +1,4 @@
-/** What most take. */
+/** The most used cache on npm. */
 import { peer, peerVersion } from '../contender.ts';
 import { asPeer, bytes, costs, run, type Store, times } from './load.ts';
 
@@ -10,7 +10,7 @@ await run(
   {
     name: 'lru-cache',
     version: peerVersion('lru-cache'),
-    configuration: 'as it comes; also with `ttl`',
+    configuration: 'defaults; also with `ttl`',
   },
   {
     plain: (max) => new LRUCache({ max }),
@@ -20,7 +20,7 @@ await run(
     ...asPeer(plain),
     ...costs(plain, timed),
     ...bytes('with TTL', timed),
-    // Once more under a name of their own, since here we aim higher.
+    // Repeated under another name, because these rows have a higher target.
     ...times('LRU beside lru-cache', plain),
   }),
 );

@@ -8,7 +8,7 @@ await run(
   {
     name: 'mnemonist LRUCache',
     version: peerVersion('mnemonist'),
-    configuration: 'as it comes; no TTL; `delete` only in another class',
+    configuration: 'defaults; no TTL; `delete` only in another class',
   },
   { plain: (capacity) => new LRUCache(capacity) },
   ({ plain }) => asPeer(plain),

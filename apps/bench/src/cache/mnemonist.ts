@@ -8,7 +8,7 @@ await run(
   {
     name: 'mnemonist LRUMap',
     version: peerVersion('mnemonist'),
-    configuration: 'as it comes; no TTL; `delete` only in another class',
+    configuration: 'defaults; no TTL; `delete` only in another class',
   },
   { plain: (capacity) => new LRUMap(capacity) },
   ({ plain }) => asPeer(plain),

@@ -1,2 +1,2 @@
-/** What is done to each cache, by the names of the rows. */
+/** The operations, by row name. */
 export const OPERATIONS = ['hit', 'miss', 'update', 'evict', 'zipf'] as const;

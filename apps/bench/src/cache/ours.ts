@@ -1,4 +1,4 @@
-/** The cache of this repository: as it comes, and with the policy that the others have. */
+/** `@ds/cache` with its default policy, and with LRU. */
 import { Cache } from '@ds/cache';
 import { ownVersion } from '../contender.ts';
 import { bytes, costs, type Key, run, times } from './load.ts';
@@ -9,7 +9,7 @@ await run(
   {
     name: '@ds/cache',
     version: ownVersion('@ds/cache'),
-    configuration: 'as it comes, and with `policy: lru`; each also with `ttlMs`',
+    configuration: 'defaults, and with `policy: lru`; each also with `ttlMs`',
   },
   {
     adaptive: (maxEntries) => new Cache<Key, number>({ maxEntries }),

@@ -1,4 +1,4 @@
-/** Two Maps that take turns: it holds up to twice as many entries as it is asked to. */
+/** Two alternating Maps, so it holds up to twice the requested number of entries. */
 import { peer, peerVersion } from '../contender.ts';
 import { asPeer, run, type Store } from './load.ts';
 
@@ -10,7 +10,7 @@ await run(
   {
     name: 'quick-lru',
     version: peerVersion('quick-lru'),
-    configuration: 'as it comes: up to 2 x maxSize entries',
+    configuration: 'defaults: up to 2 x maxSize entries',
   },
   { plain: (maxSize) => new QuickLRU({ maxSize }) },
   ({ plain }) => asPeer(plain),

@@ -1,4 +1,4 @@
-/** What the machine can do at most: no clock, only the step that no clock can leave out. */
+/** A baseline: only the unavoidable step of each operation, without a logical clock. */
 import { randomUUID } from 'node:crypto';
 import { runContender } from '../contender.ts';
 import { entries, rateOf } from './load.ts';

@@ -1,9 +1,8 @@
 /**
- * Logical clocks beside what npm has: the hybrid clock of Actual (the budgeting app), the vector
- * clocks of thi.ng and of mixu, the UUIDs of uuidv7; and beside a floor that is no clock at all:
- * `Date.now()`, a loop over sixteen numbers, `crypto.randomUUID()`.
+ * Compares the logical clocks with Actual's hybrid clock, the vector clocks of thi.ng and mixu, and
+ * uuidv7, and with a baseline: `Date.now()`, a loop over sixteen numbers, `crypto.randomUUID()`.
  *
- * All figures are millions per CPU second of one thread.
+ * Figures are millions of operations per CPU second on one thread.
  */
 import type { Bench, Measure } from '../bench.ts';
 

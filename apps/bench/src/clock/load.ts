@@ -1,4 +1,4 @@
-/** What all programs measure alike. */
+/** The shared workload. */
 
 const MILLION = 1e6;
 
@@ -10,7 +10,7 @@ export function entries(ahead: number): [id: string, counter: number][] {
   return NODES.map((id, i) => [id, 1_000 + i + (i === 11 ? ahead : 0)]);
 }
 
-// What is computed is kept here, so that no compiler can leave it out.
+// Results accumulate here, so that the JIT compiler cannot eliminate the work.
 let sink = 0;
 
 export function keep(value: number): void {
@@ -49,8 +49,8 @@ export function rateOf(
 }
 
 /**
- * As {@link rateOf}, over pairs made anew (off the clock) for each pass; a tenth of the time is
- * enough, since making them takes ten times as long.
+ * Like {@link rateOf}, over fresh pairs created outside the timed section. It runs for a tenth of
+ * the time, because creating the pairs takes ten times as long as using them.
  */
 export function rateOfPairs<T>(
   make: () => T,

@@ -19,7 +19,7 @@ const automerge = await peer<{
 /** Each change gives another document. */
 interface Opened {
   doc: Content;
-  /** What the other copy had, too, when they last met. */
+  /** The heads at the last sync with the other replica. */
   common?: string[];
 }
 

@@ -1,7 +1,7 @@
 /**
- * A list of 10,000 todos in two copies, beside the libraries one would otherwise take: changed,
- * moved, merged, saved and loaded. Times are CPU of the whole process. Memory is heap and array
- * buffers after a collection; what a library keeps in WebAssembly is not in it.
+ * Compares document libraries on two replicas of a list of 10,000 todos: edits, moves, merges,
+ * saving and loading. Times are process CPU. Memory is heap plus array buffers after garbage
+ * collection, and excludes WebAssembly memory.
  */
 import type { Bench } from '../bench.ts';
 
@@ -10,7 +10,7 @@ export const bench: Bench = {
   ours: 'ours',
   peers: ['yjs', 'loro', 'automerge'],
   measures: [
-    { name: '10,000 todos made at once', unit: 'ms', better: 'lower', target: 'ratio >= 1' },
+    { name: '10,000 todos in one transaction', unit: 'ms', better: 'lower', target: 'ratio >= 1' },
     { name: '1,000 edited one by one', unit: 'ms', better: 'lower', target: 'ratio >= 1' },
     { name: '1,000 moved one by one', unit: 'ms', better: 'lower', target: 'ratio >= 1' },
     { name: '1,000 edits of each merged', unit: 'ms', better: 'lower', target: 'ratio >= 1' },

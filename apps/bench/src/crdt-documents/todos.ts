@@ -1,4 +1,4 @@
-/** The list of todos, and how every library is put through it. */
+/** The shared todo-list workload. */
 import type { Measurements } from '../contender.ts';
 import { memoryHeld } from '../crdt/sessions.ts';
 
@@ -17,13 +17,13 @@ export interface Library<Document> {
   rename(document: Document, index: number, title: string): void;
   /** Left out by libraries whose lists cannot move an item. */
   move?(document: Document, from: number, to: number): void;
-  /** What `from` has and `to` lacks. */
+  /** Encodes the changes that `from` has and `to` lacks. */
   update(from: Document, to: Document): Uint8Array;
   apply(document: Document, update: Uint8Array): void;
   save(document: Document): Uint8Array;
   load(bytes: Uint8Array): Document;
   read(document: Document): readonly Todo[];
-  /** Its memory is that of WebAssembly, which nobody can tell from here. */
+  /** The library's state is in WebAssembly memory, which is not measured. */
   readonly inWasm?: boolean;
 }
 
@@ -36,7 +36,7 @@ const todos: readonly Todo[] = Array.from({ length: COUNT }, (_, index) => ({
   priority: index % 5,
 }));
 
-/** Whole numbers below `COUNT`, the same for every library. */
+/** Seeded integers below `COUNT`, the same for every library. */
 function draw(seed: number): () => number {
   let state = seed;
   return () => {
@@ -87,7 +87,7 @@ export function todoMeasurements<Document>(library: Library<Document>): Measurem
   };
   let sent = 0;
   let saved: Uint8Array = new Uint8Array(0);
-  /** What it takes to tell each of two copies what `change` did to the other. */
+  /** The cost of exchanging the concurrent changes of two replicas. */
   const merging = (durationMs: number, change: (both: readonly [Document, Document]) => void) => {
     let last = copies();
     const prepare = (): readonly [Document, Document] => {
@@ -102,11 +102,11 @@ export function todoMeasurements<Document>(library: Library<Document>): Measurem
       apply(one, updates[1]);
     });
     const [here, there] = last.map((document) => JSON.stringify(read(document)));
-    if (here !== there || read(last[0]).length !== COUNT) throw new Error('the copies differ');
+    if (here !== there || read(last[0]).length !== COUNT) throw new Error('the replicas differ');
     saved = save(last[0]);
     return spent;
   };
-  /** What it takes to do `change` a thousand times in one document. */
+  /** The cost of a thousand changes in one document. */
   const changing = (durationMs: number, change: (document: Document, at: () => number) => void) => {
     const [document] = copies();
     const at = draw(3);
@@ -119,7 +119,7 @@ export function todoMeasurements<Document>(library: Library<Document>): Measurem
     );
   };
   const measurements: Record<string, (durationMs: number) => Promise<number>> = {
-    '10,000 todos made at once': async (durationMs) =>
+    '10,000 todos in one transaction': async (durationMs) =>
       typical(
         durationMs,
         () => 1,

@@ -1,4 +1,4 @@
-/** Yjs, whose lists cannot move an item, and which collects what was overwritten. */
+/** Yjs, whose lists cannot move an item, and which garbage-collects overwritten values. */
 import { peer, peerVersion, runContender } from '../contender.ts';
 import { type Todo, todoMeasurements } from './todos.ts';
 

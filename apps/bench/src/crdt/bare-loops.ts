@@ -1,4 +1,4 @@
-/** What any counter and set would have to do, and nothing else: a bound, not a library. */
+/** A baseline: the minimum work of any counter and set. */
 import { runContender } from '../contender.ts';
 import { ELEMENTS, millionPerSecond, REPLICAS } from './simple-load.ts';
 

@@ -1,7 +1,7 @@
 /**
- * `npm run bench -- crdt --growth`: what an edit costs in documents of 10,000 to 1,000,000
- * characters, what a document costs in which as many were deleted, and what copies tell each other
- * when up to 10,000 have written; drawn into the package's docs.
+ * `npm run bench -- crdt --growth` charts, into the package's docs: the cost of an edit in
+ * documents of 10,000 to 1,000,000 characters, the cost of a document with that many deletions, and
+ * sync traffic with up to 10,000 writers.
  */
 import { writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
@@ -19,7 +19,7 @@ const ROOT = fileURLToPath(import.meta.url).replace(/apps[/\\]bench[/\\].*$/, ''
 const PLOT = `${ROOT}packages/crdt/docs/growth.svg`;
 const SYNC_PLOT = `${ROOT}packages/crdt/docs/sync-growth.svg`;
 
-/** The panels, and what is drawn in them. */
+/** The chart's panels and their figures. */
 const FIGURES = {
   'an edit at a random place, CPU us': editUs,
   'as many deleted: opened, CPU ms': openMs,
@@ -71,12 +71,12 @@ function openMs(deleted: number): number {
 
 function heldMb(deleted: number): number {
   const bytes = worn(deleted);
-  // The first for nothing, and then several, or code compiled meanwhile would be counted for one.
+  // Discard the first and average several, or newly compiled code would count as one text's memory.
   const texts = [opened(bytes)];
   const before = memoryHeld();
   while (texts.length <= COPIES) texts.push(opened(bytes));
   const held = (memoryHeld() - before) / COPIES;
-  if (texts.some(({ length }) => length !== 1_001)) throw new Error('this is not what was saved');
+  if (texts.some(({ length }) => length !== 1_001)) throw new Error('the loaded text differs from the saved one');
   return held / 1e6;
 }
 

@@ -1,10 +1,9 @@
 /**
- * Text beside the libraries one would otherwise take, on two recorded editing sessions: a paper
- * typed by one person (259,778 edits), and a story by two at once (26,078). Counters and sets
- * beside the bare loops that they cannot beat.
+ * Compares text CRDTs on two recorded editing traces: a paper by one author (259,778 edits) and a
+ * story by two concurrent authors (26,078). Counters and sets are compared with bare loops.
  *
- * Times are CPU of the whole process. Memory is heap and array buffers after a collection;
- * what a library keeps in WebAssembly is not in it.
+ * Times are process CPU. Memory is heap plus array buffers after garbage collection, and excludes
+ * WebAssembly memory.
  */
 import type { Bench } from '../bench.ts';
 import { growth } from './growth.ts';

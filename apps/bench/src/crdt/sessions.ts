@@ -59,7 +59,7 @@ export function textMeasurements<Document>(library: Library<Document>): Measurem
   const edits = library.flush ? 'paper, edits in batches' : 'paper, an update per edit';
   const measurements: Record<string, (durationMs: number) => Promise<number>> = {
     'paper, memory held': async () => {
-      // Several at once, or code compiled meanwhile would be counted for one.
+      // Average over several, or newly compiled code would count as one document's memory.
       const documents: Document[] = [];
       const before = memoryHeld();
       for (let rest = library.slow ? 1 : 5; rest > 0; rest -= 1) documents.push(type());
@@ -93,7 +93,9 @@ export function textMeasurements<Document>(library: Library<Document>): Measurem
   return measurements;
 }
 
-/** The updates of a story by two, each of whom knows what its transactions say. */
+/**
+ * Replays the two-author trace, giving each author the history that each transaction depends on.
+ */
 function write<Document>(
   { txns }: Session,
   library: Library<Document>,

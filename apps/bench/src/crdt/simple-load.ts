@@ -1,4 +1,4 @@
-/** What counters and sets are put through. */
+/** The workload for counters and sets. */
 export const REPLICAS = 16;
 export const ELEMENTS: readonly string[] = Array.from({ length: 10_000 }, (_, n) => `element ${n}`);
 

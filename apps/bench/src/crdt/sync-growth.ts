@@ -1,6 +1,6 @@
 /**
- * What it costs to keep two copies of a text the same after very many others have written in it,
- * each under an id of its own, as pages do that draw a new one at each load.
+ * The cost of syncing two replicas of a text after many replica ids have written to it, as happens
+ * when browser tabs generate a new id on each load.
  */
 import { ManualClock } from '@ds/clock/memory';
 import { Text } from '@ds/crdt';
@@ -88,7 +88,7 @@ function writtenBy(writers: number): Uint8Array {
   };
   const idOf = (writer: number): number => Math.imul(writer + 1, 0x9e3779b1) >>> 0;
   for (let writer = 0; writer < writers; writer += 1) {
-    // An insertion that names what it follows on, and at which offset it is.
+    // An insertion with explicit parents and offset.
     bytes.push(writer === 0 ? 0x84 : 0x8c);
     for (const value of [idOf(writer), 0, writer === 0 ? 0 : 1]) integer(value);
     if (writer > 0) for (const value of [idOf(writer - 1), 0, 2 * writer]) integer(value);

@@ -1,4 +1,4 @@
-/** Yjs, which collects deleted text: what it saves is not the full history. */
+/** Yjs garbage-collects deleted text, so its saved form is not the full history. */
 import { peer, peerVersion, runContender } from '../contender.ts';
 import { textMeasurements } from './sessions.ts';
 

@@ -1,4 +1,4 @@
-/** Emmett on a PostgreSQL of its own, both as they come. */
+/** Emmett on a private PostgreSQL, both with their defaults. */
 import { peer, peerVersion, runContender } from '../contender.ts';
 import { startPostgres } from '../saga/postgres.ts';
 import { commands, inFolder } from './load.ts';

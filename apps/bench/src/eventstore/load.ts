@@ -42,7 +42,7 @@ export function commands(deposit: Deposit): Measurements {
   };
   return {
     'a. one account, one command after the other': perSecond(1, 1),
-    'b. one account, 64 commands at once': perSecond(IN_FLIGHT, 1),
-    'c. 10,000 accounts, 64 commands at once': perSecond(IN_FLIGHT, ACCOUNTS),
+    'b. one account, 64 concurrent commands': perSecond(IN_FLIGHT, 1),
+    'c. 10,000 accounts, 64 concurrent commands': perSecond(IN_FLIGHT, ACCOUNTS),
   };
 }

@@ -20,7 +20,7 @@ const balances = projection('balances', {
   project: (model, { amount }, { id }) => model.update(id, (balance) => balance + amount),
 });
 
-/** In seconds; tells how far it is on the error stream. */
+/** Returns the duration in seconds, and reports progress on stderr. */
 async function rebuild(folder: string): Promise<number> {
   const { store, journal, ...million } = await openMillion(folder);
   const events = await openEventStore({ store, journal, projections: [balances] });
@@ -53,7 +53,7 @@ await inFolder(async (folder) => {
     },
     {
       ...commands((id) => events.execute(account, id, { amount: 1 })),
-      // Once is enough: what warms up is the first half of it.
+      // Run once: its first half serves as the warm-up.
       'd. a projection rebuilt over 1M events': () => {
         rebuilt ??= rebuild(join(folder, 'million'));
         return rebuilt;

@@ -1,4 +1,4 @@
-/** A ring whose points are drawn by chance: quick, and another one in each process. */
+/** A ring with random points: fast, but different in each process. */
 import { peer, peerVersion } from '../contender.ts';
 import { build, change, lookUp, type Placement, run } from './load.ts';
 
@@ -24,7 +24,7 @@ await run(
   {
     name: 'consistent-hash',
     version: peerVersion('consistent-hash'),
-    configuration: 'as it comes: 40 points a node, drawn by chance',
+    configuration: 'defaults: 40 random points per node',
   },
   {
     'a. look-up, HashRing': lookUp(ring),

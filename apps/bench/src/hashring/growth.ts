@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- hashring --growth`: what a look-up costs among 10 to 10,000 nodes; drawn into
- * the package's docs.
+ * `npm run bench -- hashring --growth` charts the lookup cost for 10 to 10,000 nodes, into the
+ * package's docs.
  */
 import { writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';

@@ -1,4 +1,4 @@
-/** The ring that most take, compatible with libketama: MD5 by node:crypto. */
+/** The most used ring on npm. It is compatible with libketama, using MD5 from node:crypto. */
 import { peer, peerVersion } from '../contender.ts';
 import { build, change, lookUp, type Placement, run } from './load.ts';
 
@@ -20,7 +20,7 @@ await run(
   {
     name: 'hashring',
     version: peerVersion('hashring'),
-    configuration: 'as it comes: 160 points a node; it caches 5,000 of the 20,000 keys',
+    configuration: 'defaults: 160 points per node; it caches 5,000 of the 20,000 keys',
   },
   {
     'a. look-up, HashRing': lookUp(ring),

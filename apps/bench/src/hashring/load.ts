@@ -1,9 +1,8 @@
 /**
- * What all programs measure alike: look-ups of many keys, and how long it takes to make a view and
- * to change one node of it. In CPU time, which on a shared machine says more than wall time.
+ * The shared workload: lookups, building a view, and removing one node. It measures CPU time, which
+ * is more stable than wall time on a shared machine.
  *
- * `--nodes=N` is how many nodes there are when keys are looked up; with `--only=look-ups` nothing
- * else is measured.
+ * `--nodes=N` sets the node count for lookups. `--only=look-ups` skips the rest.
  */
 import { parseArgs } from 'node:util';
 import { type Measurements, runContender } from '../contender.ts';
@@ -39,7 +38,7 @@ export function lookUp<View>({ make, find }: Placement<View>): Measurements[stri
     const ms = cpuMs(durationMs, () => {
       for (const key of KEYS) letters += find(view, key).length;
     });
-    if (letters === 0) throw new Error('nobody has these keys');
+    if (letters === 0) throw new Error('no key has an owner');
     return (ms * 1e6) / KEYS.length;
   };
 }

@@ -18,7 +18,7 @@ await run(
   {
     name: '@ds/hashring',
     version: ownVersion('@ds/hashring'),
-    configuration: 'as it comes: 160 points a node, and 65,536 entries of Maglev',
+    configuration: 'defaults: 160 points per node, and a Maglev table of 65,536 entries',
   },
   {
     'a. look-up, HashRing': lookUp(ring),

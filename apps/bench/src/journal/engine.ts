@@ -1,4 +1,4 @@
-/** The store that the journal lies in, by itself: a durable batch for each event. */
+/** The journal's storage engine alone, with one durable batch per event. */
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
 import { ownVersion } from '../contender.ts';

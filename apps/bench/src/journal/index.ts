@@ -1,11 +1,10 @@
 /**
- * Events of 100 bytes appended to a journal, each caller waiting until theirs is on the disk,
- * beside what else one would append them to: Redis Streams, a table in PostgreSQL, a table in
- * SQLite. Each has the same load and a process of its own, the servers private ones on the same
- * disk; a server that is not installed is left out.
+ * Durable appends of 100-byte events, compared with Redis Streams, a PostgreSQL table and an SQLite
+ * table. Each contender has the same workload and its own process. Servers are private, on the same
+ * disk, and skipped if not installed.
  *
- * Bare groups are the least that anybody could do by hand: rows without versions, ids or readers,
- * those that wait together in one commit. `engine` is the store under the journal by itself.
+ * "Bare groups" is hand-written group commit of rows without versions, ids or readers. `engine` is
+ * the journal's storage engine alone.
  */
 import { spawnSync } from 'node:child_process';
 import type { Bench } from '../bench.ts';

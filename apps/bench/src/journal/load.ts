@@ -1,4 +1,4 @@
-/** The same events for each, and the same callers, each of whom waits for one append at a time. */
+/** The shared workload: closed-loop callers with one append in flight each. */
 import type { RoundReport } from '../bench.ts';
 import { type Measurements, runContender } from '../contender.ts';
 
@@ -26,9 +26,9 @@ export function eventOf(order: number): OrderEvent {
 export interface EventLog {
   /** Resolves when the event would survive a power cut. */
   append(stream: string, event: OrderEvent): unknown;
-  /** The same where a group commit was made by hand. @default `append` */
+  /** Appends with hand-written group commit. @default `append` */
   appendInGroup?(stream: string, event: OrderEvent): unknown;
-  /** Appends many that nobody waits for one by one. */
+  /** Appends a batch, to prepare a read measurement. */
   appendMany?(stream: string, events: readonly OrderEvent[]): Promise<unknown>;
   /** Reads all events that there are, in order, and returns the sum of their amounts. */
   sumOfAmounts?(): Promise<number>;
@@ -36,7 +36,7 @@ export interface EventLog {
 
 type Name = 'appends' | 'bare groups' | 'reading' | 'many streams';
 
-/** @param only what this program has figures for */
+/** @param only the measures that this program supports */
 export async function measure(
   about: Omit<RoundReport, 'figures'>,
   log: EventLog,
@@ -99,7 +99,7 @@ async function appendAll(
   await Promise.all(Array.from({ length: inFlight }, follow));
 }
 
-/** Reads again and again what was appended: from the page cache, since it was written just now. */
+/** Repeatedly reads the appended events, which are still in the page cache. */
 function reading(log: EventLog): Measurements[string] {
   let isFilled = false;
   return async (durationMs) => {
@@ -116,8 +116,8 @@ function reading(log: EventLog): Measurements[string] {
 }
 
 /**
- * What an append costs, in CPU time of the whole process, when each goes to a stream of its own, as
- * a multiple of what it costs when all go to one. Only the second call measures.
+ * The process CPU time of an append to a new stream, as a multiple of an append to a single stream.
+ * Only the second call measures.
  */
 function manyStreams(log: EventLog): Measurements[string] {
   let calls = 0;

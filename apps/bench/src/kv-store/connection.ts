@@ -1,27 +1,27 @@
 /**
- * One client of a store: a connection that sends its next request when the last one is answered.
+ * A closed-loop client connection.
  *
- * Requests are bytes made beforehand, and answers are read only as far as it takes to know that
- * they are whole and no error. So a request costs a client the same over every protocol, one write
- * and one read, and the two cores go to the servers.
+ * Requests are pre-encoded, and responses are parsed only enough to check that they are complete
+ * and successful. A request therefore costs one write and one read under every protocol, which
+ * leaves the CPU to the servers.
  */
 import { connect, type Socket } from 'node:net';
 
-/** How one protocol begins a connection, frames a request, and knows an answer. */
+/** A protocol's handshake, request framing and response parsing. */
 export interface Protocol {
   /** Bytes to send first; answers to them are passed to {@link greeted}. */
   readonly greeting: readonly Buffer[];
   /**
-   * Takes what came before the first request.
-   * @returns how many bytes it took, and whether the connection is ready for requests
+   * Consumes handshake bytes.
+   * @returns the bytes consumed, and whether the connection is ready for requests
    */
   greeted(bytes: Buffer, write: (bytes: Buffer) => void): { taken: number; ready: boolean };
-  /** The bytes of a request; may fill in what changes from one to the next. */
+  /** Frames a request, filling in per-request fields. */
   frame(request: Buffer): Buffer;
   /**
-   * Looks for an answer.
-   * @returns how many bytes belong to what is done with, and whether the answer is complete
-   * @throws when it is an error: a bench of errors would be fast
+   * Parses a response.
+   * @returns the bytes consumed, and whether the response is complete
+   * @throws on an error response, which would otherwise count as a fast success
    */
   answered(bytes: Buffer, write: (bytes: Buffer) => void): { taken: number; complete: boolean };
 }
@@ -76,7 +76,7 @@ export class Connection {
     this.#socket.destroy();
   }
 
-  /** Ends at once; a request under way rejects. */
+  /** Closes the socket immediately. A request in flight rejects. */
   destroy(): void {
     this.#socket.destroy();
   }

@@ -1,7 +1,6 @@
 /**
- * Three etcd processes with their defaults, asked over their own gRPC, and over the JSON gateway
- * in front of it. It reads by ReadIndex alone: what is compared with our reads by lease is the same
- * as what is compared with our reads without.
+ * Three etcd processes with their defaults, accessed over gRPC and over the JSON gateway. etcd
+ * reads only by ReadIndex, so its figures are the same in the rows with and without read leases.
  */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';

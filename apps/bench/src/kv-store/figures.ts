@@ -5,8 +5,8 @@ import type { Interface, Store } from './store.ts';
 import { writeGap } from './write-gap.ts';
 
 /**
- * `leased` answers reads by lease where the store has that, else it is `store` again. It is paused
- * and stays so but for its own turn.
+ * `leased` is the store with read leases if it supports them, and otherwise `store` again. It is
+ * paused except during its own measurements.
  */
 export function figures(store: Store, leased: Store): Measurements {
   const isOther = leased !== store;
@@ -42,7 +42,7 @@ function turned(
       if (runs === 0) await before();
       const figure = await measure(durationMs);
       runs += 1;
-      // Each is measured twice, the first time for nothing.
+      // Each runs twice; the first run is the warm-up.
       if (runs === names.length * 2) await after();
       return figure;
     },

@@ -1,9 +1,9 @@
 /**
- * The whole store as three processes with fsync on, beside etcd as three processes with fsync on,
- * each over the protocol it is made for, driven by clients that cost the same; and both over HTTP.
+ * Compares kv-store with etcd, each as three processes with fsync on, over its native protocol and
+ * over HTTP, driven by equally cheap clients.
  *
- * etcd is measured when it is on the PATH (Debian: `apt install etcd-server`). It keeps every
- * version of every key, which we do not: apps/kv-store/README.md says what else it does.
+ * etcd is measured if it is on the PATH (Debian: `apt install etcd-server`). Unlike kv-store, it
+ * keeps every version of every key.
  */
 import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';

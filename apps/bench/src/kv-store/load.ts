@@ -1,9 +1,7 @@
 /**
- * The same load on either store: so many clients, each with one request under way, all at the node
- * that leads, where both stores serve them at the least cost.
+ * The shared workload: closed-loop clients connected to the leader, where both stores are cheapest.
  *
- * One load gives several figures: the first one named after it runs it, the others tell what that
- * run saw.
+ * One run yields several figures. The first figure runs it, and the others read its result.
  */
 import type { Measurements } from '../contender.ts';
 import { Connection } from './connection.ts';
@@ -11,16 +9,18 @@ import { type Interface, keyName, type Store } from './store.ts';
 
 export const CLIENTS = [1, 64, 256] as const;
 
-/** Of each kind of request. With less, one client's puts take a third longer than ever after. */
+/**
+ * Per kind of request. With less, a single client's puts take a third longer than in steady state.
+ */
 const WARM_UP_MS = 3_000;
 
 export interface LoadResult {
   readonly perSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
-  /** What three servers spent on a request. */
+  /** CPU time per request, summed over the three servers. */
   readonly serverCpuUs: number;
-  /** What the client's side spent on it. */
+  /** CPU time per request in the client. */
   readonly clientCpuUs: number;
 }
 
@@ -43,7 +43,7 @@ export function figuresOf(
       name,
       async (durationMs: number) => {
         if (name === first) seen = await run(load, durationMs);
-        if (seen === undefined) throw new Error(`'${name}' is told before it was measured`);
+        if (seen === undefined) throw new Error(`'${name}' was read before it was measured`);
         return seen[figure];
       },
     ]),
@@ -88,20 +88,17 @@ export async function run(
   return result;
 }
 
-/**
- * Both stores have been up for a while when they are measured: a server runs for days, and its
- * first seconds, in which a virtual machine still compiles what is used, say little about them.
- */
+/** Warms up the store, so that the figures show steady state instead of JIT compilation. */
 export async function warmUp(store: Store): Promise<void> {
   for (const via of [store.native, store.http]) {
     for (const request of [via.put, via.get]) {
-      // One client alone has other code at work than many: nothing is done in groups.
+      // A single client exercises different code from many, because nothing is batched.
       for (const clients of [64, 1]) await run({ store, via, clients, request }, WARM_UP_MS);
     }
   }
 }
 
-/** Waits for a leader; returns its place. */
+/** Waits for a leader and returns its index. */
 export async function untilLed(store: Store): Promise<number> {
   for (;;) {
     const leader = await store.leader();

@@ -55,13 +55,13 @@ export class Servers {
     await gone;
   }
 
-  /** Stops the processes where they are: what is not measured takes no time from what is. */
+  /** Suspends the processes, so that they take no CPU from the store being measured. */
   pause(): void {
     this.#isPaused = true;
     for (const child of this.#children) child.kill('SIGSTOP');
   }
 
-  /** Lets them go on; resolves when they have had the time to notice how late it is. */
+  /** Resumes the processes, and waits until they have recovered from the pause. */
   async resume(): Promise<void> {
     if (!this.#isPaused) return;
     this.#isPaused = false;
@@ -69,7 +69,7 @@ export class Servers {
     await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
   }
 
-  /** @throws when a process has ended by itself. */
+  /** @throws if a process has exited unexpectedly. */
   check(): void {
     for (const child of this.#children) {
       if (child.exitCode !== null && !this.#expected.has(child)) throw new Error('a server ended');

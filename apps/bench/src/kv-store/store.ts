@@ -1,8 +1,8 @@
-/** What is measured of a store: three processes, and the requests that clients send to them. */
+/** The interface of a store under test: three processes, and the requests that clients send. */
 import type { Protocol } from './connection.ts';
 import type { Servers } from './servers.ts';
 
-/** How clients ask: over the store's own protocol, or over what it speaks of HTTP. */
+/** A client protocol: the store's native one, or HTTP. */
 export interface Interface {
   /** Where each node listens for it, in the order of the nodes. */
   readonly ports: readonly number[];
@@ -27,7 +27,7 @@ export function keyName(i: number): string {
   return `key-${i % KEYS}`;
 }
 
-/** Requests by key, each made once: making them is no part of what is measured. */
+/** Caches the encoded request of each key, so that encoding is not measured. */
 export function requests(make: (key: string) => Buffer): (key: string) => Buffer {
   const made = new Map<string, Buffer>();
   return (key) => {

@@ -81,7 +81,7 @@ export function websocketRequest(body: readonly unknown[]): Buffer {
   return masked(Buffer.concat([Buffer.from([0]), message]));
 }
 
-/** Of a whole frame, what follows the channel's number. */
+/** The length of a frame's message, after the channel number. */
 function messageBytes(frame: Buffer): number {
   const length = frame[1]! & 0x7f;
   return (length === 126 ? frame.readUInt16BE(2) : length) - 1;

@@ -1,11 +1,10 @@
 /**
- * For how long nobody can write when the leader is killed without warning, at default settings:
- * from the SIGKILL to the first answer to a put that was sent after the process was gone.
+ * Measures write unavailability during failover, at default settings: from SIGKILL of the leader to
+ * the first successful put sent after its exit.
  *
- * A put goes to each of the two others every few milliseconds, whether or not the ones before were
- * answered: a store may hold one for seconds that it has forwarded to the dead leader. Whichever is
- * answered well first ends the gap. Then the killed node comes back and catches up, and the next
- * leader is killed.
+ * Puts go to both survivors every few milliseconds, open-loop, because a store may hold a put that
+ * it forwarded to the dead leader for seconds. The first success ends the gap. The killed node then
+ * restarts and catches up, and the next leader is killed.
  */
 import { setMaxListeners } from 'node:events';
 import { Connection } from './connection.ts';
@@ -37,7 +36,7 @@ export async function writeGap(store: Store): Promise<{ p50Ms: number; p99Ms: nu
 /** Resolves with when the first of many puts was answered well. */
 async function firstAnswer(store: Store, ports: readonly number[]): Promise<number> {
   const over = new AbortController();
-  // Of each put that is under way; Node warns of more than ten.
+  // One listener per put in flight; Node warns above ten.
   setMaxListeners(0, over.signal);
   let answeredMs: number | undefined;
   while (answeredMs === undefined) {
@@ -76,7 +75,7 @@ async function putOnce({ native }: Store, port: number, signal: AbortSignal): Pr
       connection.close();
     }
   } catch {
-    // No leader yet, or the node is still starting: what is measured is when that is over.
+    // There is no leader yet, or the node is still starting. The caller retries.
     return false;
   }
 }

@@ -1,4 +1,4 @@
-/** The ceiling: a message to each of two others and one answer, what one turn gathers in one. */
+/** An upper bound: one message to each of two peers and one response, batched per tick. */
 import type { Channel } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { ownVersion, runContender } from '../contender.ts';

@@ -14,7 +14,7 @@ const make = (windowMs: number): Store => {
   return store;
 };
 const store = make(WINDOW_MS);
-// It has no answer without a promise, so this is what a decision costs its users.
+// Its API is always asynchronous, so this is the cost of a decision to its users.
 const increment = awaited((key) => store.increment(key));
 
 await run(

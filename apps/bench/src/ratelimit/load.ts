@@ -1,6 +1,6 @@
 /**
- * What all programs measure alike: decisions about many keys, all within their limits, and what a
- * key costs in memory. In CPU time, which on a shared machine says more than wall time.
+ * The shared workload: allowed decisions over many keys, and memory per key. It measures CPU time,
+ * which is more stable than wall time on a shared machine.
  */
 import { setTimeout } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
@@ -18,7 +18,7 @@ export const WINDOW_MS = 60_000;
 /** For measuring memory: until the last key has come, none may be as good as new again. */
 export const LONG_WINDOW_MS = 86_400_000;
 
-/** Nanoseconds of CPU time a decision that is answered at once. */
+/** CPU nanoseconds per synchronous decision. */
 export function decisions(decide: (key: string) => boolean): Measurements[string] {
   return async (durationMs) => {
     let allowed = 0;
@@ -41,7 +41,7 @@ export function awaited(decide: (key: string) => unknown): Measurements[string] 
 }
 
 function perKey(ms: number, answers: number): number {
-  if (answers === 0 || answers % KEYS.length !== 0) throw new Error('somebody was refused');
+  if (answers === 0 || answers % KEYS.length !== 0) throw new Error('a request was denied');
   return (ms * 1e6) / KEYS.length;
 }
 
@@ -57,7 +57,7 @@ export function bytes(make: () => (key: string) => unknown): Measurements[string
     await decide(keys[0]!);
     return (after - before) / MANY_KEYS;
   };
-  // Once is enough: a second time would be beside what the first one has left.
+  // Measured once, because a second run would include the first one's leftovers.
   let figure: Promise<number> | undefined;
   return () => (figure ??= measure());
 }
@@ -65,7 +65,7 @@ export function bytes(make: () => (key: string) => unknown): Measurements[string
 setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;
 
-/** Bytes in use. A part of what is garbage is given back only in later turns. */
+/** Bytes in use. Some garbage is only freed in later event-loop ticks. */
 async function held(): Promise<number> {
   for (let turn = 0; turn < 4; turn += 1) {
     collectGarbage();

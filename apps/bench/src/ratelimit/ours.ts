@@ -1,4 +1,4 @@
-/** The limiter of this repository, as it comes: a token bucket. */
+/** `@ds/ratelimit` with its default algorithm, a token bucket. */
 import { RateLimiter } from '@ds/ratelimit';
 import { type IoredisClient, RedisLimiter } from '@ds/ratelimit/redis';
 import { ownVersion } from '../contender.ts';
@@ -15,7 +15,7 @@ await run(
   {
     name: '@ds/ratelimit',
     version: ownVersion('@ds/ratelimit'),
-    configuration: 'as it comes: a token bucket',
+    configuration: 'defaults: a token bucket',
   },
   {
     'a. a decision': decisions((key) => limiter.decide(key).allowed),

@@ -1,4 +1,4 @@
-/** What most take: a fixed window from the first request on; every answer is a promise. */
+/** The most used limiter on npm: a fixed window from the first request, always asynchronous. */
 import { peer, peerVersion } from '../contender.ts';
 import { awaited, bytes, LIMIT, LONG_WINDOW_MS, run, WINDOW_MS } from './load.ts';
 import { overRedis } from './redis.ts';
@@ -18,7 +18,7 @@ const { RateLimiterMemory, RateLimiterRedis } = await peer<{
 const make = (windowMs: number): Limiter =>
   new RateLimiterMemory({ points: LIMIT, duration: windowMs / 1_000 });
 const limiter = make(WINDOW_MS);
-// It has no answer without a promise, so this is what a decision costs its users.
+// Its API is always asynchronous, so this is the cost of a decision to its users.
 const consume = awaited((key) => limiter.consume(key));
 const redis = await overRedis((storeClient) => {
   const duration = WINDOW_MS / 1_000;

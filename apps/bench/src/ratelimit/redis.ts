@@ -1,6 +1,6 @@
 /**
- * Decisions through a Redis of one's own, on loopback and without files, with 100 under way at a
- * time. All programs use the same client. Where no server is installed nothing is measured.
+ * Decisions through a private Redis on loopback, without persistence, with 100 in flight. All
+ * programs use the same client. Skipped if no server is installed.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { createServer } from 'node:net';

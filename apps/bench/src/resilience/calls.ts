@@ -1,9 +1,9 @@
-/** What all programs measure alike: the CPU time of one protected call after the other. */
+/** The shared workload: the CPU time of sequential protected calls. */
 import { type Measurements, runContender } from '../contender.ts';
 
 const CALLS = 1_000;
 
-/** What is called: it answers at once, so that all the time is the protection's. */
+/** Resolves immediately, so that only the overhead of the policies is measured. */
 export const answer = async (): Promise<string> => 'fine';
 
 /** Nanoseconds of CPU time a call. */

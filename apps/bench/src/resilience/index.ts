@@ -1,6 +1,6 @@
 /**
- * What protection adds to a call that succeeds at once, beside cockatiel, whose policies are put
- * together the same way, and opossum, the breaker that most take.
+ * The overhead on a call that succeeds immediately, compared with cockatiel (the same policies) and
+ * opossum (the most used circuit breaker).
  */
 import type { Bench } from '../bench.ts';
 

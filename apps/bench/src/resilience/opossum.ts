@@ -20,7 +20,7 @@ await run(
   {
     name: 'opossum',
     version: peerVersion('opossum'),
-    configuration: 'as it comes; a. with a time limit and without retries',
+    configuration: 'defaults; a. with a timeout and without retries',
   },
   {
     'a. breaker, retry and time limit': calls(() => limited.fire()),

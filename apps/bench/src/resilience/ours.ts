@@ -10,7 +10,7 @@ await run(
   {
     name: '@ds/resilience',
     version: ownVersion('@ds/resilience'),
-    configuration: 'as it comes, with a time limit of 1 s and 3 attempts',
+    configuration: 'defaults, with a timeout of 1 s and 3 attempts',
   },
   {
     'a. breaker, retry and time limit': calls(() => call(answer)),

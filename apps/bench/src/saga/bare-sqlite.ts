@@ -1,6 +1,6 @@
 /**
- * Rows in SQLite and nothing else: no retries, no recovery, no compensation. Each saga writes four
- * times, as ours does; what is asked for during one commit shares the next.
+ * Plain rows in SQLite with group commit: no retries, recovery or compensation. Each saga writes
+ * four times, as ours does.
  */
 import { openSqlite } from '../sqlite.ts';
 import { inFolder, measure } from './load.ts';

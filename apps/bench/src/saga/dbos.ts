@@ -1,4 +1,4 @@
-/** DBOS on a PostgreSQL of its own, both as they come. */
+/** DBOS on a private PostgreSQL, both with their defaults. */
 import { peer, peerVersion } from '../contender.ts';
 import { inFolder, measure } from './load.ts';
 import { startPostgres } from './postgres.ts';

@@ -1,10 +1,9 @@
 /**
- * Sagas of three steps that do nothing, each step durable before the next begins.
+ * Sagas of three empty steps, each durable before the next begins.
  *
- * DBOS keeps its workflows in PostgreSQL, here a private one on the same disk; without an installed
- * PostgreSQL (Debian: `apt install postgresql`) it is left out. Bare SQLite is the least that
- * anybody could do by hand: four rows for each saga, in transactions that all sagas share. Five raw
- * syncs are what one saga could cost at most on this disk.
+ * DBOS uses a private PostgreSQL on the same disk, and is skipped if PostgreSQL is not installed.
+ * Bare SQLite is a hand-written minimum: four rows per saga with group commit. Five raw syncs bound
+ * the latency of one saga on this disk.
  */
 import type { Bench, Measure } from '../bench.ts';
 import { findPrograms } from './postgres.ts';

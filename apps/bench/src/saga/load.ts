@@ -20,7 +20,7 @@ export async function inFolder(use: (folder: string) => Promise<void>): Promise<
   }
 }
 
-/** @param onPostgres the same, where the sagas lie in a PostgreSQL */
+/** @param onPostgres the same, with the sagas stored in PostgreSQL */
 export async function measure(
   about: Omit<RoundReport, 'figures'>,
   run: RunSaga,

@@ -9,7 +9,7 @@ export interface Postgres {
   stop(): Promise<void>;
 }
 
-/** Whom a program runs as; without a name, as whoever starts it. */
+/** The user that a program runs as; by default the current one. */
 interface User {
   readonly uid?: number;
   readonly gid?: number;
@@ -55,7 +55,7 @@ function isReady(data: string): boolean {
   return existsSync(file) && readFileSync(file, 'utf8').split('\n')[7]?.trim() === 'ready';
 }
 
-/** Where initdb lies, if PostgreSQL is installed: Debian keeps it off the path. */
+/** The directory of initdb, if PostgreSQL is installed. Debian keeps it off the PATH. */
 export function findPrograms(): string | undefined {
   const debian = '/usr/lib/postgresql';
   const versions = existsSync(debian) ? readdirSync(debian) : [];

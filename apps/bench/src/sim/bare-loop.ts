@@ -1,4 +1,4 @@
-/** The ceiling: a binary heap of times, and a loop that calls what comes first. */
+/** An upper bound: a binary heap of deadlines, and a loop that runs the earliest. */
 import { runContender } from '../contender.ts';
 import {
   hoursPerMinute,

@@ -1,10 +1,10 @@
 /**
- * What a simulation costs beside the bare minimum: a heap of times and a loop that calls what comes
- * first, as many calls as the simulator made, with no network, trace, promise or judgement. No
- * other JavaScript simulator of clusters was found to measure against, so the peer is a ceiling.
+ * Compares the simulator with a bare timer heap that makes the same number of calls, without
+ * network, trace, promises or checkers. That peer is an upper bound; no other JavaScript cluster
+ * simulator was found.
  *
- * All figures are per CPU second (or minute) of one thread. The idle group has five members with
- * etcd's defaults: a heartbeat every 100 ms, an election timeout of 1000 ms.
+ * Figures are per CPU second (or minute) of one thread. The idle cluster has five members with
+ * etcd's defaults: a heartbeat every 100 ms and an election timeout of 1000 ms.
  */
 import type { Bench } from '../bench.ts';
 

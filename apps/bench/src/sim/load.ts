@@ -1,7 +1,7 @@
-/** What both programs measure alike: how much is done per CPU second of this thread. */
+/** The shared measurement: work per CPU second of this thread. */
 import type { Pace } from '../contender.ts';
 
-/** A search through seeds takes minutes: what the first seconds cost does not matter. */
+/** A seed search runs for minutes, so start-up cost is excluded. */
 export const LONG_RUNS: Pace = { warmUpMs: 2_000, durationMs: 2_000 };
 
 const HOUR_MS = 3_600_000;

@@ -8,7 +8,7 @@ import { runProgram } from '../rounds.ts';
 
 const PROGRAMS = { 'B+tree': 'ours', LSM: 'storage-lsm' } as const;
 
-/** What a user chooses by, and the figure of the workloads that says it. */
+/** Each criterion for choosing an engine, and the workload figure that measures it. */
 const QUESTIONS: Readonly<Record<string, string>> = {
   'write-heavy: random load, CPU us': 'b. random load, CPU',
   'write-heavy: random load, thousand/s': 'b. random load',

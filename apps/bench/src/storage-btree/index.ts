@@ -1,10 +1,9 @@
 /**
- * The B+tree beside LMDB (lmdb), each with its defaults and its fastest way to do a thing, and
- * beside our own LSM tree: which of the two to take is what users ask.
+ * Compares the B+tree with LMDB and with our LSM tree, each with its defaults and its fastest API.
  *
- * `--engines` compares our two engines alone, at `--records`.
- * The programs are those of the LSM tree's bench, and so are the workloads. CPU is that of all
- * threads of the process, which on a shared machine says more than wall time.
+ * `--engines` compares only our two engines, at `--records`. Programs and workloads are shared with
+ * the LSM benchmark. CPU time covers all threads, and is more stable than wall time on a shared
+ * machine.
  */
 import type { Bench, Measure } from '../bench.ts';
 import { COUNTED_PUTS } from '../storage-lsm/workload.ts';

@@ -1,12 +1,12 @@
 /**
- * Our engines beside LevelDB (classic-level), all three through `abstract-level`: what a module of
- * the Level ecosystem gets from each. The workloads are those of the LSM tree's bench.
+ * Compares our engines with LevelDB (classic-level), all through `abstract-level`, on the workloads
+ * of the LSM benchmark.
  */
 import type { Bench, Measure } from '../bench.ts';
 
 const LEVEL = 'classic-level';
 
-/** Through abstract-level 0.6 of what the engine itself reaches is asked of it. */
+/** The targets are 0.6 times those of the bare engine. */
 function cost(name: string, target: Measure['target']): Measure {
   const measure = { name: `${name}, CPU`, unit: 'us/op', better: 'lower', against: LEVEL } as const;
   return target ? { ...measure, target } : measure;

@@ -1,7 +1,7 @@
 /** A Level database as an engine of the workloads: only calls that every one of them has. */
 import type { OpenEngine } from '../storage-lsm/workload.ts';
 
-/** What of `abstract-level` is used. */
+/** The subset of `abstract-level` that is used. */
 export interface LevelDatabase {
   open(): Promise<void>;
   put(key: Uint8Array, value: Uint8Array, options: { sync: boolean }): Promise<void>;

@@ -19,7 +19,7 @@ await runEngine({
   version: peerVersion('lmdb'),
   configuration: 'defaults, binary keys and values, loads in synchronous transactions',
   open,
-  // It maps its file, so whatever the system has in memory is cached.
+  // LMDB maps its file, so the page cache is its cache.
   caches: true,
 });
 

@@ -1,7 +1,6 @@
 /**
- * What is written: keys of 16 bytes, values of 100 bytes of which half compress.
- *
- * The same from run to run. Values are windows of one pool, so that making them costs nothing.
+ * The deterministic data set: 16-byte keys, and 100-byte values that are 50% compressible. Values
+ * are views of one pool, so creating them costs nothing.
  */
 export const KEY_BYTES = 16;
 export const VALUE_BYTES = 100;

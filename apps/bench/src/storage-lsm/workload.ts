@@ -127,7 +127,7 @@ async function load(
   return again;
 }
 
-/** Waits until the engine has done what it had put off; seen from outside, alike for all. */
+/** Waits until background work has finished, observed externally so that it is fair to all. */
 async function quiet(): Promise<void> {
   for (let calm = 0; calm < 5; ) {
     const before = process.cpuUsage();
@@ -146,7 +146,7 @@ export async function fill(
   await engine.close();
 }
 
-/** After the peak of memory was taken, which is that of what engines do unless told otherwise. */
+/** Runs after peak memory is recorded, so that the peak reflects the default settings. */
 async function cachedReads({ open, records, folder, figures }: LoadContext): Promise<void> {
   const engine = await open(join(folder, 'random'), { cached: true });
   await engine.scanCopies();
@@ -209,8 +209,8 @@ async function durablePuts(engine: OpenEngine, raw: RawFile, figures: Figures): 
 }
 
 /**
- * One writer, in turns with one into a bare file: what a sync takes depends on what else the device
- * has to write just then, and changes tenfold from one minute to the next.
+ * Alternates one writer with writes to a bare file, because sync latency depends on the device's
+ * other work and can change tenfold within minutes.
  */
 async function oneWriter(engine: OpenEngine, raw: RawFile, figures: Figures): Promise<void> {
   const name = 'e. durable puts, 1 writer';
@@ -270,7 +270,7 @@ export async function countedPuts(engine: Pick<OpenEngine, 'putDurable' | 'close
   await engine.close();
 }
 
-/** What `run` takes: of the time of all threads, and of the clock on the wall. */
+/** Measures the CPU time of all threads, and the wall time, of `run`. */
 export async function measured(
   run: () => void | Promise<void>,
 ): Promise<{ cpuUs: number; wallMs: number }> {

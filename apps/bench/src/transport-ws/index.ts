@@ -1,6 +1,6 @@
 /**
- * What a message costs over WebSockets, against the floor: Node's own TCP sockets with a length
- * before each message, no names, no checks, no authentication.
+ * The cost of a message over WebSockets, compared with length-prefixed raw TCP without addressing,
+ * validation or authentication.
  */
 import type { Bench } from '../bench.ts';
 

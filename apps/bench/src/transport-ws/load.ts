@@ -1,6 +1,5 @@
 /**
- * The same load for every contender. Both ends run in one process, so the CPU time of the process
- * is what sender and receiver use together.
+ * The shared workload. Both ends run in one process, so its CPU time covers sender and receiver.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Measurements } from '../contender.ts';
@@ -9,9 +8,9 @@ import type { Measurements } from '../contender.ts';
 export interface Ends {
   /** Sends the payload, and resolves when its echo is back. */
   rpc(): Promise<void>;
-  /** Sends the payload one way; false when there is no room and it was not sent. */
+  /** Sends the payload one way. Returns false, without sending, under backpressure. */
   send(): boolean;
-  /** Resolves when there is room again. */
+  /** Resolves when the backpressure ends. */
   drained(): Promise<void>;
   /** One-way messages that have arrived so far. */
   received(): number;

@@ -9,7 +9,7 @@ it('a tool that was killed says so, even when it printed nothing', async () => {
   expect({ code, output }).toEqual({ code: 1, output: 'ended by SIGTERM\n' });
 });
 
-describe('what a failed tool printed becomes one sentence', () => {
+describe("a failed tool's output is classified", () => {
   const said = (output: string): string =>
     explain('installing', output, 'test-explain.log', INSTALL_CAUSES).message;
 

@@ -1,4 +1,4 @@
-/** The pages that lead a newcomer name what is there, all of it. */
+/** Checks that the docs' links, package lists and file references are current. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
