@@ -18,15 +18,21 @@ export {
   encodeCommand,
   type Fence,
 } from './coordination/commands.ts';
+export {
+  type CoordinationAnswer,
+  decodeAnswer,
+  LeaseClock,
+  type LeaseClockOptions,
+} from './coordination/deprecated.ts';
 export { type Execute, type Lease, type LeaseOptions, openLease } from './coordination/lease.ts';
 export { acquireLock, type HeldLock, type LockOptions } from './coordination/lock.ts';
 export type { CoordinationEvent } from './coordination/map.ts';
 export type { CoordinationReader, EntriesOptions } from './coordination/reader.ts';
 export type { CoordinationRecord } from './coordination/records.ts';
 export {
-  type CoordinationAnswer,
+  type CoordinationResult,
   type CoordinationStatus,
-  decodeAnswer,
+  decodeResult,
   type Found,
 } from './coordination/results.ts';
 export {
@@ -35,4 +41,3 @@ export {
   type CoordinationSnapshot,
   openCoordinationMachine,
 } from './coordination/state-machine.ts';
-export { LeaseClock, type LeaseClockOptions } from './deprecated.ts';

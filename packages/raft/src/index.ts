@@ -6,6 +6,16 @@ export {
   type ContinueAloneOptions,
   type ContinuedAlone,
   continueAlone,
+  openStoreMachine,
+  type PlacedConfiguration,
+  type StoreMachine,
+  type StoreMachineOptions,
+  type StoreMachineSnapshot,
+} from './deprecated.ts';
+export {
+  type ForceNewClusterOptions,
+  type ForceNewClusterResult,
+  forceNewCluster,
 } from './driver/identity/force-new-cluster.ts';
 export type { RaftDiagnostics } from './driver/monitoring/diagnostics.ts';
 export {
@@ -27,8 +37,8 @@ export type {
   StagedSnapshot,
   TermRun,
 } from './log/raft-log.ts';
-export type { Configuration, MemberChange } from './members/configuration.ts';
-export type { PlacedConfiguration } from './members/configuration-history.ts';
+export type { Configuration, MemberChange, MemberInfo } from './members/configuration.ts';
+export type { IndexedConfiguration } from './members/configuration-history.ts';
 export type {
   CloseOptions,
   PeerStatus,
@@ -42,10 +52,10 @@ export type {
   WaitOptions,
 } from './node/node.ts';
 export { openRaftNode } from './node/open-node.ts';
-export type { ApplyResult, MachineSnapshot, StateMachine } from './state-machine/state-machine.ts';
 export {
-  openStoreMachine,
-  type StoreMachine,
-  type StoreMachineOptions,
-  type StoreMachineSnapshot,
-} from './state-machine/store-machine.ts';
+  type KvStateMachine,
+  type KvStateMachineOptions,
+  type KvStateMachineSnapshot,
+  openKvStateMachine,
+} from './state-machine/kv-state-machine.ts';
+export type { ApplyResult, MachineSnapshot, StateMachine } from './state-machine/state-machine.ts';

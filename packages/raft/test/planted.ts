@@ -6,9 +6,9 @@
 
 import type { KeyValueStore } from '@ds/storage';
 import { raftRules } from '../src/core/safety-rules.ts';
-import type { StoreMachineOptions } from '../src/index.ts';
+import type { KvStateMachineOptions } from '../src/index.ts';
 import type { Configuration } from '../src/members/configuration.ts';
-import { KeyValueMachine } from '../src/state-machine/store-machine.ts';
+import { KeyValueMachine } from '../src/state-machine/kv-state-machine.ts';
 import type { WriteSet } from '../src/state-machine/write-set.ts';
 import { LogViolation } from './log/log-model.ts';
 import { sweepLog, WORKLOAD_ACTIONS } from './log/log-sweep.ts';
@@ -43,7 +43,7 @@ class AmnesicMachine extends KeyValueMachine {
 class DisorderedMachine extends KeyValueMachine {
   readonly #store: KeyValueStore;
 
-  constructor(options: StoreMachineOptions) {
+  constructor(options: KvStateMachineOptions) {
     super(options);
     this.#store = options.store;
   }

@@ -87,10 +87,10 @@ export function encodeResponse({ group, body: response }: Addressed<ClientRespon
 export function decodeResponse(plain: unknown): Addressed<ClientResponse> {
   const [group, kind, value, more] = Array.isArray(plain) ? (plain as unknown[]) : [];
   if (!isCount(group) || more !== undefined) throw malformed();
-  return { group, body: decodeAnswer(kind, value) };
+  return { group, body: decodeResponseBody(kind, value) };
 }
 
-function decodeAnswer(kind: unknown, value: unknown): ClientResponse {
+function decodeResponseBody(kind: unknown, value: unknown): ClientResponse {
   if (kind === 'session' && isCount(value)) return { kind, session: value };
   if (kind === 'result' && value instanceof Uint8Array) return { kind, result: value };
   if (kind === 'not-leader' && value === null) return { kind, leader: undefined };

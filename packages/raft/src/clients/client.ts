@@ -25,6 +25,7 @@ import {
   object,
   orAborted,
   positive,
+  renameOptions,
   required,
 } from '@ds/internal';
 import { Backoff, type BackoffOptions } from '@ds/resilience';
@@ -59,6 +60,8 @@ export interface RaftClientOptions {
    * For a member: where clients come in who are none, on a transport of their own. They have to
    * reach one member only, since each asks the leader for them.
    */
+  readonly proxy?: ProxyOptions | undefined;
+  /** @deprecated Use `proxy`. */
   readonly door?: ProxyOptions | undefined;
   /** @default systemClock */
   readonly clock?: Clock;
@@ -90,11 +93,11 @@ export interface QueryOptions extends CallOptions {
   readonly maxStalenessMs?: number | undefined;
 }
 
-const FIELDS: Fields<RaftClientOptions> = {
+const FIELDS: Fields<Omit<RaftClientOptions, 'door'>> = {
   servers: required(arrayOf(nodeId)),
   transport: required(transportKind),
   member: object<RaftNode>('a RaftNode', 'propose', 'readIndex', 'registerSession', 'status'),
-  door: object<ProxyOptions>('{ transport, query }', 'query'),
+  proxy: object<ProxyOptions>('{ transport, query }', 'query'),
   clock: clockKind,
   random: callable,
   timeoutMs: positive,
@@ -126,13 +129,15 @@ export class RaftClient {
   /** Why the latest attempt came to nothing. */
   #failure: unknown;
 
-  constructor(options: RaftClientOptions) {
+  constructor(given: RaftClientOptions) {
+    const options = renameOptions('RaftClient', given, { door: 'proxy' });
     checkOptions('RaftClient', options, FIELDS);
     const { servers, transport, clock = systemClock, random } = options;
-    const { channelName: name = CLIENT_CHANNEL, backoff, member, door } = options;
+    const { channelName: name = CLIENT_CHANNEL, backoff, member, proxy } = options;
     const [first] = servers;
     if (first === undefined) throw new RangeError('RaftClient: name at least one server');
-    if (door && !member) throw new TypeError('RaftClient: only a member has a door for others');
+    if (proxy && !member)
+      throw new TypeError("RaftClient: proxy requires member; pass this process's node as member");
     // Checked now, since it is used only when something has gone wrong.
     new Backoff(backoff);
     this.#options = options;
@@ -147,10 +152,10 @@ export class RaftClient {
     const common = { clock, name, ...codecs, ...(random && { random }) };
     this.#requests = new Requests<unknown, unknown>({ transport, ...common });
     if (member) serveOn(this.#requests, { node: member, transport, query: refuseQuery });
-    if (member === undefined || door === undefined) return;
-    this.#served = new Requests<unknown, unknown>({ transport: door.transport, ...common });
+    if (member === undefined || proxy === undefined) return;
+    this.#served = new Requests<unknown, unknown>({ transport: proxy.transport, ...common });
     const askLeader = this.#requestFromLeader.bind(this);
-    serveOn(this.#served, { node: member, ...door, askLeader });
+    serveOn(this.#served, { node: member, ...proxy, askLeader });
   }
 
   /**

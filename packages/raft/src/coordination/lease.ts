@@ -15,7 +15,7 @@ import { RaftError } from '../errors.ts';
 import { clock as clockKind, WAIT } from '../validators.ts';
 import { type CoordinationCommand, encodeCommand } from './commands.ts';
 import { MAX_TTL_MS } from './lease-table.ts';
-import { type CoordinationAnswer, decodeAnswer } from './results.ts';
+import { type CoordinationResult, decodeResult } from './results.ts';
 
 /** Has a command applied once, and resolves with the machine's answer. */
 export type Execute = (
@@ -78,9 +78,9 @@ export async function executeCommand(
   execute: Execute,
   command: CoordinationCommand,
   signal: AbortSignal | undefined,
-): Promise<CoordinationAnswer> {
+): Promise<CoordinationResult> {
   const answer = Promise.resolve(execute(encodeCommand(command), { signal }));
-  return decodeAnswer(await orAborted(answer, signal));
+  return decodeResult(await orAborted(answer, signal));
 }
 
 /**

@@ -36,7 +36,7 @@ import {
   type LeaseOptions,
   openLease,
 } from './lease.ts';
-import type { CoordinationAnswer } from './results.ts';
+import type { CoordinationResult } from './results.ts';
 import type { CoordinationMachine } from './state-machine.ts';
 import { type Text, text } from './text.ts';
 
@@ -133,11 +133,11 @@ export async function acquireLock(
 
 /** For a lock that comes when its caller has given up waiting. */
 function releaseLateLock(
-  asked: Promise<CoordinationAnswer>,
+  asked: Promise<CoordinationResult>,
   held: (token: number) => Lock,
   lease: Lease,
 ): void {
-  const release = async ({ status, number }: CoordinationAnswer): Promise<void> => {
+  const release = async ({ status, number }: CoordinationResult): Promise<void> => {
     if (status === 'ok') await held(number).release();
   };
   // Without an answer nobody knows whether the lock was taken: only the end of its lease is sure to

@@ -3,7 +3,7 @@ import { textOf, type WriteSet } from '../state-machine/write-set.ts';
 import type { Batch, Condition, DecodedCommand, DecodedOperation } from './command-codec.ts';
 import { type LeaseLimits, LeaseTable } from './lease-table.ts';
 import { type CoordinationRecord, decodeRecord, encodeRecord, recordKey } from './records.ts';
-import type { CoordinationAnswer, Found } from './results.ts';
+import type { CoordinationResult, Found } from './results.ts';
 
 /**
  * What has happened to a key; `'reset'`: anything may have, since a snapshot was restored. Keys and
@@ -30,9 +30,9 @@ export interface CoordinationMapOptions extends LeaseLimits {
   readonly countsBytes: boolean;
 }
 
-const MALFORMED: CoordinationAnswer = { status: 'malformed', number: 0 };
-const NO_LEASE: CoordinationAnswer = { status: 'no-lease', number: 0 };
-const TOO_MANY: CoordinationAnswer = { status: 'too-many-leases', number: 0 };
+const MALFORMED: CoordinationResult = { status: 'malformed', number: 0 };
+const NO_LEASE: CoordinationResult = { status: 'no-lease', number: 0 };
+const TOO_MANY: CoordinationResult = { status: 'too-many-leases', number: 0 };
 
 export class CoordinationMap {
   readonly #leases: LeaseTable;
@@ -67,7 +67,7 @@ export class CoordinationMap {
     changes: WriteSet,
     index: number,
     command: Exclude<DecodedCommand, { kind: 'apply' }> | undefined,
-  ): CoordinationAnswer {
+  ): CoordinationResult {
     const told = this.#events.length;
     this.#seen = undefined;
     try {
@@ -83,7 +83,7 @@ export class CoordinationMap {
     changes: WriteSet,
     index: number,
     command: Exclude<DecodedCommand, { kind: 'apply' }>,
-  ): CoordinationAnswer {
+  ): CoordinationResult {
     const leases = this.#leases;
     switch (command.kind) {
       case 'batch':
@@ -109,7 +109,7 @@ export class CoordinationMap {
     changes: WriteSet,
     operations: readonly DecodedOperation[],
     found: Found[] = [],
-  ): CoordinationAnswer | undefined {
+  ): CoordinationResult | undefined {
     for (const operation of operations) {
       const { type, key, condition } = operation;
       if (key.length > this.#maxKeyBytes) return MALFORMED;
@@ -126,7 +126,7 @@ export class CoordinationMap {
     return undefined;
   }
 
-  #write(changes: WriteSet, index: number, { operations, lease }: Batch): CoordinationAnswer {
+  #write(changes: WriteSet, index: number, { operations, lease }: Batch): CoordinationResult {
     if (lease !== undefined && !this.#leases.has(changes, lease)) return NO_LEASE;
     const found: Found[] = [];
     const refusal = this.refusal(changes, operations, found);
@@ -203,7 +203,7 @@ export class CoordinationMap {
   }
 }
 
-function done(number: number): CoordinationAnswer {
+function done(number: number): CoordinationResult {
   return { status: 'ok', number };
 }
 

@@ -23,7 +23,7 @@ export type CoordinationStatus = 'ok' | 'conflict' | (typeof REFUSALS)[number];
 /** Whether there was a value under the key before; `unknown` for a put that did not look. */
 export type Found = (typeof FOUND)[number];
 
-export interface CoordinationAnswer {
+export interface CoordinationResult {
   readonly status: CoordinationStatus;
   /**
    * `ok`: the version written, the id of a new lease, or the time of one that was kept alive.
@@ -46,7 +46,7 @@ const OWN = 1;
 const CONFLICT = 2;
 const FIRST_REFUSAL = 3;
 
-export function encodeAnswer(answer: CoordinationAnswer): Uint8Array {
+export function encodeResult(answer: CoordinationResult): Uint8Array {
   const { status, number, found = [], operation = 0, result } = answer;
   if (status === 'conflict') {
     const target = allocateWithHeader(CONFLICT, number, varintBytes(operation));
@@ -73,16 +73,16 @@ function allocateWithHeader(kind: number, number: number, more: number): Uint8Ar
 }
 
 /** @throws {TypeError} for what no coordination machine answers. */
-export function decodeAnswer(bytes: Uint8Array): CoordinationAnswer {
-  argument('decodeAnswer: the answer', bytes, bytesKind);
+export function decodeResult(bytes: Uint8Array): CoordinationResult {
+  argument('decodeResult: the answer', bytes, bytesKind);
   try {
-    return readAnswer(bytes);
+    return readResult(bytes);
   } catch (cause) {
-    throw new TypeError('decodeAnswer: no coordination machine has answered this', { cause });
+    throw new TypeError('decodeResult: no coordination machine has answered this', { cause });
   }
 }
 
-function readAnswer(bytes: Uint8Array): CoordinationAnswer {
+function readResult(bytes: Uint8Array): CoordinationResult {
   const reader = new ByteReader(bytes, 1);
   const refusal = REFUSALS[bytes[0]! - FIRST_REFUSAL];
   if (refusal !== undefined && bytes.length === 1) return { status: refusal, number: 0 };

@@ -33,12 +33,12 @@ import type { KeyValueStore, Transaction } from '@ds/storage';
 import { Listeners, type Unsubscribe } from '@ds/transport';
 import type { CommittedEntry } from '../log/entry.ts';
 import type { RaftNode } from '../node/node.ts';
-import type { ApplyResult } from '../state-machine/state-machine.ts';
 import {
   KeyValueMachine,
-  type StoreMachine,
-  type StoreMachineSnapshot,
-} from '../state-machine/store-machine.ts';
+  type KvStateMachine,
+  type KvStateMachineSnapshot,
+} from '../state-machine/kv-state-machine.ts';
+import type { ApplyResult } from '../state-machine/state-machine.ts';
 import type { WriteSet } from '../state-machine/write-set.ts';
 import { store as storeKind } from '../validators.ts';
 import { type DecodedCommand, decodeCommand, MAX_KEY_BYTES } from './command-codec.ts';
@@ -52,7 +52,7 @@ import {
   KEY_OVERHEAD_BYTES,
   LEASE_TOTALS_KEY,
 } from './records.ts';
-import { type CoordinationAnswer, encodeAnswer } from './results.ts';
+import { type CoordinationResult, encodeResult } from './results.ts';
 import { bytesOf, type Text } from './text.ts';
 
 export interface CoordinationMachineOptions {
@@ -76,13 +76,13 @@ export interface CoordinationMachineOptions {
   readonly countsBytes?: boolean;
   /**
    * Keeps something else beside the keys, such as a journal: it gets the commands of the kind
-   * `'apply'`. As that of `openStoreMachine`; the keys that it writes begin with a zero byte.
+   * `'apply'`. As that of `openKvStateMachine`; the keys that it writes begin with a zero byte.
    */
   readonly apply?: (transaction: Transaction, command: Uint8Array) => Uint8Array;
 }
 
 /** Reads the keys as this member has them; for what is newest call `readIndex` first. */
-export interface CoordinationMachine extends StoreMachine, CoordinationReader {
+export interface CoordinationMachine extends KvStateMachine, CoordinationReader {
   /** Calls `listener` for every change of a key that begins with `prefix`, in order, once. */
   watch(listener: (event: CoordinationEvent) => void, prefix?: Text): Unsubscribe;
   /** Leases that there are. */
@@ -91,7 +91,7 @@ export interface CoordinationMachine extends StoreMachine, CoordinationReader {
 }
 
 /** All keys as they were after `index`, until released. */
-export interface CoordinationSnapshot extends StoreMachineSnapshot, CoordinationReader {}
+export interface CoordinationSnapshot extends KvStateMachineSnapshot, CoordinationReader {}
 
 const NOTHING = new Uint8Array(0);
 
@@ -180,7 +180,7 @@ class Coordinator extends KeyValueMachine implements CoordinationMachine {
 
   protected override perform(entry: CommittedEntry, changes: WriteSet): Uint8Array {
     const command = decodeCommand(entry.command);
-    return encodeAnswer(
+    return encodeResult(
       command?.kind === 'apply'
         ? this.#applyOwn(entry, command, changes)
         : this.#map.take(changes, entry.index, command),
@@ -191,7 +191,7 @@ class Coordinator extends KeyValueMachine implements CoordinationMachine {
     entry: CommittedEntry,
     { command, check }: DecodedCommand & { kind: 'apply' },
     changes: WriteSet,
-  ): CoordinationAnswer {
+  ): CoordinationResult {
     if (!this.#hasApply) return { status: 'malformed', number: 0 };
     const refusal = check && this.#map.refusal(changes, [check]);
     if (refusal) return refusal;

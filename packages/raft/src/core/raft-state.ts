@@ -20,7 +20,7 @@ import {
 } from '../members/configuration.ts';
 import {
   ConfigurationHistory,
-  type PlacedConfiguration,
+  type IndexedConfiguration,
 } from '../members/configuration-history.ts';
 import type { Outgoing, Ready, SequencedWrite } from './events.ts';
 import { Lease } from './lease.ts';
@@ -298,7 +298,7 @@ export class RaftState {
     return true;
   }
 
-  #activeConfiguration(): PlacedConfiguration {
+  #activeConfiguration(): IndexedConfiguration {
     return this.rules.configurationInForce(this.configurations.all, this.commitIndex);
   }
 

@@ -9,7 +9,7 @@
 
 import type { LogPosition } from '../log/raft-log.ts';
 import type { Configuration } from '../members/configuration.ts';
-import type { PlacedConfiguration } from '../members/configuration-history.ts';
+import type { IndexedConfiguration } from '../members/configuration-history.ts';
 import { quorumIndex, quorumVote } from '../members/quorum.ts';
 
 /** One write handed to stable storage and, as far as the core knows, still on its way. */
@@ -84,9 +84,9 @@ export interface Rules {
   mayHavePromised(leaseReads: boolean, term: number): boolean;
   /** Which of a log's configurations a member uses; they ascend by index. */
   configurationInForce(
-    history: readonly PlacedConfiguration[],
+    history: readonly IndexedConfiguration[],
     commitIndex: number,
-  ): PlacedConfiguration;
+  ): IndexedConfiguration;
   /** The highest value that enough voters have reached. */
   agreed(configuration: Configuration, reached: (voter: string) => number): number;
   /** Whether enough voters gave their vote. */

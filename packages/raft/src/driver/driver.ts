@@ -196,11 +196,13 @@ export class RaftDriver {
     const status = this.core.status();
     // A member that has stopped leads nobody, though its core may still say so.
     if (this.#state !== 'open') Object.assign(status, { role: 'follower', leader: undefined });
+    const { joinRequests } = this.#bootstrap;
     return Object.assign(status, {
       state: this.#state,
       messagesRefused: status.messagesRefused + this.#identity.rejectedMessages,
       problem: this.#alerts.latest,
-      applicants: this.#bootstrap.applicants,
+      joinRequests,
+      applicants: joinRequests,
       pendingProposals: this.#proposals.size,
       pendingReads: this.#reads.size,
       failure: this.#state === 'failed' ? messageOf(this.#failure) : undefined,

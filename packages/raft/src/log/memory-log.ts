@@ -5,7 +5,7 @@
  * Cost: O(1) per entry; `sync` resolves in the same turn of the event loop.
  */
 import { decodeConfiguration } from '../members/configuration-codec.ts';
-import type { PlacedConfiguration } from '../members/configuration-history.ts';
+import type { IndexedConfiguration } from '../members/configuration-history.ts';
 import type { LogEntry } from './entry.ts';
 import { PackedEntries } from './packed-entries.ts';
 import type {
@@ -26,7 +26,7 @@ export class MemoryRaftLog implements RaftLog {
   #hardState: HardState = { term: 0, votedFor: undefined };
   #base: LogPosition = { index: 0, term: 0 };
   /** In force at the base. */
-  #configuration: PlacedConfiguration | undefined;
+  #configuration: IndexedConfiguration | undefined;
   #entries = new PackedEntries();
   #staged: StagedSnapshot | undefined;
 
@@ -36,7 +36,7 @@ export class MemoryRaftLog implements RaftLog {
 
   recovered(): RecoveredLog {
     const terms: TermRun[] = [];
-    const configurations: PlacedConfiguration[] = [];
+    const configurations: IndexedConfiguration[] = [];
     if (this.#configuration !== undefined) configurations.push(this.#configuration);
     let last: number | undefined;
     const lastIndex = this.#base.index + this.#entries.length;

@@ -17,7 +17,7 @@
  *     change the entries that it applies.
  */
 import type { Configuration } from '../members/configuration.ts';
-import type { PlacedConfiguration } from '../members/configuration-history.ts';
+import type { IndexedConfiguration } from '../members/configuration-history.ts';
 import type { LogEntry } from './entry.ts';
 
 /** What must survive before a vote or an acknowledgement leaves this node (figure 2). */
@@ -64,7 +64,7 @@ export interface RecoveredLog {
    * The configuration at `base` and those of the entries after it, ascending; empty before the
    * first `reset`, which is how a new log gets its members.
    */
-  readonly configurations: readonly PlacedConfiguration[];
+  readonly configurations: readonly IndexedConfiguration[];
 }
 
 /** Everything one step of the core wants persisted, applied in the order of the fields. */

@@ -11,36 +11,36 @@ import type { Configuration } from './configuration.ts';
 /**
  * A configuration and where it begins to count; at the base of a log, that is where it is known.
  */
-export interface PlacedConfiguration {
+export interface IndexedConfiguration {
   readonly index: number;
   readonly configuration: Configuration;
 }
 
 export class ConfigurationHistory {
-  #all: PlacedConfiguration[];
+  #all: IndexedConfiguration[];
 
-  constructor(all: readonly PlacedConfiguration[]) {
+  constructor(all: readonly IndexedConfiguration[]) {
     this.#all = [...all];
   }
 
   /** All of them; the first is in force at the base. */
-  get all(): readonly PlacedConfiguration[] {
+  get all(): readonly IndexedConfiguration[] {
     return this.#all;
   }
 
-  get latest(): PlacedConfiguration {
+  get latest(): IndexedConfiguration {
     return this.#all[this.#all.length - 1]!;
   }
 
   /** The configuration in force at `index`. */
-  at(index: number): PlacedConfiguration {
+  at(index: number): IndexedConfiguration {
     let at = this.#all.length - 1;
     while (at > 0 && this.#all[at]!.index > index) at -= 1;
     return this.#all[at]!;
   }
 
-  append(placed: PlacedConfiguration): void {
-    this.#all.push(placed);
+  append(indexed: IndexedConfiguration): void {
+    this.#all.push(indexed);
   }
 
   /** Forgets those after `index`. */
@@ -53,7 +53,7 @@ export class ConfigurationHistory {
     while (this.#all.length > 1 && this.#all[1]!.index <= index) this.#all.shift();
   }
 
-  reset(placed: PlacedConfiguration): void {
-    this.#all = [placed];
+  reset(indexed: IndexedConfiguration): void {
+    this.#all = [indexed];
   }
 }

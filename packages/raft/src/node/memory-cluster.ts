@@ -20,16 +20,16 @@ import { MemoryNetwork } from '@ds/transport/memory';
 import { RaftError } from '../errors.ts';
 import { MemoryRaftLog } from '../log/memory-log.ts';
 import {
-  openStoreMachine,
-  type StoreMachine,
-  type StoreMachineOptions,
-} from '../state-machine/store-machine.ts';
+  type KvStateMachine,
+  type KvStateMachineOptions,
+  openKvStateMachine,
+} from '../state-machine/kv-state-machine.ts';
 import { clock as clockKind, nodeId, WAIT } from '../validators.ts';
 import type { RaftNode, RaftNodeOptions, WaitOptions } from './node.ts';
 import { openRaftNode } from './open-node.ts';
 
 export interface MemoryClusterOptions {
-  readonly apply: StoreMachineOptions['apply'];
+  readonly apply: KvStateMachineOptions['apply'];
   /** @default ['a', 'b', 'c'] */
   readonly members?: readonly string[];
   /** @default systemClock */
@@ -45,7 +45,7 @@ export interface MemoryCluster extends AsyncDisposable {
   readonly network: MemoryNetwork;
   readonly nodes: ReadonlyMap<string, RaftNode>;
   /** What each member has applied. */
-  readonly machines: ReadonlyMap<string, StoreMachine>;
+  readonly machines: ReadonlyMap<string, KvStateMachine>;
   /** Opens one more node; it takes part once the leader's `changeMembers` has made it a member. */
   join(id: string): Promise<RaftNode>;
   /** Resolves with the member that leads, once one does. */
@@ -67,9 +67,9 @@ export async function openMemoryCluster(options: MemoryClusterOptions): Promise<
   const { apply, members = ['a', 'b', 'c'], clock = systemClock, node = {} } = options;
   const network = new MemoryNetwork({ clock });
   const nodes = new Map<string, RaftNode>();
-  const machines = new Map<string, StoreMachine>();
+  const machines = new Map<string, KvStateMachine>();
   const open = async (self: string, members: readonly string[]): Promise<RaftNode> => {
-    const machine = await openStoreMachine({ store: new MemoryStore(), apply });
+    const machine = await openKvStateMachine({ store: new MemoryStore(), apply });
     const transport = network.join(self);
     const log = new MemoryRaftLog();
     const settings = {

@@ -28,6 +28,8 @@ export interface RaftNodeOptions {
    * Found the group without hearing from the others. For one node alone, and only when you know
    * that none of them has data. @default false
    */
+  readonly bootstrapAlone?: boolean;
+  /** @deprecated Use `bootstrapAlone`. */
   readonly foundAlone?: boolean;
   /** The cluster's name, the same on every member: with those of another name no group begins. */
   readonly clusterId: string;
@@ -115,6 +117,8 @@ export interface RaftStatus extends CoreStatus {
   /** The latest of what a person has to mend; see `onProblem`. */
   readonly problem?: string | undefined;
   /** Nodes without data that ask to join, while this node leads; add them with `changeMembers`. */
+  readonly joinRequests?: readonly NodeId[];
+  /** @deprecated Use `joinRequests`. */
   readonly applicants: readonly NodeId[];
   /** Why the node stopped taking part, when `state` is `'failed'`. */
   readonly failure?: string | undefined;

@@ -11,6 +11,7 @@ import {
   name,
   number,
   object,
+  renameOptions,
   required,
 } from '@ds/internal';
 import { MESSAGE_OVERHEAD_BYTES } from '../core/message.ts';
@@ -22,7 +23,9 @@ import type { StateMachine } from '../state-machine/state-machine.ts';
 import { address, clock as clockKind, nodeId, transport } from '../validators.ts';
 import type { RaftNodeOptions } from './node.ts';
 
-export interface ResolvedOptions extends Required<RaftNodeOptions> {
+type CurrentOptions = Omit<RaftNodeOptions, 'foundAlone'>;
+
+export interface ResolvedOptions extends Required<CurrentOptions> {
   /** The largest message that this node takes. */
   readonly maxMessageBytes: number;
   /** The largest command that still fits one message. */
@@ -34,11 +37,11 @@ const MIB = KIB * KIB;
 
 const limit = number(1);
 
-const FIELDS: Fields<RaftNodeOptions> = {
+const FIELDS: Fields<CurrentOptions> = {
   self: required(nodeId),
   members: required(arrayOf(nodeId)),
   address,
-  foundAlone: flag,
+  bootstrapAlone: flag,
   onProblem: callable,
   clusterId: required(name),
   transport: required(transport),
@@ -65,7 +68,8 @@ const FIELDS: Fields<RaftNodeOptions> = {
   channelName: name,
 };
 
-export function resolveOptions(options: RaftNodeOptions): ResolvedOptions {
+export function resolveOptions(passed: RaftNodeOptions): ResolvedOptions {
+  const options = renameOptions('openRaftNode', passed, { foundAlone: 'bootstrapAlone' });
   checkOptions('openRaftNode', options, FIELDS);
   const { random = Math.random } = options;
   const maxMessageBytes = Math.min(Math.floor(options.transport.maxMessageBytes), MAX_COUNT);
@@ -73,7 +77,7 @@ export function resolveOptions(options: RaftNodeOptions): ResolvedOptions {
   const resolved = {
     clock: systemClock,
     address: '',
-    foundAlone: false,
+    bootstrapAlone: false,
     onProblem: (problem: string) => console.warn(`@ds/raft: ${options.self}: ${problem}`),
     random,
     electionTimeoutMs: 500,

@@ -1,4 +1,4 @@
-/** How the store machine spells its keys and small records; store-machine.ts draws the table. */
+/** How the store machine spells its keys and small records; kv-state-machine.ts draws the table. */
 import { readU64, writeU64 } from '../big-endian.ts';
 import { RaftError } from '../errors.ts';
 

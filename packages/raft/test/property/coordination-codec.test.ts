@@ -9,9 +9,9 @@ import {
   encodeCommand,
 } from '../../src/coordination/command-codec.ts';
 import {
-  type CoordinationAnswer,
-  decodeAnswer,
-  encodeAnswer,
+  type CoordinationResult,
+  decodeResult,
+  encodeResult,
 } from '../../src/coordination/results.ts';
 
 const number = fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER });
@@ -49,7 +49,7 @@ const command: fc.Arbitrary<DecodedCommand> = fc.oneof(
     check: fc.option(check, { nil: undefined }),
   }),
 );
-const answer: fc.Arbitrary<CoordinationAnswer> = fc.oneof(
+const answer: fc.Arbitrary<CoordinationResult> = fc.oneof(
   fc.record({
     status: fc.constant('ok' as const),
     number,
@@ -72,7 +72,7 @@ describe('commands and answers as bytes', () => {
     );
     fc.assert(
       fc.property(answer, (it) => {
-        expect(decodeAnswer(encodeAnswer(it))).toEqual(it);
+        expect(decodeResult(encodeResult(it))).toEqual(it);
       }),
     );
   });
@@ -109,6 +109,6 @@ describe('commands and answers as bytes', () => {
     expect(decodeCommand(Uint8Array.of(0x21, 0, 1, 1, ...huge, 65))).toBeUndefined();
     expect(decodeCommand(Uint8Array.of(0x21, 0, ...huge))).toBeUndefined();
     expect(decodeCommand(Uint8Array.of(0x26, ...huge))).toBeUndefined();
-    expect(() => decodeAnswer(Uint8Array.of(2, ...huge))).toThrow(TypeError);
+    expect(() => decodeResult(Uint8Array.of(2, ...huge))).toThrow(TypeError);
   });
 });

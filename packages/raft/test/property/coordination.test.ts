@@ -4,14 +4,14 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   type DecodedCommand as AnyCommand,
-  type CoordinationAnswer,
   type CoordinationEvent,
+  type CoordinationResult,
   type DecodedOperation,
-  decodeAnswer,
+  decodeResult,
   encodeCommand,
   openCoordinationMachine,
 } from '../../src/coordination.ts';
-import { openStoreMachine } from '../../src/index.ts';
+import { openKvStateMachine } from '../../src/index.ts';
 
 type DecodedCommand = Exclude<AnyCommand, { kind: 'apply' }>;
 
@@ -30,7 +30,7 @@ class Model {
   readonly leases = new Map<number, { readonly ttl: number; ends: number }>();
   #now = 0;
 
-  take(index: number, command: DecodedCommand): Partial<CoordinationAnswer> {
+  take(index: number, command: DecodedCommand): Partial<CoordinationResult> {
     switch (command.kind) {
       case 'batch':
         return this.#write(index, command.operations, command.lease);
@@ -59,7 +59,7 @@ class Model {
     index: number,
     operations: readonly DecodedOperation[],
     lease: number | undefined,
-  ): Partial<CoordinationAnswer> {
+  ): Partial<CoordinationResult> {
     if (lease !== undefined && !this.leases.has(lease)) return { status: 'no-lease' };
     const versions = operations.map(({ key }) => this.keys.get(key[0]!)?.version ?? 0);
     const operation = operations.findIndex(({ condition }, i) => {
@@ -150,7 +150,7 @@ it('the coordination machine answers as its model, however its entries are group
           });
           const expected = commands.map((each, i) => model.take(entries[i]!.index, each));
           const results = await machine.apply(entries);
-          expect(results.map((result) => result.ok && decodeAnswer(result.result))).toMatchObject(
+          expect(results.map((result) => result.ok && decodeResult(result.result))).toMatchObject(
             expected,
           );
           expect(machine.leases).toBe(model.leases.size);
@@ -197,7 +197,7 @@ it('a range within apply shows the store and what the group has changed, in orde
       bounds,
       async (groups, { from, to, reverse, limit, prefix }) => {
         const model = new Map<number, number>();
-        const machine = await openStoreMachine({
+        const machine = await openKvStateMachine({
           store: new MemoryStore(),
           apply: (transaction, [k, has, v]) => {
             const at = Uint8Array.of(k!);

@@ -8,7 +8,7 @@ import type { Channel, Transport } from '@ds/transport';
 import { raftRules } from '../../src/core/safety-rules.ts';
 import { openRaftLog, type RaftNodeOptions, type Transaction } from '../../src/index.ts';
 import { openWithRules, type RaftNodeHandle } from '../../src/node/open-node.ts';
-import { KeyValueMachine } from '../../src/state-machine/store-machine.ts';
+import { KeyValueMachine } from '../../src/state-machine/kv-state-machine.ts';
 import { StoreDisk } from '../simulation/crash-store.ts';
 import { Invariants } from '../simulation/invariants.ts';
 

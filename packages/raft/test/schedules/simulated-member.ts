@@ -8,11 +8,11 @@ import { type CoreOptions, RaftCore } from '../../src/core/core.ts';
 import type { RaftEvent, Ready, SequencedWrite } from '../../src/core/events.ts';
 import type { Rules } from '../../src/core/safety-rules.ts';
 import { recoverMachine } from '../../src/driver/storage/recovery.ts';
-import type { StoreMachine } from '../../src/index.ts';
+import type { KvStateMachine } from '../../src/index.ts';
 import { MemoryRaftLog } from '../../src/log/memory-log.ts';
 import type { LogBase, LogWrite } from '../../src/log/raft-log.ts';
 import { initialConfiguration } from '../../src/members/configuration.ts';
-import { KeyValueMachine } from '../../src/state-machine/store-machine.ts';
+import { KeyValueMachine } from '../../src/state-machine/kv-state-machine.ts';
 import { applyCommand } from '../simulation/kv-service.ts';
 
 /** One replaced decision; without any, the product as it is. */
@@ -51,7 +51,7 @@ const MAX_SESSIONS = 3;
 
 export class SimulatedMember {
   core!: RaftCore;
-  machine!: StoreMachine;
+  machine!: KvStateMachine;
   /** All that its log would show now, on disk or not. */
   log!: MemoryRaftLog;
   readonly #options: MemberOptions;

@@ -20,7 +20,7 @@ import {
 import { Requests, TransportError } from '@ds/transport';
 import {
   type CoordinationMachine,
-  decodeAnswer,
+  decodeResult,
   encodeCommand,
   openCoordinationMachine,
 } from '../../src/coordination.ts';
@@ -120,7 +120,7 @@ async function perform(
     input.kind === 'delete'
       ? encodeCommand({ kind: 'delete', key, ifVersion })
       : encodeCommand({ kind: 'put', key, value: encoder.encode(input.value), ifVersion });
-  const { status, number } = decodeAnswer(await node.propose(command, { signal }));
+  const { status, number } = decodeResult(await node.propose(command, { signal }));
   if (input.kind === 'put') return { version: number };
   const ok = status === 'ok';
   if (input.kind === 'delete') return input.version === undefined ? {} : { ok };

@@ -12,7 +12,7 @@ import {
   nextConfiguration,
 } from '../../src/members/configuration.ts';
 import { decodeConfiguration } from '../../src/members/configuration-codec.ts';
-import type { PlacedConfiguration } from '../../src/members/configuration-history.ts';
+import type { IndexedConfiguration } from '../../src/members/configuration-history.ts';
 
 interface Seen {
   readonly core: RaftCore;
@@ -35,7 +35,7 @@ export class Invariants {
   readonly #answers: string[] = [];
   readonly #seen = new Map<string, Seen>();
   /** What has been applied of them, by anyone. */
-  readonly #configurations: PlacedConfiguration[] = [];
+  readonly #configurations: IndexedConfiguration[] = [];
   #checks = 0;
 
   get leaders(): number {

@@ -6,7 +6,7 @@
 import { sleep } from '@ds/clock';
 import type { History, KeyValueInput, KeyValueOutput, NodeEnvironment } from '@ds/sim';
 import { Requests, TransportError } from '@ds/transport';
-import type { RaftNode, SessionTag, StoreMachine, Transaction } from '../../src/index.ts';
+import type { KvStateMachine, RaftNode, SessionTag, Transaction } from '../../src/index.ts';
 
 /** ['register'], ['get', key], or ['write', input, tag]; the answer is JSON or a session's id. */
 type Ask = readonly unknown[];
@@ -46,7 +46,7 @@ function channel(environment: NodeEnvironment): Requests<Ask, unknown> {
 }
 
 /** Serves clients with one member and its machine. */
-export function serve(environment: NodeEnvironment, node: RaftNode, machine: StoreMachine): void {
+export function serve(environment: NodeEnvironment, node: RaftNode, machine: KvStateMachine): void {
   channel(environment).serve(async (_from, [kind, what, tag], { signal }) => {
     if (kind === 'register') return node.registerSession({ signal });
     if (kind === 'write') {

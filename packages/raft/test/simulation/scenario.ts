@@ -18,10 +18,10 @@ import {
   World,
 } from '@ds/sim';
 import { raftRules } from '../../src/core/safety-rules.ts';
-import { openRaftLog, type RaftStatus, type StoreMachine } from '../../src/index.ts';
+import { type KvStateMachine, openRaftLog, type RaftStatus } from '../../src/index.ts';
 import { isJoint } from '../../src/members/configuration.ts';
 import { openWithRules } from '../../src/node/open-node.ts';
-import { KeyValueMachine } from '../../src/state-machine/store-machine.ts';
+import { KeyValueMachine } from '../../src/state-machine/kv-state-machine.ts';
 import { StoreDisk } from './crash-store.ts';
 import { type BackedUp, DiskRollback } from './disk-rollback.ts';
 import { Invariants } from './invariants.ts';
@@ -46,7 +46,7 @@ export interface RaftRun {
 }
 
 interface Member extends BackedUp {
-  readonly machine: StoreMachine;
+  readonly machine: KvStateMachine;
 }
 
 const CHAOS_MS = 3_000;

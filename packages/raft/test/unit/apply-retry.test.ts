@@ -2,7 +2,7 @@
 import { StorageError } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
-import { openStoreMachine } from '../../src/index.ts';
+import { openKvStateMachine } from '../../src/index.ts';
 import { MemoryRaftLog } from '../../src/memory.ts';
 import { Machines } from './machines.ts';
 
@@ -11,7 +11,7 @@ const UNCERTAIN = { code: 'RAFT_UNCERTAIN' };
 
 /** Changes the bytes that are its own, and only then finds no room. */
 async function openFullMachine() {
-  const machine = await openStoreMachine({
+  const machine = await openKvStateMachine({
     store: new MemoryStore(),
     apply: (transaction, command) => {
       transaction.put(KEY, command);

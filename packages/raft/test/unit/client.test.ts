@@ -3,11 +3,11 @@ import { MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it } from 'vitest';
 import {
+  type KvStateMachine,
+  openKvStateMachine,
   openRaftNode,
-  openStoreMachine,
   RaftClient,
   type RaftNode,
-  type StoreMachine,
   serveClients,
 } from '../../src/index.ts';
 import { MemoryRaftLog } from '../../src/memory.ts';
@@ -21,7 +21,7 @@ class Service {
   readonly clock = new ManualClock();
   readonly network = new MemoryNetwork({ clock: this.clock });
   readonly nodes = new Map<string, RaftNode>();
-  readonly machines = new Map<string, StoreMachine>();
+  readonly machines = new Map<string, KvStateMachine>();
 
   static async open(maxSessions = 100): Promise<Service> {
     const service = new Service();
@@ -31,7 +31,7 @@ class Service {
 
   async #openMember(self: string, maxSessions: number): Promise<void> {
     const { clock } = this;
-    const machine = await openStoreMachine({
+    const machine = await openKvStateMachine({
       store: new MemoryStore(),
       maxSessions,
       apply: (transaction, command) => {
@@ -184,12 +184,12 @@ describe('a client', () => {
     const [members, clients] = [new MemoryNetwork({ clock }), new MemoryNetwork({ clock })];
     const nodes: RaftNode[] = [];
     for (const self of ['a', 'b', 'c']) {
-      const machine = await openStoreMachine({ store: new MemoryStore(), apply: (_, it) => it });
+      const machine = await openKvStateMachine({ store: new MemoryStore(), apply: (_, it) => it });
       const transport = members.join(self);
       const options = { self, members: ['a', 'b', 'c'], clusterId: 'test', clock, transport };
       const member = await openRaftNode({ ...options, log: new MemoryRaftLog(), machine });
-      const door = { transport: clients.join(self), query: () => bytes(self) };
-      new RaftClient({ servers: [self], member, transport, clock, door });
+      const proxy = { transport: clients.join(self), query: () => bytes(self) };
+      new RaftClient({ servers: [self], member, transport, clock, proxy });
       nodes.push(member);
     }
     await driven(clock, Promise.all(nodes.map((node) => node.readIndex())));
@@ -228,7 +228,7 @@ async function alone(
   apply = (_transaction: unknown, command: Uint8Array) => command,
   self = 'a',
 ) {
-  const machine = await openStoreMachine({ store: new MemoryStore(), apply });
+  const machine = await openKvStateMachine({ store: new MemoryStore(), apply });
   const transport = network.join(self);
   const options = { self, members: [self], clusterId: 'test', log: new MemoryRaftLog() };
   const node = await openRaftNode({ ...options, transport, clock, machine });

@@ -4,7 +4,7 @@ import { alteredFiles } from '@ds/sim/engines';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it } from 'vitest';
-import { openRaftLog, openRaftNode, openStoreMachine, type RaftNode } from '../../src/index.ts';
+import { openKvStateMachine, openRaftLog, openRaftNode, type RaftNode } from '../../src/index.ts';
 
 const MEMBERS = ['a', 'b'];
 
@@ -26,7 +26,7 @@ async function member(
     },
   }));
   const log = await openRaftLog({ fileSystem, directory: 'log', self, clusterId: 'test' });
-  const machine = await openStoreMachine({
+  const machine = await openKvStateMachine({
     store: new MemoryStore(),
     apply: (_transaction, command) => {
       note('applies');

@@ -6,7 +6,7 @@ import {
   type CoordinationEvent,
   type CoordinationMachine,
   type CoordinationReader,
-  decodeAnswer,
+  decodeResult,
   type EntriesOptions,
   encodeCommand,
   openCoordinationMachine,
@@ -36,7 +36,7 @@ class Applied {
       return { ...entry, command: encodeCommand(command) };
     });
     const results = await this.machine.apply(entries);
-    return results.map((result) => decodeAnswer(result.ok ? result.result : new Uint8Array(0)));
+    return results.map((result) => decodeResult(result.ok ? result.result : new Uint8Array(0)));
   }
 }
 
@@ -136,7 +136,7 @@ describe('the coordination machine', () => {
     for (const junk of [[], [0], [0x21], [0x21, 0, 1, 1, 255, 255], [0x22], [0x26, 0]]) {
       const entry = { index: 10, term: 1, kind: 'command', tag: undefined } as const;
       const [result] = await machine.apply([{ ...entry, command: Uint8Array.from(junk) }]);
-      expect(result?.ok && decodeAnswer(result.result).status).toBe('malformed');
+      expect(result?.ok && decodeResult(result.result).status).toBe('malformed');
     }
   });
 
@@ -159,7 +159,7 @@ describe('the coordination machine', () => {
         return { ...entry, command: encodeCommand(command) };
       }),
     );
-    const answers = results.slice(0, 3).map((each) => each.ok && decodeAnswer(each.result));
+    const answers = results.slice(0, 3).map((each) => each.ok && decodeResult(each.result));
     expect(answers).toEqual([
       { status: 'ok', number: 1, found: ['unknown'] },
       { status: 'ok', number: 2, result: Uint8Array.of(7) },
@@ -195,7 +195,7 @@ describe('the coordination machine', () => {
       { ...entry, index: 1, command: long },
       { ...entry, index: 2, command: tooLong },
     ]);
-    const statuses = results.map((it) => it.ok && decodeAnswer(it.result).status);
+    const statuses = results.map((it) => it.ok && decodeResult(it.result).status);
     expect(statuses).toEqual(['ok', 'malformed']);
     expect((await openCoordinationMachine({ store })).appliedIndex).toBe(2);
   });

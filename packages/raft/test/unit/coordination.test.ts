@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import {
   acquireLock,
   type CoordinationMachine,
-  decodeAnswer,
+  decodeResult,
   encodeCommand,
   openCoordinationMachine,
   openLease,
@@ -252,7 +252,7 @@ describe('a lock', () => {
     await settled(clock, released);
     const onlyIf = { key: 'cron', version: next.token };
     const write = encodeCommand({ kind: 'put', key: 'last-run', value: 'now', onlyIf });
-    expect(decodeAnswer(await node.propose(write)).status).toBe('ok');
+    expect(decodeResult(await node.propose(write)).status).toBe('ok');
     await Promise.all([next, lease].map((held) => held.release()));
     await node.close();
   });
@@ -315,7 +315,7 @@ describe('a lock', () => {
     const write = async (token: number): Promise<string> => {
       const onlyIf = { key: 'cron', version: token };
       const command = encodeCommand({ kind: 'put', key: 'last-run', value: 'now', onlyIf });
-      return decodeAnswer(await node.propose(command)).status;
+      return decodeResult(await node.propose(command)).status;
     };
     expect(await write(first.token)).toBe('ok');
     await first.release();

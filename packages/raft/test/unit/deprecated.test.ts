@@ -7,11 +7,23 @@ import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it } from 'vitest';
 import {
   acquireLock,
+  decodeAnswer,
+  decodeResult,
   encodeCommand,
   LeaseClock,
   openCoordinationMachine,
 } from '../../src/coordination.ts';
-import { openRaftLog, openRaftNode, RaftError, type RaftNode } from '../../src/index.ts';
+import {
+  continueAlone,
+  forceNewCluster,
+  openKvStateMachine,
+  openRaftLog,
+  openRaftNode,
+  openStoreMachine,
+  RaftClient,
+  RaftError,
+  type RaftNode,
+} from '../../src/index.ts';
 import { MemoryRaftLog } from '../../src/memory.ts';
 
 async function pass(clock: ManualClock, ms: number): Promise<void> {
@@ -119,4 +131,27 @@ it('a lease takes only its own keys with it on a store that ignores `prefix`', a
     undefined,
     true,
   ]);
+});
+
+it('deprecated exports, options and status fields still work', async () => {
+  expect([continueAlone, openStoreMachine, decodeAnswer]).toEqual([
+    forceNewCluster,
+    openKvStateMachine,
+    decodeResult,
+  ]);
+  const clock = new ManualClock();
+  const transport = new MemoryNetwork({ clock }).join('a');
+  await using member = await openRaftNode({
+    ...{ self: 'a', members: ['a', 'b'], clusterId: 'test', clock, transport, foundAlone: true },
+    log: new MemoryRaftLog(),
+    machine: await openStoreMachine({ store: new MemoryStore(), apply: (_, command) => command }),
+  });
+  expect(member.status()).toMatchObject({ applicants: [], joinRequests: [] });
+  expect(member.status().configuration.voters).toContain('a');
+
+  const door = { transport: new MemoryNetwork({ clock }).join('a') };
+  const options = { servers: ['a'], transport, clock, door };
+  expect(() => new RaftClient(options)).toThrow(/proxy requires member/);
+  expect(() => new RaftClient({ ...options, member, proxy: door })).toThrow(/pass only one/);
+  await new RaftClient({ ...options, member }).close();
 });

@@ -4,7 +4,7 @@ import { type KeyValueStore, StorageError } from '@ds/storage';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it } from 'vitest';
-import { openRaftLog, openRaftNode, openStoreMachine, type RaftNode } from '../../src/index.ts';
+import { openKvStateMachine, openRaftLog, openRaftNode, type RaftNode } from '../../src/index.ts';
 
 const KIB = 1024;
 const LARGE = new Uint8Array(KIB);
@@ -28,7 +28,7 @@ class Members {
     const where = { fileSystem, directory: 'log', segmentBytes: 8 * KIB };
     const log = await openRaftLog({ ...where, ...identity });
     // Counts the commands it has applied.
-    const machine = await openStoreMachine({
+    const machine = await openKvStateMachine({
       store,
       apply: (transaction) => {
         const total = Uint8Array.of((transaction.get(TOTAL)?.[0] ?? 0) + 1);

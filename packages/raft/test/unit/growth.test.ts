@@ -3,7 +3,7 @@ import { ManualClock } from '@ds/clock/memory';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it } from 'vitest';
-import { openRaftLog, openRaftNode, openStoreMachine } from '../../src/index.ts';
+import { openKvStateMachine, openRaftLog, openRaftNode } from '../../src/index.ts';
 import { MemoryRaftLog } from '../../src/memory.ts';
 import type { RaftNodeHandle } from '../../src/node/open-node.ts';
 import { Group } from './group.ts';
@@ -16,7 +16,7 @@ it('a log is compacted at the same size for ever, and opened one file at a time'
   const clock = new ManualClock();
   const where = { fileSystem, directory: 'log', self: 'a', clusterId: 'growth' };
   const log = await openRaftLog({ ...where, segmentBytes: 16_384 });
-  const machine = await openStoreMachine({
+  const machine = await openKvStateMachine({
     store: new MemoryStore(),
     apply: () => new Uint8Array(),
   });
@@ -96,7 +96,7 @@ it('a store may forget what it held for a follower that does not come back', asy
   const held = new Set<number>();
   const open = async (id: string) => {
     const store = new MemoryStore();
-    const machine = await openStoreMachine({ store, apply: (_, command) => command });
+    const machine = await openKvStateMachine({ store, apply: (_, command) => command });
     const snapshot = machine.snapshot.bind(machine);
     machine.snapshot = () => {
       const taken = snapshot();
@@ -133,7 +133,7 @@ it('a follower whose machine is far behind keeps what it lacks in the log, not i
     readBack += entries.length;
     return entries;
   };
-  const machine = await openStoreMachine({
+  const machine = await openKvStateMachine({
     store: new MemoryStore(),
     apply: (_, command) => command,
   });

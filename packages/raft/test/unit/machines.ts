@@ -6,7 +6,7 @@ import { measurePlain, type Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { type Rules, raftRules } from '../../src/core/safety-rules.ts';
 import {
-  openStoreMachine,
+  openKvStateMachine,
   type RaftNode,
   type RaftNodeOptions,
   type RaftTransport,
@@ -32,7 +32,7 @@ export class Machines {
   readonly told: string[] = [];
   /** The transports take no address. */
   refusesAddresses = false;
-  readonly #doors = new Map<string, Transport>();
+  readonly #transports = new Map<string, Transport>();
   /** Another one for each: their groups must not be the same. */
   readonly #random: () => number;
   readonly #onProblem: (problem: string) => unknown;
@@ -55,26 +55,26 @@ export class Machines {
       ...settings
     }: MachineOptions = {},
   ): Promise<RaftNode> {
-    const door = this.network.join(self);
-    this.#doors.set(self, door);
+    const joined = this.network.join(self);
+    this.#transports.set(self, joined);
     const transport: RaftTransport = {
       self,
       maxMessageBytes,
       channel: (name, decode) =>
-        door.channel(name, (plain) => {
+        joined.channel(name, (plain) => {
           if (measurePlain(plain) > maxMessageBytes) throw new TypeError('too large');
           return decode(plain);
         }),
-      peers: () => door.peers(),
-      onPeer: (listener) => door.onPeer(listener),
-      status: () => ({ ...door.status(), links }),
-      close: () => door.close(),
+      peers: () => joined.peers(),
+      onPeer: (listener) => joined.onPeer(listener),
+      status: () => ({ ...joined.status(), links }),
+      close: () => joined.close(),
       setPeer: (id, url) => {
         if (this.refusesAddresses) throw new RangeError('not an address');
         this.told.push(`${self}: ${id} is at ${url}`);
       },
     };
-    const machine = await openStoreMachine({
+    const machine = await openKvStateMachine({
       store,
       apply: (transaction, command) => {
         transaction.put(command.slice(0, 8), command);
@@ -87,7 +87,7 @@ export class Machines {
     try {
       return await openWithRules({ ...identity, onProblem, ...ports, ...settings }, rules);
     } catch (error) {
-      await door.close();
+      await joined.close();
       throw error;
     }
   }
@@ -95,7 +95,7 @@ export class Machines {
   /** The node ends, and its place on the network is free. */
   async shut(node: RaftNode): Promise<void> {
     await this.done(node.close({ transfer: false }));
-    await this.#doors.get(node.self)!.close();
+    await this.#transports.get(node.self)!.close();
   }
 
   /** Time passes until `holds`. */

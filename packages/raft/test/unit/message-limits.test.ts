@@ -67,7 +67,7 @@ it('a node that takes less than the group may hold is not let in, and told why',
   const small = await machines.open('d', [], { maxMessageBytes: SMALL });
   await machines.until(() => small.status().problem !== undefined);
   expect(small.status().problem).toContain('raise the maxMessageBytes of its transport');
-  await machines.until(() => leader.status().applicants.includes('d'));
+  await machines.until(() => leader.status().joinRequests!.includes('d'));
   const added = leader.changeMembers([{ type: 'voter', id: 'd' }]);
   await expect(machines.done(added)).rejects.toMatchObject({ refusal: 'small-messages' });
   expect(leader.status().members).toEqual(ALL);

@@ -4,9 +4,9 @@ import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it } from 'vitest';
 import {
+  openKvStateMachine,
   openRaftLog,
   openRaftNode,
-  openStoreMachine,
   type RaftLog,
   type RaftNode,
 } from '../../src/index.ts';
@@ -31,7 +31,7 @@ async function driven<T>(clock: ManualClock, promise: Promise<T>): Promise<T> {
 async function single(log: RaftLog, store = new MemoryStore()): Promise<[RaftNode, ManualClock]> {
   const clock = new ManualClock();
   const transport = new MemoryNetwork({ clock }).join('a');
-  const machine = await openStoreMachine({ store, apply });
+  const machine = await openKvStateMachine({ store, apply });
   const identity = { self: 'a', members: ['a'], clusterId: 'test' };
   return [await openRaftNode({ ...identity, transport, clock, log, machine }), clock];
 }
@@ -314,7 +314,7 @@ describe('a member', () => {
   it('refuses settings that cannot be right', async () => {
     const clock = new ManualClock();
     const transport = new MemoryNetwork({ clock }).join('a');
-    const machine = await openStoreMachine({ store: new MemoryStore(), apply });
+    const machine = await openKvStateMachine({ store: new MemoryStore(), apply });
     const good = { self: 'a', members: ['a'], clusterId: 'test', transport, clock, machine };
     const log = new MemoryRaftLog();
     const wrong = [

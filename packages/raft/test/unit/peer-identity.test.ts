@@ -2,7 +2,7 @@
 import type { Clock } from '@ds/clock';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it, vi } from 'vitest';
-import { continueAlone, type RaftNode } from '../../src/index.ts';
+import { forceNewCluster, type RaftNode } from '../../src/index.ts';
 import { initialConfiguration } from '../../src/members/configuration.ts';
 import { MemoryRaftLog } from '../../src/memory.ts';
 import { Machines } from './machines.ts';
@@ -102,7 +102,7 @@ it('all machines are replaced one by one, each found at its own address', async 
   for (const [i, id] of ['d', 'e', 'f'].entries()) {
     const joined = await machines.open(id, [], { address: `new ${id}` });
     const leader = await machines.leader(...nodes);
-    await machines.until(() => leader.status().applicants.includes(id));
+    await machines.until(() => leader.status().joinRequests!.includes(id));
     const changes = [
       { type: 'voter', id },
       { type: 'remove', id: ALL[i]! },
@@ -146,7 +146,7 @@ it('of two members one is lost for good: the other goes on alone, and the lost o
   const alone = await open(0);
   await expect(machines.leader(alone)).rejects.toThrow('it never happens');
   await machines.shut(alone);
-  await continueAlone({ log: logs[0]!, self: 'a' });
+  await forceNewCluster({ log: logs[0]!, self: 'a' });
   const leader = await machines.leader(await open(0));
   await machines.done(leader.propose(Uint8Array.of(2)));
   expect(leader.status().members).toEqual(['a']);
@@ -176,7 +176,7 @@ it.each([
     await machines.until(() => left.status().problem?.includes('have it continue alone') === true);
     expect(left.status().problem).toContain(`${others.join(', ')} came back with other disks`);
     await machines.shut(left);
-    await continueAlone({ log, self });
+    await forceNewCluster({ log, self });
     const again = await machines.open(self, ALL, { log });
     await machines.until(() => again.status().configuration.voters.length === 3);
     await machines.done(again.propose(Uint8Array.of(9)));

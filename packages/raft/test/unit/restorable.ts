@@ -2,8 +2,8 @@
 import { MemoryStore } from '@ds/storage/memory';
 import { type Rules, raftRules } from '../../src/core/safety-rules.ts';
 import {
-  type ContinuedAlone,
-  continueAlone,
+  type ForceNewClusterResult,
+  forceNewCluster,
   type RaftLog,
   type RaftNode,
 } from '../../src/index.ts';
@@ -59,8 +59,8 @@ export class Restorable {
     return copyOf(this.#logs.get(id)!);
   }
 
-  continueAlone(id: string): Promise<ContinuedAlone> {
-    return continueAlone({ log: this.#logs.get(id)!, self: id });
+  forceNewCluster(id: string): Promise<ForceNewClusterResult> {
+    return forceNewCluster({ log: this.#logs.get(id)!, self: id });
   }
 
   putBack(id: string, backup: RaftLog): void {

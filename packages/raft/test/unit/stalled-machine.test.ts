@@ -1,7 +1,7 @@
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 import { openCoordinationMachine } from '../../src/coordination.ts';
-import { openStoreMachine, type StateMachine } from '../../src/index.ts';
+import { openKvStateMachine, type StateMachine } from '../../src/index.ts';
 import { Machines } from './machines.ts';
 
 const ALL = ['a', 'b', 'c'];
@@ -15,7 +15,7 @@ it('a leader whose machine hangs hands over, though its log is on another disk',
   const machines = new Machines();
   const hanging = new Set<string>();
   const open = async (id: string) => {
-    const machine: StateMachine = await openStoreMachine({
+    const machine: StateMachine = await openKvStateMachine({
       store: new MemoryStore(),
       apply: (_, command) => command,
     });

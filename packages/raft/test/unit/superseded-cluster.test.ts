@@ -1,6 +1,6 @@
 /** One member went on alone, and the others come back. */
 import { expect, it } from 'vitest';
-import { continueAlone, type RaftNode } from '../../src/index.ts';
+import { forceNewCluster, type RaftNode } from '../../src/index.ts';
 import { ALL, Restorable } from './restorable.ts';
 
 it('a majority that comes back after one went on alone stops, and says why', async () => {
@@ -8,7 +8,7 @@ it('a majority that comes back after one went on alone stops, and says why', asy
   const all = await group.open(...ALL);
   await group.write(1, all);
   await group.shut(all);
-  await group.continueAlone('a');
+  await group.forceNewCluster('a');
   const [alone] = await group.open('a');
   await group.write(2, [alone!]);
   const lost = await group.open('b', 'c');
@@ -23,7 +23,7 @@ it('a majority with data of its own goes on beside the one that went on alone: b
   const all = await group.open(...ALL);
   await group.write(1, all);
   await group.shut(all);
-  await group.continueAlone('a');
+  await group.forceNewCluster('a');
   const lost = await group.open('b', 'c');
   await group.write(2, lost);
   const [alone] = await group.open('a');
@@ -43,12 +43,12 @@ it('whoever goes on alone is told what is known to be lost', async () => {
   const leader = await group.machines.leader(...all);
   const behind = all.find((node) => node !== leader)!;
   await group.shut(all);
-  expect(await group.continueAlone(behind.self)).toMatchObject({ lostEntries: 0 });
+  expect(await group.forceNewCluster(behind.self)).toMatchObject({ lostEntries: 0 });
   const { log } = group.kept(leader.self);
   const { hardState, lastIndex } = log.recovered();
   const holdings = [{ disk: 1, index: lastIndex + 2, term: hardState.term }];
   log.write({ hardState: { ...hardState, holdings }, entries: [] });
-  expect(await group.continueAlone(leader.self)).toMatchObject({ lostEntries: 2 });
+  expect(await group.forceNewCluster(leader.self)).toMatchObject({ lostEntries: 2 });
 });
 
 it('whoever goes on alone is not told that an entry is kept which the others have replaced', async () => {
@@ -60,7 +60,7 @@ it('whoever goes on alone is not told that an entry is kept which the others hav
   const { hardState, lastIndex } = log.recovered();
   const holdings = [{ disk: 1, index: lastIndex, term: hardState.term + 1 }];
   log.write({ hardState: { ...hardState, holdings }, entries: [] });
-  const told = await continueAlone({ log, self: 'a' });
+  const told = await forceNewCluster({ log, self: 'a' });
   expect(told.keptIndex).toBeLessThan(lastIndex);
   expect(told.lostEntries).toBe(1);
 });
@@ -76,7 +76,7 @@ it("a session of the lost majority is nobody else's in the group that goes on", 
   for (let i = 0; i < 8; i += 1) lost.push(await machines.done(before.registerSession()));
   await group.shut(all);
   group.putBack('a', backup);
-  await group.continueAlone('a');
+  await group.forceNewCluster('a');
   const [alone] = await group.open('a');
   await group.write(2, [alone!]);
   const write = (session: number) => {

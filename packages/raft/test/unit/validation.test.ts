@@ -15,7 +15,7 @@ const apply = (_: unknown, command: Uint8Array): Uint8Array => command;
 /** One group for all spoiled calls: after each of them it has to go on. */
 const cluster = await memory.openMemoryCluster({ apply, members: ['a'] });
 const leader = await cluster.leader();
-const goesOn = async (): Promise<void> => {
+const staysAvailable = async (): Promise<void> => {
   await leader.propose(ONE, { signal: AbortSignal.timeout(2_000) });
 };
 const network = new MemoryNetwork();
@@ -30,13 +30,15 @@ const transport = () => {
 
 sweepValidation(raft, {
   RaftError: 'made by this package alone',
+  continueAlone: 'deprecated alias of forceNewCluster',
+  openStoreMachine: 'deprecated alias of openKvStateMachine',
   openRaftNode: {
     args: async () => {
-      const door = new MemoryNetwork().join('a');
-      const machine = await raft.openStoreMachine({ store: new MemoryStore(), apply: () => ONE });
+      const joined = new MemoryNetwork().join('a');
+      const machine = await raft.openKvStateMachine({ store: new MemoryStore(), apply: () => ONE });
       const log = new memory.MemoryRaftLog();
-      const who = { self: door.self, members: [door.self], clusterId: 'borders' };
-      return [{ ...who, ...quick, transport: door, log, machine, leaseReads: true }];
+      const who = { self: joined.self, members: [joined.self], clusterId: 'validation' };
+      return [{ ...who, ...quick, transport: joined, log, machine, leaseReads: true }];
     },
     call: async (options: raft.RaftNodeOptions) => {
       const node = await raft.openRaftNode(options);
@@ -56,7 +58,7 @@ sweepValidation(raft, {
     },
   },
   ClientSession: { args: () => [7] },
-  continueAlone: {
+  forceNewCluster: {
     args: async () => {
       const log = new memory.MemoryRaftLog();
       const configuration = initialConfiguration(['a', 'b']);
@@ -70,7 +72,7 @@ sweepValidation(raft, {
     ],
     close: (log: raft.RaftLog) => log.close(),
   },
-  openStoreMachine: {
+  openKvStateMachine: {
     args: () => [{ store: new MemoryStore(), apply: () => ONE, maxSessions: 5, maxKeyBytes: 9 }],
     methods: {
       get: { args: () => [ONE] },
@@ -81,7 +83,7 @@ sweepValidation(raft, {
     args: () => [{ servers: ['server'], transport: transport(), timeoutMs: 900 }],
     close: (client: raft.RaftClient) => client.close(),
     methods: {
-      propose: { args: () => [ONE, soon()], intact: goesOn },
+      propose: { args: () => [ONE, soon()], intact: staysAvailable },
       query: { args: () => [ONE, { maxStalenessMs: 5, ...soon() }] },
     },
   },
@@ -105,6 +107,7 @@ sweepValidation(memory, {
 
 sweepValidation(coordination, {
   LeaseClock: 'deprecated: accepts what it always did; see deprecated.test.ts',
+  decodeAnswer: 'deprecated alias of decodeResult',
   openCoordinationMachine: {
     args: () => [{ store: new MemoryStore(), maxLeases: 5 }],
     methods: {
@@ -122,7 +125,7 @@ sweepValidation(coordination, {
     },
   },
   decodeCommand: { args: () => [new Uint8Array(9)] },
-  decodeAnswer: { args: () => [new Uint8Array(9)] },
+  decodeResult: { args: () => [new Uint8Array(9)] },
   openLease: {
     args: () => [{ execute: async () => Uint8Array.of(0, 1), ttlMs: 1_000 }, soon()],
     close: (lease: coordination.Lease) => lease.release(),

@@ -75,7 +75,7 @@ export class Bootstrap {
   }
 
   /** Nodes without data that would join. */
-  get applicants(): NodeId[] {
+  get joinRequests(): NodeId[] {
     return this.#context.core.role === 'leader' ? [...this.#joinRequests.keys()] : [];
   }
 

@@ -17,7 +17,7 @@ import { initialConfiguration, memberInfo, randomId } from '../../members/config
 import { encodeConfiguration } from '../../members/configuration-codec.ts';
 import { count, nodeId } from '../../validators.ts';
 
-export interface ContinueAloneOptions {
+export interface ForceNewClusterOptions {
   /** Of the member that goes on. No node has it open. */
   readonly log: RaftLog;
   readonly self: NodeId;
@@ -27,7 +27,7 @@ export interface ContinueAloneOptions {
   readonly random?: () => number;
 }
 
-export interface ContinuedAlone {
+export interface ForceNewClusterResult {
   /** Everything that was acknowledged up to this entry is kept, for certain. */
   readonly keptIndex: number;
   /**
@@ -37,7 +37,7 @@ export interface ContinuedAlone {
   readonly lostEntries: number;
 }
 
-const FIELDS: Fields<ContinueAloneOptions> = {
+const FIELDS: Fields<ForceNewClusterOptions> = {
   log: required(object<RaftLog>('a RaftLog', 'recovered', 'write', 'sync')),
   self: required(nodeId),
   appliedIndex: count,
@@ -51,8 +51,10 @@ const FIELDS: Fields<ContinueAloneOptions> = {
  * be a second group of these names.
  * @throws {RaftError} `RAFT_UNSAFE_CHANGE` when the log does not belong to a member with a vote.
  */
-export async function continueAlone(options: ContinueAloneOptions): Promise<ContinuedAlone> {
-  checkOptions('continueAlone', options, FIELDS);
+export async function forceNewCluster(
+  options: ForceNewClusterOptions,
+): Promise<ForceNewClusterResult> {
+  checkOptions('forceNewCluster', options, FIELDS);
   const { log, self, appliedIndex = 0, random = Math.random } = options;
   const { hardState, lastIndex, configurations } = log.recovered();
   const before = configurations.at(-1)?.configuration;

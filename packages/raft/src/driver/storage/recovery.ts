@@ -37,7 +37,7 @@ export async function initializeLog({
   address,
   log,
   random,
-  foundAlone,
+  bootstrapAlone,
   maxMessageBytes,
 }: ResolvedOptions): Promise<void> {
   const { hardState, configurations } = log.recovered();
@@ -49,7 +49,7 @@ export async function initializeLog({
     return;
   }
   const disk = randomId(random);
-  const isAlone = members.length === 1 || foundAlone;
+  const isAlone = members.length === 1 || bootstrapAlone;
   const configuration = isAlone
     ? initialConfiguration(members, disk, { [self]: { disk, address, maxMessageBytes } })
     : initialConfiguration([]);

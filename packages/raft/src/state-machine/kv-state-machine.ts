@@ -50,7 +50,7 @@ import type { ApplyResult, MachineSnapshot, StateMachine } from './state-machine
 import { decodePosition, encodePosition, POSITION_KEY, SPACE, storeKey } from './store-keys.ts';
 import { ownCopy, type RecordLimits, userBounds, WriteSet } from './write-set.ts';
 
-export interface StoreMachineOptions {
+export interface KvStateMachineOptions {
   /** Holds the user's keys, the sessions and the applied index; nobody else writes to it. */
   readonly store: KeyValueStore;
   /**
@@ -79,18 +79,18 @@ export interface StoreMachineOptions {
  * A durable machine over any store; `get` and `range` read the user's keys as of now, and throw
  * `RAFT_RESTORING` while a snapshot is being restored.
  */
-export interface StoreMachine extends StateMachine, Reader {
+export interface KvStateMachine extends StateMachine, Reader {
   /** Sessions that are open. */
   readonly sessions: number;
   /** Whether a snapshot takes the place of everything just now. */
   readonly isRestoring: boolean;
   /** Calls `listener` whenever reads may show something new. */
   onApplied(listener: () => void): Unsubscribe;
-  snapshot(): StoreMachineSnapshot;
+  snapshot(): KvStateMachineSnapshot;
 }
 
 /** Also read by `get` and `range`: the user's keys as they were after `index`, until released. */
-export interface StoreMachineSnapshot extends MachineSnapshot, Reader {}
+export interface KvStateMachineSnapshot extends MachineSnapshot, Reader {}
 
 const NOTHING = new Uint8Array(0);
 const MIB = 2 ** 20;
@@ -106,14 +106,14 @@ const RESTORE_BATCH_BYTES = 2 ** 18;
  * @throws {RaftError} `RAFT_FORMAT` for a store of a newer version, `RAFT_WRONG_IDENTITY` for one
  * that holds anybody else's data.
  */
-export async function openStoreMachine(options: StoreMachineOptions): Promise<StoreMachine> {
-  checkOptions('openStoreMachine', options, FIELDS);
+export async function openKvStateMachine(options: KvStateMachineOptions): Promise<KvStateMachine> {
+  checkOptions('openKvStateMachine', options, FIELDS);
   const machine = new KeyValueMachine(options);
   await machine.recover();
   return machine;
 }
 
-const FIELDS: Fields<StoreMachineOptions> = {
+const FIELDS: Fields<KvStateMachineOptions> = {
   store: required(storeKind),
   apply: required(callable),
   maxSessions: integer(1),
@@ -128,12 +128,12 @@ interface Unwritten {
   readonly operations: readonly Operation[];
 }
 
-export class KeyValueMachine implements StoreMachine {
+export class KeyValueMachine implements KvStateMachine {
   appliedIndex = 0;
   appliedTerm = 0;
   protected readonly table: SessionTable;
   readonly #store: KeyValueStore;
-  readonly #apply: StoreMachineOptions['apply'];
+  readonly #apply: KvStateMachineOptions['apply'];
   readonly #limits: RecordLimits;
   readonly #listeners = new Listeners<[]>();
   #unwritten: Unwritten | undefined;
@@ -142,7 +142,7 @@ export class KeyValueMachine implements StoreMachine {
   #restoring = false;
   #closed = false;
 
-  constructor(options: StoreMachineOptions) {
+  constructor(options: KvStateMachineOptions) {
     const { store, apply, maxSessions = 10_000, maxAnswerBytes = 64 * MIB } = options;
     const { maxKeyBytes = 1_024, maxValueBytes = 16 * MIB } = options;
     this.#limits = { maxKeyBytes, maxValueBytes };
@@ -230,7 +230,7 @@ export class KeyValueMachine implements StoreMachine {
     return index;
   }
 
-  snapshot(): StoreMachineSnapshot {
+  snapshot(): KvStateMachineSnapshot {
     const snapshot = this.#store.snapshot();
     const position = decodePosition(snapshot.get(POSITION_KEY));
     const whole = (): Reader => {

@@ -3,8 +3,8 @@ import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
 import {
   type CommittedEntry,
-  openStoreMachine,
-  type StoreMachine,
+  type KvStateMachine,
+  openKvStateMachine,
   type Transaction,
 } from '../../src/index.ts';
 
@@ -13,8 +13,8 @@ const text = (bytes: Uint8Array | undefined): string | undefined =>
 const bytes = (value: string): Uint8Array => new TextEncoder().encode(value);
 
 /** Appends the command to the key 'log', and answers with what was there before. */
-function open(store: MemoryStore, maxSessions = 100): Promise<StoreMachine> {
-  return openStoreMachine({
+function open(store: MemoryStore, maxSessions = 100): Promise<KvStateMachine> {
+  return openKvStateMachine({
     store,
     maxSessions,
     apply: (transaction, command) => {
@@ -35,7 +35,7 @@ function register(): CommittedEntry {
   return { index, term: 1, kind: 'register-session', command: new Uint8Array(0) };
 }
 
-async function results(machine: StoreMachine, ...entries: CommittedEntry[]): Promise<unknown[]> {
+async function results(machine: KvStateMachine, ...entries: CommittedEntry[]): Promise<unknown[]> {
   return (await machine.apply(entries)).map((r) => (r.ok ? text(r.result) : r.code));
 }
 
@@ -165,7 +165,7 @@ describe('a command that cannot be done', () => {
 
   it('changes nothing, is refused again when it comes again, and stops nobody', async () => {
     const store = new MemoryStore();
-    const machine = await openStoreMachine({ store, apply });
+    const machine = await openKvStateMachine({ store, apply });
     const register = { index: 1, term: 1, kind: 'register-session', command: bytes('') } as const;
     const refused = { ok: false, code: 'RAFT_REFUSED' };
     const results = await machine.apply([
@@ -177,7 +177,7 @@ describe('a command that cannot be done', () => {
     ]);
     expect(results.slice(2)).toMatchObject([refused, refused, refused]);
     expect(machine.get(key)).toEqual(Uint8Array.of(9));
-    const again = await openStoreMachine({ store, apply });
+    const again = await openKvStateMachine({ store, apply });
     // The same sequence, though the command could be done by now.
     expect(await again.apply([entry(6, 9, 1)])).toMatchObject([refused]);
     expect(await again.apply([entry(7, 8, 2)])).toMatchObject([{ ok: true }]);
@@ -185,7 +185,7 @@ describe('a command that cannot be done', () => {
 
   it('is not taken for a failure of the store, which does end the member', async () => {
     const store = new MemoryStore();
-    const machine = await openStoreMachine({
+    const machine = await openKvStateMachine({
       store,
       apply: (transaction) => {
         // Even where the function looks away.
@@ -205,7 +205,7 @@ describe('a command that cannot be done', () => {
 it('what a client never acknowledges does not pile up, and is not applied twice', async () => {
   const store = new MemoryStore();
   const answer = new Uint8Array(1_000);
-  const open = () => openStoreMachine({ store, apply: () => answer, maxAnswerBytes: 1_000_000 });
+  const open = () => openKvStateMachine({ store, apply: () => answer, maxAnswerBytes: 1_000_000 });
   let machine = await open();
   const register = (index: number) =>
     ({ index, term: 1, kind: 'register-session', command: bytes('') }) as const;
@@ -234,7 +234,7 @@ it('comes to the same whatever a command does with its bytes, and however entrie
   const scratch = new Uint8Array(1);
   const all = Array.from({ length: 6 }, (_, i) => command(`${i}`));
   const outcome = async (...groups: CommittedEntry[][]) => {
-    const machine = await openStoreMachine({
+    const machine = await openKvStateMachine({
       store: new MemoryStore(),
       apply: (transaction, given, entry) => {
         const count = transaction.get(bytes('count')) ?? new Uint8Array(1);
