@@ -149,7 +149,7 @@ it('deprecated exports, options and status fields still work', async () => {
   expect(member.status()).toMatchObject({ applicants: [], joinRequests: [] });
   expect(member.status().configuration.voters).toContain('a');
 
-  const door = { transport: new MemoryNetwork({ clock }).join('a') };
+  const door = { transport: new MemoryNetwork({ clock }).join('a'), query: (it: Uint8Array) => it };
   const options = { servers: ['a'], transport, clock, door };
   expect(() => new RaftClient(options)).toThrow(/proxy requires member/);
   expect(() => new RaftClient({ ...options, member, proxy: door })).toThrow(/pass only one/);
