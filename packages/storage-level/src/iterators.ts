@@ -5,7 +5,7 @@
  * wanted, the store copies them; if only one is, the iterator reads views and copies that one.
  */
 import type { Entry } from '@ds/storage';
-import type { Pace } from '@ds/storage/engine';
+import type { Yielder } from '@ds/storage/engine';
 import { AbstractIterator, AbstractKeyIterator, AbstractValueIterator } from 'abstract-level';
 import { StoreLevelError } from './errors.ts';
 import type { IteratorOptions } from './options.ts';
@@ -22,7 +22,7 @@ export function readsViews({ keys = true, values = true }: IteratorOptions): boo
 export class StoreIterator<D, K, V> extends AbstractIterator<D, K, V> {
   readonly #steps: Steps<EncodedEntry>;
 
-  constructor(db: D, options: IteratorOptions, cursor: RangeCursor, pace: Pace) {
+  constructor(db: D, options: IteratorOptions, cursor: RangeCursor, pace: Yielder) {
     super(db, options as object);
     this.#steps = new Steps({ cursor, pace, signal: options.signal }, entryPicker(options));
   }
@@ -47,7 +47,7 @@ export class StoreIterator<D, K, V> extends AbstractIterator<D, K, V> {
 export class StoreKeyIterator<D, K> extends AbstractKeyIterator<D, K> {
   readonly #steps: Steps<Uint8Array>;
 
-  constructor(db: D, options: IteratorOptions, cursor: RangeCursor, pace: Pace) {
+  constructor(db: D, options: IteratorOptions, cursor: RangeCursor, pace: Yielder) {
     super(db, options as object);
     this.#steps = new Steps({ cursor, pace, signal: options.signal }, copyKey);
   }
@@ -72,7 +72,7 @@ export class StoreKeyIterator<D, K> extends AbstractKeyIterator<D, K> {
 export class StoreValueIterator<D, K, V> extends AbstractValueIterator<D, K, V> {
   readonly #steps: Steps<Uint8Array>;
 
-  constructor(db: D, options: IteratorOptions, cursor: RangeCursor, pace: Pace) {
+  constructor(db: D, options: IteratorOptions, cursor: RangeCursor, pace: Yielder) {
     super(db, options as object);
     this.#steps = new Steps({ cursor, pace, signal: options.signal }, copyValue);
   }
@@ -96,14 +96,14 @@ export class StoreValueIterator<D, K, V> extends AbstractValueIterator<D, K, V> 
 
 interface StepsOptions {
   readonly cursor: RangeCursor;
-  readonly pace: Pace;
+  readonly pace: Yielder;
   readonly signal: AbortSignal | null | undefined;
 }
 
 /** What the three have in common. They differ only in what they take of an entry. */
 class Steps<T> {
   readonly #cursor: RangeCursor;
-  readonly #pace: Pace;
+  readonly #pace: Yielder;
   readonly #signal: AbortSignal | null | undefined;
   readonly #pick: (entry: Entry) => T;
 

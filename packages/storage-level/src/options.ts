@@ -1,7 +1,7 @@
 /** The options of users, and those that abstract-level passes to its private methods. */
 import { callable, type Fields, flag, object, validator } from '@ds/internal';
 import { type Bounds, type DeleteRange, halfOpen } from '@ds/storage';
-import type { PaceClock } from '@ds/storage/engine';
+import type { YielderClock } from '@ds/storage/engine';
 import type { AbstractDatabaseOptions, AbstractSnapshot } from 'abstract-level';
 import { toStoredKey } from './stored-key.ts';
 
@@ -28,7 +28,7 @@ export interface StoreLevelOptions<K = string, V = string> extends AbstractDatab
    */
   readonly permanence?: boolean | undefined;
   /** Decides when a loop of awaited calls lets the rest of the program run. @default systemClock */
-  readonly clock?: PaceClock | undefined;
+  readonly clock?: YielderClock | undefined;
 }
 
 const encoding = validator('the name of an encoding, or one', (value) =>
@@ -40,7 +40,7 @@ export const DATABASE_OPTIONS: Fields<StoreLevelOptions<unknown, unknown>> = {
   sync: flag,
   exists: callable,
   permanence: flag,
-  clock: object<PaceClock>('a Clock', 'monotonic', 'setTimer'),
+  clock: object<YielderClock>('a Clock', 'monotonic', 'setTimer'),
   keyEncoding: encoding,
   valueEncoding: encoding,
   createIfMissing: flag,

@@ -17,7 +17,7 @@
 import { systemClock } from '@ds/clock';
 import { checkOptions, validator } from '@ds/internal';
 import type { Bounds, KeyValueStore, Operation, Reader, WriteOptions } from '@ds/storage';
-import { Pace } from '@ds/storage/engine';
+import { Yielder } from '@ds/storage/engine';
 import {
   type AbstractBatchOperation,
   type AbstractBatchOptions,
@@ -27,9 +27,11 @@ import {
   AbstractLevel,
   type AbstractOpenOptions,
   type AbstractPutOptions,
+  AbstractSnapshot,
 } from 'abstract-level';
 import { levelError, StoreLevelError } from './errors.ts';
 import { readsViews, StoreIterator, StoreKeyIterator, StoreValueIterator } from './iterators.ts';
+import { attachOpenError } from './open-errors.ts';
 import {
   DATABASE_OPTIONS,
   deletionOf,
@@ -41,9 +43,29 @@ import {
   storedBounds,
 } from './options.ts';
 import { RangeCursor } from './range-cursor.ts';
-import { explainRefusals } from './refusals.ts';
-import { StoreSnapshot } from './snapshot.ts';
 import { toStoredKey } from './stored-key.ts';
+
+class StoreSnapshot extends AbstractSnapshot {
+  /** The store that the snapshot was taken of. */
+  readonly store: KeyValueStore;
+  /** That store as it was. */
+  readonly reader: Reader;
+  readonly #release: () => void;
+
+  constructor(store: KeyValueStore, options: object) {
+    const held = store.snapshot();
+    // The options hold its owner, a database or a sublevel, though the types do not say so.
+    super(...([options] as unknown as []));
+    this.store = store;
+    this.reader = held;
+    this.#release = () => held.release();
+  }
+
+  /** Called once no read uses it any more. */
+  protected async _close(): Promise<void> {
+    this.#release();
+  }
+}
 
 /**
  * An open store, which its owner closes; or a function that opens one, which `close` then closes.
@@ -78,7 +100,7 @@ export class StoreLevel<K = string, V = string> extends AbstractLevel<Uint8Array
   readonly #source: StoreSource;
   readonly #exists: StoreLevelOptions['exists'];
   readonly #sync: boolean;
-  readonly #pace: Pace;
+  readonly #pace: Yielder;
   #store: KeyValueStore | undefined;
 
   constructor(source: StoreSource, options: StoreLevelOptions<K, V> = {}) {
@@ -91,8 +113,8 @@ export class StoreLevel<K = string, V = string> extends AbstractLevel<Uint8Array
     this.#source = source;
     this.#exists = exists;
     this.#sync = sync;
-    this.#pace = new Pace(clock);
-    explainRefusals(this);
+    this.#pace = new Yielder(clock);
+    attachOpenError(this);
   }
 
   /**

@@ -5,7 +5,7 @@
 import { parentPort } from 'node:worker_threads';
 import { nodeFileSystem } from '@ds/storage/node';
 import type { CompactionJob } from './compaction/compaction-job.ts';
-import { answerJob } from './compaction/job-answer.ts';
+import { runJob } from './compaction/job-runner.ts';
 import { deflateCodec } from './node.ts';
 
 const fileSystem = nodeFileSystem();
@@ -14,5 +14,5 @@ let last: Promise<void> = Promise.resolve();
 
 parentPort?.on('message', (job: CompactionJob) => {
   const report = (event: unknown): void => parentPort?.postMessage(event);
-  last = last.then(() => answerJob(job, { fileSystem, codecs, report }));
+  last = last.then(() => runJob(job, { fileSystem, codecs, report }));
 });

@@ -1,13 +1,13 @@
 /** Opening a store: its directory, its lock, its recovery. */
 
 import { openDirectory } from '@ds/storage';
-import { readBesideWriter, takeLock } from '@ds/storage/engine';
+import { readWhileWriterActive, takeLock } from '@ds/storage/engine';
 import type { Compactor } from './compaction/compactor.ts';
-import { SAFE_DECISIONS, type SafetyDecisions } from './decisions.ts';
 import { LOCK_NAME } from './files/file-names.ts';
 import { type LsmStoreOptions, type ReadOnlyLsmStoreOptions, resolveOptions } from './options.ts';
 import { openToRead, type ReadOnlyLsmStore } from './read-only-store.ts';
 import { findStoreId, recover } from './recovery.ts';
+import { SAFE_DECISIONS, type SafetyDecisions } from './safety-rules.ts';
 import { LsmStore } from './store.ts';
 
 /**
@@ -42,7 +42,7 @@ export async function openWithDecisions(
   const directory = await openDirectory(fileSystem, settings.directory);
   // Checked before the lock, which leaves files in the directory, and it may be somebody else's.
   // Checked again under the lock.
-  readBesideWriter(directory, () => findStoreId(fileSystem, directory, decisions));
+  readWhileWriterActive(directory, () => findStoreId(fileSystem, directory, decisions));
   const lock = takeLock(fileSystem, `${directory}/${LOCK_NAME}`);
   try {
     const storeId = findStoreId(fileSystem, directory, decisions) ?? lock.id;

@@ -7,13 +7,14 @@ import {
   integer,
   name,
   object,
+  renameOptions,
   required,
 } from '@ds/internal';
 import { type BasicFileSystem, DEFAULT_LIMITS, type FileSystem } from '@ds/storage';
 import { completeFileSystem } from '@ds/storage/engine';
 import { type BlockCodec, codecsByNumber } from './block/block-codec.ts';
 import type { Compactor } from './compaction/compactor.ts';
-import { SAFE_DECISIONS, type SafetyDecisions } from './decisions.ts';
+import { SAFE_DECISIONS, type SafetyDecisions } from './safety-rules.ts';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -81,6 +82,8 @@ export interface LsmStoreOptions {
    */
   readonly compactor?: Compactor | undefined;
   /** How long a compactor may be silent before the calling thread does its job. @default 30000 */
+  readonly compactorTimeoutMs?: number;
+  /** @deprecated Use `compactorTimeoutMs`. */
   readonly compactorPatienceMs?: number;
 }
 
@@ -92,9 +95,11 @@ export interface ReadOnlyLsmStoreOptions extends Omit<LsmStoreOptions, 'readOnly
   readonly readOnly: true;
 }
 
+type CurrentOptions = Omit<LsmStoreOptions, 'compactorPatienceMs'>;
+
 /** The options with every default filled in. */
 export interface Settings
-  extends Required<Omit<LsmStoreOptions, 'readOnly' | 'compression' | 'compactor'>> {
+  extends Required<Omit<CurrentOptions, 'readOnly' | 'compression' | 'compactor'>> {
   readonly fileSystem: FileSystem;
   readonly compression: BlockCodec | undefined;
   readonly compactor: Compactor | undefined;
@@ -108,7 +113,7 @@ export interface ResolvedOptions extends Settings {
 }
 
 /** What each option may be. */
-const FIELDS: Fields<Omit<LsmStoreOptions, 'readOnly'> & { readonly readOnly?: boolean }> = {
+const FIELDS: Fields<Omit<CurrentOptions, 'readOnly'> & { readonly readOnly?: boolean }> = {
   directory: required(name),
   fileSystem: required(
     object<BasicFileSystem>('a FileSystem, such as nodeFileSystem(),', 'open', 'lock'),
@@ -136,7 +141,7 @@ const FIELDS: Fields<Omit<LsmStoreOptions, 'readOnly'> & { readonly readOnly?: b
   stopDebtBytes: integer(1, MIB * MIB),
   mergeSliceBytes: integer(KIB, 64 * MIB),
   compactor: object<Compactor>('a Compactor, such as workerCompactor(),', 'listen', 'close'),
-  compactorPatienceMs: integer(1, 3_600_000),
+  compactorTimeoutMs: integer(1, 3_600_000),
 };
 
 /** @throws {TypeError | RangeError} with a sentence that names the option */
@@ -144,7 +149,10 @@ export function resolveOptions(
   options: LsmStoreOptions | ReadOnlyLsmStoreOptions,
   decisions: SafetyDecisions = SAFE_DECISIONS,
 ): Settings {
-  const { readOnly: _, ...given } = checkOptions('openLsmStore', options, FIELDS);
+  const renamed = renameOptions('openLsmStore', options, {
+    compactorPatienceMs: 'compactorTimeoutMs',
+  });
+  const { readOnly: _, ...given } = checkOptions('openLsmStore', renamed, FIELDS);
   const {
     maxKeyBytes = DEFAULT_LIMITS.maxKeyBytes,
     maxValueBytes = DEFAULT_LIMITS.maxValueBytes,
@@ -168,7 +176,7 @@ export function resolveOptions(
     stopDebtBytes = Math.max(slowdownDebtBytes, 2048 * MIB),
     mergeSliceBytes = 128 * KIB,
     compactor,
-    compactorPatienceMs = 30_000,
+    compactorTimeoutMs = 30_000,
   } = given;
   ascending({ levelZeroTrigger, levelZeroSlowdown, levelZeroStop });
   ascending({ slowdownDebtBytes, stopDebtBytes });
@@ -186,7 +194,7 @@ export function resolveOptions(
       levelZeroStop,
       levelOneBytes,
     },
-    ...{ slowdownDebtBytes, stopDebtBytes, mergeSliceBytes, compactor, compactorPatienceMs },
+    ...{ slowdownDebtBytes, stopDebtBytes, mergeSliceBytes, compactor, compactorTimeoutMs },
     decisions,
   };
 }

@@ -22,7 +22,13 @@ import {
   type StoreStatus,
   type WriteOptions,
 } from '@ds/storage';
-import { changed, Gaps, Memtable, Pace, readBesideWriter } from '@ds/storage/engine';
+import {
+  changed,
+  DeletedRangeCache,
+  Memtable,
+  readWhileWriterActive,
+  Yielder,
+} from '@ds/storage/engine';
 import { logName, tableName } from './files/file-names.ts';
 import { totalBytes } from './levels/version.ts';
 import { type VerifyOptions, type VerifyReport, verifyFiles } from './maintenance/verification.ts';
@@ -30,7 +36,7 @@ import type { ResolvedOptions, Settings } from './options.ts';
 import { approximateSize } from './read/approximate-size.ts';
 import { Range, type RangeSource } from './read/range.ts';
 import { getAt, hasAt, type Layers } from './read/read-view.ts';
-import { snapshotHandle } from './read/snapshot-handle.ts';
+import { snapshotHandle } from './read/snapshots.ts';
 import { type DirectoryState, findStoreId, readDirectory } from './recovery.ts';
 import { TableSet } from './table/table-set.ts';
 
@@ -41,7 +47,7 @@ import { TableSet } from './table/table-set.ts';
 export function openToRead(settings: Settings): ReadOnlyLsmStore {
   const { fileSystem, decisions } = settings;
   const directory = fileSystem.resolve(settings.directory);
-  return readBesideWriter(directory, () => {
+  return readWhileWriterActive(directory, () => {
     const storeId = findStoreId(fileSystem, directory, decisions) ?? 0;
     const options = { ...settings, directory, storeId };
     const state = readDirectory(options);
@@ -99,8 +105,8 @@ export class ReadOnlyLsmStore implements KeyValueStore {
   readonly #tables: TableSet;
   readonly #layers: Layers;
   readonly #sequence: number;
-  readonly #gaps: Gaps;
-  readonly #pace: Pace;
+  readonly #gaps: DeletedRangeCache;
+  readonly #pace: Yielder;
   #snapshots = 0;
   #isClosed = false;
 
@@ -115,8 +121,8 @@ export class ReadOnlyLsmStore implements KeyValueStore {
     this.#tables = new TableSet({ ...options, fileSystem: files });
     const { version, replay } = this.#state;
     this.#sequence = replay.lastSequence;
-    this.#gaps = new Gaps(replay.lastSequence);
-    this.#pace = new Pace(options.fileSystem.clock);
+    this.#gaps = new DeletedRangeCache(replay.lastSequence);
+    this.#pace = new Yielder(options.fileSystem.clock);
     this.#layers = {
       memtable: new Memtable(replay.lastSequence + 1, 0),
       immutables: replay.memtables.map((memtable) => ({ memtable })),
@@ -244,7 +250,7 @@ export class ReadOnlyLsmStore implements KeyValueStore {
   /** Whether there are other logs and manifests now than when they were read. */
   #hasChanged(): boolean {
     const { directory } = this.#options;
-    const now = readBesideWriter(directory, () => readDirectory(this.#options));
+    const now = readWhileWriterActive(directory, () => readDirectory(this.#options));
     const { manifestNumber, logs } = this.#state;
     return now.manifestNumber !== manifestNumber || now.logs.join() !== logs.join();
   }

@@ -13,9 +13,9 @@
  * On a full disk steps 2 to 4 wait: the store goes on in the old logs and the old manifest, so that
  * it can be read, and deleted from.
  */
-import { clearAway, type FileSystem, isShortage, StorageError } from '@ds/storage';
+import { type FileSystem, isResourceExhausted, StorageError } from '@ds/storage';
 import {
-  checkUnoccupied,
+  assertNoForeignFiles,
   corrupt,
   decodeFileHeader,
   FILE_HEADER_BYTES,
@@ -26,10 +26,10 @@ import {
   NO_BYTES,
   readStart,
   readWholeFile,
+  removeBestEffort,
   replayLogs,
   WriteAheadLog,
 } from '@ds/storage/engine';
-import type { SafetyDecisions } from './decisions.ts';
 import { LOG_FORMAT } from './files/file-formats.ts';
 import {
   CURRENT_NAME,
@@ -43,6 +43,7 @@ import { readCurrent, readManifest } from './levels/manifest.ts';
 import { Version, type VersionEdit } from './levels/version.ts';
 import { VersionSet } from './levels/version-set.ts';
 import type { ResolvedOptions } from './options.ts';
+import type { SafetyDecisions } from './safety-rules.ts';
 import type { TableFacts } from './table/table-file.ts';
 import { TableSet } from './table/table-set.ts';
 import { flushMemtable } from './write/flush.ts';
@@ -78,7 +79,7 @@ export function findStoreId(
   if (found.some(({ file }) => file.kind === 'current')) {
     return readCurrent(fileSystem, directory, decisions).storeId;
   }
-  checkUnoccupied(
+  assertNoForeignFiles(
     fileSystem,
     directory,
     'STORAGE_FORMAT',
@@ -138,7 +139,7 @@ export async function recover(options: ResolvedOptions): Promise<Recovered> {
   try {
     return await inNewLog(state, options);
   } catch (error) {
-    if (!isShortage(error) || state.manifestNumber === undefined) throw error;
+    if (!isResourceExhausted(error) || state.manifestNumber === undefined) throw error;
     return inOldLogs(state.manifestNumber, options);
   }
 }
@@ -197,7 +198,7 @@ async function inNewLog(state: DirectoryState, options: ResolvedOptions): Promis
   try {
     await log.sync();
     await versions.writeManifest();
-    clearAway(() => removeLeftovers(versions, new Set([segment.number]), options));
+    removeBestEffort(() => removeLeftovers(versions, new Set([segment.number]), options));
   } catch (error) {
     log.close();
     versions.close();

@@ -7,7 +7,7 @@ import type { ReadStatistics } from './table/read-statistics.ts';
 import type { BackPressure, Pressure } from './write/back-pressure.ts';
 
 /** A merge under way. */
-export interface MergeStatus {
+export interface CompactionStatus {
   /** The level that it takes tables from. */
   readonly level: number;
   /** How many entries it reads, and how many it has read so far. */
@@ -50,7 +50,7 @@ export interface LsmStatus extends StoreStatus, Readonly<ReadStatistics> {
   /** Groups of durable writes synced since opening. */
   readonly syncs: number;
   readonly task: 'idle' | 'flush' | 'merge';
-  readonly merge: MergeStatus | undefined;
+  readonly merge: CompactionStatus | undefined;
   readonly flushes: number;
   readonly merges: number;
   /** Compactions that needed no merging. */

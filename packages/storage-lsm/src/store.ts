@@ -14,26 +14,27 @@ import {
   checkKeys,
   type EntryRange,
   isDurable,
-  isShortage,
+  isResourceExhausted,
   type KeyValueStore,
   type Limits,
   type Lock,
   type Snapshot,
   type StorageError,
-  unlessShortage,
   type WriteOptions,
 } from '@ds/storage';
 import {
+  type BoundedBatch,
   bounded,
-  Gaps,
+  DeletedRangeCache,
   GroupCommit,
-  Health,
+  ignoreResourceExhaustion,
   isDeletion,
   isFull,
   type LogSegment,
   Memtable,
-  Pace,
-  Reserve,
+  SpaceReserve,
+  StoreState,
+  Yielder,
 } from '@ds/storage/engine';
 import {
   type CompactRangeBounds,
@@ -45,18 +46,15 @@ import { writeCheckpoint } from './maintenance/checkpoint.ts';
 import { type VerifyOptions, type VerifyReport, verifyFiles } from './maintenance/verification.ts';
 import type { ResolvedOptions } from './options.ts';
 import { approximateSize } from './read/approximate-size.ts';
-import { endOfKeys } from './read/end-of-keys.ts';
 import { heldSource, Range, type RangeSource } from './read/range.ts';
-import { getAt, hasAt, type Layers } from './read/read-view.ts';
-import { snapshotHandle } from './read/snapshot-handle.ts';
+import { endOfKeys, getAt, hasAt, type Layers } from './read/read-view.ts';
+import { Snapshots, snapshotHandle } from './read/snapshots.ts';
 import type { Recovered } from './recovery.ts';
 import { type LsmStatus, statusOf } from './status.ts';
 import { withFiles } from './table/table-set.ts';
 import { BackPressure } from './write/back-pressure.ts';
 import { Background, type ImmutableMemtable } from './write/background.ts';
-import { insertBatch } from './write/insert-batch.ts';
 import { MemtablePool } from './write/memtable-pool.ts';
-import { Snapshots } from './write/snapshots.ts';
 
 const DONE: Promise<void> = Promise.resolve();
 
@@ -68,7 +66,7 @@ export class LsmStore implements KeyValueStore {
   readonly #limits: Limits;
   readonly #recovered: Recovered;
   readonly #lock: Lock;
-  readonly #health: Health;
+  readonly #health: StoreState;
   readonly #commit: GroupCommit;
   readonly #background: Background;
   readonly #pressure: BackPressure;
@@ -77,9 +75,9 @@ export class LsmStore implements KeyValueStore {
   readonly #immutables: ImmutableMemtable[] = [];
   readonly #endOfKeys = (): Uint8Array => endOfKeys(this.#layers());
   readonly #memtables: MemtablePool;
-  readonly #gaps: Gaps;
-  readonly #pace: Pace;
-  readonly #reserve: Reserve;
+  readonly #gaps: DeletedRangeCache;
+  readonly #pace: Yielder;
+  readonly #reserve: SpaceReserve;
   #memtable: Memtable;
   #segment: LogSegment;
   #lastSequence: number;
@@ -97,8 +95,8 @@ export class LsmStore implements KeyValueStore {
     this.#recovered = recovered;
     this.#lock = lock;
     this.#lastSequence = lastSequence;
-    this.#gaps = new Gaps(lastSequence);
-    this.#pace = new Pace(options.fileSystem.clock);
+    this.#gaps = new DeletedRangeCache(lastSequence);
+    this.#pace = new Yielder(options.fileSystem.clock);
     this.#acknowledgedSequence = lastSequence;
     this.#memtables = new MemtablePool(options);
     this.#memtable = recovered.memtable ?? this.#memtables.take(lastSequence + 1);
@@ -106,8 +104,11 @@ export class LsmStore implements KeyValueStore {
     const newName = (): string => tableName(versions.newFileNumber());
     // Enough to write out one or two memtables and to rewrite one table.
     const bytes = 2 * options.memtableBytes + options.tableBytes;
-    this.#reserve = new Reserve({ ...options, bytes, newName }, recovered.memtable !== undefined);
-    this.#health = new Health(options.directory, (error) => {
+    this.#reserve = new SpaceReserve(
+      { ...options, bytes, newName },
+      recovered.memtable !== undefined,
+    );
+    this.#health = new StoreState(options.directory, (error) => {
       this.#background.halt();
       this.#commit.reject(error);
       this.#pressure.reject(error);
@@ -346,11 +347,11 @@ export class LsmStore implements KeyValueStore {
         return;
       }
       await this.#commit.finish();
-      await this.#background.clearAway().catch(unlessShortage);
+      await this.#background.removeBestEffort().catch(ignoreResourceExhaustion);
       log.removeSpare();
       // With this claim in the manifest, a log that is cut short later is damage, and not the end
       // that a crash left.
-      await versions.apply({}).catch(unlessShortage);
+      await versions.apply({}).catch(ignoreResourceExhaustion);
       // Fails if somebody has removed the directory: then nothing is left of the store.
       await this.#options.fileSystem.syncDirectory(this.#options.directory);
     } finally {
@@ -416,7 +417,7 @@ export class LsmStore implements KeyValueStore {
       this.#immutables.push({ memtable: this.#memtable, segment: this.#segment });
       this.#segment = segment;
     } catch (error) {
-      if (!isShortage(error)) this.#health.fail(error);
+      if (!isResourceExhausted(error)) this.#health.fail(error);
       else if (mustGoOn || this.#memtable.bytes < 2 * this.#options.memtableBytes) return;
       throw error;
     }
@@ -446,5 +447,24 @@ export class LsmStore implements KeyValueStore {
       },
       { gaps: this.#gaps, pace: this.#pace },
     );
+  }
+}
+
+/**
+ * Operation `i` gets the sequence `firstSequence + i`; `newestSnapshot` is the highest sequence
+ * that a snapshot holds, 0 for none.
+ */
+function insertBatch(
+  memtable: Memtable,
+  batch: BoundedBatch,
+  firstSequence: number,
+  newestSnapshot: number,
+): void {
+  for (let i = 0; i < batch.length; i += 1) {
+    const operation = batch[i]!;
+    const sequence = firstSequence + i;
+    if (operation.type === 'put') memtable.insert(sequence, operation.key, operation.value);
+    else if (operation.type === 'delete') memtable.insert(sequence, operation.key, undefined);
+    else memtable.deleteRange(sequence, operation.gte, operation.lt, newestSnapshot);
   }
 }

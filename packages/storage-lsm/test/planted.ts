@@ -11,7 +11,7 @@ import {
   type PlantedEngine,
 } from '@ds/sim/engines';
 import { type File, type FileSystem, StorageError } from '@ds/storage';
-import { SAFE_DECISIONS } from '../src/decisions.ts';
+import { SAFE_DECISIONS } from '../src/safety-rules.ts';
 import { fileKind, lsmEngine, type Plant } from './simulation/lsm-engine.ts';
 
 export const PLANTS: Readonly<Record<string, Plant>> = {

@@ -1,18 +1,19 @@
-/** Names that earlier releases exported from `@ds/storage/engine`. */
-import { halfOpen as currentHalfOpen, type HalfOpen } from './key-range.ts';
-import type { Bounds } from './key-value-store.ts';
+/** Deprecated aliases exported by `@ds/storage`. */
+import {
+  ignoreResourceExhaustion,
+  inPreallocatedSpace,
+  isResourceExhausted,
+  removeBestEffort,
+} from './errors.ts';
 
-/** @deprecated Import `halfOpen` from `@ds/storage`. */
-export function halfOpen(bounds: Bounds): HalfOpen {
-  return currentHalfOpen(bounds);
-}
+/** @deprecated Use `isResourceExhausted`. */
+export const isShortage: typeof isResourceExhausted = isResourceExhausted;
 
-/** @deprecated Give the log's `FileFormat` a `name`, and use `fileName(format, number)`. */
-export function logName(number: number): string {
-  return `${paddedNumber(number)}.log`;
-}
+/** @deprecated Use `ignoreResourceExhaustion` from `@ds/storage/engine`. */
+export const unlessShortage: typeof ignoreResourceExhaustion = ignoreResourceExhaustion;
 
-/** @deprecated Use `fileName(format, number)`, which pads the number in the same way. */
-export function paddedNumber(number: number): string {
-  return String(number).padStart(6, '0');
-}
+/** @deprecated Use `inPreallocatedSpace` from `@ds/storage/engine`. */
+export const inTakenRoom: typeof inPreallocatedSpace = inPreallocatedSpace;
+
+/** @deprecated Use `removeBestEffort` from `@ds/storage/engine`. */
+export const clearAway: typeof removeBestEffort = removeBestEffort;

@@ -4,9 +4,7 @@
  */
 export { laterKey, successor } from './bytes.ts';
 export { completeFileSystem, takeLock } from './complete-file-system.ts';
-export { halfOpen, logName, paddedNumber } from './deprecated.ts';
 export { encodeBatch, replayBatch } from './engine/batch-codec.ts';
-export { changed, readBesideWriter } from './engine/beside-writer.ts';
 export {
   type BoundedBatch,
   type BoundedOperation,
@@ -23,7 +21,7 @@ export {
   setU64,
   setVarint,
 } from './engine/byte-writer.ts';
-export { copyOf, viewOf } from './engine/copies.ts';
+export { changed, readWhileWriterActive } from './engine/concurrent-read.ts';
 export {
   type Cursor,
   type CursorInput,
@@ -31,7 +29,25 @@ export {
   compareRanges,
   NO_BYTES,
 } from './engine/cursor.ts';
-export { DeadRun } from './engine/dead-run.ts';
+export { DeletedRangeCache } from './engine/deleted-range-cache.ts';
+export {
+  checkUnoccupied,
+  DeadRun,
+  Gaps,
+  Health,
+  halfOpen,
+  inOneGo,
+  logName,
+  Pace,
+  type PaceClock,
+  PacedIterator,
+  paddedNumber,
+  Reserve,
+  type ReserveOptions,
+  readBesideWriter,
+  WaitingLine,
+} from './engine/deprecated.ts';
+export { FifoQueue } from './engine/fifo-queue.ts';
 export {
   checkMagic,
   checkVersion,
@@ -48,21 +64,15 @@ export {
   isMadeByStore,
   numberIn,
 } from './engine/file-header.ts';
+export { assertNoForeignFiles } from './engine/foreign-files.ts';
 export {
   coverOf,
   type FoundRange,
   FragmentProbe,
   type TombstoneProbe,
 } from './engine/fragment-probe.ts';
-export { Gaps } from './engine/gaps.ts';
 export { GroupCommit, type GroupCommitOptions } from './engine/group-commit.ts';
-export { Health } from './engine/health.ts';
 export { LastKey } from './engine/last-key.ts';
-export {
-  type LogDecisions,
-  type RecordFacts,
-  SAFE_LOG_DECISIONS,
-} from './engine/log-decisions.ts';
 export {
   type LogEnd,
   type LogReplay,
@@ -71,8 +81,6 @@ export {
 } from './engine/log-replay.ts';
 export { ABSENT, Memtable, type MemtableMemory } from './engine/memtable.ts';
 export { MergeCursor } from './engine/merge-cursor.ts';
-export { checkUnoccupied } from './engine/occupants.ts';
-export { Pace, type PaceClock, PacedIterator } from './engine/pace.ts';
 export {
   coveringSequence,
   FragmentRun,
@@ -85,18 +93,25 @@ export {
 } from './engine/range-tombstones.ts';
 export {
   claimBehind,
-  inOneGo,
   type LogRecord,
   type LogScan,
   RECORD_HEADER_BYTES,
   type RecordStart,
+  runToCompletion,
   scanLog,
   scanLogInSlices,
   sealRecord,
 } from './engine/record-log.ts';
-export { isFull, Reserve, type ReserveOptions } from './engine/reserve.ts';
+export {
+  type LogDecisions,
+  type RecordFacts,
+  SAFE_LOG_DECISIONS,
+} from './engine/safety-rules.ts';
+export { copyOf, viewOf } from './engine/slab-copy.ts';
+export { isFull, SpaceReserve, type SpaceReserveOptions } from './engine/space-reserve.ts';
+export { StoreState } from './engine/store-state.ts';
+export { TombstoneSkipper } from './engine/tombstone-skipper.ts';
 export { VisibleCursor } from './engine/visible-cursor.ts';
-export { WaitingLine } from './engine/waiting-line.ts';
 export { readFirstBytes, readStart, readWholeFile } from './engine/whole-file.ts';
 export {
   isDeletion,
@@ -104,4 +119,6 @@ export {
   WriteAheadLog,
   type WriteAheadLogOptions,
 } from './engine/write-ahead-log.ts';
+export { Yielder, type YielderClock, YieldingIterator } from './engine/yielder.ts';
+export { ignoreResourceExhaustion, inPreallocatedSpace, removeBestEffort } from './errors.ts';
 export { checkOpening, checkPath, checkTransfer } from './file-arguments.ts';

@@ -47,7 +47,7 @@ export class StorageError extends CodedError<StorageErrorCode> {
  * Whether something was short for a moment: space, or files that may be open. Nothing was written
  * then, so the same may be tried again.
  */
-export function isShortage(error: unknown): error is StorageError {
+export function isResourceExhausted(error: unknown): error is StorageError {
   return (
     error instanceof StorageError &&
     (error.code === 'STORAGE_FULL' || error.code === 'STORAGE_TOO_MANY_FILES')
@@ -57,28 +57,28 @@ export function isShortage(error: unknown): error is StorageError {
 /**
  * For `catch`, after work that can be done later just as well: throws everything but a shortage.
  */
-export function unlessShortage(error: unknown): void {
-  if (!isShortage(error)) throw error;
+export function ignoreResourceExhaustion(error: unknown): void {
+  if (!isResourceExhausted(error)) throw error;
 }
 
 /**
  * Does something to a file that needs no new room. If there is no room all the same, the device has
  * failed: the caller relies on that room, so it is not a shortage that one can wait out.
  */
-export function inTakenRoom<T>(path: string, change: () => T): T {
+export function inPreallocatedSpace<T>(path: string, change: () => T): T {
   try {
     return change();
   } catch (cause) {
-    if (!isShortage(cause)) throw cause;
+    if (!isResourceExhausted(cause)) throw cause;
     throw new StorageError('STORAGE_IO', `${path} has lost its room`, { path, cause });
   }
 }
 
 /** Removes what is no longer needed. If a shortage prevents it, it stays until another time. */
-export function clearAway(remove: () => void): void {
+export function removeBestEffort(remove: () => void): void {
   try {
     remove();
   } catch (error) {
-    unlessShortage(error);
+    ignoreResourceExhaustion(error);
   }
 }

@@ -1,16 +1,13 @@
 export { compareBytes } from './bytes.ts';
 export { crc32 } from './checksum.ts';
+export { clearAway, inTakenRoom, isShortage, unlessShortage } from './deprecated.ts';
 export {
-  clearAway,
-  inTakenRoom,
-  isShortage,
+  isResourceExhausted,
   StorageError,
   type StorageErrorCode,
   type StorageErrorOptions,
-  unlessShortage,
 } from './errors.ts';
 export type { BasicFileSystem, File, FileSystem, Lock, OpenOptions } from './file-system.ts';
-export { checkBatch, checkBounds, checkKey, checkKeys, checkValue, isDurable } from './input.ts';
 export { type HalfOpen, halfOpen, prefixBounds, withinBounds } from './key-range.ts';
 export type {
   Batch,
@@ -29,3 +26,4 @@ export type {
 export { checkLimits, DEFAULT_LIMITS, type Limits } from './limits.ts';
 export { openDirectory } from './open-directory.ts';
 export type { Transaction } from './transaction.ts';
+export { checkBatch, checkBounds, checkKey, checkKeys, checkValue, isDurable } from './validate.ts';

@@ -12,9 +12,8 @@
 
 import { type Clock, systemClock } from '@ds/clock';
 import { checkOptions, integer, object } from '@ds/internal';
-import { Pace, PacedIterator } from './engine/pace.ts';
+import { Yielder, YieldingIterator } from './engine/yielder.ts';
 import { StorageError } from './errors.ts';
-import { checkBatch, checkBounds, checkKey, isDurable } from './input.ts';
 import type {
   Batch,
   Bounds,
@@ -28,6 +27,7 @@ import type {
 } from './key-value-store.ts';
 import { DEFAULT_LIMITS, type Limits } from './limits.ts';
 import { lookUp, type Node, PersistentTree, walk } from './persistent-tree.ts';
+import { checkBatch, checkBounds, checkKey, isDurable } from './validate.ts';
 
 export interface MemoryStoreOptions extends Partial<Limits> {
   /** Longest key, in bytes. @default 16384 */
@@ -52,8 +52,8 @@ export class MemoryStore implements KeyValueStore {
   readonly maxKeyBytes: number;
   readonly maxValueBytes: number;
   readonly #maxBytes: number;
-  readonly #pace: Pace;
-  readonly #writingPace: Pace;
+  readonly #pace: Yielder;
+  readonly #writingPace: Yielder;
   readonly #tree = new PersistentTree();
   readonly #snapshots = new Set<MemorySnapshot>();
   #bytes = 0;
@@ -74,8 +74,8 @@ export class MemoryStore implements KeyValueStore {
     this.maxKeyBytes = maxKeyBytes;
     this.maxValueBytes = maxValueBytes;
     this.#maxBytes = maxBytes;
-    this.#pace = new Pace(clock ?? systemClock);
-    this.#writingPace = new Pace(clock);
+    this.#pace = new Yielder(clock ?? systemClock);
+    this.#writingPace = new Yielder(clock);
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
@@ -193,11 +193,11 @@ export class MemoryStore implements KeyValueStore {
 class MemorySnapshot implements Snapshot {
   #root: Node | undefined;
   readonly #limits: Limits;
-  readonly #pace: Pace;
+  readonly #pace: Yielder;
   readonly #onRelease: () => void;
 
   constructor(
-    { root, limits, pace }: { root: Node; limits: Limits; pace: Pace },
+    { root, limits, pace }: { root: Node; limits: Limits; pace: Yielder },
     onRelease: () => void,
   ) {
     this.#root = root;
@@ -236,10 +236,10 @@ class MemorySnapshot implements Snapshot {
   }
 }
 
-function entryRange(start: () => Iterator<Entry>, pace: Pace): EntryRange {
+function entryRange(start: () => Iterator<Entry>, pace: Yielder): EntryRange {
   return {
     [Symbol.iterator]: start,
-    [Symbol.asyncIterator]: () => new PacedIterator(start(), pace),
+    [Symbol.asyncIterator]: () => new YieldingIterator(start(), pace),
   };
 }
 

@@ -15,7 +15,7 @@ import { checkOpening, checkPath, checkTransfer } from './file-arguments.ts';
 import type { File, FileSystem, Lock, OpenOptions } from './file-system.ts';
 import { checkWholeNumber } from './limits.ts';
 import { acquireNodeLock } from './node-lock.ts';
-import { LockedPlaces } from './node-places.ts';
+import { LockedDirectories } from './node-locked-directories.ts';
 
 const CODES: Readonly<Record<string, StorageErrorCode>> = {
   ENOENT: 'STORAGE_NOT_FOUND',
@@ -54,7 +54,7 @@ const ZEROS: Uint8Array = new Uint8Array(256 * 1024);
 export function nodeFileSystem(): FileSystem {
   // Absent before Node 20.15 and 22.2.
   if (typeof zlib.crc32 === 'function') useHostCrc32(zlib.crc32);
-  const places = new LockedPlaces();
+  const places = new LockedDirectories();
   const at = (path: string): string => places.find(checkPath(path));
   return {
     clock: systemClock,
@@ -118,7 +118,7 @@ function absolute(path: string): string {
   return resolve(path).replaceAll(sep, '/');
 }
 
-function lockPlace(path: string, places: LockedPlaces): Lock {
+function lockPlace(path: string, places: LockedDirectories): Lock {
   const letGo = places.hold(dirname(checkPath(path)));
   try {
     const { id, release } = acquireNodeLock(path, places.find(path));
@@ -261,7 +261,7 @@ class NodeFile implements File {
 }
 
 /** On Windows directories cannot be opened, and need not be: NTFS keeps a journal of names. */
-async function syncDirectory(directory: string, places: LockedPlaces): Promise<void> {
+async function syncDirectory(directory: string, places: LockedDirectories): Promise<void> {
   checkPath(directory);
   if (process.platform === 'win32') {
     mapped('sync', directory, () => fs.readdirSync(places.find(directory)));
@@ -293,7 +293,7 @@ function removedInUse(path: string): StorageError {
 
 function openDirectory(
   directory: string,
-  places: LockedPlaces,
+  places: LockedDirectories,
 ): { readonly descriptor: number; letGo(): void } {
   const flags = O_RDONLY | O_DIRECTORY;
   const descriptor = mapped('sync', directory, () => fs.openSync(places.find(directory), flags));

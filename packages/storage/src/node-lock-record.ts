@@ -1,7 +1,7 @@
 /** The file that names the owner of one generation of a lock: one line of JSON. */
 import * as fs from 'node:fs';
 import { StorageError } from './errors.ts';
-import { type Liveness, livenessOf, type Owner, ownerOf } from './node-owner.ts';
+import { type Liveness, livenessOf, type Owner, ownerOf } from './node-lock-owner.ts';
 
 /** The first bytes of a record; one character is rewritten at its release. */
 const HELD = '{"held":1,';

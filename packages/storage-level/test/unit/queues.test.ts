@@ -3,7 +3,7 @@
  * that was deleted before. What is counted are the entries that ranges step over.
  */
 import type { KeyValueStore, Operation, Snapshot } from '@ds/storage';
-import { Gaps, MergeCursor } from '@ds/storage/engine';
+import { DeletedRangeCache, MergeCursor } from '@ds/storage/engine';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { openBtreeStore } from '@ds/storage-btree';
 import { openLsmStore } from '@ds/storage-lsm';
@@ -108,8 +108,8 @@ describe.each(ENGINES)('on %s', (_, open) => {
   });
 
   it('a gap that is not cut by what is written into it would be noticed', async () => {
-    const planted = vi.spyOn(Gaps.prototype, 'written').mockImplementation(function (
-      this: Gaps,
+    const planted = vi.spyOn(DeletedRangeCache.prototype, 'written').mockImplementation(function (
+      this: DeletedRangeCache,
       _batch,
       lastSequence,
     ) {

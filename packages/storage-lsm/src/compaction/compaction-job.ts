@@ -9,7 +9,7 @@
 import type { FileSystem } from '@ds/storage';
 import { type Cursor, MergeCursor, mergeFragments } from '@ds/storage/engine';
 import { type BlockCodec, STORED } from '../block/block-codec.ts';
-import { type KeyExtent, unionOverlaps } from '../table/key-extent.ts';
+import { type KeyExtent, unionOverlaps } from '../table/key-range.ts';
 import { RunCursor } from '../table/run-cursor.ts';
 import type { TableFacts, TableFile } from '../table/table-file.ts';
 import type { TableSet } from '../table/table-set.ts';

@@ -9,7 +9,7 @@
  */
 import { compareBytes, StorageError } from '@ds/storage';
 import type { Cursor, TombstoneFragment } from '@ds/storage/engine';
-import { contains, extentOf, type KeyExtent, overlap } from '../table/key-extent.ts';
+import { contains, extentOf, type KeyExtent, overlap } from '../table/key-range.ts';
 import { RunCursor } from '../table/run-cursor.ts';
 import type { TableFacts } from '../table/table-file.ts';
 import type { TableSet } from '../table/table-set.ts';

@@ -12,7 +12,7 @@ import { compareBytes } from '@ds/storage';
 import { STORED } from '../block/block-codec.ts';
 import { LEVELS, totalBytes, type Version, type VersionEdit } from '../levels/version.ts';
 import type { ResolvedOptions } from '../options.ts';
-import { extentOf, type KeyExtent, overlap, unionOf } from '../table/key-extent.ts';
+import { extentOf, type KeyExtent, overlap, unionOf } from '../table/key-range.ts';
 import type { TableFacts, TableFile } from '../table/table-file.ts';
 import type { CompactionJob, JobShape } from './compaction-job.ts';
 

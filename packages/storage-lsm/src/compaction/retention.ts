@@ -13,7 +13,7 @@ import {
   startsBy,
   type TombstoneFragment,
 } from '@ds/storage/engine';
-import type { KeyExtent } from '../table/key-extent.ts';
+import type { KeyExtent } from '../table/key-range.ts';
 
 export interface RetentionDecisions {
   /** Whether a tombstone may be left out of a merge. */

@@ -9,7 +9,7 @@
  * Tables share no key: all versions of a key are in one table, and a range tombstone that reaches
  * beyond the end of its table is cut there and continued in the next.
  */
-import { compareBytes, type FileSystem, isShortage } from '@ds/storage';
+import { compareBytes, type FileSystem, isResourceExhausted } from '@ds/storage';
 import { type Cursor, startsBy, type TombstoneFragment } from '@ds/storage/engine';
 import { tableName } from '../files/file-names.ts';
 import type { TableFacts } from '../table/table-file.ts';
@@ -100,7 +100,7 @@ export class TableOutput {
       return { tables: this.#finished, entriesDropped: this.#entriesDropped };
     } catch (error) {
       // After a shortage the work starts again from the beginning, with other files.
-      if (isShortage(error)) this.#removeAll();
+      if (isResourceExhausted(error)) this.#removeAll();
       else this.#writer?.file.close();
       throw error;
     }

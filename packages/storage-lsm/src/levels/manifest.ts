@@ -6,18 +6,18 @@
  * that a crash finds the old manifest whole or the new one whole. Every edit is durable before the
  * next is written and before anything it makes unnecessary is removed.
  */
-import { type File, type FileSystem, isShortage } from '@ds/storage';
+import { type File, type FileSystem, isResourceExhausted } from '@ds/storage';
 import {
   ByteWriter,
   corrupt,
   decodeFileHeader,
   encodeFileHeader,
   type FileHeader,
-  inOneGo,
   type LogDecisions,
   type LogRecord,
   RECORD_HEADER_BYTES,
   readWholeFile,
+  runToCompletion,
   scanLogInSlices,
   sealRecord,
 } from '@ds/storage/engine';
@@ -68,7 +68,7 @@ export class Manifest {
     } catch (error) {
       file.close();
       // Nothing refers to it yet: the shortage came before the renaming.
-      if (isShortage(error)) fileSystem.remove(path);
+      if (isResourceExhausted(error)) fileSystem.remove(path);
       throw error;
     }
   }
@@ -78,7 +78,9 @@ export class Manifest {
     const path = `${place.directory}/${manifestName(number)}`;
     const bytes = readWholeFile(place.fileSystem, path);
     const whole = Number.POSITIVE_INFINITY;
-    const { edits, endOffset } = inOneGo(decodeManifest(bytes, place, number, decisions, whole));
+    const { edits, endOffset } = runToCompletion(
+      decodeManifest(bytes, place, number, decisions, whole),
+    );
     const file = place.fileSystem.open(path, { mode: 'write' });
     // Overwrites what a crash has left there, so that it is not taken for the next edit.
     file.write(endOffset, new Uint8Array(bytes.length - endOffset));
@@ -116,7 +118,7 @@ export class Manifest {
     try {
       this.#append(this.#nextEdit - 1, undefined);
     } catch (error) {
-      if (!isShortage(error)) throw error;
+      if (!isResourceExhausted(error)) throw error;
     }
   }
 
@@ -171,7 +173,8 @@ export function readManifest(
   decisions: LogDecisions,
 ): VersionEdit[] {
   const bytes = readWholeFile(place.fileSystem, `${place.directory}/${manifestName(number)}`);
-  return inOneGo(decodeManifest(bytes, place, number, decisions, Number.POSITIVE_INFINITY)).edits;
+  return runToCompletion(decodeManifest(bytes, place, number, decisions, Number.POSITIVE_INFINITY))
+    .edits;
 }
 
 /** The edits of a manifest that has been read, with a pause after every `sliceBytes`. */

@@ -4,8 +4,9 @@
  * Invariant: an edit is durable before the version it makes is in force, and a table's file is
  * removed only when no held version names it, hence never while the durable manifest does.
  */
-import { type FileSystem, isShortage, unlessShortage } from '@ds/storage';
+import { type FileSystem, isResourceExhausted } from '@ds/storage';
 import type { LogDecisions } from '@ds/storage/engine';
+import { ignoreResourceExhaustion } from '@ds/storage/engine';
 import { manifestName, tableName } from '../files/file-names.ts';
 import type { TableFacts, TableFile } from '../table/table-file.ts';
 import type { TableSet } from '../table/table-set.ts';
@@ -125,7 +126,7 @@ export class VersionSet {
     this.release(previous);
     if (this.manifestBytes > this.#manifestStartBytes * 2 + this.#options.manifestGrowthBytes) {
       // The old manifest is still good, only longer.
-      await this.writeManifest().catch(unlessShortage);
+      await this.writeManifest().catch(ignoreResourceExhaustion);
     }
   }
 
@@ -138,7 +139,7 @@ export class VersionSet {
       await this.apply(edit);
     } catch (error) {
       const { fileSystem, directory } = this.#options;
-      if (isShortage(error)) {
+      if (isResourceExhausted(error)) {
         for (const { number } of tables) fileSystem.remove(`${directory}/${tableName(number)}`);
       }
       throw error;

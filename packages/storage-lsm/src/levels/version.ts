@@ -8,7 +8,7 @@
  * current and by every range reading from it; a table that no held version names may be removed.
  */
 import { compareBytes } from '@ds/storage';
-import { endsBefore, type KeyExtent, overlap } from '../table/key-extent.ts';
+import { endsBefore, type KeyExtent, overlap } from '../table/key-range.ts';
 import { SortedKeys } from '../table/sorted-keys.ts';
 import type { TableFacts, TableFile } from '../table/table-file.ts';
 

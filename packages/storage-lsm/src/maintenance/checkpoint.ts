@@ -11,7 +11,7 @@
  * Cost: one link per table, and writing and syncing the log once.
  */
 import { type FileSystem, openDirectory } from '@ds/storage';
-import { checkUnoccupied, type LogSegment, type WriteAheadLog } from '@ds/storage/engine';
+import { assertNoForeignFiles, type LogSegment, type WriteAheadLog } from '@ds/storage/engine';
 import { logName, tableName } from '../files/file-names.ts';
 import { Manifest } from '../levels/manifest.ts';
 import type { Version } from '../levels/version.ts';
@@ -38,7 +38,7 @@ const LINKS_AT_ONCE = 32;
 export async function writeCheckpoint(source: CheckpointSource, target: string): Promise<void> {
   const { fileSystem, storeId, versions } = source;
   const directory = await openDirectory(fileSystem, target);
-  checkUnoccupied(fileSystem, directory, 'STORAGE_EXISTS');
+  assertNoForeignFiles(fileSystem, directory, 'STORAGE_EXISTS');
   // From here to the first await nothing else runs. All files named here stay: the tables with the
   // version, the logs because they are held. Only records that are appended later are left out.
   const syncedSequence = source.flushLog();

@@ -16,11 +16,11 @@ import {
   type TombstoneFragment,
 } from '@ds/storage/engine';
 import type { BlockCodec } from '../block/block-codec.ts';
-import { SAFE_DECISIONS } from '../decisions.ts';
 import { LOG_FORMAT } from '../files/file-formats.ts';
 import { CURRENT_NAME, logName, parseFileName, tableName } from '../files/file-names.ts';
 import { readCurrent, readManifest } from '../levels/manifest.ts';
 import { Version } from '../levels/version.ts';
+import { SAFE_DECISIONS } from '../safety-rules.ts';
 import { RunCursor } from '../table/run-cursor.ts';
 import type { TableFacts, TableFile } from '../table/table-file.ts';
 import { TableSet } from '../table/table-set.ts';

@@ -6,7 +6,7 @@
  */
 import { type Bounds, checkBounds, compareBytes, halfOpen } from '@ds/storage';
 import type { Version } from '../levels/version.ts';
-import { endsBefore } from '../table/key-extent.ts';
+import { endsBefore } from '../table/key-range.ts';
 import type { TableFile } from '../table/table-file.ts';
 import type { TableSet } from '../table/table-set.ts';
 

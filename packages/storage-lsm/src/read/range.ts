@@ -19,14 +19,14 @@ import {
   compareRanges,
   copyOf,
   coverOf,
-  DeadRun,
-  type Gaps,
+  type DeletedRangeCache,
   LastKey,
   MergeCursor,
-  type Pace,
-  PacedIterator,
   type TombstoneProbe,
+  TombstoneSkipper,
   viewOf,
+  type Yielder,
+  YieldingIterator,
 } from '@ds/storage/engine';
 import { cursorsOf, type Layers, tombstoneProbesOf } from './read-view.ts';
 
@@ -36,8 +36,8 @@ export interface RangeSource {
   /** The layers and the sequence to read, held until `release`. */
   open(): { readonly layers: Layers; readonly sequence: number; release(): void };
   /** Ranges in which every key is deleted. */
-  readonly gaps: Gaps;
-  readonly pace: Pace;
+  readonly gaps: DeletedRangeCache;
+  readonly pace: Yielder;
 }
 
 /**
@@ -87,7 +87,7 @@ export class Range implements EntryRange {
   }
 
   [Symbol.asyncIterator](): AsyncIterator<Entry> {
-    return new PacedIterator(this[Symbol.iterator](), this.#source.pace);
+    return new YieldingIterator(this[Symbol.iterator](), this.#source.pace);
   }
 }
 
@@ -112,7 +112,7 @@ class RangeIterator implements IterableIterator<Entry> {
   /** Knows the deleted range that covers the last key, if the key is dead because of one. */
   #cover: TombstoneProbe | undefined;
   /** Made for the first dead key. */
-  #dead: DeadRun | undefined;
+  #dead: TombstoneSkipper | undefined;
 
   constructor(source: RangeSource, bounds: Bounds) {
     source.check();
@@ -275,7 +275,7 @@ class RangeIterator implements IterableIterator<Entry> {
 
   /** The last key is dead. Returns whether the merge was moved past more dead keys. */
   #pass(merge: MergeCursor): boolean {
-    this.#dead ??= new DeadRun(this.#source.gaps, this.#sequence, this.#reverse);
+    this.#dead ??= new TombstoneSkipper(this.#source.gaps, this.#sequence, this.#reverse);
     return this.#dead.pass(merge, this.#last, this.#cover);
   }
 }

@@ -7,13 +7,16 @@ import {
   ABSENT,
   type Cursor,
   coveringSequence,
+  FIRST_KEY,
   FragmentProbe,
+  laterKey,
   type Memtable,
+  successor,
   type TombstoneProbe,
 } from '@ds/storage/engine';
 import { LEVELS, type Version } from '../levels/version.ts';
 import { hashKey } from '../table/bloom.ts';
-import { endsBefore } from '../table/key-extent.ts';
+import { endsBefore } from '../table/key-range.ts';
 import { RunCursor } from '../table/run-cursor.ts';
 import { TableLookup } from '../table/table.ts';
 import type { TableFile } from '../table/table-file.ts';
@@ -141,4 +144,19 @@ export function tombstoneProbesOf({
     else for (const table of run) probes.push(new RunProbe([table], tables));
   });
   return probes;
+}
+
+/** A key behind every key of every layer. Cost: no reads; O(tables of level 0 + levels). */
+export function endOfKeys({ memtable, immutables, version }: Layers): Uint8Array {
+  let end = FIRST_KEY;
+  for (const each of [memtable, ...immutables.map((immutable) => immutable.memtable)]) {
+    const last = each.lastKey();
+    if (last !== undefined) end = laterKey(end, successor(last));
+  }
+  for (const [level, tables] of version.levels.entries()) {
+    for (const { facts } of level === 0 ? tables : tables.slice(-1)) {
+      end = laterKey(end, facts.openEnd ? facts.largest : successor(facts.largest));
+    }
+  }
+  return end;
 }

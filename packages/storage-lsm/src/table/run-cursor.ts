@@ -8,7 +8,7 @@
 
 import type { Cursor } from '@ds/storage/engine';
 import { BlockCursor } from '../block/block-cursor.ts';
-import { endsBefore } from './key-extent.ts';
+import { endsBefore } from './key-range.ts';
 import type { RunMemory } from './table.ts';
 import type { TableFile } from './table-file.ts';
 import type { TableSet } from './table-set.ts';

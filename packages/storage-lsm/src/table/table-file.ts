@@ -1,5 +1,5 @@
 /** A table as the rest of the store knows it: what the manifest says of it, and its reader. */
-import type { KeyExtent } from './key-extent.ts';
+import type { KeyExtent } from './key-range.ts';
 import type { Table } from './table.ts';
 
 /** What a manifest records of a table. Its range tombstones count in its extent. */

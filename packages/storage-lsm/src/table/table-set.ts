@@ -4,7 +4,7 @@
  * Invariant: a table is opened when it is read, and may be closed whenever no call is running. So
  * readers ask for it again at each call. Cost: nothing while it is open.
  */
-import { type File, type FileSystem, isShortage } from '@ds/storage';
+import { type File, type FileSystem, isResourceExhausted } from '@ds/storage';
 import type { LogDecisions } from '@ds/storage/engine';
 import { BlockCache } from '../block/block-cache.ts';
 import { type BlockCodec, codecsByNumber } from '../block/block-codec.ts';
@@ -125,7 +125,7 @@ export class TableSet {
       try {
         return fileSystem.open(path, { mode: 'read' });
       } catch (error) {
-        if (!isShortage(error) || this.#open.length === 0) throw error;
+        if (!isResourceExhausted(error) || this.#open.length === 0) throw error;
         this.#closeOne();
       }
     }
@@ -150,7 +150,7 @@ export function withFiles<T>(tables: TableSet, open: () => T): T {
     try {
       return open();
     } catch (error) {
-      const isShort = isShortage(error) && error.code === 'STORAGE_TOO_MANY_FILES';
+      const isShort = isResourceExhausted(error) && error.code === 'STORAGE_TOO_MANY_FILES';
       if (!isShort || !tables.giveFiles()) throw error;
     }
   }

@@ -14,9 +14,9 @@ import {
 import { BlockBuilder } from '../block/block-builder.ts';
 import type { BlockCodec } from '../block/block-codec.ts';
 import { TABLE_FORMAT } from '../files/file-formats.ts';
+import { BlockWriter } from './block-writer.ts';
 import { buildFilter, hashKey } from './bloom.ts';
-import { extentOf, type KeyExtent } from './key-extent.ts';
-import { PartWriter } from './part-writer.ts';
+import { extentOf, type KeyExtent } from './key-range.ts';
 import type { TableFacts } from './table-file.ts';
 import {
   type Extent,
@@ -50,7 +50,7 @@ export interface TableShape {
  * arrays of this size.
  */
 export class TableScratch {
-  readonly parts: PartWriter = new PartWriter();
+  readonly parts: BlockWriter = new BlockWriter();
   readonly block: BlockBuilder = new BlockBuilder();
   readonly index: ByteWriter = new ByteWriter(1024);
   hashes: Uint32Array = new Uint32Array(1024);
@@ -74,7 +74,7 @@ export class TableWriter {
   readonly number: number;
   readonly #shape: TableShape;
   readonly #scratch: TableScratch;
-  readonly #parts: PartWriter;
+  readonly #parts: BlockWriter;
   readonly #block: BlockBuilder;
   readonly #index: ByteWriter;
   /** Where the block being filled should end, its trailer included. */

@@ -7,7 +7,7 @@
  * behind it. Both end when the background makes progress.
  */
 import type { Batch, StorageError } from '@ds/storage';
-import { isDeletion, WaitingLine } from '@ds/storage/engine';
+import { FifoQueue, isDeletion } from '@ds/storage/engine';
 import { debtBytes } from '../compaction/compaction.ts';
 import type { ResolvedOptions } from '../options.ts';
 import type { Layers } from '../read/read-view.ts';
@@ -43,7 +43,7 @@ export interface BackPressureOptions {
 
 export class BackPressure {
   readonly #context: BackPressureOptions;
-  readonly #held = new WaitingLine<HeldBatch>();
+  readonly #held = new FifoQueue<HeldBatch>();
   #slowed: (() => void)[] = [];
   #drained: (() => void)[] = [];
   #unpaidBytes = 0;

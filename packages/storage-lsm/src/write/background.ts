@@ -10,12 +10,12 @@
  * recovers it. A mistake of a compactor is not an error: the merge is then done here.
  */
 
-import { isShortage, type StorageError } from '@ds/storage';
+import { isResourceExhausted, type StorageError } from '@ds/storage';
 import {
   isFull,
   type LogSegment,
   type Memtable,
-  type Reserve,
+  type SpaceReserve,
   type WriteAheadLog,
 } from '@ds/storage/engine';
 import { AbandonedJobs } from '../compaction/abandoned-jobs.ts';
@@ -28,19 +28,19 @@ import {
 } from '../compaction/compaction.ts';
 import { type CompactionJob, jobEntries, runCompactionJob } from '../compaction/compaction-job.ts';
 import type { Compactor } from '../compaction/compactor.ts';
-import { JobHandOver, type JobOutcome } from '../compaction/job-hand-over.ts';
 import type { ManualCompactions } from '../compaction/manual-compaction.ts';
-import { tablesAbove, trimTable } from '../compaction/trimming.ts';
+import { type JobOutcome, RemoteJob } from '../compaction/remote-job.ts';
+import { tablesAbove, trimTable } from '../compaction/space-reclaim.ts';
 import { LEVELS } from '../levels/version.ts';
 import type { VersionSet } from '../levels/version-set.ts';
 import type { ResolvedOptions } from '../options.ts';
-import type { LsmStatus, MergeStatus } from '../status.ts';
+import type { Snapshots } from '../read/snapshots.ts';
+import type { CompactionStatus, LsmStatus } from '../status.ts';
 import type { TableFacts, TableFile } from '../table/table-file.ts';
 import type { TableSet } from '../table/table-set.ts';
 import { TableScratch } from '../table/table-writer.ts';
 import { flushMemtable } from './flush.ts';
 import type { MemtablePool } from './memtable-pool.ts';
-import type { Snapshots } from './snapshots.ts';
 
 /** A memtable that takes no more writes, and the log that has them. */
 export interface ImmutableMemtable {
@@ -58,7 +58,7 @@ export interface BackgroundOptions {
   /** The oldest first; flushed ones are taken from its front. */
   readonly immutables: ImmutableMemtable[];
   readonly memtables: MemtablePool;
-  readonly reserve: Reserve;
+  readonly reserve: SpaceReserve;
   /** Whether a batch is held. */
   isWaitedFor(): boolean;
   /** Makes a full memtable of what was written, unless there is nothing. */
@@ -87,8 +87,8 @@ export class Background {
   #running: Promise<void> | undefined;
   #stopped = false;
   #task: 'idle' | 'flush' | 'merge' = 'idle';
-  #merge: MergeStatus | undefined;
-  #handOver: JobHandOver | undefined;
+  #merge: CompactionStatus | undefined;
+  #handOver: RemoteJob | undefined;
   readonly #abandoned: AbandonedJobs;
   /** Ends the wait for something to do while a compactor works. */
   #rouse: (() => void) | undefined;
@@ -156,7 +156,7 @@ export class Background {
   }
 
   /** For closing: removes tables that nobody needs. Nothing runs any more, nor the compactor. */
-  async clearAway(): Promise<void> {
+  async removeBestEffort(): Promise<void> {
     await this.#context.versions.removeObsoleteTables();
     await this.#abandoned.removeTables();
   }
@@ -184,11 +184,11 @@ export class Background {
         try {
           if (!(await this.#step())) break;
         } catch (cause) {
-          if (!isShortage(cause) || !(await this.#makeRoom(cause))) throw cause;
+          if (!isResourceExhausted(cause) || !(await this.#makeRoom(cause))) throw cause;
         }
       }
     } catch (cause) {
-      if (isShortage(cause)) shortage = cause;
+      if (isResourceExhausted(cause)) shortage = cause;
       else onFailure(cause);
     } finally {
       this.#task = 'idle';
@@ -374,14 +374,14 @@ export class Background {
     compactor: Compactor,
   ): Promise<readonly TableFacts[] | undefined> {
     const { options, tables } = this.#context;
-    const { decisions, compactorPatienceMs: patienceMs } = options;
+    const { decisions, compactorTimeoutMs: timeoutMs } = options;
     const outcome = await this.#handedOver(job, (onSettled) => {
       const onProgress = (): void => {
         this.#merge = mergeStatus(job, handOver.entriesRead, true);
         this.#context.onProgress();
       };
-      const on = { compactor, patienceMs, decisions, onProgress, onSettled };
-      const handOver = new JobHandOver(job, on);
+      const on = { compactor, timeoutMs, decisions, onProgress, onSettled };
+      const handOver = new RemoteJob(job, on);
       return handOver;
     });
     if (this.#stopped) return undefined;
@@ -399,7 +399,7 @@ export class Background {
   /** Hands a job over and flushes full memtables until it is settled. */
   async #handedOver(
     job: CompactionJob,
-    handOverFor: (onSettled: (outcome: JobOutcome) => void) => JobHandOver,
+    handOverFor: (onSettled: (outcome: JobOutcome) => void) => RemoteJob,
   ): Promise<JobOutcome> {
     let outcome: JobOutcome | undefined;
     const handOver = handOverFor((settled) => {
@@ -443,6 +443,10 @@ export class Background {
   }
 }
 
-function mergeStatus(job: CompactionJob, entriesRead: number, isElsewhere: boolean): MergeStatus {
+function mergeStatus(
+  job: CompactionJob,
+  entriesRead: number,
+  isElsewhere: boolean,
+): CompactionStatus {
   return { level: job.level, entries: jobEntries(job), entriesRead, isElsewhere };
 }

@@ -10,9 +10,9 @@ import {
 import { MemoryFileSystem } from '@ds/storage/memory';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/decisions.ts';
 import { type LsmStore, openLsmStore } from '../../src/index.ts';
 import { openWithDecisions } from '../../src/open.ts';
+import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/safety-rules.ts';
 import { text, toText } from '../text.ts';
 import { TINY } from '../tiny.ts';
 

@@ -1,6 +1,6 @@
 /** Merges that run elsewhere may be late, lost, doubled, or find their worker dead. */
 import { describe, expect, it } from 'vitest';
-import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/decisions.ts';
+import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/safety-rules.ts';
 import { seedsFrom } from '../seeds.ts';
 import { runCompactor } from './compactor-run.ts';
 

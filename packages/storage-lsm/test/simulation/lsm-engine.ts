@@ -2,7 +2,6 @@
 import { drawInteger, drawOne, seededRandom } from '@ds/sim';
 import type { Engine, Place } from '@ds/sim/engines';
 import type { FileSystem } from '@ds/storage';
-import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/decisions.ts';
 import { parseFileName } from '../../src/files/file-names.ts';
 import {
   type LsmStore,
@@ -12,9 +11,10 @@ import {
 } from '../../src/index.ts';
 import { deflateCodec } from '../../src/node.ts';
 import { openWithDecisions } from '../../src/open.ts';
+import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/safety-rules.ts';
 import { text } from '../text.ts';
 import { TINY } from '../tiny.ts';
-import { type JobFate, PATIENCE_TURNS, UnreliableCompactor } from './unreliable-compactor.ts';
+import { type JobFate, TIMEOUT_TURNS, UnreliableCompactor } from './unreliable-compactor.ts';
 
 /** What is planted: a decision replaced, a file system that forgets something, or nothing. */
 export interface Plant {
@@ -47,7 +47,7 @@ function compactorOf({ fileSystem, seed }: Place, { fates }: Plant): Partial<Lsm
   const random = seededRandom(seed, 'compactor');
   if (random() < 0.5 && fates === undefined) return {};
   const compactor = new UnreliableCompactor(fileSystem, random, fates);
-  return { compactor, compactorPatienceMs: PATIENCE_TURNS };
+  return { compactor, compactorTimeoutMs: TIMEOUT_TURNS };
 }
 
 export function lsmEngine(plant: Plant = {}): Engine<LsmStore> {

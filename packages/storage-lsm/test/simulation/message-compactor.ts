@@ -5,15 +5,15 @@
 import { type NodeEnvironment, World } from '@ds/sim';
 import { alteredFileSystem, alteredFiles } from '@ds/sim/engines';
 import type { FileSystem } from '@ds/storage';
-import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/decisions.ts';
 import {
-  answerJob,
   type CompactionJob,
   type Compactor,
   type CompactorEvent,
   type LsmStore,
+  runJob,
 } from '../../src/index.ts';
 import { openWithDecisions } from '../../src/open.ts';
+import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/safety-rules.ts';
 import { TINY } from '../tiny.ts';
 
 type Message = CompactionJob | CompactorEvent;
@@ -46,7 +46,7 @@ export function makeWorld(seed: number, decisions: SafetyDecisions = SAFE_DECISI
       const report = (event: CompactorEvent): void => {
         if (isAlive()) channel.send(from, event);
       };
-      void answerJob(message, { fileSystem: mortal(disk, isAlive), sliceBytes: 2048, report });
+      void runJob(message, { fileSystem: mortal(disk, isAlive), sliceBytes: 2048, report });
     });
   });
   world.addNode('store', async (environment): Promise<LsmStore> => {
@@ -57,7 +57,7 @@ export function makeWorld(seed: number, decisions: SafetyDecisions = SAFE_DECISI
         directory: 'data/store',
         fileSystem: environment.fileSystem,
         compactor: messageCompactor(environment),
-        compactorPatienceMs: 400,
+        compactorTimeoutMs: 400,
       },
       decisions,
     );

@@ -8,11 +8,11 @@ import { drawInteger, drawOne } from '@ds/sim';
 import type { File, FileSystem } from '@ds/storage';
 import type { CompactionJob } from '../../src/compaction/compaction-job.ts';
 import type { Compactor, CompactorEvent } from '../../src/compaction/compactor.ts';
-import { answerJob } from '../../src/compaction/job-answer.ts';
+import { runJob } from '../../src/compaction/job-runner.ts';
 import { deflateCodec } from '../../src/node.ts';
 
 /** How many turns a job may be silent; a prompt one reports within them. */
-export const PATIENCE_TURNS = 400;
+export const TIMEOUT_TURNS = 400;
 
 const FATES = [
   'prompt',
@@ -83,7 +83,7 @@ export class UnreliableCompactor implements Compactor {
       callsLeft -= 1;
       if (callsLeft < 0) throw new Error('the worker has died');
     };
-    return answerJob(job, {
+    return runJob(job, {
       fileSystem: fate === 'dies' ? watched(this.#fileSystem, onCall) : this.#fileSystem,
       codecs: [deflateCodec()],
       sliceBytes: 1024,
@@ -95,7 +95,7 @@ export class UnreliableCompactor implements Compactor {
   #report(event: CompactorEvent, fate: JobFate): void {
     const isEnd = event.type !== 'progress';
     if (fate === 'answer lost' && isEnd) return;
-    const turns = fate === 'late' && isEnd ? 2 * PATIENCE_TURNS : drawInteger(this.#random, 1, 4);
+    const turns = fate === 'late' && isEnd ? 2 * TIMEOUT_TURNS : drawInteger(this.#random, 1, 4);
     const told = event.type === 'done' ? this.#twisted(event, fate) : event;
     if (event.type === 'done') this.#lastDone = event;
     inTurns(turns, () => this.#listener(told));

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { openLsmStore } from '../../src/index.ts';
 import {
   type JobFate,
-  PATIENCE_TURNS,
+  TIMEOUT_TURNS,
   UnreliableCompactor,
 } from '../simulation/unreliable-compactor.ts';
 import { text } from '../text.ts';
@@ -17,7 +17,7 @@ async function storeWithFates(fates: readonly JobFate[], seed: number) {
   const fileSystem = new MemoryFileSystem();
   const compactor = new UnreliableCompactor(fileSystem, seededRandom(seed), fates);
   const options = { ...TINY, directory: 'd', fileSystem };
-  const store = await openLsmStore({ ...options, compactor, compactorPatienceMs: PATIENCE_TURNS });
+  const store = await openLsmStore({ ...options, compactor, compactorTimeoutMs: TIMEOUT_TURNS });
   for (let i = 0; i < 600; i += 1) {
     const key = text(`key ${(i * 379) % 200}`);
     await store.write([{ type: 'put', key, value: new Uint8Array(60).fill(i) }]);

@@ -1,8 +1,8 @@
 /** A log's file is used again for another log; what it held before must never come back. */
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
-import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/decisions.ts';
 import { openWithDecisions } from '../../src/open.ts';
+import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/safety-rules.ts';
 import { text, toText } from '../text.ts';
 import { TINY } from '../tiny.ts';
 

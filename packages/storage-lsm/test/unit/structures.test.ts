@@ -2,7 +2,7 @@
 
 import { drawInteger, seededRandom } from '@ds/sim';
 import { compareBytes } from '@ds/storage';
-import { ABSENT, ByteReader, ByteWriter, inOneGo, Memtable } from '@ds/storage/engine';
+import { ABSENT, ByteReader, ByteWriter, Memtable, runToCompletion } from '@ds/storage/engine';
 import { describe, expect, it } from 'vitest';
 import { BlockBuilder } from '../../src/block/block-builder.ts';
 import { BlockCursor } from '../../src/block/block-cursor.ts';
@@ -35,7 +35,7 @@ describe('a Bloom filter', () => {
     it(`has every key, and few others at ${bits} bits a key`, () => {
       const count = 40_000;
       const hashes = Uint32Array.from({ length: count }, (_, i) => hashKey(text(`key ${i}`)));
-      const filter = inOneGo(buildFilter(hashes, count, bits));
+      const filter = runToCompletion(buildFilter(hashes, count, bits));
       expect(hashes.every((hash) => filterMayContain(filter, hash))).toBe(true);
       const absent = 100_000;
       let alarms = 0;

@@ -5,7 +5,7 @@ import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 import { Retention } from '../../src/compaction/retention.ts';
 import { TableOutput } from '../../src/compaction/table-output.ts';
-import { SAFE_DECISIONS } from '../../src/decisions.ts';
+import { SAFE_DECISIONS } from '../../src/safety-rules.ts';
 import { TableSet } from '../../src/table/table-set.ts';
 import { text, toText } from '../text.ts';
 

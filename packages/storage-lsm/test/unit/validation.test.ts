@@ -30,6 +30,7 @@ sweepValidation(lsm, {
       status: { args: () => [] },
     },
   },
-  answerJob: 'the far side of a Compactor, which is handed what the store has made',
+  runJob: 'the worker side of a Compactor, which receives only jobs built by the store',
+  answerJob: 'deprecated alias of runJob',
   inspect: 'reads whatever files there are and describes what is wrong with them',
 });

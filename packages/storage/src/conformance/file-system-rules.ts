@@ -4,8 +4,16 @@ import type { Expectation } from '@ds/clock/conformance';
 import type { RuleTest } from '@ds/internal';
 import { completeFileSystem } from '../complete-file-system.ts';
 import type { File, FileSystem } from '../file-system.ts';
-import { ascii, codeOf, hex, pattern, rejectedCode, thrownBy, thrownCode } from './observe.ts';
-import { seeded } from './seeded.ts';
+import {
+  ascii,
+  codeOf,
+  hex,
+  pattern,
+  rejectedCode,
+  seeded,
+  thrownBy,
+  thrownCode,
+} from './observe.ts';
 
 export interface FileSystemContext {
   readonly fileSystem: FileSystem;

@@ -9,8 +9,7 @@ import { compareBytes } from '../bytes.ts';
 import { withinBounds } from '../key-range.ts';
 import type { Batch, Bounds, Entry, Operation, Reader, Snapshot } from '../key-value-store.ts';
 import type { KeyValueStoreContext } from './key-value-store-writes.ts';
-import { hex, pattern } from './observe.ts';
-import { seeded } from './seeded.ts';
+import { hex, pattern, seeded } from './observe.ts';
 
 /** Sorted by key; never changed in place, so that a snapshot is the array itself. */
 type Model = readonly Entry[];

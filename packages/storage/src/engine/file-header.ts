@@ -15,7 +15,7 @@ import { StorageError } from '../errors.ts';
 import type { FileSystem } from '../file-system.ts';
 import { corrupt } from './byte-reader.ts';
 import { getU32, getU64, setU32, setU64 } from './byte-writer.ts';
-import type { LogDecisions } from './log-decisions.ts';
+import type { LogDecisions } from './safety-rules.ts';
 import { readStart } from './whole-file.ts';
 
 export const FILE_HEADER_BYTES = 40;

@@ -5,7 +5,7 @@
  * Invariant: a writer is told only after a sync that began after its record reached the file.
  * Cost: one sync per group. Source: Gray and Reuter, "Transaction Processing" (1993), 9.4.
  */
-import { isShortage, type StorageError } from '../errors.ts';
+import { isResourceExhausted, type StorageError } from '../errors.ts';
 import type { WriteAheadLog } from './write-ahead-log.ts';
 
 interface Waiter {
@@ -112,7 +112,7 @@ export class GroupCommit {
     try {
       log.append([], lastSequence() + 1);
     } catch (error) {
-      if (isShortage(error)) return;
+      if (isResourceExhausted(error)) return;
       throw error;
     }
     log.flush();

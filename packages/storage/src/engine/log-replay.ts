@@ -19,9 +19,9 @@ import {
   fileName,
   isOfOtherStore,
 } from './file-header.ts';
-import type { LogDecisions } from './log-decisions.ts';
 import { Memtable } from './memtable.ts';
 import { claimBehind, scanLog } from './record-log.ts';
+import type { LogDecisions } from './safety-rules.ts';
 import { readWholeFile } from './whole-file.ts';
 
 export interface LogReplayOptions {

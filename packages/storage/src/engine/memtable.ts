@@ -15,11 +15,19 @@
  * Source: Pugh, "Skip Lists" (1990).
  */
 import { compareBytes, successor } from '../bytes.ts';
-import { copyOf, viewOf } from './copies.ts';
 import { type Cursor, compareRanges, NO_BYTES } from './cursor.ts';
-import { MemtableCursor, MemtableReader } from './memtable-cursor.ts';
-import { KEY_LENGTH, KEY_START, LINKS, SEQUENCE, VALUE_LENGTH, WORD } from './memtable-node.ts';
 import { RangeTombstones } from './range-tombstones.ts';
+import { copyOf, viewOf } from './slab-copy.ts';
+
+/** Where in a memtable's node, a run of whole numbers, each of its fields lies. */
+const KEY_START = 0;
+const KEY_LENGTH = 1;
+/** The value lies behind the key; -1 marks a tombstone. */
+const VALUE_LENGTH = 2;
+/** Relative to the table's first sequence. */
+const SEQUENCE = 3;
+const WORD = 4;
+const LINKS = 5;
 
 const MAX_HEIGHT = 12;
 /** What the first entries get, in bytes: many stores hold a few, and are closed again. */
@@ -361,4 +369,154 @@ function wordAt(bytes: Uint8Array, start: number, length: number, skip: number):
   const third = left > 2 ? bytes[at + 2]! << 8 : 0;
   const fourth = left > 3 ? bytes[at + 3]! : 0;
   return (first | second | third | fourth) ^ 0x8000_0000;
+}
+
+/** Steps over this many versions of a key. If there are more, searches for the next key. */
+const MAX_STEPS = 8;
+
+class MemtableCursor implements Cursor {
+  protected readonly table: Memtable;
+  protected node = 0;
+  valid = false;
+  keyBytes: Uint8Array = NO_BYTES;
+  keyStart = 0;
+  keyEnd = 0;
+  sequence = 0;
+  isTombstone = false;
+  valueBytes: Uint8Array = NO_BYTES;
+  valueStart = 0;
+  valueEnd = 0;
+
+  constructor(table: Memtable) {
+    this.table = table;
+  }
+
+  get newest(): number {
+    return this.table.lastSequence;
+  }
+
+  first(): void {
+    this.at(this.table.firstNode);
+  }
+
+  last(): void {
+    this.at(this.table.lastNode);
+  }
+
+  seek(key: Uint8Array): void {
+    this.at(this.table.seekNode(key));
+  }
+
+  seekBefore(key: Uint8Array): void {
+    this.at(this.table.nodeBefore(key));
+  }
+
+  next(): void {
+    this.at(this.table.nodes[this.node + LINKS]!);
+  }
+
+  previous(): void {
+    this.at(this.table.previousNode(this.node));
+  }
+
+  protected at(node: number): void {
+    this.node = node;
+    this.valid = node !== 0;
+    if (node === 0) return;
+    const { nodes, data, firstSequence } = this.table;
+    const start = nodes[node + KEY_START]!;
+    const end = start + nodes[node + KEY_LENGTH]!;
+    const valueLength = nodes[node + VALUE_LENGTH]!;
+    this.keyBytes = data;
+    this.keyStart = start;
+    this.keyEnd = end;
+    this.sequence = firstSequence + nodes[node + SEQUENCE]!;
+    this.isTombstone = valueLength < 0;
+    this.valueBytes = data;
+    this.valueStart = end;
+    this.valueEnd = end + Math.max(valueLength, 0);
+  }
+}
+
+/**
+ * A counter that is written a thousand times a second has thousands of versions here. A reader
+ * needs only one of them, and when it goes backwards it would meet the oldest first.
+ */
+class MemtableReader extends MemtableCursor {
+  /** The newest sequence that it sees, relative to the table's first. */
+  readonly #highest: number;
+  /** The last node before all versions of the present key, when going back. */
+  #before = 0;
+
+  constructor(table: Memtable, sequence: number) {
+    super(table);
+    this.#highest = sequence - table.firstSequence;
+  }
+
+  override first(): void {
+    this.#forwardFrom(this.table.firstNode);
+  }
+
+  override last(): void {
+    this.#backFrom(this.table.lastNode);
+  }
+
+  override seek(key: Uint8Array): void {
+    this.#forwardFrom(this.table.seekNode(key));
+  }
+
+  override seekBefore(key: Uint8Array): void {
+    this.#backFrom(this.table.nodeBefore(key));
+  }
+
+  override next(): void {
+    const { nodes } = this.table;
+    let node = nodes[this.node + LINKS]!;
+    for (let steps = 0; node !== 0 && this.#isSameKey(node); steps += 1) {
+      if (steps === MAX_STEPS) {
+        node = this.table.nodeAfter(this.node);
+        break;
+      }
+      node = nodes[node + LINKS]!;
+    }
+    this.#forwardFrom(node);
+  }
+
+  override previous(): void {
+    this.#backFrom(this.#before);
+  }
+
+  /** To the first node from `node` on that the reader sees; of a key the newest comes first. */
+  #forwardFrom(node: number): void {
+    const { table } = this;
+    let at = node;
+    for (let steps = 1; at !== 0 && table.nodes[at + SEQUENCE]! > this.#highest; steps += 1) {
+      const isFar = steps % MAX_STEPS === 0;
+      at = isFar ? table.seekNode(table.keyOf(at), this.#highest) : table.nodes[at + LINKS]!;
+    }
+    this.at(at);
+  }
+
+  /** To what the reader sees of the key of `oldest`, its last version, or of one before. */
+  #backFrom(oldest: number): void {
+    const { table } = this;
+    let last = oldest;
+    for (; last !== 0; last = this.#before) {
+      const key = table.keyOf(last);
+      this.#before = table.nodeBefore(key);
+      if (table.nodes[last + SEQUENCE]! > this.#highest) continue;
+      last = table.nodes[this.#before + LINKS]!;
+      if (table.nodes[last + SEQUENCE]! > this.#highest) last = table.seekNode(key, this.#highest);
+      break;
+    }
+    this.at(last);
+  }
+
+  #isSameKey(node: number): boolean {
+    const { nodes, data } = this.table;
+    if (nodes[node + WORD] !== nodes[this.node + WORD]) return false;
+    const start = nodes[node + KEY_START]!;
+    const end = start + nodes[node + KEY_LENGTH]!;
+    return compareRanges(data, start, end, data, this.keyStart, this.keyEnd) === 0;
+  }
 }

@@ -22,7 +22,7 @@
 import { crc32 } from '../checksum.ts';
 import { type ByteWriter, getU32, getU64, setU32, setU64 } from './byte-writer.ts';
 import { FILE_HEADER_BYTES } from './file-header.ts';
-import type { LogDecisions } from './log-decisions.ts';
+import type { LogDecisions } from './safety-rules.ts';
 
 export const RECORD_HEADER_BYTES = 32;
 
@@ -77,7 +77,9 @@ export function scanLog(
   onRecord: (record: LogRecord) => number,
 ): LogScan {
   const whole = Number.POSITIVE_INFINITY;
-  return inOneGo(scanLogInSlices(bytes, logNumber, nextSequence, decisions, onRecord, whole));
+  return runToCompletion(
+    scanLogInSlices(bytes, logNumber, nextSequence, decisions, onRecord, whole),
+  );
 }
 
 /** The same, with a pause after every `sliceBytes` of records. */
@@ -117,7 +119,7 @@ export function* scanLogInSlices(
 }
 
 /** Runs what could pause to its end. */
-export function inOneGo<T>(slices: Generator<void, T>): T {
+export function runToCompletion<T>(slices: Generator<void, T>): T {
   for (;;) {
     const step = slices.next();
     if (step.done) return step.value;

@@ -8,10 +8,10 @@
  * stays valid until the next step; the value's bytes never change.
  */
 import { type Cursor, NO_BYTES } from './cursor.ts';
-import type { DeadRun } from './dead-run.ts';
 import { coverOf, type TombstoneProbe } from './fragment-probe.ts';
 import { LastKey } from './last-key.ts';
 import { MergeCursor } from './merge-cursor.ts';
+import type { TombstoneSkipper } from './tombstone-skipper.ts';
 
 export class VisibleCursor {
   readonly #merge: MergeCursor;
@@ -71,7 +71,7 @@ export class VisibleCursor {
   }
 
   /** To the first entry from here on that is alive; `run` finds the way. */
-  skipDead(run: DeadRun): void {
+  skipDead(run: TombstoneSkipper): void {
     if (!this.valid || !this.isTombstone) return;
     while (this.valid && this.isTombstone) {
       run.pass(this.#merge, this.#last, this.#cover);

@@ -15,7 +15,7 @@
  * Room is taken before a record is accepted. If there is none, only that record is refused;
  * accepted records can always be written.
  */
-import { inTakenRoom, isShortage } from '../errors.ts';
+import { inPreallocatedSpace, isResourceExhausted } from '../errors.ts';
 import type { BasicFileSystem, File } from '../file-system.ts';
 import { encodeBatch } from './batch-codec.ts';
 import type { BoundedBatch } from './bounded-batch.ts';
@@ -158,7 +158,7 @@ export class WriteAheadLog {
       return segment;
     } catch (error) {
       file.close();
-      if (isShortage(error)) fileSystem.remove(path);
+      if (isResourceExhausted(error)) fileSystem.remove(path);
       throw error;
     }
   }
@@ -195,7 +195,7 @@ export class WriteAheadLog {
   flush(): void {
     const out = this.#buffer;
     if (out.length === 0) return;
-    inTakenRoom(this.current.path, () => this.#write(this.current, out.view()));
+    inPreallocatedSpace(this.current.path, () => this.#write(this.current, out.view()));
     if (out.bytes.length > MAX_BUFFER_BYTES) this.#buffer = new ByteWriter(BUFFER_BYTES);
     else out.clear();
   }
@@ -318,7 +318,7 @@ export class WriteAheadLog {
       segment.file.preallocate(ahead);
       segment.allocated = ahead;
     } catch (error) {
-      if (!isShortage(error) || ahead === end) throw error;
+      if (!isResourceExhausted(error) || ahead === end) throw error;
       segment.file.preallocate(end);
       segment.allocated = end;
     }

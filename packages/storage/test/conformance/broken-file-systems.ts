@@ -2,8 +2,8 @@
  * File systems that break one rule each. A suite that lets one of them pass proves nothing.
  */
 import { type File, type Lock, type OpenOptions, StorageError } from '@ds/storage';
+import type { CrashableFileSystem } from './crashable-file-system.ts';
 import { FileDelegate, FileSystemDelegate } from './delegate.ts';
-import type { ForgetfulFileSystem } from './forgetful-file-system.ts';
 import type { Wrap } from './subjects.ts';
 
 export interface BrokenFileSystem {
@@ -26,7 +26,7 @@ const withFiles = (Broken: FileClass): Wrap => {
 };
 
 const as =
-  (Broken: new (sound: ForgetfulFileSystem) => FileSystemDelegate): Wrap =>
+  (Broken: new (sound: CrashableFileSystem) => FileSystemDelegate): Wrap =>
   (sound) =>
     new Broken(sound);
 
@@ -227,7 +227,7 @@ class LockOfOneView extends FileSystemDelegate {
 }
 
 class ReleaseByPath extends FileSystemDelegate {
-  static readonly holders = new WeakMap<ForgetfulFileSystem, Map<string, Lock>>();
+  static readonly holders = new WeakMap<CrashableFileSystem, Map<string, Lock>>();
   override lock(path: string): Lock {
     const lock = super.lock(path);
     const holders = ReleaseByPath.holders.get(this.sound) ?? new Map<string, Lock>();

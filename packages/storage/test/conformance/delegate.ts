@@ -12,12 +12,12 @@ import type {
   StoreStatus,
   WriteOptions,
 } from '@ds/storage';
-import type { ForgetfulFileSystem } from './forgetful-file-system.ts';
+import type { CrashableFileSystem } from './crashable-file-system.ts';
 
 export class FileSystemDelegate implements FileSystem {
-  protected readonly sound: ForgetfulFileSystem;
+  protected readonly sound: CrashableFileSystem;
 
-  constructor(sound: ForgetfulFileSystem) {
+  constructor(sound: CrashableFileSystem) {
     this.sound = sound;
   }
 

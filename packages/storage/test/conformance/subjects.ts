@@ -8,50 +8,50 @@ import {
   keyValueStoreConformance,
 } from '@ds/storage/conformance';
 import { MemoryFileSystem } from '@ds/storage/memory';
-import { seeded } from '../../src/conformance/seeded.ts';
-import { ForgetfulFileSystem } from './forgetful-file-system.ts';
+import { seeded } from '../../src/conformance/observe.ts';
+import { CrashableFileSystem } from './crashable-file-system.ts';
 import { LOG } from './log-store.ts';
 
 const ROOT = '/root';
 
-export interface ForgetfulSubject {
+export interface CrashableSubject {
   readonly fileSystem: FileSystem;
   readonly root: string;
-  readonly forgetful: ForgetfulFileSystem;
+  readonly crashable: CrashableFileSystem;
   close(): void;
 }
 
-export type Wrap = (sound: ForgetfulFileSystem) => FileSystem;
+export type Wrap = (sound: CrashableFileSystem) => FileSystem;
 
-export interface ForgetfulSuite extends FileSystemAbilities<ForgetfulSubject> {
-  create(): ForgetfulSubject;
+export interface CrashableSuite extends FileSystemAbilities<CrashableSubject> {
+  create(): CrashableSubject;
 }
 
 /** `wrap` may put a broken file system before the sound one, also before what survives a crash. */
-export function forgetfulSuite(wrap: Wrap): ForgetfulSuite {
+export function crashableSuite(wrap: Wrap): CrashableSuite {
   return {
-    create: (): ForgetfulSubject => {
+    create: (): CrashableSubject => {
       const live = new MemoryFileSystem({ maxBytes: 12_000_000 });
-      const forgetful = new ForgetfulFileSystem(seeded(7), live);
-      forgetful.mkdir(ROOT);
-      forgetful.settle();
-      return { fileSystem: wrap(forgetful), forgetful, root: ROOT, close: () => {} };
+      const crashable = new CrashableFileSystem(seeded(7), live);
+      crashable.mkdir(ROOT);
+      crashable.settle();
+      return { fileSystem: wrap(crashable), crashable, root: ROOT, close: () => {} };
     },
-    crash: ({ forgetful }: ForgetfulSubject) => wrap(latest(forgetful)),
-    failNextDatasync: ({ forgetful }: ForgetfulSubject) => forgetful.failNextDatasync(),
-    fill: ({ forgetful }: ForgetfulSubject) => fill(forgetful),
-    lockAndDie: ({ fileSystem, forgetful }: ForgetfulSubject, path: string) => {
-      if ('lockAndDie' in fileSystem) (fileSystem as ForgetfulFileSystem).lockAndDie(path);
-      else forgetful.lockAndDie(path);
+    crash: ({ crashable }: CrashableSubject) => wrap(latest(crashable)),
+    failNextDatasync: ({ crashable }: CrashableSubject) => crashable.failNextDatasync(),
+    fill: ({ crashable }: CrashableSubject) => fill(crashable),
+    lockAndDie: ({ fileSystem, crashable }: CrashableSubject, path: string) => {
+      if ('lockAndDie' in fileSystem) (fileSystem as CrashableFileSystem).lockAndDie(path);
+      else crashable.lockAndDie(path);
     },
-    secondView: ({ forgetful }: ForgetfulSubject) => wrap(forgetful),
+    secondView: ({ crashable }: CrashableSubject) => wrap(crashable),
   };
 }
 
-const successors = new WeakMap<ForgetfulFileSystem, ForgetfulFileSystem>();
+const successors = new WeakMap<CrashableFileSystem, CrashableFileSystem>();
 
 /** Cuts the power of the last in the row. */
-function latest(first: ForgetfulFileSystem): ForgetfulFileSystem {
+function latest(first: CrashableFileSystem): CrashableFileSystem {
   let last = first;
   for (let next = successors.get(last); next; next = successors.get(last)) last = next;
   const survivor = last.crash();
@@ -74,7 +74,7 @@ export function fill(fileSystem: FileSystem, root: string = ROOT): void {
 
 export async function fileSystemFailures(wrap: Wrap, beginning?: string): Promise<string[]> {
   return failures(
-    (runner) => fileSystemConformance({ ...runner, ...forgetfulSuite(wrap) }),
+    (runner) => fileSystemConformance({ ...runner, ...crashableSuite(wrap) }),
     beginning,
   );
 }
@@ -83,7 +83,7 @@ export type OpenStore = (fileSystem: FileSystem, directory: string) => KeyValueS
 
 export interface StoreSubject {
   store: KeyValueStore;
-  fileSystem: ForgetfulFileSystem;
+  fileSystem: CrashableFileSystem;
   close(): Promise<void>;
 }
 
@@ -94,7 +94,7 @@ export interface StoreSuite extends KeyValueStoreAbilities<StoreSubject> {
 export function storeSuite(open: OpenStore): StoreSuite {
   return {
     create: (): StoreSubject => {
-      const fileSystem = new ForgetfulFileSystem(seeded(11));
+      const fileSystem = new CrashableFileSystem(seeded(11));
       fileSystem.mkdir(ROOT);
       open(fileSystem, ROOT);
       fileSystem.settle();

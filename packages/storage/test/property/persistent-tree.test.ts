@@ -1,6 +1,6 @@
 import { compareBytes } from '@ds/storage';
 import { describe, expect, it } from 'vitest';
-import { seeded } from '../../src/conformance/seeded.ts';
+import { seeded } from '../../src/conformance/observe.ts';
 import { lookUp, type Node, PersistentTree, walk } from '../../src/persistent-tree.ts';
 
 const MAX_SLOTS = 64;

@@ -6,7 +6,7 @@
  * between may be listed or not, as drawn. After a power cut any records and an older floor may be
  * what is left. At last everybody dies, and one alone must be able to take the lock.
  */
-import { seeded } from '../../src/conformance/seeded.ts';
+import { seeded } from '../../src/conformance/observe.ts';
 import { acquireSteps, type LockMedium, type LockOutcome } from '../../src/lock-protocol.ts';
 
 interface Owner {

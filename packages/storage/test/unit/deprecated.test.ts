@@ -1,5 +1,8 @@
 /** Programs written for release 78e7923 keep working. */
+
+import * as main from '@ds/storage';
 import { type BasicFileSystem, openDirectory, withinBounds } from '@ds/storage';
+import * as engine from '@ds/storage/engine';
 import {
   completeFileSystem,
   decodeFileHeader,
@@ -79,4 +82,21 @@ it('a log without a store id or a format name is called logName() and is replaye
   const options = { ...place, decisions: SAFE_LOG_DECISIONS, memtableBytes: 65_536 };
   const replay = replayLogs([1], { flushedSequence: 0, syncedSequence: 1 }, options);
   expect([replay.lastSequence, replay.memtables.length]).toEqual([1, 1]);
+});
+
+it('each deprecated alias refers to its replacement', () => {
+  expect(main.isShortage).toBe(main.isResourceExhausted);
+  expect(main.unlessShortage).toBe(engine.ignoreResourceExhaustion);
+  expect(main.inTakenRoom).toBe(engine.inPreallocatedSpace);
+  expect(main.clearAway).toBe(engine.removeBestEffort);
+  expect(engine.checkUnoccupied).toBe(engine.assertNoForeignFiles);
+  expect(engine.inOneGo).toBe(engine.runToCompletion);
+  expect(engine.readBesideWriter).toBe(engine.readWhileWriterActive);
+  expect(engine.DeadRun).toBe(engine.TombstoneSkipper);
+  expect(engine.Gaps).toBe(engine.DeletedRangeCache);
+  expect(engine.Health).toBe(engine.StoreState);
+  expect(engine.Pace).toBe(engine.Yielder);
+  expect(engine.PacedIterator).toBe(engine.YieldingIterator);
+  expect(engine.Reserve).toBe(engine.SpaceReserve);
+  expect(engine.WaitingLine).toBe(engine.FifoQueue);
 });

@@ -23,7 +23,7 @@ const SECTOR_BYTES = 512;
 /** A sync takes its time, in which others write. */
 const SYNC_TURNS = 12;
 
-export class ForgetfulFileSystem implements FileSystem {
+export class CrashableFileSystem implements FileSystem {
   readonly #live: MemoryFileSystem;
   readonly #draw: Draw;
   readonly #inodes = new Map<string, Inode>();
@@ -134,8 +134,8 @@ export class ForgetfulFileSystem implements FileSystem {
   }
 
   /** Cuts the power. Gives what is found when it is back. */
-  crash(): ForgetfulFileSystem {
-    const next = new ForgetfulFileSystem(this.#draw);
+  crash(): CrashableFileSystem {
+    const next = new CrashableFileSystem(this.#draw);
     const places = new Map<Inode, string>();
     const restore = (directory: string): void => {
       const durable: Names = this.#durableNames.get(directory) ?? new Map();

@@ -13,25 +13,25 @@ export type JobOutcome =
   | { readonly type: 'done'; readonly written: Written }
   | { readonly type: 'failed'; readonly reason: string };
 
-export interface HandOverOptions {
+export interface RemoteJobOptions {
   readonly compactor: Compactor;
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
   readonly decisions: Pick<JobDecisions, 'isOfJob'>;
   onProgress(): void;
   /** Called once. */
   onSettled(outcome: JobOutcome): void;
 }
 
-export class JobHandOver {
+export class RemoteJob {
   readonly #job: CompactionJob;
-  readonly #options: HandOverOptions;
+  readonly #options: RemoteJobOptions;
   #timer: { cancel(): void } | undefined;
   #entriesRead = 0;
   #isSettled = false;
   /** How many it reads. */
   readonly entries: number;
 
-  constructor(job: CompactionJob, options: HandOverOptions) {
+  constructor(job: CompactionJob, options: RemoteJobOptions) {
     this.#job = job;
     this.entries = jobEntries(job);
     this.#options = options;
@@ -66,10 +66,10 @@ export class JobHandOver {
   }
 
   #wait(): void {
-    const { compactor, patienceMs } = this.#options;
+    const { compactor, timeoutMs } = this.#options;
     this.#timer?.cancel();
-    this.#timer = compactor.clock.setTimer(patienceMs, () => {
-      this.giveUp(`nothing new was heard for ${patienceMs} ms`);
+    this.#timer = compactor.clock.setTimer(timeoutMs, () => {
+      this.giveUp(`nothing new was heard for ${timeoutMs} ms`);
     });
   }
 

@@ -22,7 +22,7 @@ import { compareBytes, laterKey, successor } from '../bytes.ts';
 import type { BoundedBatch } from './bounded-batch.ts';
 import { compareRanges } from './cursor.ts';
 
-export interface Gap {
+export interface DeletedRange {
   readonly start: Uint8Array;
   /** The first key after it. */
   readonly end: Uint8Array;
@@ -33,14 +33,14 @@ export interface Gap {
 }
 
 /** A gap of fewer dead keys costs more to remember than to pass. */
-export const LEAST_WORTH = 16;
+export const MIN_CACHED_STEPS = 16;
 /** The worth of the gap that a deleted range makes, as an estimate. */
 const WORTH_OF_RANGE = 1024;
 /** If there are more gaps than this, those that are worth less than the average are forgotten. */
 const MOST_GAPS = 4096;
 
-export class Gaps {
-  #gaps: Gap[] = [];
+export class DeletedRangeCache {
+  #gaps: DeletedRange[] = [];
   /** The sequence of the newest operation: a reader at it sees the present. */
   lastSequence: number;
 
@@ -72,7 +72,7 @@ export class Gaps {
     bytes: Uint8Array,
     length: number,
     sequence: number,
-  ): Pick<Gap, 'start' | 'end'> | undefined {
+  ): Pick<DeletedRange, 'start' | 'end'> | undefined {
     const index = this.#indexFor(bytes, length);
     const gap = this.#gaps[index];
     if (gap === undefined || gap.since > sequence) return undefined;
@@ -84,7 +84,7 @@ export class Gaps {
   }
 
   /** Adds a gap, joined with those that it overlaps. */
-  add(gap: Gap): void {
+  add(gap: DeletedRange): void {
     if (compareBytes(gap.start, gap.end) >= 0) return;
     const from = this.#indexFor(gap.start, gap.start.length);
     let to = from;
@@ -122,7 +122,7 @@ export class Gaps {
     if (gap === undefined || compareBytes(key, gap.start) < 0) return;
     const { start, end, since } = gap;
     const worth = gap.worth / 2;
-    if (worth < LEAST_WORTH) {
+    if (worth < MIN_CACHED_STEPS) {
       this.#gaps.splice(index, 1);
       return;
     }
@@ -154,7 +154,7 @@ export class Gaps {
   }
 }
 
-function union(a: Gap, b: Gap): Gap {
+function union(a: DeletedRange, b: DeletedRange): DeletedRange {
   return {
     start: laterKey(a.start, b.start) === a.start ? b.start : a.start,
     end: laterKey(a.end, b.end),

@@ -1,8 +1,8 @@
-import { WaitingLine } from '@ds/storage/engine';
+import { FifoQueue } from '@ds/storage/engine';
 import { expect, it } from 'vitest';
 
 it('a line serves in order, whoever joins meanwhile', () => {
-  const line = new WaitingLine<number>();
+  const line = new FifoQueue<number>();
   const model: number[] = [];
   expect(line.shift()).toBeUndefined();
   for (let next = 0; next < 300; next += 1) {
@@ -19,7 +19,7 @@ it('a line serves in order, whoever joins meanwhile', () => {
 });
 
 it('a long line is served without moving those who wait', () => {
-  const line = new WaitingLine<number>();
+  const line = new FifoQueue<number>();
   for (let who = 0; who < 1_000_000; who += 1) line.push(who);
   // An array's own `shift` takes minutes for these.
   for (let who = 0; who < 1_000_000; who += 1) if (line.shift() !== who) expect(who).toBe(-1);

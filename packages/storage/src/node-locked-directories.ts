@@ -17,7 +17,7 @@ interface Place {
   readonly descriptor: number | undefined;
 }
 
-export class LockedPlaces {
+export class LockedDirectories {
   readonly #places = new Map<string, Place>();
 
   /** Holds on to the directory until the result is called. */

@@ -3,7 +3,7 @@
  *
  * A promise that has resolved already is awaited within the same turn of the event loop. So a loop
  * of awaited writes, or over a long range, would keep every timer and every request waiting until
- * its end. Code that does such work calls {@link Pace.due} after each piece of it, and awaits the
+ * its end. Code that does such work calls {@link Yielder.due} after each piece of it, and awaits the
  * result.
  *
  * Cost: a subtraction; every 16th time a look at the clock, and every 5 ms a turn of the event
@@ -12,19 +12,19 @@
 import type { Clock } from '@ds/clock';
 
 /** What is needed of a clock to give way by it. */
-export type PaceClock = Pick<Clock, 'monotonic' | 'setTimer'>;
+export type YielderClock = Pick<Clock, 'monotonic' | 'setTimer'>;
 
 const HELD_MS = 5;
 const PIECES_PER_LOOK = 16;
 
-export class Pace {
-  readonly #clock: PaceClock | undefined;
+export class Yielder {
+  readonly #clock: YielderClock | undefined;
   #pieces = PIECES_PER_LOOK;
   #lastTurnMs = Number.NEGATIVE_INFINITY;
   #turn: Promise<void> | undefined;
 
   /** Without a clock it never pauses: a simulator decides itself when others run. */
-  constructor(clock: PaceClock | undefined) {
+  constructor(clock: YielderClock | undefined) {
     this.#clock = clock;
   }
 
@@ -55,11 +55,11 @@ export class Pace {
 }
 
 /** What `for await` takes from a range: the same entries, giving way between them. */
-export class PacedIterator<T> implements AsyncIterableIterator<T> {
+export class YieldingIterator<T> implements AsyncIterableIterator<T> {
   readonly #entries: Iterator<T>;
-  readonly #pace: Pace;
+  readonly #pace: Yielder;
 
-  constructor(entries: Iterator<T>, pace: Pace) {
+  constructor(entries: Iterator<T>, pace: Yielder) {
     this.#entries = entries;
     this.#pace = pace;
   }

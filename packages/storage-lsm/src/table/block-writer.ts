@@ -10,7 +10,7 @@ import { checksumOf, type Extent } from './table-format.ts';
 
 const WRITE_BYTES = 256 * 1024;
 
-export class PartWriter {
+export class BlockWriter {
   readonly #out = new ByteWriter(WRITE_BYTES + 8192);
   #memory = inWords(this.#out.bytes);
   /** Where `#out` begins in the file. */

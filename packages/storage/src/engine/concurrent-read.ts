@@ -18,7 +18,7 @@ const MAX_ATTEMPTS = 600;
  * @throws {StorageError} `STORAGE_CHANGED` when the writer was always faster, or the error that
  * stayed
  */
-export function readBesideWriter<T>(directory: string, read: () => T): T {
+export function readWhileWriterActive<T>(directory: string, read: () => T): T {
   let last = '';
   let same = 0;
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {

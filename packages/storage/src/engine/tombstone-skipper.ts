@@ -6,16 +6,16 @@
  * for the next reader, unless somebody has written since.
  */
 import { successor } from '../bytes.ts';
+import { type DeletedRangeCache, MIN_CACHED_STEPS } from './deleted-range-cache.ts';
 import type { TombstoneProbe } from './fragment-probe.ts';
-import { type Gaps, LEAST_WORTH } from './gaps.ts';
 import type { LastKey } from './last-key.ts';
 import type { MergeCursor } from './merge-cursor.ts';
 
 /** After this many keys, and then after every 16, it looks for a way to skip the rest. */
 const FIRST_LOOK = 4;
 
-export class DeadRun {
-  readonly #gaps: Gaps;
+export class TombstoneSkipper {
+  readonly #gaps: DeletedRangeCache;
   readonly #sequence: number;
   readonly #isReverse: boolean;
   #passed = 0;
@@ -23,7 +23,7 @@ export class DeadRun {
   #edge: Uint8Array | undefined;
 
   /** For a reader that sees what was written up to `sequence`. */
-  constructor(gaps: Gaps, sequence: number, isReverse: boolean) {
+  constructor(gaps: DeletedRangeCache, sequence: number, isReverse: boolean) {
     this.#gaps = gaps;
     this.#sequence = sequence;
     this.#isReverse = isReverse;
@@ -35,7 +35,7 @@ export class DeadRun {
    */
   pass(merge: MergeCursor, last: LastKey, cover: TombstoneProbe | undefined): boolean {
     this.#passed += 1;
-    if (this.#passed % LEAST_WORTH !== FIRST_LOOK) return false;
+    if (this.#passed % MIN_CACHED_STEPS !== FIRST_LOOK) return false;
     const isReverse = this.#isReverse;
     this.#edge ??= isReverse ? successor(last.view()) : last.copy();
     const { lastSequence } = this.#gaps;
@@ -61,7 +61,7 @@ export class DeadRun {
     this.#passed = 0;
     this.#edge = undefined;
     const since = this.#sequence;
-    if (edge === undefined || worth < LEAST_WORTH || since !== this.#gaps.lastSequence) return;
+    if (edge === undefined || worth < MIN_CACHED_STEPS || since !== this.#gaps.lastSequence) return;
     const [here, behind] = [last.copy(), successor(last.view())];
     if (this.#isReverse) {
       this.#gaps.add({ start: isAlive ? behind : here, end: edge, since, worth });

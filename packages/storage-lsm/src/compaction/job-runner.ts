@@ -4,7 +4,7 @@
  */
 import type { FileSystem } from '@ds/storage';
 import type { BlockCodec } from '../block/block-codec.ts';
-import { SAFE_DECISIONS } from '../decisions.ts';
+import { SAFE_DECISIONS } from '../safety-rules.ts';
 import { TableSet } from '../table/table-set.ts';
 import { type CompactionJob, runCompactionJob } from './compaction-job.ts';
 import type { CompactorEvent } from './compactor.ts';
@@ -12,7 +12,7 @@ import type { CompactorEvent } from './compactor.ts';
 /** How much is read between two reports, in bytes. Large, because a worker holds nobody up. */
 const SLICE_BYTES = 4 * 1024 * 1024;
 
-export interface JobAnswerOptions {
+export interface RunJobOptions {
   /** The store's directory has to have the same path here. */
   readonly fileSystem: FileSystem;
   /** What its tables may be compressed with. @default none */
@@ -25,7 +25,7 @@ export interface JobAnswerOptions {
 }
 
 /** Does a job and reports its progress and its end; resolves after that, and never rejects. */
-export async function answerJob(job: CompactionJob, options: JobAnswerOptions): Promise<void> {
+export async function runJob(job: CompactionJob, options: RunJobOptions): Promise<void> {
   const { fileSystem, codecs = [], sliceBytes = SLICE_BYTES, report, goesOn } = options;
   const tables = new TableSet({
     fileSystem,

@@ -6,13 +6,13 @@
  * does without. It is given up when the disk is found full. From then on puts are refused until it
  * can be made again.
  */
-import { isShortage, type StorageError } from '../errors.ts';
+import { isResourceExhausted, type StorageError } from '../errors.ts';
 import type { File, FileSystem } from '../file-system.ts';
 
 /** Allocated before others run, in bytes. */
 const SLICE_BYTES = 1024 * 1024;
 
-export interface ReserveOptions {
+export interface SpaceReserveOptions {
   readonly fileSystem: FileSystem;
   readonly directory: string;
   readonly bytes: number;
@@ -22,16 +22,16 @@ export interface ReserveOptions {
 
 /** Whether the disk is full. */
 export function isFull(error: unknown): error is StorageError {
-  return isShortage(error) && error.code === 'STORAGE_FULL';
+  return isResourceExhausted(error) && error.code === 'STORAGE_FULL';
 }
 
-export class Reserve {
-  readonly #options: ReserveOptions;
+export class SpaceReserve {
+  readonly #options: SpaceReserveOptions;
   #file: File | undefined;
   /** Whether the disk was found full, and the reserve could not be made again since then. */
   isMissing: boolean;
 
-  constructor(options: ReserveOptions, isMissing: boolean) {
+  constructor(options: SpaceReserveOptions, isMissing: boolean) {
     this.#options = options;
     this.isMissing = isMissing;
   }

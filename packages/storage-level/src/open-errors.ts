@@ -29,7 +29,7 @@ type Database = AbstractLevel<unknown, unknown, unknown>;
 const reasons = new WeakMap<object, unknown>();
 
 /** Makes `database` and all its sublevels give the reason when they refuse a call. */
-export function explainRefusals<D extends object>(database: D): D {
+export function attachOpenError<D extends object>(database: D): D {
   const hooks = database as unknown as Hooks;
   const { _open: open, _sublevel: sublevel, deferAsync: defer } = hooks;
   const explain = (error: unknown): never => {
@@ -53,7 +53,7 @@ export function explainRefusals<D extends object>(database: D): D {
   };
   // Calls that wait for the database to open.
   hooks.deferAsync = (call, options) => defer.call(database, () => call().catch(explain), options);
-  hooks._sublevel = (...call) => explainRefusals(sublevel.apply(database, call));
+  hooks._sublevel = (...call) => attachOpenError(sublevel.apply(database, call));
   return database;
 }
 

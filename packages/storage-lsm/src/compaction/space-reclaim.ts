@@ -10,7 +10,7 @@
 import { type Cursor, MergeCursor, mergeFragments } from '@ds/storage/engine';
 import type { Version } from '../levels/version.ts';
 import type { ResolvedOptions } from '../options.ts';
-import { endsBefore } from '../table/key-extent.ts';
+import { endsBefore } from '../table/key-range.ts';
 import { RunCursor } from '../table/run-cursor.ts';
 import type { TableFacts, TableFile } from '../table/table-file.ts';
 import type { TableSet } from '../table/table-set.ts';

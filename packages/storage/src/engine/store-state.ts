@@ -4,9 +4,9 @@
  * lost although it still reads back (Rebello et al., "Can Applications Recover from fsync
  * Failures?", 2020).
  */
-import { isShortage, StorageError } from '../errors.ts';
+import { isResourceExhausted, StorageError } from '../errors.ts';
 
-export class Health {
+export class StoreState {
   #state: 'open' | 'failed' = 'open';
   #isClosing = false;
   #cause: unknown;
@@ -59,7 +59,7 @@ export class Health {
     try {
       write();
     } catch (error) {
-      if (!isShortage(error)) this.fail(error);
+      if (!isResourceExhausted(error)) this.fail(error);
       throw error;
     }
   }

@@ -2,14 +2,14 @@
 import { fileSystemConformance, keyValueStoreConformance } from '@ds/storage/conformance';
 import { describe, expect, it } from 'vitest';
 import { LogStore } from './log-store.ts';
-import { forgetfulSuite, storeSuite } from './subjects.ts';
+import { crashableSuite, storeSuite } from './subjects.ts';
 
 describe('a file system that forgets at a power cut', () => {
   const { uncovered } = fileSystemConformance({
     describe,
     it,
     expect,
-    ...forgetfulSuite((sound) => sound),
+    ...crashableSuite((sound) => sound),
   });
 
   it('is put through every rule', () => expect(uncovered).toEqual([]));

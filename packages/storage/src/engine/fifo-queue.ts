@@ -4,7 +4,7 @@
  *
  * Cost: O(1) for each, since the places that are left empty go when they are half of all.
  */
-export class WaitingLine<T> {
+export class FifoQueue<T> {
   #places: (T | undefined)[] = [];
   #first = 0;
 

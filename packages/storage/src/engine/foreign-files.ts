@@ -29,7 +29,7 @@ const LONGEST_START = 9;
  * caller's own judgement.
  * @throws {StorageError} with `code`, saying who it is and what to do
  */
-export function checkUnoccupied(
+export function assertNoForeignFiles(
   fileSystem: FileSystem,
   directory: string,
   code: 'STORAGE_FORMAT' | 'STORAGE_EXISTS',

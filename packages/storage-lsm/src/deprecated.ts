@@ -1,0 +1,12 @@
+/** Deprecated aliases exported by `@ds/storage-lsm`. */
+import { type RunJobOptions, runJob } from './compaction/job-runner.ts';
+import type { CompactionStatus } from './status.ts';
+
+/** @deprecated Use `runJob`. */
+export const answerJob: typeof runJob = runJob;
+
+/** @deprecated Use `RunJobOptions`. */
+export type JobAnswerOptions = RunJobOptions;
+
+/** @deprecated Use `CompactionStatus`. */
+export type MergeStatus = CompactionStatus;
