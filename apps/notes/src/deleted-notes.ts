@@ -1,9 +1,9 @@
 /**
- * Takes notes from the disk that were deleted long ago. Until then whoever deleted one, or sees it
- * go, can have it back: in the list of notes it is only marked.
+ * Purges notes whose deletion is older than the retention period. Until then a deletion is only a
+ * mark in the notebook, and any user can undo it.
  *
- * When a deletion was first seen is kept in the store, by the server's clock: nobody's page can
- * shorten the time.
+ * The time at which the server first saw a deletion is stored by the server's clock, so a client
+ * cannot shorten the period.
  */
 import { Document } from '@ds/crdt/document';
 import type { Rooms } from '@ds/crdt/rooms';
@@ -12,7 +12,7 @@ import { NOTEBOOK, NOTEBOOK_ROOM, roomOf } from './notebook.ts';
 
 export interface DeletedNotesOptions {
   readonly store: KeyValueStore;
-  /** How long a deleted note can be had back. */
+  /** How long a deleted note can be restored. */
   readonly keepMs: number;
   readonly nowMs: () => number;
 }
@@ -22,7 +22,7 @@ const utf8 = new TextEncoder();
 
 export class DeletedNotes {
   readonly #options: DeletedNotesOptions;
-  /** The rooms of notes that are gone: pages still have them, and would bring them back. */
+  /** The rooms of purged notes. Clients still hold them, and must not recreate them. */
   readonly #gone: Set<string> = new Set();
 
   constructor(options: DeletedNotesOptions) {
@@ -33,7 +33,7 @@ export class DeletedNotes {
     return this.#gone.has(room);
   }
 
-  /** Looks which notes are deleted, and removes those that are so for long enough. */
+  /** Records new deletions, and purges notes whose retention has expired. */
   async sweep(rooms: Pick<Rooms, 'read' | 'delete'>): Promise<void> {
     const saved = rooms.read(NOTEBOOK_ROOM);
     if (saved === undefined) return;

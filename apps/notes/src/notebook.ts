@@ -1,12 +1,12 @@
 /**
- * What is shared: one document that lists the notes, and one for each note. So a page loads the
- * list and the notes that somebody opens, however many there are.
+ * The shared documents: one notebook that lists the notes, and one document per note. A client
+ * loads only the notebook and the notes that its user opens.
  */
 import { type Document, list, type ValueOf } from '@ds/crdt/document';
 
 /**
- * `title` is a copy of the note's own, for the list. A note that is deleted is marked, and not
- * taken out: so two people who both want it back have it back once.
+ * `title` is a copy of the note's title, for the list. Deletion sets a mark instead of removing the
+ * entry, so two concurrent restores do not duplicate it.
  */
 type EntrySchema = { readonly id: ''; readonly title: ''; readonly isDeleted: false };
 
@@ -16,7 +16,7 @@ export function roomOf(noteId: string): string {
   return `note ${noteId}`;
 }
 
-/** The list of notes, first the one that somebody began to write in last. */
+/** The list of notes, most recently edited first. */
 export const NOTEBOOK: { readonly notes: ReturnType<typeof list<EntrySchema>> } = {
   notes: list({ id: '', title: '', isDeleted: false }),
 };

@@ -1,4 +1,6 @@
-/** The whole app in one process: the page, the door for pages that are open, and the notes. */
+/**
+ * Assembles the server in one process: static files, the WebSocket listener and the note storage.
+ */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Access, Rooms, type RoomsStatus } from '@ds/crdt/rooms';
@@ -6,20 +8,20 @@ import { PageServer } from '@ds/demo';
 import type { KeyValueStore } from '@ds/storage';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
-import { openClientDoor } from '@ds/transport-ws';
+import { openClientListener } from '@ds/transport-ws';
 import { DeletedNotes } from './deleted-notes.ts';
-import { DOOR_PATH, SERVER, VISITOR } from './meeting.ts';
+import { SERVER, SOCKET_PATH, VISITOR } from './endpoints.ts';
 
 export interface NotesOptions {
   /** Where the notes are kept. */
   readonly directory: string;
   /** The built page. */
   readonly webDirectory: string;
-  /** Of everything; 0 for a free one. @default 0 */
+  /** The port for HTTP and WebSockets; 0 picks a free one. @default 0 */
   readonly port?: number;
-  /** How long a deleted note can be had back. @default 30 days */
+  /** How long a deleted note can be restored. @default 30 days */
   readonly keepDeletedMs?: number;
-  /** A note can be kept no more, or is damaged. */
+  /** Called when a note cannot be stored, or is corrupt. */
   readonly onFailure: (error: unknown) => void;
 }
 
@@ -32,7 +34,7 @@ export interface Notes {
 const MONTH_MS = 30 * 86_400_000;
 const SWEEP_MS = 600_000;
 
-/** Does something now, and again and again; closing waits for it to end. */
+/** Runs `act` now and then periodically. Closing waits for a run in progress. */
 function every(ms: number, act: () => Promise<unknown>): { close(): Promise<void> } {
   let last = act();
   const timer = setInterval(() => {
@@ -57,10 +59,10 @@ function rejectOldNote(store: KeyValueStore, directory: string): void {
 }
 
 /**
- * Resolves when pages can be loaded.
+ * Resolves when the server is listening.
  *
- * Security: whoever can load the page may write. It is served on 127.0.0.1 alone, and the door
- * lets in those who show the cookie that the page has made: a page of another site has none.
+ * Security: any client that can load the page may write. It is served only on 127.0.0.1, and the
+ * listener requires the cookie that the page sets, which a page of another origin does not have.
  */
 export async function openNotes(options: NotesOptions): Promise<Notes> {
   const { directory, webDirectory, port = 0, onFailure, keepDeletedMs = MONTH_MS } = options;
@@ -80,10 +82,10 @@ export async function openNotes(options: NotesOptions): Promise<Notes> {
     const page = opens(
       await PageServer.listen({ directory: webDirectory, port, obey: () => undefined }),
     );
-    const door = opens(
-      await openClientDoor({
+    const listener = opens(
+      await openClientListener({
         self: SERVER,
-        listen: { server: page.server, path: DOOR_PATH },
+        listen: { server: page.server, path: SOCKET_PATH },
         authenticate: (_token, { cookies }) => {
           const id = cookies[VISITOR];
           return id === undefined ? undefined : { id };

@@ -1,9 +1,8 @@
 #!/usr/bin/env node
 /**
- * `npm run demo -- notes`: the program. Puts the parts together, and takes them apart again
- * whatever happens.
+ * The entry point of `npm run demo -- notes`. Starts the app and always cleans up.
  *
- * Exit codes: 0 shown; 1 the pages did not agree; for the others see `play`.
+ * Exit codes: 0 on success, 1 if the clients diverged. The demo runner defines the others.
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,7 +12,7 @@ import { play, type Terminal } from '@ds/demo';
 import colors from 'picocolors';
 import { type Notes, openNotes } from '../open-notes.ts';
 import { HELP, OPTIONS, type Options } from './options.ts';
-import { rehearse } from './rehearsal.ts';
+import { runScenario } from './scenario.ts';
 
 const webDirectory = fileURLToPath(new URL('./web', import.meta.url));
 
@@ -31,14 +30,14 @@ async function stay({ port }: Options, path: string, terminal: Terminal): Promis
   const broken = new Promise<never>((_, reject) => {
     fail = reject;
   });
-  // It may fail before anybody waits for that.
+  // It may reject before it is awaited.
   broken.catch(() => {});
   const notes = await open(path, port, fail);
   try {
     const { say } = terminal;
-    say(`Notes for everybody: ${colors.bold(colors.cyan(notes.url))}`);
+    say(`Notes app: ${colors.bold(colors.cyan(notes.url))}`);
     say('Open it in two windows, and write in both.');
-    say(colors.dim('Ctrl-C ends it.'));
+    say(colors.dim('Press Ctrl-C to stop.'));
     await Promise.race([terminal.interrupted, broken]);
     return 0;
   } finally {
@@ -51,7 +50,7 @@ async function headless(options: Options, path: string, terminal: Terminal): Pro
   const pictures = options.screenshot === undefined ? undefined : resolve(options.screenshot);
   if (pictures !== undefined) mkdirSync(pictures, { recursive: true });
   const failures: string[] = [];
-  const result = await rehearse({
+  const result = await runScenario({
     open: () => open(path, options.port, (error) => failures.push(String(error))),
     tell: (step) => say(`${colors.green('*')} ${step}`),
     pictures,
@@ -60,7 +59,7 @@ async function headless(options: Options, path: string, terminal: Terminal): Pro
   const complaints = [...result.complaints, ...failures];
   for (const complaint of complaints) say(`${colors.red('!')} ${complaint}`);
   const good = result.survivedRestart && complaints.length === 0;
-  say(good ? colors.green('Nothing was lost.') : colors.red('That is not how it should be.'));
+  say(good ? colors.green('Nothing was lost.') : colors.red('The demo failed.'));
   if (options.json) process.stdout.write(`${JSON.stringify({ ...result, complaints, good })}\n`);
   return good ? 0 : 1;
 }

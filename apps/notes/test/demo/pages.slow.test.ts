@@ -1,11 +1,11 @@
-/** The demo as a program, and its pages as two people use them in one Chromium. */
+/** Runs the demo as a process, and drives its pages as two users in Chromium. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type BuiltDemo, requireChromium } from '@ds/demo/built';
 import { type Browser, chromium } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { agreement, Person, until } from '../../src/demo/person.ts';
+import { agreement, BrowserUser, until } from '../../src/demo/browser-user.ts';
 import { type Notes, openNotes } from '../../src/open-notes.ts';
 import { buildDemo } from '../support/built-demo.ts';
 
@@ -47,8 +47,8 @@ describe.skipIf(requireChromium() === undefined)('a page', () => {
   const complain = (complaint: unknown): void => void complaints.push(complaint);
   let browser: Browser;
   let notes: Notes;
-  let ada: Person;
-  let ben: Person;
+  let ada: BrowserUser;
+  let ben: BrowserUser;
 
   const serve = async (port = 0, kept = directory): Promise<void> => {
     const webDirectory = join(built.directory, 'web');
@@ -60,8 +60,8 @@ describe.skipIf(requireChromium() === undefined)('a page', () => {
     const args = ['--no-sandbox', '--disable-background-networking', '--disable-gpu'];
     browser = await chromium.launch({ executablePath: requireChromium()!, args });
     const { url } = notes;
-    ada = await Person.visit(browser, { url, name: 'Ada', complain });
-    ben = await Person.visit(browser, { url, name: 'Ben', complain });
+    ada = await BrowserUser.visit(browser, { url, name: 'Ada', complain });
+    ben = await BrowserUser.visit(browser, { url, name: 'Ben', complain });
   }, 120_000);
 
   afterAll(async () => {
@@ -78,7 +78,7 @@ describe.skipIf(requireChromium() === undefined)('a page', () => {
     return () => expect(complaints).toEqual([]);
   }, 60_000);
 
-  it('takes back what one did oneself, and leaves what others did', async () => {
+  it("undoes the user's own edits and keeps those of others", async () => {
     await ada.page.getByRole('checkbox', { name: 'olives' }).click();
     await agreement([ada, ben], '[x] olives');
     await ben.drag('olives', 'bread');
@@ -89,7 +89,7 @@ describe.skipIf(requireChromium() === undefined)('a page', () => {
     await agreement([ada, ben], 'tomatoes\n[ ] olives');
   }, 60_000);
 
-  it('has a deleted note once when two want it back', async () => {
+  it('restores a deleted note once when two users restore it', async () => {
     const { hash } = new URL(ada.page.url());
     const people = [ada, ben];
     const count = (): Promise<number[]> =>
@@ -124,7 +124,7 @@ describe.skipIf(requireChromium() === undefined)('a page', () => {
     await agreement([ada, ben], 'basil\n[ ] pepper');
   }, 60_000);
 
-  it('says when this device has no room for what was written offline', async () => {
+  it('warns when browser storage is full while offline', async () => {
     const devtools = await ada.page.context().newCDPSession(ada.page);
     const { origin } = new URL(notes.url);
     await devtools.send('Storage.overrideQuotaForOrigin', { origin, quotaSize: 1 });
@@ -140,12 +140,12 @@ describe.skipIf(requireChromium() === undefined)('a page', () => {
     await agreement([ada, ben], 'basil');
   }, 90_000);
 
-  // The last, since the notes of the others are gone then.
+  // Must run last, because it discards the other tests' notes.
   it('says that the server has other notes now, and shows them', async () => {
     const { port } = new URL(notes.url);
     await notes.close();
     await serve(0, join(directory, 'others'));
-    const cleo = await Person.visit(browser, { url: notes.url, name: 'Cleo', complain });
+    const cleo = await BrowserUser.visit(browser, { url: notes.url, name: 'Cleo', complain });
     await cleo.begin('From others');
     await cleo.isSaved();
     await cleo.leave();

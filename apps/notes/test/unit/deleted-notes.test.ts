@@ -1,4 +1,4 @@
-/** Notes that somebody has deleted, on the server and for those who want them back. */
+/** Retention and restoring of deleted notes. */
 import { Document } from '@ds/crdt/document';
 import { Rooms, type RoomTransport } from '@ds/crdt/rooms';
 import { MemoryStore } from '@ds/storage/memory';
@@ -13,7 +13,7 @@ const nobody: RoomTransport = {
   onPeer: () => () => {},
 };
 
-it('stay for a while, and then leave the disk; one that is wanted back before that stays', async () => {
+it('are purged after the retention period, unless they are restored first', async () => {
   const store = new MemoryStore();
   let nowMs = 1_000;
   const deleted = new DeletedNotes({ store, keepMs: 500, nowMs: () => nowMs });
@@ -45,7 +45,7 @@ it('stay for a while, and then leave the disk; one that is wanted back before th
   await rooms.close();
 });
 
-it('are there once when two pages want them back at once', () => {
+it('are not duplicated by concurrent restores', () => {
   const pages = [1, 2].map((replica) => new Document({ replica, schema: NOTEBOOK }));
   const [one, two] = pages as [(typeof pages)[0], (typeof pages)[0]];
   two.apply(one.change(({ notes }) => notes.push({ id: 'a', title: 'Plans' })));

@@ -1,8 +1,8 @@
-/** The page's connection with the server, which comes back by itself. */
+/** The page's connection to the server. It reconnects automatically. */
 import { type BrowserTransport, openBrowserTransport } from '@ds/transport-ws/browser';
-import { DOOR_PATH, SERVER, VISITOR } from '../../src/meeting.ts';
+import { SERVER, SOCKET_PATH, VISITOR } from '../../src/endpoints.ts';
 
-/** Tells this browser from others. */
+/** Identifies this browser. */
 const [, visitor = crypto.randomUUID()] =
   document.cookie.match(new RegExp(`${VISITOR}=([\\w-]+)`)) ?? [];
 
@@ -11,7 +11,7 @@ export function connect(): BrowserTransport {
   document.cookie = `${VISITOR}=${visitor}; SameSite=Strict; Max-Age=31536000; Path=/`;
   return openBrowserTransport({
     self: `${visitor}/${crypto.randomUUID()}`,
-    nodes: { [SERVER]: `ws://${location.host}${DOOR_PATH}` },
+    nodes: { [SERVER]: `ws://${location.host}${SOCKET_PATH}` },
   });
 }
 

@@ -1,4 +1,4 @@
-/** Documents that are kept in this browser and shared with everybody over one connection. */
+/** Documents that are persisted in this browser and synced over one connection. */
 import { type KeptDocument, openDocument } from '@ds/crdt/browser';
 import type { Document, DocumentSchema } from '@ds/crdt/document';
 import { joinRoom, type Presence, type Room } from '@ds/crdt/rooms';

@@ -5,22 +5,22 @@ import { type Entry, NOTEBOOK, NOTEBOOK_ROOM } from '../../src/notebook.ts';
 import { isElsewhere } from './connection.ts';
 import { share } from './documents.ts';
 import { find } from './find.ts';
+import { NoteCache } from './note-cache.ts';
 import { NoteList } from './note-list.ts';
 import { Notice } from './notice.ts';
 import { OpenNote } from './open-note.ts';
-import { Me, VISITOR } from './people.ts';
-import { Shelf } from './shelf.ts';
+import { Me, VISITOR } from './presence.ts';
 import { StatusLine } from './status-line.ts';
 
 const me = new Me();
 const notice = new Notice();
 const status = new StatusLine();
-const shelf = new Shelf(status);
+const shelf = new NoteCache(status);
 const list = new NoteList();
 const all = await share(NOTEBOOK_ROOM, NOTEBOOK, VISITOR);
 const notebook = all.document;
 let open: OpenNote | undefined;
-/** The note that is open, or on its way. */
+/** The note that is open or loading. */
 let openId: string | undefined;
 let shown: readonly Entry[] = [];
 
@@ -30,12 +30,12 @@ function create(): void {
   location.hash = id;
 }
 
-/** Somebody has deleted the open note, at this page or at another one. */
+/** Offers to restore the open note after a local or remote deletion. */
 function offerBack(entry: Entry): void {
   notice.show(`“${entry.title.trim() || 'New note'}” is deleted.`, {
     label: 'Undo',
     run: () => {
-      // Somebody else may have done so by now: it is there once.
+      // Idempotent, so a concurrent restore does not duplicate the note.
       notebook.change(({ notes }) => notes.set(entry, { isDeleted: false }));
       location.hash = entry.id;
       notice.hide();
@@ -68,7 +68,7 @@ function show(): void {
 
 async function openNote(id: string): Promise<void> {
   const note = await shelf.take(id);
-  // Somebody may have gone on to another one meanwhile.
+  // The user may have navigated to another note meanwhile.
   if (openId === id) open = new OpenNote(id, note, notebook, me.person);
 }
 
@@ -105,5 +105,5 @@ find('.delete').addEventListener('click', () => {
 me.onRename(tellName);
 tellName();
 show();
-// So that the page opens without a network. Where that is not allowed, it needs one.
+// Enables offline loading. If service workers are blocked, the page needs the network.
 navigator.serviceWorker?.register('./offline.js').catch(() => {});

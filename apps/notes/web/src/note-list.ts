@@ -1,7 +1,7 @@
-/** The list of notes, with who is at which. */
+/** The list of notes, with the users present in each. */
 import type { Entry } from '../../src/notebook.ts';
 import { find } from './find.ts';
-import { badges, type Visitor } from './people.ts';
+import { badges, type Visitor } from './presence.ts';
 
 export class NoteList {
   readonly #list = find('.notes');
@@ -17,11 +17,11 @@ export class NoteList {
       if (entries[index]?.id === openId) link.setAttribute('aria-current', 'page');
       else link.removeAttribute('aria-current');
     });
-    // An element that is put in again loses it.
+    // Reinserting an element drops its focus.
     if (focused instanceof HTMLElement && this.#list.contains(focused)) focused.focus();
   }
 
-  /** Shows who is at which note. */
+  /** Shows the users present in each note. */
   showPeople(people: readonly Visitor[]): void {
     for (const link of this.#list.querySelectorAll('a')) {
       const here = people.filter(({ note }) => note === link.hash.slice(1));

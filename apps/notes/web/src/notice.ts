@@ -1,4 +1,4 @@
-/** A sentence across the page, for what somebody has to know, and what can be done about it. */
+/** A notification banner with an optional action. */
 import { find } from './find.ts';
 
 export interface NoticeAction {

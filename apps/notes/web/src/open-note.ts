@@ -1,19 +1,19 @@
-/** The note that is open: its editor and buttons, who else is there, and its line in the list. */
+/** The open note: its editor, toolbar, presence, and its entry in the list. */
 import type { SharedContentRoom } from '@ds/crdt/prosemirror';
 import type { Entry, Notebook } from '../../src/notebook.ts';
 import { isElsewhere } from './connection.ts';
 import { NoteEditor } from './editor/note-editor.ts';
 import { titleOf } from './editor/note-nodes.ts';
 import { find } from './find.ts';
-import { badges, type Person } from './people.ts';
-import type { OpenedNote } from './shelf.ts';
+import type { OpenedNote } from './note-cache.ts';
+import { badges, type Person } from './presence.ts';
 import { Toolbar } from './toolbar.ts';
 
-/** After what one writes oneself the list follows soon; what others write they tell themselves. */
+/** The delay before a local title edit is copied to the list. Remote users copy their own. */
 const OWN_TITLE_MS = 400;
 const OTHERS_TITLE_MS = 3_000;
 
-/** The cursors of others in their colours, but for this browser's other tabs. */
+/** Remote cursors in their colours, excluding this browser's other tabs. */
 function cursorsIn(room: OpenedNote['room']): SharedContentRoom {
   return {
     onStatus: room.onStatus,
@@ -83,7 +83,7 @@ export class OpenNote {
     return this.#notebook.value.notes.find(({ id }) => id === this.id);
   }
 
-  /** The note that somebody begins to write in goes to the top of the list. */
+  /** Moves a note to the top of the list on its first edit. */
   #begin(): void {
     const entry = this.#entry;
     if (this.#hasBegun || entry === undefined) return;

@@ -1,4 +1,4 @@
-/** Whether what was written is safe, in plain words. */
+/** Shows whether the user's edits are saved. */
 import type { KeptDocument } from '@ds/crdt/browser';
 import type { Room } from '@ds/crdt/rooms';
 import { find } from './find.ts';

@@ -1,8 +1,8 @@
 /** The buttons above a note. Each shows whether it applies where the cursor is. */
 import type { LineKind, MarkName } from '../../src/notebook.ts';
+import { become, toggle } from './editor/commands.ts';
 import type { NoteEditor } from './editor/note-editor.ts';
 import { MARKS } from './editor/note-nodes.ts';
-import { become, toggle } from './editor/writing.ts';
 import { find } from './find.ts';
 
 export class Toolbar {

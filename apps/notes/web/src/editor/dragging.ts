@@ -1,19 +1,19 @@
 /**
- * Lines are dragged by their grip, with a mouse, a pen or a finger. Others may write, and drag the
- * same line, meanwhile.
+ * Dragging of lines by their handle, with a mouse, pen or finger. Remote users may edit or drag the
+ * same line concurrently.
  */
 import { type EditorState, Plugin, PluginKey, type Transaction } from 'prosemirror-state';
 import { Decoration, DecorationSet, type EditorView } from 'prosemirror-view';
 import { startOf } from './note-nodes.ts';
 
 interface Drag {
-  /** Where the line begins; it goes along with what others write. */
+  /** The line's start position, mapped through remote edits. */
   readonly at: number;
   /** The line is dropped before this child of the document. */
   readonly before: number;
 }
 
-/** So near the edge of what is in view the note begins to scroll. */
+/** The distance from the viewport's edge at which auto-scrolling starts. */
 const EDGE_PX = 48;
 const key = new PluginKey<Drag | null>('dragging');
 
@@ -42,7 +42,7 @@ export const dragging: Plugin = new Plugin<Drag | null>({
   },
 });
 
-/** Puts a line before another one. The same node is the same line, so nobody sees it doubled. */
+/** Moves a line before another. Reusing the node makes it a move, so it is never duplicated. */
 export function moveLine({ doc, tr }: EditorState, from: number, before: number): Transaction {
   const to = Math.min(Math.max(before, 1), doc.childCount);
   if (to === from || to === from + 1) return tr;
@@ -84,7 +84,7 @@ function follow(view: EditorView, start: number): void {
   addEventListener('keydown', giveUp, { signal });
 }
 
-/** The first line whose middle is below; none stands above the title. */
+/** The first line whose middle is below `y`. Lines cannot move above the title. */
 function childBelow(view: EditorView, y: number): number {
   const children = [...view.dom.children];
   const below = children.findIndex((child, index) => {

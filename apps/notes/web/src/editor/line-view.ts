@@ -1,4 +1,4 @@
-/** A line on the page: its words, what it is dragged by, and a box to tick in a checklist. */
+/** The node view of a line: its text, its drag handle, and a checkbox in a checklist. */
 import type { Node } from 'prosemirror-model';
 import type { EditorView, NodeView, ViewMutationRecord } from 'prosemirror-view';
 import type { LineKind } from '../../../src/notebook.ts';
@@ -46,7 +46,7 @@ export class LineView implements NodeView {
     return true;
   }
 
-  /** The box sees to itself. */
+  /** The checkbox handles its own events. */
   stopEvent({ target }: Event): boolean {
     return target === this.#box;
   }

@@ -1,19 +1,19 @@
-/** The editor of one note: the shared note, the keyboard, and what is dragged. */
+/** The editor of one note: binds the shared document, key bindings and dragging. */
 import { redo, type SharedContentRoom, sharedContent, undo } from '@ds/crdt/prosemirror';
 import type { Node } from 'prosemirror-model';
 import { type Command, EditorState, Plugin } from 'prosemirror-state';
 import { EditorView } from 'prosemirror-view';
 import type { MarkName } from '../../../src/notebook.ts';
+import { writing } from './commands.ts';
 import { dragging, moveLine } from './dragging.ts';
 import { LineView } from './line-view.ts';
 import { type Note, nodes } from './note-nodes.ts';
 import { fromPlainText, toPlainText } from './plain-text.ts';
-import { writing } from './writing.ts';
 
 export interface NoteEditorOptions {
   readonly parent: HTMLElement;
   readonly note: Note;
-  /** Who else is there. */
+  /** Provides the remote cursors. */
   readonly room: SharedContentRoom;
   /** The cursor has moved, or the note has changed. */
   readonly changed: () => void;
@@ -63,7 +63,7 @@ export class NoteEditor {
     this.#view.focus();
   }
 
-  /** Does what a button of the toolbar says. */
+  /** Runs a toolbar command. */
   run(command: Command): void {
     command(this.#view.state, this.#view.dispatch, this.#view);
     this.#view.focus();

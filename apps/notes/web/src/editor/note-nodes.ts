@@ -1,4 +1,4 @@
-/** How the editor sees a note: a title, and lines of several kinds. */
+/** The ProseMirror schema of a note: a title, and lines of several kinds. */
 import type { Document } from '@ds/crdt/document';
 import { content } from '@ds/crdt/prosemirror';
 import { type Node, Schema, type TagParseRule } from 'prosemirror-model';
@@ -19,7 +19,7 @@ export const nodes: Schema<'doc' | 'title' | 'line' | 'text', MarkName> = new Sc
       whitespace: 'pre',
       definingForContent: true,
       attrs: { kind: { default: 'text' }, done: { default: false } },
-      // What is copied and pasted; on the page a line is drawn by its view.
+      // Used for the clipboard. In the editor, the node view renders a line.
       toDOM: ({ attrs }) => {
         if (attrs.kind === 'heading') return ['h2', 0];
         if (attrs.kind === 'text') return ['p', 0];
@@ -58,12 +58,12 @@ export const nodes: Schema<'doc' | 'title' | 'line' | 'text', MarkName> = new Sc
 
 export const MARKS: readonly MarkName[] = ['bold', 'italic'];
 
-/** What is shared of a note: each line is an item, so it can be dragged while others write in it. */
+/** The shared form of a note. Each line is a list item, so it can move while others edit it. */
 export const NOTE: { readonly body: ReturnType<typeof content> } = { body: content(nodes) };
 
 export type Note = Document<typeof NOTE>;
 
-/** The title of a note; empty until somebody has written one. */
+/** The title of a note, or an empty string. */
 export function titleOf({ value: { body } }: Note): string {
   const [first] = body;
   return first?.type === 'title' ? first.text.map(({ text }) => text).join('') : '';

@@ -1,12 +1,12 @@
 /**
- * The notes that this page has open: those that were looked at last, so that one can go back and
- * undo, and those with words that the server does not have yet. These are opened again by the next
- * page of this browser, or what was written offline would wait until somebody opens that note.
+ * The cache of open notes: recently viewed ones, which keep their undo history, and those with
+ * unsent edits. The browser's next page reopens the latter, or their offline edits would not be
+ * sent until the user opened them.
  */
 import { roomOf } from '../../src/notebook.ts';
 import { type Shared, share } from './documents.ts';
 import { NOTE } from './editor/note-nodes.ts';
-import { WRITER } from './people.ts';
+import { WRITER } from './presence.ts';
 import type { StatusLine } from './status-line.ts';
 
 export type OpenedNote = Shared<typeof NOTE, typeof WRITER>;
@@ -14,9 +14,9 @@ export type OpenedNote = Shared<typeof NOTE, typeof WRITER>;
 const MAX_OPEN = 20;
 const UNSENT = 'notes.unsent.';
 
-export class Shelf {
+export class NoteCache {
   readonly #status: StatusLine;
-  /** First the one that was not looked at for the longest time. */
+  /** Least recently viewed first. */
   readonly #notes: Map<string, Promise<OpenedNote>> = new Map();
 
   constructor(status: StatusLine) {
@@ -58,7 +58,7 @@ function unsent(): string[] {
     const names = Object.keys(localStorage).filter((name) => name.startsWith(UNSENT));
     return names.map((name) => name.slice(UNSENT.length));
   } catch {
-    // It is forbidden here: then nothing was kept either.
+    // Storage is blocked, so nothing was stored either.
     return [];
   }
 }
@@ -68,6 +68,6 @@ function mark(id: string, isUnsent: boolean): void {
     if (isUnsent) localStorage.setItem(UNSENT + id, '');
     else localStorage.removeItem(UNSENT + id);
   } catch {
-    // There is no room: the page says so, and has to stay open.
+    // Storage is full. The status line warns the user to keep the page open.
   }
 }

@@ -1,4 +1,4 @@
-/** What the keyboard and the buttons do in a note. */
+/** The editing commands behind keys and toolbar buttons. */
 import {
   baseKeymap,
   chainCommands,
@@ -24,7 +24,7 @@ export function become(kind: LineKind): Command {
     const { $from, $to } = state.selection;
     const [first, last] = [Math.max($from.index(0), 1), $to.index(0)];
     const chosen = state.doc.children.slice(first, last + 1);
-    // From the title on, people mean what they write next.
+    // In the title, apply the kind to the line that the user writes next.
     if (chosen.length === 0) return writeBelowTitle(kind)(state, dispatch);
     const next = chosen.every(({ attrs }) => attrs.kind === kind) ? 'text' : kind;
     const change = state.tr;
@@ -55,7 +55,7 @@ export const tickOff: Command = (state, dispatch) => {
   return true;
 };
 
-/** At the start of a line, what stands in it stays in it, and moves down with it. */
+/** Enter at the start of a line inserts an empty line above, so the text keeps its identity. */
 const openLineAbove: Command = ({ selection, tr }, dispatch) => {
   const { $head, empty } = selection;
   const { parent, parentOffset } = $head;
@@ -109,7 +109,7 @@ const breakLine: Command = ({ selection, tr }, dispatch) => {
   return true;
 };
 
-/** What people type at the start of a line to begin a list or a heading. */
+/** Prefixes that turn a line into a list item or heading as they are typed. */
 const STARTS: readonly [RegExp, LineKind][] = [
   [/^\s*#{1,3}\s$/, 'heading'],
   [/^\s*[-*•]\s$/, 'bullet'],

@@ -1,4 +1,4 @@
-/** Who sits at this page, and who else is here. */
+/** The local user's identity, and the presence of other users. */
 import type { Other } from '@ds/crdt/rooms';
 import { browserOf } from './connection.ts';
 import { find } from './find.ts';
@@ -12,9 +12,9 @@ export interface Person {
   readonly colour: number;
 }
 
-/** What is told to all who have the list of notes open. `note` is the one that they have open. */
+/** Presence in the notebook. `note` is the note that the user has open. */
 export const VISITOR = { name: 'Somebody', colour: 0, note: '' };
-/** What is told to those who have the same note open, while one does not look elsewhere. */
+/** Presence within a note, while it is being viewed. */
 export const WRITER = { name: 'Somebody', colour: 0, isHere: false, cursor: '' };
 
 export type Visitor = Other<typeof VISITOR>;
@@ -22,7 +22,7 @@ export type Visitor = Other<typeof VISITOR>;
 const REMEMBERED = 'notes.me';
 const NAMES = ['Otter', 'Heron', 'Badger', 'Wren', 'Lynx', 'Newt', 'Robin', 'Marten'];
 
-/** The person at this page. */
+/** The local user. */
 export class Me {
   readonly #name = find<HTMLInputElement>('.me input');
   #person: Person;
@@ -55,7 +55,7 @@ function remembered(): Person {
       return { name: name.slice(0, MAX_NAME_LENGTH), colour: Math.abs(colour) % COLOURS };
     }
   } catch {
-    // Nothing is kept yet, or not allowed to be, or somebody else has written there.
+    // Storage is empty, blocked or holds foreign data: keep the defaults.
   }
   const draw = Math.floor(Math.random() * NAMES.length * COLOURS);
   const person = { name: NAMES[draw % NAMES.length] as string, colour: draw % COLOURS };
@@ -71,7 +71,7 @@ function remember(person: Person): void {
   }
 }
 
-/** People as small coloured circles with the first letter of their names, each once. */
+/** Renders each user once, as a coloured circle with their initial. */
 export function badges(people: readonly (Person & { readonly id: string })[]): HTMLElement[] {
   const each = new Map(people.map((person) => [browserOf(person.id), person]));
   return [...each.values()].map(({ name, colour }) => {

@@ -1,4 +1,6 @@
-/** Somebody in a browser of their own, who uses the page by keyboard and mouse. */
+/**
+ * A scripted user with a browser context of its own, who operates the page by keyboard and mouse.
+ */
 import { DemoError } from '@ds/demo';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
 
@@ -8,11 +10,11 @@ const POLL_EVERY_MS = 50;
 export interface VisitOptions {
   readonly url: string;
   readonly name: string;
-  /** Told of what goes wrong in the page. */
+  /** Receives the page's errors. */
   readonly complain: (complaint: string) => void;
 }
 
-export class Person {
+export class BrowserUser {
   readonly page: Page;
   readonly #options: VisitOptions;
 
@@ -21,11 +23,11 @@ export class Person {
     this.#options = options;
   }
 
-  /** Opens the page in a browser of their own. */
-  static async visit(browser: Browser, options: VisitOptions): Promise<Person> {
+  /** Opens the page in a new browser context. */
+  static async visit(browser: Browser, options: VisitOptions): Promise<BrowserUser> {
     const viewport = { width: 1_100, height: 720 };
     const context = await browser.newContext({ viewport, colorScheme: 'light' });
-    const person = await Person.#open(context, options);
+    const person = await BrowserUser.#open(context, options);
     await person.page.getByLabel('Your name').fill(options.name);
     return person;
   }
@@ -33,11 +35,11 @@ export class Person {
   static async #open(
     context: BrowserContext,
     { url, name, complain }: VisitOptions,
-  ): Promise<Person> {
+  ): Promise<BrowserUser> {
     const page = await context.newPage();
     page.on('pageerror', (error) => complain(`${name}: ${error.stack ?? error.message}`));
     await page.goto(url);
-    return new Person(page, { url, name, complain });
+    return new BrowserUser(page, { url, name, complain });
   }
 
   get name(): string {
@@ -45,8 +47,8 @@ export class Person {
   }
 
   /** Another tab of the same browser, with the same note. */
-  openTab(): Promise<Person> {
-    return Person.#open(this.page.context(), { ...this.#options, url: this.page.url() });
+  openTab(): Promise<BrowserUser> {
+    return BrowserUser.#open(this.page.context(), { ...this.#options, url: this.page.url() });
   }
 
   /** The open note, a line each: `[x] bread`, `- tea`, `# To do`. The first is the title. */
@@ -67,7 +69,7 @@ export class Person {
     for (const key of keys) await this.page.keyboard.press(key);
   }
 
-  /** Begins a note. */
+  /** Creates a note. */
   async begin(text: string): Promise<void> {
     await this.page
       .getByRole('button', { name: /^New note|^Write the first/ })
@@ -77,8 +79,8 @@ export class Person {
     await this.page.keyboard.type(text);
   }
 
-  /** Opens the note that somebody else has open. */
-  async follow({ page }: Person): Promise<void> {
+  /** Opens the note that another user has open. */
+  async follow({ page }: BrowserUser): Promise<void> {
     const { hash } = new URL(page.url());
     await this.page.locator(`.notes a[href="${hash}"]`).click();
   }
@@ -119,9 +121,9 @@ export class Person {
   }
 }
 
-/** Waits until all see the same note, and it has `parts` in it; returns its lines. */
+/** Waits until all users see the same note and it contains `parts`. Returns its lines. */
 export async function agreement(
-  people: readonly Person[],
+  people: readonly BrowserUser[],
   ...parts: readonly string[]
 ): Promise<string[]> {
   let all: string[][] = [];
@@ -133,7 +135,7 @@ export async function agreement(
   return all[0] ?? [];
 }
 
-/** @throws {DemoError} when it does not come about in time. */
+/** @throws {DemoError} on timeout. */
 export async function until(
   what: string,
   holds: () => Promise<boolean>,
@@ -141,7 +143,7 @@ export async function until(
 ): Promise<void> {
   for (let waitedMs = 0; !(await holds()); waitedMs += POLL_EVERY_MS) {
     signal?.throwIfAborted();
-    if (waitedMs > WITHIN_MS) throw new DemoError(`It did not come about that ${what}.`);
+    if (waitedMs > WITHIN_MS) throw new DemoError(`Timed out waiting until ${what}.`);
     await new Promise((resolve) => setTimeout(resolve, POLL_EVERY_MS));
   }
 }

@@ -1,33 +1,32 @@
 /**
- * Two people at one note, played in two real pages: they write together, lose the network, drag
- * the same item to different places, come back, and find the same note; then the server restarts
- * and still has it.
+ * The headless scenario, in two real pages: two users edit one note, go offline, drag the same item
+ * to different positions, reconnect and converge. The server then restarts and still has the note.
  */
 import { join } from 'node:path';
 import { DemoError, findChromium } from '@ds/demo';
 import { type Browser, chromium } from 'playwright-core';
 import type { Notes } from '../open-notes.ts';
-import { agreement, Person, until } from './person.ts';
+import { agreement, BrowserUser, until } from './browser-user.ts';
 
-export interface RehearsalOptions {
+export interface ScenarioOptions {
   open(): Promise<Notes>;
-  /** Tells what happens, step by step. */
+  /** Reports each step. */
   readonly tell: (step: string) => void;
-  /** Where to keep pictures of the pages. */
+  /** The directory for screenshots. */
   readonly pictures: string | undefined;
   readonly signal: AbortSignal;
 }
 
-export interface RehearsalResult {
-  /** The note on which both agreed in the end, line by line. */
+export interface ScenarioResult {
+  /** The lines of the converged note. */
   readonly lines: readonly string[];
   readonly survivedRestart: boolean;
-  /** What went wrong in the pages. */
+  /** Errors raised in the pages. */
   readonly complaints: readonly string[];
 }
 
-/** @throws {DemoError} where there is no Chromium, or a page does not do what it should in time. */
-export async function rehearse(options: RehearsalOptions): Promise<RehearsalResult> {
+/** @throws {DemoError} if Chromium is missing, or a step times out. */
+export async function runScenario(options: ScenarioOptions): Promise<ScenarioResult> {
   const executablePath = findChromium();
   if (executablePath === undefined) {
     throw new DemoError('--headless needs Chromium: install it, or set CHROMIUM_PATH.');
@@ -52,12 +51,12 @@ export async function rehearse(options: RehearsalOptions): Promise<RehearsalResu
   }
 }
 
-async function play(browser: Browser, options: RehearsalOptions): Promise<RehearsalResult> {
+async function play(browser: Browser, options: ScenarioOptions): Promise<ScenarioResult> {
   const { open, tell, pictures } = options;
   const complaints: string[] = [];
-  const visit = (url: string, name: string): Promise<Person> =>
-    Person.visit(browser, { url, name, complain: (complaint) => complaints.push(complaint) });
-  const picture = async ({ page }: Person, title: string): Promise<void> => {
+  const visit = (url: string, name: string): Promise<BrowserUser> =>
+    BrowserUser.visit(browser, { url, name, complain: (complaint) => complaints.push(complaint) });
+  const picture = async ({ page }: BrowserUser, title: string): Promise<void> => {
     if (pictures !== undefined) await page.screenshot({ path: join(pictures, `${title}.png`) });
   };
   let notes = await open();
@@ -80,13 +79,13 @@ async function play(browser: Browser, options: RehearsalOptions): Promise<Rehear
     await ben.page.getByRole('checkbox', { name: 'bread' }).click();
     await ada.write('\nbasil');
     await picture(ada, 'offline');
-    tell('without a network both drag the bread, to different places, and Ben ticks it off');
+    tell('offline, both drag the bread to different positions, and Ben ticks it off');
     await Promise.all([ada.goOnline(), ben.goOnline()]);
     const lines = await agreement([ada, ben], 'basil', '[x] bread');
     if (lines.filter((line) => line.includes('bread')).length !== 1) {
       throw new DemoError('The bread is there twice.');
     }
-    tell('back on the network they see the same list, with the bread in one place');
+    tell('after reconnecting they see the same list, with the bread in one position');
     await Promise.all([ada.isSaved(), ben.isSaved()]);
     await Promise.all([ada.leave(), ben.leave()]);
     await notes.close();

@@ -1,9 +1,9 @@
-/** What the next page of a browser has to open, so that it is sent. */
+/** Tracks the notes that the browser's next page must open to send their offline edits. */
 import { Document } from '@ds/crdt/document';
 import { joinRoom, type RoomTransport } from '@ds/crdt/rooms';
 import { afterEach, expect, it, vi } from 'vitest';
 import type { NOTE } from '../../web/src/editor/note-nodes.ts';
-import { Shelf } from '../../web/src/shelf.ts';
+import { NoteCache } from '../../web/src/note-cache.ts';
 
 const nobody: RoomTransport = {
   self: 'page',
@@ -12,7 +12,7 @@ const nobody: RoomTransport = {
   onPeer: () => () => {},
 };
 
-vi.mock('../../web/src/people.ts', () => ({ WRITER: {} }));
+vi.mock('../../web/src/presence.ts', () => ({ WRITER: {} }));
 /** Each note was there before, and the server is not. */
 vi.mock('../../web/src/documents.ts', () => ({
   share: async (name: string, schema: typeof NOTE) => {
@@ -32,7 +32,7 @@ it('remembers a note of earlier days that somebody writes in while offline', asy
     removeItem: (name: string) => delete kept[name],
   };
   vi.stubGlobal('localStorage', kept);
-  const shelf = new Shelf({ follow() {}, leave() {} } as never);
+  const shelf = new NoteCache({ follow() {}, leave() {} } as never);
   const { document, room } = await shelf.take('plans');
   document.change(({ body }) => body.at(0).text.set('for today'));
   room.leave();
