@@ -46,7 +46,7 @@ export {
   writeTimestamp,
 } from './hybrid-timestamp.ts';
 export { IntervalTreeClock } from './interval-tree-clock.ts';
-export { decodeIntervalTreeClock, encodeIntervalTreeClock } from './interval-tree-code.ts';
+export { decodeIntervalTreeClock, encodeIntervalTreeClock } from './interval-tree-codec.ts';
 export {
   compareLamport,
   LamportClock,

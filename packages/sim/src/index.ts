@@ -21,6 +21,12 @@ export {
 } from './checkers/convergence.ts';
 export { type Call, History, type Operation } from './checkers/history.ts';
 export {
+  checkStrength,
+  type Floor,
+  type Strength,
+  strengthOf,
+} from './checkers/history-quality.ts';
+export {
   checkLinearizability,
   type LinearizabilityOptions,
   type LinearizabilityResult,
@@ -63,7 +69,6 @@ export {
   type SessionViolation,
 } from './checkers/session-guarantees.ts';
 export type { StateMap } from './checkers/state-map.ts';
-export { checkStrength, type Floor, type Strength, strengthOf } from './checkers/strength.ts';
 export {
   type VersionedEntry,
   type VersionedInput,
@@ -71,9 +76,13 @@ export {
   versionedModel,
 } from './checkers/versioned-model.ts';
 export { coverage } from './coverage.ts';
+export { hunt } from './deprecated.ts';
+export { type DiagramOptions, diagramSvg } from './diagrams/diagram.ts';
+export { type TimelineOptions, timelineSvg, timelineText } from './diagrams/timeline.ts';
+export { traceLines } from './diagrams/trace-lines.ts';
+export type { Loss, Survival } from './disk/crash-model.ts';
 export { type DiskStatus, SimDisk, type SimDiskOptions } from './disk/disk.ts';
 export type { DiskCall, DiskFault, DiskOperation, DiskOptions } from './disk/disk-options.ts';
-export type { Loss, Survival } from './disk/survival.ts';
 export {
   SimulationError,
   type SimulationErrorCode,
@@ -115,9 +124,6 @@ export type {
   NodeState,
   SimNode,
 } from './node.ts';
-export { type DiagramOptions, diagramSvg } from './pictures/diagram.ts';
-export { type TimelineOptions, timelineSvg, timelineText } from './pictures/timeline.ts';
-export { traceLines } from './pictures/trace-lines.ts';
 export {
   collectFailures,
   type ExploreOptions,
@@ -126,7 +132,7 @@ export {
   type Scenario,
 } from './runner/explore.ts';
 export type { ArtifactListener, Exploration, Failure } from './runner/failure.ts';
-export { type Catch, type CaughtBug, hunt } from './runner/hunt.ts';
+export { type Catch, type CaughtBug, findPlantedBug } from './runner/mutation-test.ts';
 export {
   Schedule,
   type ScheduledStep,

@@ -22,12 +22,12 @@ import {
   required,
 } from '@ds/internal';
 import type { KeyValueStore } from '@ds/storage';
-import { stepsIn, Violation } from './engines/judge.ts';
 import { batchOf, checkBatches } from './engines/numbered-batch.ts';
+import { stepsIn, Violation } from './engines/oracle.ts';
 import { SimulationError } from './errors.ts';
 import { drawInteger, type Random, seededRandom } from './kernel/random.ts';
-import { SOAK } from './option-kinds.ts';
 import type { SoakOptions, SoakResult } from './runner/soak.ts';
+import { SOAK } from './validators.ts';
 
 export interface KillLoopOptions<Store extends KeyValueStore = KeyValueStore> {
   /** The path of a JavaScript file, which calls {@link writeUntilKilled} and does nothing else. */
@@ -66,9 +66,9 @@ const KILL_LOOP: Fields<KillLoopOptions> = {
 
 const WRITERS = 8;
 const DURABLE_EVERY = 3;
-const MOST_ACKNOWLEDGED = 150;
+const MAX_ACKNOWLEDGED = 150;
 const LONGEST_OPENING_MS = 12;
-const MOST_KILLS_IN_A_SOAK = 60;
+const MAX_KILLS_PER_SOAK = 60;
 
 /**
  * Kills the program so many times.
@@ -89,10 +89,11 @@ export async function killLoop<Store extends KeyValueStore>(
   for (let kill = 1; kill <= kills; kill += 1) {
     signal?.throwIfAborted();
     try {
-      const hadOpened = await writeAndKill(options, notes, drawMoment(random, kill));
+      const hadOpened = await writeAndKill(options, notes, drawKillPoint(random, kill));
       if (!hadOpened) killsWhileOpening += 1;
       // Now and then two kills in a row, without a successful recovery in between.
-      if (kill % 3 !== 2 || kill === kills) batches = await look(options, noted(notes));
+      if (kill % 3 !== 2 || kill === kills)
+        batches = await verifyStore(options, lastAcknowledged(notes));
     } catch (cause) {
       const reason = cause instanceof Error ? cause.message : String(cause);
       throw new SimulationError('SIM_ENGINE_BROKEN', `kill ${kill}: ${reason}`, { seed, cause });
@@ -116,7 +117,7 @@ export async function soakWithKills<Store extends KeyValueStore>(
   checkOptions<object>('soakWithKills', options, { ...TRIAL, verify: callable });
   if (signal.aborted) return swept;
   try {
-    const kills = Math.min(MOST_KILLS_IN_A_SOAK, seeds);
+    const kills = Math.min(MAX_KILLS_PER_SOAK, seeds);
     const done = await killLoop({ ...options, kills, seed: firstSeed, signal, progress });
     const { killsWhileOpening, batches } = done;
     const coverage = { ...swept.coverage, kills, killsWhileOpening, killedBatches: batches };
@@ -170,19 +171,19 @@ export function memoryInUse(): number {
 }
 
 /** When to kill: so long after opening began, or after so many batches. */
-type Moment = { readonly openingMs: number } | { readonly acknowledged: number };
+type KillPoint = { readonly openingMs: number } | { readonly acknowledged: number };
 
-function drawMoment(random: Random, kill: number): Moment {
+function drawKillPoint(random: Random, kill: number): KillPoint {
   return kill % 3 === 0
     ? { openingMs: drawInteger(random, 0, LONGEST_OPENING_MS) }
-    : { acknowledged: drawInteger(random, 1, MOST_ACKNOWLEDGED) };
+    : { acknowledged: drawInteger(random, 1, MAX_ACKNOWLEDGED) };
 }
 
 /** Runs the program and kills it; says whether it had opened the store. */
 async function writeAndKill<Store extends KeyValueStore>(
   { program, folder }: KillLoopOptions<Store>,
   notes: string,
-  moment: Moment,
+  moment: KillPoint,
 ): Promise<boolean> {
   const child = spawn(process.execPath, [program, storeIn(folder), notes], {
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -205,13 +206,13 @@ async function writeAndKill<Store extends KeyValueStore>(
 }
 
 /** The newest batch that was acknowledged; -1 for none. */
-function noted(notes: string): number {
+function lastAcknowledged(notes: string): number {
   // A kill may cut the last line.
   const lines = readFileSync(notes, 'utf8').split('\n').slice(0, -1);
   return Math.max(-1, ...lines.map(Number));
 }
 
-async function look<Store extends KeyValueStore>(
+async function verifyStore<Store extends KeyValueStore>(
   { folder, open, verify }: KillLoopOptions<Store>,
   acknowledged: number,
 ): Promise<number> {

@@ -6,7 +6,7 @@
  */
 import { checkOptions } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
-import { PROGRESS } from './option-kinds.ts';
+import { PROGRESS } from './validators.ts';
 import type { World } from './world.ts';
 
 export interface LivenessOptions {

@@ -55,7 +55,7 @@ export class SimNode<H = unknown> {
   paused = false;
   eventMs = 0;
   freeAtMs = -1;
-  life: Life | undefined;
+  life: Incarnation | undefined;
   #handle: { value: H } | undefined;
   #down: 'crashed' | 'stopped' = 'stopped';
 
@@ -116,7 +116,7 @@ export class SimNode<H = unknown> {
 }
 
 /** From a start to the next crash or stop. */
-export class Life implements Owner {
+export class Incarnation implements Owner {
   readonly machine: SimNode;
   alive = true;
   transport: SimTransport | undefined;

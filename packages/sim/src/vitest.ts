@@ -9,9 +9,9 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { argument, callable, checkOptions, type Fields, name, positive } from '@ds/internal';
 import { test } from 'vitest';
-import { EXPLORE } from './option-kinds.ts';
 import { collectFailures, type ExploreSettings, type Scenario } from './runner/explore.ts';
 import { throwFailures } from './runner/failure.ts';
+import { EXPLORE } from './validators.ts';
 
 export interface SimulationOptions<Result>
   extends Pick<

@@ -47,7 +47,7 @@ async function run({ seed, shrinkRuns }: Task): Promise<Report> {
 }
 
 /** For results that cannot be sent: the module did not load, or a value cannot be cloned. */
-function unspeakable(seed: number, error: unknown): PlainFailure {
+function unsendableFailure(seed: number, error: unknown): PlainFailure {
   const replay = replayLine(seed, command);
   return { seed, error: plainError(error), replay, traceHash: undefined, shrunk: undefined };
 }
@@ -56,6 +56,6 @@ parentPort?.on('message', async (task: Task) => {
   try {
     report(await run(task));
   } catch (error) {
-    report({ kind: 'failed', failure: unspeakable(task.seed, error) });
+    report({ kind: 'failed', failure: unsendableFailure(task.seed, error) });
   }
 });

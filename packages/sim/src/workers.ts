@@ -13,9 +13,8 @@ import { Worker } from 'node:worker_threads';
 import { systemClock, type Timer } from '@ds/clock';
 import { checkOptions, integer, number, required, validator } from '@ds/internal';
 import { SimulationError } from './errors.ts';
-import { EXPLORE } from './option-kinds.ts';
 import { type ExploreSettings, replayLine } from './runner/explore.ts';
-import { type Exploration, type Failure, giveArtifacts, throwFailures } from './runner/failure.ts';
+import { type Exploration, emitArtifacts, type Failure, throwFailures } from './runner/failure.ts';
 import { type SeedRange, seedRange } from './runner/seeds.ts';
 import {
   failureOf,
@@ -23,6 +22,7 @@ import {
   type Task,
   type ThreadSettings,
 } from './runner/thread-messages.ts';
+import { EXPLORE } from './validators.ts';
 
 export interface WorkerOptions<Result> extends ExploreSettings<Result> {
   /**
@@ -176,7 +176,7 @@ class Pool<Result> {
         this.#failures[0] = again.failure;
       }
     }
-    if (onArtifact !== undefined) giveArtifacts(this.#failures[0] ?? first, onArtifact);
+    if (onArtifact !== undefined) emitArtifacts(this.#failures[0] ?? first, onArtifact);
   }
 
   #thread(): Thread {

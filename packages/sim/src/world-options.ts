@@ -1,4 +1,4 @@
-/** The options of a world, the limits of waiting for it, and its counts. */
+/** Options of a world, options for waiting on it, and its counters. */
 import { got } from '@ds/internal';
 import type { DiskOptions } from './disk/disk-options.ts';
 import type { SimulationError } from './errors.ts';
@@ -7,47 +7,52 @@ import type { NetworkOptions } from './network/network-options.ts';
 import type { Schedule } from './runner/schedule.ts';
 
 export interface WorldOptions {
-  /** A whole number; all chance in the world follows from it. */
+  /** A non-negative integer from which all randomness in the world is derived. */
   readonly seed: number;
-  /** Keeps the list of events, for people. @default false */
+  /** Keeps the list of trace events for inspection. @default false */
   readonly trace?: boolean;
-  /** How long that list gets before its older half is dropped. @default 1,000,000 */
+  /** Length at which the older half of the trace is dropped. @default 1,000,000 */
   readonly maxTraceEvents?: number;
   readonly network?: Partial<NetworkOptions>;
   readonly disk?: Partial<DiskOptions>;
-  /** What wall clocks show when the world begins, in ms since 1970. @default 2024-01-01 */
+  /** Initial wall-clock time, in ms since the Unix epoch. @default 2024-01-01 */
   readonly wallMs?: number;
-  /** Events at one instant before the world is declared stuck. @default 1,000,000 */
+  /** Events at one instant before the run fails with `SIM_STUCK`. @default 1,000,000 */
   readonly maxEventsPerInstant?: number;
-  /** Events before the scenario counts as endless. @default 1,000,000,000 */
+  /** Total events before the run fails with `SIM_ENDLESS`. @default 1,000,000,000 */
   readonly maxEvents?: number;
-  /** Virtual time before the scenario counts as endless. @default a hundred years */
+  /** Virtual time before the run fails with `SIM_ENDLESS`. @default 100 years */
   readonly maxVirtualMs?: number;
   /**
-   * Lets hosted code use the host's time and chance. Then no two runs are the same. @default false
+   * Lets node code use the host's clock, timers and randomness, so runs are no longer reproducible.
+   * @default false
    */
+  readonly allowNondeterminism?: boolean;
+  /** Makes `close` fail if a node leaked a timer or a pending sync. @default false */
+  readonly checkLeaks?: boolean;
+  /** @deprecated Use `allowNondeterminism`. */
   readonly allowRealWorld?: boolean;
-  /** `close` then fails when a node that stopped left a timer or a sync behind. @default false */
+  /** @deprecated Use `checkLeaks`. */
   readonly leavesNothing?: boolean;
   /**
-   * Called with errors that nodes throw; the run then goes on. @default the first such error ends
-   * the run
+   * Receives errors thrown by nodes, after which the run continues.
+   * @default the first such error ends the run
    */
   readonly onNodeError?: (error: SimulationError) => void;
-  /** What `explore` hands to a scenario, so that it can shrink a failing run. @default none */
+  /** The schedule that `explore` passes to the scenario; enables shrinking. @default none */
   readonly schedule?: Schedule | undefined;
 }
 
 export interface WaitOptions {
-  /** Gives up with `SIM_NOT_REACHED` after this much virtual time. */
+  /** Timeout in virtual time. `runUntil` then rejects with `SIM_NOT_REACHED`. */
   readonly withinMs: number;
   readonly signal?: AbortSignal;
 }
 
 export interface WorldCounts extends NetworkCounts {
-  /** Events that have happened. */
+  /** Events executed so far. */
   readonly events: number;
-  /** Messages, timers and syncs that reached a node; not the script, nor connections. */
+  /** Messages, timers and syncs that reached a node. Excludes script and connection events. */
   readonly nodeEvents: number;
   readonly crashes: number;
   readonly restarts: number;
@@ -57,7 +62,7 @@ export interface WorldCounts extends NetworkCounts {
 
 const CENTURY_MS = 100 * 365 * 86_400_000;
 
-/** The options with their defaults; parts that other files check are left as they are. */
+/** Applies the defaults. Network and disk options are validated by their own modules. */
 export function resolveWorldOptions({
   schedule,
   trace = schedule?.trace ?? false,
@@ -66,20 +71,20 @@ export function resolveWorldOptions({
   maxEventsPerInstant = 1_000_000,
   maxEvents = 1_000_000_000,
   maxVirtualMs = CENTURY_MS,
-  allowRealWorld = false,
-  leavesNothing = false,
+  allowNondeterminism = false,
+  checkLeaks = false,
   onNodeError,
   ...given
 }: WorldOptions): ResolvedWorldOptions {
   if (!(maxTraceEvents >= 2 && maxTraceEvents <= 2 ** 27)) {
-    throw new RangeError(`maxTraceEvents lies between 2 and 2^27, got ${maxTraceEvents}`);
+    throw new RangeError(`maxTraceEvents must be between 2 and 2^27, got ${maxTraceEvents}`);
   }
   for (const [name, value] of Object.entries({ maxEventsPerInstant, maxEvents, maxVirtualMs })) {
     if (!(value >= 1 && Number.isFinite(value))) {
-      throw new RangeError(`${name} is finite and at least 1, got ${value}`);
+      throw new RangeError(`${name} must be finite and at least 1, got ${value}`);
     }
   }
-  if (!Number.isFinite(wallMs)) throw new RangeError(`wallMs is finite, got ${wallMs}`);
+  if (!Number.isFinite(wallMs)) throw new RangeError(`wallMs must be finite, got ${wallMs}`);
   const limits = { maxTraceEvents, maxEventsPerInstant, maxEvents, maxVirtualMs };
   return {
     ...given,
@@ -87,13 +92,13 @@ export function resolveWorldOptions({
     schedule,
     trace,
     wallMs,
-    allowRealWorld,
-    leavesNothing,
+    allowNondeterminism,
+    checkLeaks,
     onNodeError,
   };
 }
 
-type Defaulted = 'trace' | 'wallMs' | 'allowRealWorld' | 'leavesNothing' | Limits;
+type Defaulted = 'trace' | 'wallMs' | 'allowNondeterminism' | 'checkLeaks' | Limits;
 type Limits = 'maxTraceEvents' | 'maxEventsPerInstant' | 'maxEvents' | 'maxVirtualMs';
 
 interface ResolvedWorldOptions
@@ -102,10 +107,10 @@ interface ResolvedWorldOptions
   readonly onNodeError: WorldOptions['onNodeError'] | undefined;
 }
 
-/** @throws {RangeError} unless `ms` can be a length of time. */
+/** @throws {RangeError} unless `ms` is a finite, non-negative duration */
 export function checkSpan(ms: number): number {
   if (!(Number.isFinite(ms) && ms >= 0)) {
-    throw new RangeError(`a span of time is finite and not negative, ${got(ms)}`);
+    throw new RangeError(`a duration must be finite and not negative, ${got(ms)}`);
   }
   return ms;
 }

@@ -10,26 +10,26 @@
  */
 
 import type { Timer } from '@ds/clock';
-import { checkOptions } from '@ds/internal';
+import { checkOptions, renameOptions } from '@ds/internal';
 import { checkNodeId, type NodeId } from '@ds/transport';
+import type { Loss } from './disk/crash-model.ts';
 import { SimDisk } from './disk/disk.ts';
 import { type DiskOptions, resolveDiskOptions } from './disk/disk-options.ts';
-import type { Loss } from './disk/survival.ts';
 import { SimulationError } from './errors.ts';
 import { MachineClock, SimClock } from './kernel/clock.ts';
 import { Kernel } from './kernel/kernel.ts';
 import { Forks, type Random } from './kernel/random.ts';
 import type { TraceEvent } from './kernel/trace.ts';
-import { findLeftovers } from './leftovers.ts';
+import { findLeak } from './leak-check.ts';
 import { Link } from './network/link.ts';
 import { Network } from './network/network.ts';
 import { type NetworkOptions, resolveNetworkOptions } from './network/network-options.ts';
-import { type Partition, waysBetween } from './network/partitions.ts';
+import { directionsBetween, type Partition } from './network/partitions.ts';
 import { SimTransport } from './network/transport.ts';
-import { Life, type NodeFactory, type NodeHandle, SimNode } from './node.ts';
-import { WORLD } from './option-kinds.ts';
+import { Incarnation, type NodeFactory, type NodeHandle, SimNode } from './node.ts';
 import type { Schedule } from './runner/schedule.ts';
-import { describeWaiting } from './waiting.ts';
+import { describeWaiting } from './stall-report.ts';
+import { WORLD } from './validators.ts';
 import {
   checkSpan,
   resolveWorldOptions,
@@ -40,6 +40,8 @@ import {
 
 const STOP_WITHIN_MS = 60_000;
 
+const RENAMED_OPTIONS = { allowRealWorld: 'allowNondeterminism', leavesNothing: 'checkLeaks' };
+
 export class World implements AsyncDisposable {
   readonly seed: number;
   readonly #kernel: Kernel;
@@ -47,7 +49,7 @@ export class World implements AsyncDisposable {
   readonly #network: Network;
   readonly #nodes = new Map<NodeId, SimNode>();
   readonly #wallMs: number;
-  readonly #leavesNothing: boolean;
+  readonly #checksLeaks: boolean;
   readonly #schedule: Schedule | undefined;
   #disk: DiskOptions;
   #counts = { crashes: 0, restarts: 0, pauses: 0, partitions: 0 };
@@ -60,13 +62,15 @@ export class World implements AsyncDisposable {
       network = {},
       disk = {},
       wallMs,
-      leavesNothing,
+      checkLeaks,
       ...limits
-    } = resolveWorldOptions(checkOptions('World', options, WORLD));
+    } = resolveWorldOptions(
+      checkOptions('World', renameOptions('World', options, RENAMED_OPTIONS), WORLD),
+    );
     this.seed = seed;
     this.#forks = new Forks(seed);
-    this.#kernel = new Kernel({ ...limits, seed, keepOrigins: leavesNothing });
-    this.#leavesNothing = leavesNothing;
+    this.#kernel = new Kernel({ ...limits, seed, keepOrigins: checkLeaks });
+    this.#checksLeaks = checkLeaks;
     this.#wallMs = wallMs;
     this.#schedule = schedule;
     schedule?.govern(this);
@@ -251,7 +255,7 @@ export class World implements AsyncDisposable {
    * into a shape of partitions.ts. Replaces every earlier partition, block and flapping.
    */
   partition(shape: readonly (readonly NodeId[])[] | Partition): void {
-    const cut = 'cut' in shape ? shape.cut : waysBetween(shape);
+    const cut = 'cut' in shape ? shape.cut : directionsBetween(shape);
     const ways = cut.map(([from, to]) => [this.node(from), this.node(to)] as const);
     if (!this.takes('partition')) return;
     this.#counts.partitions += 1;
@@ -339,7 +343,7 @@ export class World implements AsyncDisposable {
     try {
       if (this.#kernel.failure === undefined && !this.#kernel.running) {
         await this.#stopAll();
-        this.#checkLeftovers();
+        this.#assertNoLeaks();
       }
     } finally {
       this.#closed = true;
@@ -363,9 +367,9 @@ export class World implements AsyncDisposable {
     await this.runUntil(() => stopping.every(({ done }) => done), { withinMs: STOP_WITHIN_MS });
   }
 
-  #checkLeftovers(): void {
-    if (!this.#leavesNothing) return;
-    const left = findLeftovers(this.nodes, this.#kernel.pending(), this.now);
+  #assertNoLeaks(): void {
+    if (!this.#checksLeaks) return;
+    const left = findLeak(this.nodes, this.#kernel.pending(), this.now);
     if (left === undefined) return;
     const { node, text, timer } = left;
     const cause = timer && this.#kernel.originOf(timer);
@@ -377,7 +381,7 @@ export class World implements AsyncDisposable {
     return this.#kernel.error(code, `${what}\n${waiting}\n`);
   }
 
-  #askToStop(node: SimNode, life: Life): { done: boolean } | undefined {
+  #askToStop(node: SimNode, life: Incarnation): { done: boolean } | undefined {
     if (node.state !== 'running') return undefined;
     const handle = node.handle as NodeHandle | null | undefined;
     if (typeof handle?.stop !== 'function') return undefined;
@@ -392,7 +396,7 @@ export class World implements AsyncDisposable {
 
   #start<H>(node: SimNode<H>): void {
     node.boot += 1;
-    const life = new Life(node as SimNode);
+    const life = new Incarnation(node as SimNode);
     node.life = life;
     const transport = new SimTransport(this.#kernel, this.#network, node, life, () => {
       if (life.transport === transport) life.transport = undefined;

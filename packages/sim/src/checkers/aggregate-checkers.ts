@@ -8,9 +8,9 @@
  * after its call, or never. Source: the workloads of the Jepsen tests.
  */
 import { checkOptions, flag, required } from '@ds/internal';
-import { anyNumber, FLOORS } from '../option-kinds.ts';
+import { anyNumber, FLOORS } from '../validators.ts';
 import type { Operation } from './history.ts';
-import { checkStrength, type Floor, type Strength, strengthOf } from './strength.ts';
+import { checkStrength, type Floor, type Strength, strengthOf } from './history-quality.ts';
 
 export interface AggregateOptions {
   /** Refuses to judge a weaker history. @default none */
@@ -55,7 +55,7 @@ export function checkSet(
       returnedAt: Math.min(returnAt, known?.returnedAt ?? returnAt),
     });
   }
-  return judge(history, options, ({ input, output, callAt, returnAt }) => {
+  return checkEach(history, options, ({ input, output, callAt, returnAt }) => {
     if (input.kind !== 'read' || output?.elements === undefined) return [];
     const shown = new Set(output.elements);
     const faults: string[] = [];
@@ -92,7 +92,7 @@ export function checkCounter(
   const adds = history.flatMap(({ input, callAt, returnAt = Number.POSITIVE_INFINITY }) =>
     input.kind === 'add' ? [{ amount: input.amount, callAt, returnAt }] : [],
   );
-  return judge(history, options, ({ input, output, callAt, returnAt }) => {
+  return checkEach(history, options, ({ input, output, callAt, returnAt }) => {
     if (input.kind !== 'read' || output?.value === undefined) return [];
     let [least, most] = [initial, initial];
     for (const add of adds) {
@@ -132,7 +132,7 @@ export function checkBank(
 ): AggregateResult {
   const fields = { floor: FLOORS, total: required(anyNumber), allowNegative: flag };
   const { total, allowNegative = false, ...options } = checkOptions('checkBank', given, fields);
-  return judge(history, options, ({ output }) => {
+  return checkEach(history, options, ({ output }) => {
     if (output?.balances === undefined) return [];
     const entries = Object.entries(output.balances);
     const sum = entries.reduce((all, [, balance]) => all + balance, 0);
@@ -149,7 +149,7 @@ export function checkUniqueIds(
   options: AggregateOptions = {},
 ): AggregateResult {
   const firstOf = new Map<string | number | bigint, number>();
-  return judge(history, options, ({ output }, index) => {
+  return checkEach(history, options, ({ output }, index) => {
     if (output === undefined) return [];
     const first = firstOf.get(output.id);
     if (first !== undefined) return [`id ${output.id} was given to operation ${first} already`];
@@ -158,7 +158,7 @@ export function checkUniqueIds(
   });
 }
 
-function judge<Input, Output>(
+function checkEach<Input, Output>(
   history: readonly Operation<Input, Output>[],
   options: AggregateOptions,
   faultsOf: (operation: Operation<Input, Output>, index: number) => readonly string[],

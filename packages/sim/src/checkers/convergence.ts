@@ -8,7 +8,7 @@
  */
 import { arrayOf, checkOptions, type Fields, name, required } from '@ds/internal';
 import { SimulationError } from '../errors.ts';
-import { anyNumber } from '../option-kinds.ts';
+import { anyNumber } from '../validators.ts';
 
 export interface Observation {
   readonly atMs: number;

@@ -15,15 +15,15 @@
  * verifying concurrent objects", 1993; Lowe, "Testing for linearizability", 2017.
  */
 import { checkOptions } from '@ds/internal';
-import { SEARCH } from '../option-kinds.ts';
+import { SEARCH } from '../validators.ts';
 import { ConfigurationSet } from './configuration-set.ts';
+import { type EntryLists, type ListEntry, lift, linkEntries, unlift } from './entry-list.ts';
 import type { Operation } from './history.ts';
+import { checkStrength, type Floor, type Strength, strengthOf } from './history-quality.ts';
 import { type Model, text } from './models.ts';
-import { lift, linkMoments, type Moment, type Moments, unlift } from './moments.ts';
 import { ProductStates } from './product-states.ts';
 import { checkSearchLimits } from './search-limits.ts';
 import { StateTable } from './state-table.ts';
-import { checkStrength, type Floor, type Strength, strengthOf } from './strength.ts';
 
 export interface LinearizabilityOptions {
   /** Judges the parts the model names one by one. @default true */
@@ -105,14 +105,14 @@ function partitionHistory<Input, Output>(
 }
 
 /** A way on: an operation that may take effect next, and the state it leads to. */
-interface Way {
-  readonly call: Moment;
+interface Transition {
+  readonly call: ListEntry;
   readonly to: number;
 }
 
 /** A step that may be taken back: the ways that were open, and the one of them that was taken. */
 interface Taken {
-  readonly ways: readonly Way[];
+  readonly ways: readonly Transition[];
   readonly index: number;
   /** The state before. */
   readonly from: number;
@@ -121,7 +121,7 @@ interface Taken {
 /** The states that the search meets, by number. */
 type States = Pick<StateTable<unknown, unknown, unknown>, 'initial' | 'full' | 'next'>;
 
-const NO_WAYS: readonly Way[] = [];
+const NO_TRANSITIONS: readonly Transition[] = [];
 
 class Search<State, Input, Output> {
   readonly #model: Model<State, Input, Output>;
@@ -130,7 +130,7 @@ class Search<State, Input, Output> {
   readonly #indices: readonly number[];
   readonly #count: number;
   readonly #budget: { steps: number };
-  readonly #moments: Moments;
+  readonly #entries: EntryLists;
   readonly #bits: Int32Array;
   /** Where an operation's bit stands; the optional ones begin with a word of their own. */
   readonly #bitOf: readonly number[];
@@ -163,7 +163,7 @@ class Search<State, Input, Output> {
     this.#indices = [...returned, ...open];
     const operations = this.#indices.map((index) => history[index]!);
     this.#readsOnly = this.#indices.map(readsOnly);
-    this.#moments = linkMoments(operations);
+    this.#entries = linkEntries(operations);
     const [requiredWords, optionalWords] = [wordsFor(returned.length), wordsFor(open.length)];
     this.#bits = new Int32Array(requiredWords + optionalWords);
     this.#bitOf = operations.map((_, operation) =>
@@ -185,15 +185,15 @@ class Search<State, Input, Output> {
   run(): LinearizabilityResult['verdict'] {
     // When all operations that returned are explained, the others may be left out.
     if (this.#returnsLeft === 0) return 'linearizable';
-    let at = this.#moments.returned.after;
+    let at = this.#entries.returned.after;
     while (at !== undefined) {
       this.#budget.steps -= 1;
       if (this.#budget.steps < 0 || this.#visited.full || this.#states.full) return 'undecided';
       if (!at.isCall) this.#noteStuck(at);
-      if (this.#take(at.isCall ? this.#waysBy(at) : this.#openWays(at))) {
+      if (this.#take(at.isCall ? this.#transitionsBy(at) : this.#indeterminateTransitions(at))) {
         if (this.#returnsLeft === 0) return 'linearizable';
-        at = this.#moments.returned.after;
-      } else at = at.isCall && !this.#isReadThatFits(at) ? at.after : this.#back();
+        at = this.#entries.returned.after;
+      } else at = at.isCall && !this.#isReadThatFits(at) ? at.after : this.#backtrack();
     }
     return 'violated';
   }
@@ -219,16 +219,16 @@ class Search<State, Input, Output> {
    * Whether this operation fits here and changes nothing, so that everything that could follow
    * before can follow after it.
    */
-  #isReadThatFits({ operation }: Moment): boolean {
+  #isReadThatFits({ operation }: ListEntry): boolean {
     return this.#readsOnly[operation]! && this.#states.next(this.#state, operation).length > 0;
   }
 
   /** The new configurations that an operation leads to, if its answer fits. */
-  #waysBy(call: Moment): readonly Way[] {
+  #transitionsBy(call: ListEntry): readonly Transition[] {
     const { operation, match } = call;
     const states = this.#states.next(this.#state, operation);
-    if (states.length === 0) return NO_WAYS;
-    const ways: Way[] = [];
+    if (states.length === 0) return NO_TRANSITIONS;
+    const ways: Transition[] = [];
     this.#flip(operation);
     for (const to of states) {
       // An operation that changes nothing and has no known answer can be ignored.
@@ -245,17 +245,17 @@ class Search<State, Input, Output> {
    * into the visited ones at once, before any is followed: so what takes two of them where one
    * would do finds that one there.
    */
-  #openWays(due: Moment): readonly Way[] {
-    const ways: Way[] = [];
-    let call = this.#moments.open.after;
+  #indeterminateTransitions(due: ListEntry): readonly Transition[] {
+    const ways: Transition[] = [];
+    let call = this.#entries.open.after;
     for (; call !== undefined && call.rank < due.rank; call = call.after) {
-      ways.push(...this.#waysBy(call));
+      ways.push(...this.#transitionsBy(call));
     }
     return ways;
   }
 
   /** Takes one of several ways, from `index` on; false when there is none. */
-  #take(ways: readonly Way[], index = 0): boolean {
+  #take(ways: readonly Transition[], index = 0): boolean {
     const way = ways[index];
     if (way === undefined) return false;
     this.#taken.push({ ways, index, from: this.#state });
@@ -270,7 +270,7 @@ class Search<State, Input, Output> {
    * Takes steps back to the last one that has another option; returns where to continue, if there
    * is one.
    */
-  #back(): Moment | undefined {
+  #backtrack(): ListEntry | undefined {
     for (;;) {
       const last = this.#taken.pop();
       if (last === undefined) return undefined;
@@ -280,7 +280,7 @@ class Search<State, Input, Output> {
       this.#flip(call.operation);
       unlift(call);
       if (call.match !== undefined) this.#returnsLeft += 1;
-      if (this.#take(ways, index + 1)) return this.#moments.returned.after;
+      if (this.#take(ways, index + 1)) return this.#entries.returned.after;
       // After a read that fits, and after those without an outcome, nothing else is left to try.
       if (call.match !== undefined && !this.#readsOnly[call.operation]) return call.after;
     }
@@ -291,7 +291,7 @@ class Search<State, Input, Output> {
     this.#bits[bit >> 5]! ^= 1 << (bit & 31);
   }
 
-  #noteStuck(due: Moment): void {
+  #noteStuck(due: ListEntry): void {
     if (this.#taken.length <= this.#longest.length && this.#longest.length > 0) return;
     this.#longest = this.#taken.map(({ ways, index }) => ways[index]!.call.operation);
     this.#stuckAt = due.operation;

@@ -3,7 +3,7 @@
  * asks whether a concurrent history could have come from one.
  */
 import { checkOptions } from '@ds/internal';
-import { KEY_VALUE } from '../option-kinds.ts';
+import { KEY_VALUE } from '../validators.ts';
 import { hashText, StateMap, type ValueKind } from './state-map.ts';
 
 /** What {@link Model.step} returns for an answer that the object would not give. */

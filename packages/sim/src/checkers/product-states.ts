@@ -8,18 +8,18 @@
  */
 import type { Operation } from './history.ts';
 import type { Model } from './models.ts';
-import { NOWHERE, StateTable } from './state-table.ts';
+import { NO_STATES, StateTable } from './state-table.ts';
 
 export class ProductStates<State, Input, Output> {
   readonly #tables: StateTable<State, Input, Output>[] = [];
   /** For each operation its part, and its place in that part. */
   readonly #partOf: number[] = [];
-  readonly #placeOf: number[] = [];
+  readonly #indexInPart: number[] = [];
   readonly #width: number;
   readonly #maxBytes: number;
   readonly #row: Int32Array;
   /** For each state the list of it alone, made once. */
-  readonly #alone: (readonly number[])[] = [];
+  readonly #singletons: (readonly number[])[] = [];
   #rows: Int32Array;
   #slots = new Int32Array(1_024);
   #size = 0;
@@ -37,7 +37,7 @@ export class ProductStates<State, Input, Output> {
       parts.set(name, part);
       if (!numbers.has(name)) numbers.set(name, numbers.size);
       this.#partOf.push(numbers.get(name)!);
-      this.#placeOf.push(part.push(operation) - 1);
+      this.#indexInPart.push(part.push(operation) - 1);
     }
     this.#width = parts.size;
     this.#maxBytes = maxBytes / 2;
@@ -64,11 +64,11 @@ export class ProductStates<State, Input, Output> {
     const part = this.#partOf[operation]!;
     const at = state * this.#width;
     const before = this.#rows[at + part]!;
-    const after = this.#tables[part]!.next(before, this.#placeOf[operation]!);
-    if (after.length === 0) return NOWHERE;
+    const after = this.#tables[part]!.next(before, this.#indexInPart[operation]!);
+    if (after.length === 0) return NO_STATES;
     if (after.length === 1) {
       const number = after[0] === before ? state : this.#changed(at, part, after[0]!);
-      return (this.#alone[number] ??= [number]);
+      return (this.#singletons[number] ??= [number]);
     }
     return after.map((each) => this.#changed(at, part, each));
   }

@@ -14,13 +14,13 @@
  * multiprocess programs", 1979.
  */
 import { checkOptions } from '@ds/internal';
-import { SEARCH } from '../option-kinds.ts';
+import { SEARCH } from '../validators.ts';
 import { ConfigurationSet } from './configuration-set.ts';
 import type { Operation } from './history.ts';
+import { checkStrength, type Floor, type Strength, strengthOf } from './history-quality.ts';
 import { type Model, text } from './models.ts';
 import { checkSearchLimits, type SearchLimits } from './search-limits.ts';
 import { StateTable } from './state-table.ts';
-import { checkStrength, type Floor, type Strength, strengthOf } from './strength.ts';
 
 export interface SequentialOptions {
   /** Memory for configurations and states, in bytes. @default 256 MiB */

@@ -12,9 +12,9 @@
  * replicated data", 1994.
  */
 import { arrayOf, checkOptions, oneOf } from '@ds/internal';
-import { FLOORS } from '../option-kinds.ts';
+import { FLOORS } from '../validators.ts';
 import type { Operation } from './history.ts';
-import { checkStrength, type Floor, type Strength, strengthOf } from './strength.ts';
+import { checkStrength, type Floor, type Strength, strengthOf } from './history-quality.ts';
 
 export type SessionInput =
   | { readonly kind: 'read'; readonly key: string }
@@ -58,7 +58,7 @@ class Session {
 }
 
 /** What the writer of a version had written and read before it. */
-interface Past {
+interface Dependencies {
   readonly written: Versions;
   readonly read: Versions;
 }
@@ -84,19 +84,19 @@ export function checkSessionGuarantees(
   const { guarantees = GUARANTEES, floor = {} } = checked;
   const strength = strengthOf(history);
   checkStrength(strength, floor);
-  const judge = new Judge(history, guarantees);
-  judge.run();
-  const { violations, restricted } = judge;
+  const checker = new SessionChecker(history, guarantees);
+  checker.run();
+  const { violations, restricted } = checker;
   const verdict = violations.length === 0 ? 'kept' : 'violated';
   return { verdict, strength, restricted, violations };
 }
 
-class Judge {
+class SessionChecker {
   readonly violations: SessionViolation[] = [];
   restricted = 0;
   readonly #history: readonly Operation<SessionInput, SessionOutput>[];
   readonly #guarantees: readonly SessionGuarantee[];
-  readonly #pasts = new Map<string, Past>();
+  readonly #dependencies = new Map<string, Dependencies>();
 
   constructor(
     history: readonly Operation<SessionInput, SessionOutput>[],
@@ -111,8 +111,8 @@ class Judge {
       (a, b) => this.#history[a]!.callAt - this.#history[b]!.callAt,
     );
     // A read may return what a write that was called later in this list wrote: pasts come first.
-    this.#eachSession(order, (session, index) => this.#notePast(session, index));
-    this.#eachSession(order, (session, index) => this.#judge(session, index));
+    this.#eachSession(order, (session, index) => this.#recordDependencies(session, index));
+    this.#eachSession(order, (session, index) => this.#check(session, index));
     this.violations.sort((a, b) => a.operation - b.operation);
   }
 
@@ -130,18 +130,18 @@ class Judge {
     }
   }
 
-  #notePast(session: Session, index: number): void {
+  #recordDependencies(session: Session, index: number): void {
     const { input, output } = this.#history[index]!;
     const { key, kind } = input;
     const { version } = output!;
     if (kind === 'write') {
       const past = { written: new Map(session.written), read: new Map(session.read) };
-      this.#pasts.set(`${version} ${key}`, past);
+      this.#dependencies.set(`${version} ${key}`, past);
     }
     raise(kind === 'write' ? session.written : session.read, key, version);
   }
 
-  #judge(session: Session, index: number): void {
+  #check(session: Session, index: number): void {
     const { input, output } = this.#history[index]!;
     const { key, kind } = input;
     const { version } = output!;
@@ -160,7 +160,7 @@ class Judge {
     this.#expect('monotonic-writes', index, version, afterTheirWrites.get(key));
     this.#expect('writes-follow-reads', index, version, afterTheirReads.get(key));
     raise(read, key, version);
-    const past = this.#pasts.get(`${version} ${key}`);
+    const past = this.#dependencies.get(`${version} ${key}`);
     for (const [name, least] of past?.written ?? []) raise(afterTheirWrites, name, least);
     for (const [name, least] of past?.read ?? []) raise(afterTheirReads, name, least);
   }

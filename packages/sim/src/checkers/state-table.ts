@@ -17,7 +17,7 @@ const MAX_STATES = 2 ** 24 - 2;
 const MAX_STEP_SLOTS = 2 ** 16;
 const NONE = -1;
 /** Where an operation leads whose answer does not fit. */
-export const NOWHERE: readonly number[] = [];
+export const NO_STATES: readonly number[] = [];
 
 export class StateTable<State, Input, Output> {
   readonly #model: Model<State, Input, Output>;
@@ -27,7 +27,7 @@ export class StateTable<State, Input, Output> {
   readonly #latest = new Map<string | number, number>();
   readonly #sameKey: number[] = [];
   /** For each state the list of it alone, made once. */
-  readonly #alone: (readonly number[])[] = [];
+  readonly #singletons: (readonly number[])[] = [];
   readonly #steps: StepCache;
   readonly #maxBytes: number;
   #bytes = 0;
@@ -55,19 +55,19 @@ export class StateTable<State, Input, Output> {
   next(state: number, operation: number): readonly number[] {
     const known = this.#steps.get(state, operation);
     if (known !== undefined) return known;
-    const next = this.#ask(state, operation);
+    const next = this.#computeNext(state, operation);
     this.#steps.set(state, operation, next);
     return next;
   }
 
-  #ask(state: number, operation: number): readonly number[] {
+  #computeNext(state: number, operation: number): readonly number[] {
     const { input, output } = this.#operations[operation]!;
     const before = this.#states[state]!;
     const next = this.#model.step(before, input, output);
-    if (next === ILLEGAL) return NOWHERE;
+    if (next === ILLEGAL) return NO_STATES;
     if (next instanceof Choice) return next.states.map((each) => this.#numberOf(each));
     const number = next === before ? state : this.#numberOf(next);
-    return (this.#alone[number] ??= [number]);
+    return (this.#singletons[number] ??= [number]);
   }
 
   #numberOf(state: State): number {

@@ -13,8 +13,8 @@
  */
 
 import type { Random } from '../kernel/random.ts';
+import { drawSurvivors, type FreedSpace, type Survival } from './crash-model.ts';
 import type { FileImage } from './file-image.ts';
-import { drawSurvivors, type FreedSpace, type Survival } from './survival.ts';
 
 /**
  * How a crash goes: which changes survive, where the random numbers come from, and what is read

@@ -3,7 +3,7 @@
 import { checkOptions } from '@ds/internal';
 import { checkProbability } from '../kernel/random.ts';
 import { checkLatency, type Latency } from '../network/latency.ts';
-import { DISK } from '../option-kinds.ts';
+import { DISK } from '../validators.ts';
 
 export const DISK_OPERATIONS = [
   'open',

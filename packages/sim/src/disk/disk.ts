@@ -13,6 +13,7 @@ import { checkFunctions } from '@ds/internal';
 import type { FileSystem } from '@ds/storage';
 import { drawChance, drawInteger, drawOne, type Random } from '../kernel/random.ts';
 import { drawLatency } from '../network/latency.ts';
+import { FreedSpace, type Loss, MAX_FREED_BYTES } from './crash-model.ts';
 import { DirectoryImage } from './disk-image.ts';
 import {
   type DiskCall,
@@ -23,7 +24,6 @@ import {
 } from './disk-options.ts';
 import type { FileImage } from './file-image.ts';
 import { type Device, SimFileSystem } from './file-system.ts';
-import { FreedSpace, type Loss, MAX_FREED_BYTES } from './survival.ts';
 
 export interface SimDiskOptions extends Partial<DiskOptions> {
   /** Decides what survives a crash and where writes tear. */

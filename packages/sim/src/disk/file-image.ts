@@ -12,7 +12,7 @@
  * Cost: a write is copied twice; a sync is linear in what was written since the last one.
  */
 import { drawChance, drawInteger, type Random } from '../kernel/random.ts';
-import { drawSurvivors, type FreedSpace, type Survival } from './survival.ts';
+import { drawSurvivors, type FreedSpace, type Survival } from './crash-model.ts';
 
 const SECTOR_BYTES = 512;
 

@@ -2,7 +2,7 @@
 import { argument } from '@ds/internal';
 import type { DiskCall, DiskOperation } from '../disk/disk-options.ts';
 import type { Engine } from './engine.ts';
-import { COVERAGE } from './option-kinds.ts';
+import { COVERAGE } from './validators.ts';
 
 /**
  * How many points there were (`points`), and how many of each kind: `'write log: kill'`,

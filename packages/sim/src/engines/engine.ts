@@ -9,7 +9,7 @@ import type { Random } from '../kernel/random.ts';
 import type { FaultName } from './fault-kinds.ts';
 
 /** Where, and on what, a store is to be opened. */
-export interface Place {
+export interface OpenContext {
   readonly fileSystem: FileSystem;
   readonly directory: string;
   /** Of the workload: draw limits from it that differ from one to the next, all of them small. */
@@ -22,7 +22,7 @@ export interface Place {
  */
 export interface Engine<Store extends KeyValueStore = KeyValueStore> {
   /** Opens the store, or begins one, and recovers what a crash has left. */
-  open(place: Place): Promise<Store>;
+  open(context: OpenContext): Promise<Store>;
   /**
    * What kind of file has this name, for coverage; none for those that do not matter.
    * @default the name, with `N` for each number in it
@@ -78,7 +78,7 @@ export interface CopyAbility<Store extends KeyValueStore = KeyValueStore> {
   /** Resolves when the copy is durable; it holds what the store held meanwhile. */
   make(store: Store, directory: string): Promise<unknown>;
   /** Opens a copy. One that was cut short must not open. */
-  open(place: Place): Promise<StoreCopy>;
+  open(context: OpenContext): Promise<StoreCopy>;
   /** As `Engine.verify`, of a copy. */
   verify?(copy: StoreCopy): unknown;
 }

@@ -6,9 +6,9 @@
 import type { DiskCall } from '../disk/disk-options.ts';
 import type { Engine } from './engine.ts';
 import { type FaultKind, faultKind, keepsCache, NO_FAULT } from './fault-kinds.ts';
-import { expectDamageReport, expectExplained, unexpected, Violation } from './judge.ts';
 import { copyOf, type DiskCopy, type FaultAt, Machine } from './machine.ts';
-import { DIRECTORY, type Promised, Run } from './run.ts';
+import { expectCorruptionReport, expectExplained, unexpected, Violation } from './oracle.ts';
+import { DIRECTORY, Run, type WriteProgress } from './run.ts';
 import { type Workload, workloadOf } from './workload.ts';
 
 /** Where a fault is met: the workload's seed, one of its calls to the disk, and the fault. */
@@ -19,7 +19,7 @@ export interface FaultPoint extends FaultAt {
 }
 
 /** After one recovery in so many, the workload continues and the store is opened once more. */
-const GOES_ON_EVERY = 3;
+const CONTINUE_EVERY = 3;
 
 /** A workload that meets faults, one after another, each from the beginning. */
 export class FaultTrial {
@@ -45,12 +45,12 @@ export class FaultTrial {
   }
 
   /** @throws {Violation} when the store breaks a promise */
-  async meet(point: FaultAt): Promise<void> {
+  async inject(point: FaultAt): Promise<void> {
     const run = this.#begin();
     const kind = faultKind(point.fault);
-    await workThrough(run, point, () => run.work());
-    const goesOn = (point.callIndex + this.#workload.seed) % GOES_ON_EVERY === 0;
-    await recoverAndCheck(run, kind, goesOn || kind.showsLater === true);
+    await runWithFault(run, point, () => run.work());
+    const continues = (point.callIndex + this.#workload.seed) % CONTINUE_EVERY === 0;
+    await recoverAndCheck(run, kind, continues || kind.showsLater === true);
   }
 
   /** The recovery that follows a point whose fate is a power cut. */
@@ -59,9 +59,9 @@ export class FaultTrial {
       throw new RangeError(`after '${point.fault}' a cache is left, no mere disk`);
     }
     const run = this.#begin();
-    await workThrough(run, point, () => run.work());
+    await runWithFault(run, point, () => run.work());
     const copy = copyOf(run.machine.fileSystem, DIRECTORY);
-    return new Recovery(this.#engine, this.#workload, copy, run.promised);
+    return new Recovery(this.#engine, this.#workload, copy, run.progress);
   }
 
   #begin(): Run {
@@ -74,13 +74,13 @@ export class Recovery {
   readonly #engine: Engine;
   readonly #workload: Workload;
   readonly #copy: DiskCopy;
-  readonly #promised: Promised;
+  readonly #progress: WriteProgress;
 
-  constructor(engine: Engine, workload: Workload, copy: DiskCopy, promised: Promised) {
+  constructor(engine: Engine, workload: Workload, copy: DiskCopy, promised: WriteProgress) {
     this.#engine = engine;
     this.#workload = workload;
     this.#copy = copy;
-    this.#promised = promised;
+    this.#progress = promised;
   }
 
   /** Its calls to the disk when nothing goes wrong. */
@@ -92,28 +92,28 @@ export class Recovery {
   }
 
   /** @throws {Violation} when the store breaks a promise */
-  async meet(point: FaultAt): Promise<void> {
+  async inject(point: FaultAt): Promise<void> {
     const run = await this.#begin();
     const kind = faultKind(point.fault);
-    await workThrough(run, point, () => openAndClose(run));
+    await runWithFault(run, point, () => openAndClose(run));
     await recoverAndCheck(run, kind, kind.showsLater === true);
   }
 
   async #begin(): Promise<Run> {
     const machine = await Machine.withCopy(this.#workload.seed, this.#copy);
     // When a recovery begins, the disk has at least the durable steps.
-    const { durable, issued, refused } = this.#promised;
+    const { durable, issued, refused } = this.#progress;
     const promised = { durable, visible: durable, issued, refused: new Set(refused) };
     return new Run(this.#engine, machine, this.#workload, promised);
   }
 }
 
-async function workThrough(run: Run, point: FaultAt, work: () => Promise<void>): Promise<void> {
+async function runWithFault(run: Run, point: FaultAt, work: () => Promise<void>): Promise<void> {
   const { machine } = run;
   const kind = faultKind(point.fault);
   machine.arm(point, run.workload.seed);
   await work().catch((error: unknown) => expectExplained(error, kind));
-  if (!machine.isMet) throw new Violation('the run is over before it has come to this call');
+  if (!machine.wasInjected) throw new Violation('the run is over before it has come to this call');
   if (!machine.isDead) {
     try {
       await run.checkLive();
@@ -140,24 +140,24 @@ async function openWhileFull(run: Run, kind: FaultKind): Promise<void> {
 
 /** What a recovery finds is durable from then on. */
 async function openAndClose(run: Run): Promise<void> {
-  const { promised } = run;
+  const { progress: promised } = run;
   const { durable, issued } = promised;
   const store = await run.open();
-  const count = run.judge.prefix(store, { atLeast: durable, atMost: issued });
+  const count = run.oracle.prefix(store, { atLeast: durable, atMost: issued });
   promised.durable = count;
   promised.visible = count;
   await store.close();
 }
 
-async function recoverAndCheck(run: Run, kind: FaultKind, goesOn: boolean): Promise<void> {
-  const { promised, workload, machine, judge } = run;
+async function recoverAndCheck(run: Run, kind: FaultKind, continues: boolean): Promise<void> {
+  const { progress: promised, workload, machine, oracle: judge } = run;
   const atLeast = keepsCache(kind) ? promised.visible : promised.durable;
   try {
     const store = await run.open();
     const count = judge.prefix(store, { atLeast, atMost: promised.issued });
     await run.verify();
     await run.checkCopy(kind);
-    if (!goesOn) return;
+    if (!continues) return;
     for (const [index, { batch }] of workload.steps.entries()) {
       if (index < count) continue;
       await store.write(batch);
@@ -169,8 +169,8 @@ async function recoverAndCheck(run: Run, kind: FaultKind, goesOn: boolean): Prom
     machine.cutPower();
     judge.exactly(await run.open(), workload.steps.length);
   } catch (error) {
-    if (!kind.damages) throw unexpected(error);
-    expectDamageReport(error);
+    if (!kind.corrupts) throw unexpected(error);
+    expectCorruptionReport(error);
   } finally {
     await run.close();
   }

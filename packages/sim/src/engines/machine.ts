@@ -8,12 +8,12 @@ import { type FileSystem, StorageError } from '@ds/storage';
 import { SimDisk } from '../disk/disk.ts';
 import type { DiskCall } from '../disk/disk-options.ts';
 import { drawInteger, type Random, seededRandom } from '../kernel/random.ts';
-import { type Fate, type FaultKind, type FaultName, faultKind } from './fault-kinds.ts';
+import { type Aftermath, type FaultKind, type FaultName, faultKind } from './fault-kinds.ts';
 
 const CAPACITY_BYTES = 2 ** 30;
-const MOST_SYNC_TURNS = 8;
+const MAX_SYNC_TICKS = 8;
 /** More than the calls of any workload: the seeds of what survives are told apart by it. */
-const MOST_CALLS = 65_536;
+const MAX_CALLS = 65_536;
 
 /** The bytes of every file, by its path. */
 export type DiskCopy = ReadonlyMap<string, Uint8Array>;
@@ -28,7 +28,7 @@ export class Machine {
   readonly disk: SimDisk;
   /** The calls so far, when asked for. */
   readonly calls: DiskCall[] = [];
-  isMet = false;
+  wasInjected = false;
   isDead = false;
   #random: Random;
 
@@ -37,7 +37,7 @@ export class Machine {
     const turns = seededRandom(seed, 'turns');
     this.disk = new SimDisk({
       random: () => this.#random(),
-      defer: (_delayMs, fire) => inTurns(drawInteger(turns, 1, MOST_SYNC_TURNS), fire),
+      defer: (_delayMs, fire) => afterMicrotasks(drawInteger(turns, 1, MAX_SYNC_TICKS), fire),
       capacityBytes: CAPACITY_BYTES,
     });
   }
@@ -68,16 +68,17 @@ export class Machine {
     if (kind.disk !== undefined) this.disk.configure(kind.disk);
     this.disk.onCall(({ index, path }) => {
       if (index !== at) return 'ok';
-      this.isMet = true;
+      this.wasInjected = true;
       // At each point other data survives and other writes are torn.
-      this.#random = seededRandom(seed * MOST_CALLS + callIndex, fault);
+      this.#random = seededRandom(seed * MAX_CALLS + callIndex, fault);
       if (kind.staysFull) {
         this.disk.configure({ capacityBytes: Math.max(1, this.disk.status().bytes) });
         return 'ok';
       }
-      this.isDead = kind.fate !== 'runs on' && (kind.call === undefined || kind.call === 'crash');
+      this.isDead =
+        kind.aftermath !== 'runs on' && (kind.call === undefined || kind.call === 'crash');
       if (kind.call !== undefined) return kind.call;
-      this.#end(kind.fate);
+      this.#end(kind.aftermath);
       throw new StorageError('STORAGE_CLOSED', 'the machine has crashed', { path });
     });
   }
@@ -89,7 +90,7 @@ export class Machine {
   }
 
   /** Crashes the machine as the fault demands, unless it has happened already. */
-  settle({ fate }: FaultKind): void {
+  settle({ aftermath: fate }: FaultKind): void {
     if (!this.isDead) this.#end(fate);
   }
 
@@ -97,7 +98,7 @@ export class Machine {
     this.disk.crash();
   }
 
-  #end(fate: Fate): void {
+  #end(fate: Aftermath): void {
     if (fate === 'power cut') this.disk.crash();
     else if (fate === 'kill') this.disk.crash('process');
     else if (fate === 'power cut, all unsynced lost') this.disk.crash('none');
@@ -145,6 +146,6 @@ function directoryOf(path: string): string {
   return path.slice(0, path.lastIndexOf('/'));
 }
 
-function inTurns(turns: number, fire: () => void): void {
-  void Promise.resolve().then(() => (turns > 1 ? inTurns(turns - 1, fire) : fire()));
+function afterMicrotasks(turns: number, fire: () => void): void {
+  void Promise.resolve().then(() => (turns > 1 ? afterMicrotasks(turns - 1, fire) : fire()));
 }

@@ -1,6 +1,6 @@
 /** The batches that a process writes until it is killed, and what a store holds after the last. */
 import type { Operation, Reader } from '@ds/storage';
-import { stepsIn, Violation } from './judge.ts';
+import { stepsIn, Violation } from './oracle.ts';
 import { COUNTER, text, toText } from './workload.ts';
 
 const KEYS = 100;

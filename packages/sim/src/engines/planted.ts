@@ -15,12 +15,12 @@ import {
 import type { BasicFileSystem, File, FileSystem } from '@ds/storage';
 import { completeFileSystem } from '@ds/storage/engine';
 import { SimulationError } from '../errors.ts';
-import { type CaughtBug, hunt } from '../runner/hunt.ts';
+import { type CaughtBug, findPlantedBug } from '../runner/mutation-test.ts';
 import type { SoakOptions } from '../runner/soak.ts';
 import type { Coverage } from './coverage.ts';
 import type { Engine } from './engine.ts';
-import { checkEngine } from './option-kinds.ts';
-import { SEEDS_PER_WORKLOAD, sweep, sweepBeginning } from './sweep.ts';
+import { SEEDS_PER_WORKLOAD, sweep, sweepPrefix } from './sweep.ts';
+import { checkEngine } from './validators.ts';
 
 const engine = object<Engine>('an engine', 'open');
 const BUG: Fields<PlantedEngine> = { planted: required(engine), sound: required(engine) };
@@ -37,29 +37,29 @@ export interface PlantedEngine {
  * points, and has to pass. Each seed takes other calls of another workload.
  * @throws {SimulationError} `SIM_ENGINE_BROKEN` when the sound engine fails too
  */
-export async function huntEngineBugs(
+export async function findEngineBugs(
   bugs: Readonly<Record<string, PlantedEngine>>,
   options: SoakOptions,
 ): Promise<{ bugs: CaughtBug[] }> {
-  for (const [name, bug] of Object.entries(argument('huntEngineBugs', bugs, BUGS))) {
+  for (const [name, bug] of Object.entries(argument('findEngineBugs', bugs, BUGS))) {
     checkBug(name, bug);
   }
   const caught: CaughtBug[] = [];
   for (const [name, bug] of Object.entries(bugs)) {
-    caught.push(await huntEngineBug(name, bug, options));
+    caught.push(await findEngineBug(name, bug, options));
   }
   return { bugs: caught };
 }
 
-/** {@link huntEngineBugs} for one bug; its events are points. */
-export async function huntEngineBug(
+/** {@link findEngineBugs} for one bug; its events are points. */
+export async function findEngineBug(
   name: string,
   bug: PlantedEngine,
   options: SoakOptions,
 ): Promise<CaughtBug> {
   const { planted, sound } = checkBug(name, bug);
   const coverage: Coverage = {};
-  return hunt(name, options, async (number) => {
+  return findPlantedBug(name, options, async (number) => {
     const seed = number * (SEEDS_PER_WORKLOAD + 1);
     const { points: before = 0 } = coverage;
     try {
@@ -68,7 +68,7 @@ export async function huntEngineBug(
     } catch (error) {
       if (!(error instanceof SimulationError)) throw error;
       const { points = 0 } = coverage;
-      await sweepBeginning(sound, seed, points - before);
+      await sweepPrefix(sound, seed, points - before);
       return { events: points, message: error.message };
     }
   });

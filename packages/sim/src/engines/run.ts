@@ -6,24 +6,24 @@ import { type Batch, isShortage, type KeyValueStore, type Snapshot } from '@ds/s
 import { seededRandom } from '../kernel/random.ts';
 import type { Engine, StoreCopy } from './engine.ts';
 import type { FaultKind } from './fault-kinds.ts';
+import type { Machine } from './machine.ts';
 import {
   type Expected,
-  expectDamageReport,
+  expectCorruptionReport,
   expectStorageError,
-  Judge,
+  Oracle,
   stepsIn,
   unexpected,
   Violation,
-} from './judge.ts';
-import type { Machine } from './machine.ts';
-import { checkedStore } from './option-kinds.ts';
+} from './oracle.ts';
+import { checkedStore } from './validators.ts';
 import type { Step, StepAction, Workload } from './workload.ts';
 
 export const DIRECTORY = 'data/store';
 const COPY_DIRECTORY = 'data/copy';
 
 /** How many steps the store had durable, had done, and was given. */
-export interface Promised {
+export interface WriteProgress {
   durable: number;
   visible: number;
   issued: number;
@@ -36,27 +36,27 @@ export interface Promised {
 export class Run {
   readonly machine: Machine;
   readonly workload: Workload;
-  readonly promised: Promised;
-  readonly judge: Judge;
+  readonly progress: WriteProgress;
+  readonly oracle: Oracle;
   store: KeyValueStore | undefined;
   readonly #engine: Engine;
   #pending: Promise<unknown>[] = [];
   #snapshot: { readonly reader: Snapshot; readonly count: number } | undefined;
   #copy: { readonly expected: Expected; readonly isDone: boolean } | undefined;
 
-  constructor(engine: Engine, machine: Machine, workload: Workload, promised?: Promised) {
+  constructor(engine: Engine, machine: Machine, workload: Workload, progress?: WriteProgress) {
     this.#engine = engine;
     this.machine = machine;
     this.workload = workload;
-    this.promised = promised ?? { durable: 0, visible: 0, issued: 0, refused: new Set() };
-    this.judge = new Judge(engine, workload, this.promised.refused);
+    this.progress = progress ?? { durable: 0, visible: 0, issued: 0, refused: new Set() };
+    this.oracle = new Oracle(engine, workload, this.progress.refused);
   }
 
   async open(): Promise<KeyValueStore> {
     const { fileSystem } = this.machine;
     this.store = undefined;
-    const place = { fileSystem, directory: DIRECTORY, seed: this.workload.seed };
-    this.store = checkedStore(await this.#engine.open(place));
+    const context = { fileSystem, directory: DIRECTORY, seed: this.workload.seed };
+    this.store = checkedStore(await this.#engine.open(context));
     return this.store;
   }
 
@@ -75,7 +75,7 @@ export class Run {
         await this.#finish();
         store = await this.open();
       } else if (action !== undefined) await this.#act(store, action, index);
-      this.promised.issued = index + 1;
+      this.progress.issued = index + 1;
       const written = this.#track(this.#write(store, step, index));
       if (step.waits) await written;
     }
@@ -92,10 +92,10 @@ export class Run {
    * it refuses writes if it has failed.
    */
   async checkLive(): Promise<void> {
-    const { store, promised } = this;
+    const { store, progress: promised } = this;
     if (store === undefined || store.status().state === 'closed') return;
     await this.#settle();
-    this.judge.prefix(store, { atLeast: promised.visible, atMost: promised.issued });
+    this.oracle.prefix(store, { atLeast: promised.visible, atMost: promised.issued });
     this.#checkSnapshot();
     if (store.status().state === 'failed') await this.#checkRefusal(store);
   }
@@ -106,20 +106,20 @@ export class Run {
   }
 
   /** A copy opens with what the store held; one that was cut short does not open. */
-  async checkCopy({ damages }: FaultKind): Promise<void> {
+  async checkCopy({ corrupts: damages }: FaultKind): Promise<void> {
     const { copy: ability } = this.#engine;
     if (this.#copy === undefined || ability === undefined) return;
     const { expected, isDone } = this.#copy;
     const { fileSystem } = this.machine;
     try {
-      const place = { fileSystem, directory: COPY_DIRECTORY, seed: this.workload.seed };
-      const copy: StoreCopy = await ability.open(place);
-      this.judge.prefix(copy, expected);
+      const context = { fileSystem, directory: COPY_DIRECTORY, seed: this.workload.seed };
+      const copy: StoreCopy = await ability.open(context);
+      this.oracle.prefix(copy, expected);
       await ability.verify?.(copy);
       await copy.close();
     } catch (error) {
       if (isDone && !damages) throw unexpected(error);
-      if (isDone) expectDamageReport(error);
+      if (isDone) expectCorruptionReport(error);
       else expectStorageError(error);
     }
   }
@@ -144,13 +144,13 @@ export class Run {
     try {
       await store.write(batch, { durable });
     } catch (error) {
-      if (isShortage(error)) this.promised.refused.add(index);
+      if (isShortage(error)) this.progress.refused.add(index);
       throw error;
     }
   }
 
   #done(count: number, durable: boolean): void {
-    const { promised } = this;
+    const { progress: promised } = this;
     promised.visible = Math.max(promised.visible, count);
     if (durable) promised.durable = Math.max(promised.durable, count);
   }
@@ -168,7 +168,7 @@ export class Run {
   }
 
   async #takeCopy(store: KeyValueStore): Promise<void> {
-    const expected = { atLeast: stepsIn(store), atMost: this.promised.issued };
+    const expected = { atLeast: stepsIn(store), atMost: this.progress.issued };
     this.#copy = { expected, isDone: false };
     await this.#engine.copy?.make(store, COPY_DIRECTORY);
     this.#copy = { expected, isDone: true };
@@ -179,7 +179,7 @@ export class Run {
     await Promise.all(this.#pending.splice(0));
     this.#releaseSnapshot();
     await this.store?.close();
-    this.#done(this.promised.issued, true);
+    this.#done(this.progress.issued, true);
   }
 
   #releaseSnapshot(): void {
@@ -190,7 +190,7 @@ export class Run {
 
   #checkSnapshot(): void {
     if (this.#snapshot === undefined || this.store?.status().state === 'closed') return;
-    this.judge.exactly(this.#snapshot.reader, this.#snapshot.count);
+    this.oracle.exactly(this.#snapshot.reader, this.#snapshot.count);
   }
 
   async #checkRefusal(store: KeyValueStore): Promise<void> {

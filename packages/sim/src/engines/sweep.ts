@@ -9,19 +9,19 @@
 import { checkOptions } from '@ds/internal';
 import type { DiskCall } from '../disk/disk-options.ts';
 import { drawInteger, seededRandom } from '../kernel/random.ts';
+import { StoreFiles } from './corruption.ts';
 import { type Coverage, callKind, cover, fileKind } from './coverage.ts';
-import { FilesLeft } from './damage.ts';
 import type { Engine } from './engine.ts';
-import { canMeet, FAULT_NAMES, type FaultName } from './fault-kinds.ts';
+import { appliesTo, FAULT_NAMES, type FaultName } from './fault-kinds.ts';
 import { type FaultPoint, FaultTrial } from './fault-point.ts';
-import { checkEngine, checkPoint, checkSeed, EVERYWHERE, SWEEP } from './option-kinds.ts';
-import { judged } from './verdict.ts';
+import { checkEngine, checkPoint, checkSeed, EVERYWHERE, SWEEP } from './validators.ts';
+import { checkAtPoint } from './verdict.ts';
 import { workloadOf } from './workload.ts';
 
 /** This many consecutive seeds together take all calls of one workload. */
 export const SEEDS_PER_WORKLOAD = 50;
 
-const ROTTEN_BYTES_PER_SEED = 60;
+const CORRUPTED_BYTES_PER_SEED = 60;
 
 export interface SweepOptions {
   /** Points are added here as they are met, so it is also filled after a sweep that has failed. */
@@ -48,7 +48,7 @@ export async function sweep(
 }
 
 /** As {@link sweep}, but ends after so many points. */
-export async function sweepBeginning(engine: Engine, seed: number, points: number): Promise<void> {
+export async function sweepPrefix(engine: Engine, seed: number, points: number): Promise<void> {
   await new Sweep(engine, seed, {}, undefined, points).run();
 }
 
@@ -56,21 +56,21 @@ export async function sweepBeginning(engine: Engine, seed: number, points: numbe
 export async function callsOf(engine: Engine, seed: number): Promise<readonly DiskCall[]> {
   checkEngine('callsOf', engine);
   checkSeed('callsOf', seed);
-  return judged({ seed }, () => new FaultTrial(engine, seed).calls());
+  return checkAtPoint({ seed }, () => new FaultTrial(engine, seed).calls());
 }
 
 /**
  * Tries a single fault: replays a point that a sweep has named.
  * @throws {SimulationError} `SIM_ENGINE_BROKEN` when the store breaks a promise
  */
-export async function meetFault(engine: Engine, point: FaultPoint): Promise<void> {
-  checkEngine('meetFault', engine);
-  checkPoint('meetFault', point);
+export async function injectFault(engine: Engine, point: FaultPoint): Promise<void> {
+  checkEngine('injectFault', engine);
+  checkPoint('injectFault', point);
   const { seed, again } = point;
   const trial = new FaultTrial(engine, seed);
-  await judged(point, async () => {
-    if (again === undefined) await trial.meet(point);
-    else await (await trial.recoveryAfter(point)).meet(again);
+  await checkAtPoint(point, async () => {
+    if (again === undefined) await trial.inject(point);
+    else await (await trial.recoveryAfter(point)).inject(again);
   });
 }
 
@@ -88,23 +88,23 @@ export interface EverywhereOptions {
  * not leave a call out. Resolves with the number of calls.
  * @throws {SimulationError} `SIM_ENGINE_BROKEN` at the first broken promise
  */
-export async function meetFaultEverywhere(
+export async function injectFaultEverywhere(
   engine: Engine,
   options: EverywhereOptions,
 ): Promise<number> {
-  checkEngine('meetFaultEverywhere', engine);
+  checkEngine('injectFaultEverywhere', engine);
   const {
     seed,
     fault,
     takes = () => true,
     signal,
-  } = checkOptions('meetFaultEverywhere', options, EVERYWHERE);
+  } = checkOptions('injectFaultEverywhere', options, EVERYWHERE);
   const trial = new FaultTrial(engine, seed);
-  const calls = await judged({ seed }, () => trial.calls());
-  const met = calls.filter((call) => canMeet(fault, call.operation) && takes(call));
+  const calls = await checkAtPoint({ seed }, () => trial.calls());
+  const met = calls.filter((call) => appliesTo(fault, call.operation) && takes(call));
   for (const { index } of met) {
     signal?.throwIfAborted();
-    await judged({ seed, callIndex: index, fault }, (point) => trial.meet(point));
+    await checkAtPoint({ seed, callIndex: index, fault }, (point) => trial.inject(point));
   }
   return met.length;
 }
@@ -115,25 +115,25 @@ class Sweep {
   readonly #coverage: Coverage;
   readonly #signal: AbortSignal | undefined;
   /** The seed of the workload. */
-  readonly #shared: number;
+  readonly #workloadSeed: number;
   readonly #trial: FaultTrial;
   readonly #faults: readonly FaultName[];
-  readonly #mostPoints: number;
+  readonly #maxPoints: number;
 
   constructor(
     engine: Engine,
     seed: number,
     coverage: Coverage,
     signal?: AbortSignal,
-    mostPoints: number = Number.POSITIVE_INFINITY,
+    maxPoints: number = Number.POSITIVE_INFINITY,
   ) {
     this.#engine = engine;
-    this.#mostPoints = mostPoints;
+    this.#maxPoints = maxPoints;
     this.#seed = seed;
     this.#coverage = coverage;
     this.#signal = signal;
-    this.#shared = Math.floor(seed / SEEDS_PER_WORKLOAD);
-    this.#trial = new FaultTrial(engine, this.#shared);
+    this.#workloadSeed = Math.floor(seed / SEEDS_PER_WORKLOAD);
+    this.#trial = new FaultTrial(engine, this.#workloadSeed);
     this.#faults = engine.faults ?? FAULT_NAMES;
   }
 
@@ -145,14 +145,14 @@ class Sweep {
 
   /** Resolves with the number of the workload's calls. */
   async workload(): Promise<number> {
-    const seed = this.#shared;
-    const calls = await judged({ seed }, () => this.#trial.calls());
+    const seed = this.#workloadSeed;
+    const calls = await checkAtPoint({ seed }, () => this.#trial.calls());
     for (const [callIndex, call] of calls.entries()) {
       if (callIndex % SEEDS_PER_WORKLOAD !== this.#seed % SEEDS_PER_WORKLOAD) continue;
       for (const fault of this.#faults) {
-        if (!canMeet(fault, call.operation)) continue;
+        if (!appliesTo(fault, call.operation)) continue;
         if (!this.#cover(callKind(this.#engine, call), fault)) return calls.length;
-        await judged({ seed, callIndex, fault }, (point) => this.#trial.meet(point));
+        await checkAtPoint({ seed, callIndex, fault }, (point) => this.#trial.inject(point));
       }
     }
     return calls.length;
@@ -163,34 +163,34 @@ class Sweep {
     if (!this.#faults.includes('power cut')) return;
     const random = seededRandom(this.#seed, 'recovery');
     const callIndex = drawInteger(random, 0, calls - 1);
-    const point: FaultPoint = { seed: this.#shared, callIndex, fault: 'power cut' };
-    const recovery = await judged(point, () => this.#trial.recoveryAfter(point));
-    const recoveryCalls = await judged(point, () => recovery.calls());
+    const point: FaultPoint = { seed: this.#workloadSeed, callIndex, fault: 'power cut' };
+    const recovery = await checkAtPoint(point, () => this.#trial.recoveryAfter(point));
+    const recoveryCalls = await checkAtPoint(point, () => recovery.calls());
     // Damage and a crash at the same time are more than an engine has to survive.
     const others = this.#faults.filter((name) => name !== 'bit rot');
     for (const [at, call] of recoveryCalls.entries()) {
       const other = others[(at + this.#seed) % others.length] ?? 'power cut';
       for (const fault of new Set<FaultName>(['power cut', other])) {
-        if (!canMeet(fault, call.operation)) continue;
+        if (!appliesTo(fault, call.operation)) continue;
         if (!this.#cover(`recovery: ${callKind(this.#engine, call)}`, fault)) return;
         const again = { callIndex: at, fault };
-        await judged({ ...point, again }, () => recovery.meet(again));
+        await checkAtPoint({ ...point, again }, () => recovery.inject(again));
       }
     }
   }
 
   async damage(): Promise<void> {
     if (!this.#faults.includes('bit rot')) return;
-    const seed = this.#shared;
+    const seed = this.#workloadSeed;
     const random = seededRandom(this.#seed, 'damage');
     const workload = workloadOf(this.#engine, seed);
-    const left = await FilesLeft.of(this.#engine, workload, 'closed');
-    for (let i = 0; i < ROTTEN_BYTES_PER_SEED; i += 1) {
+    const left = await StoreFiles.of(this.#engine, workload, 'closed');
+    for (let i = 0; i < CORRUPTED_BYTES_PER_SEED; i += 1) {
       const path = left.paths[i % left.paths.length] ?? '';
       const position = drawInteger(random, 0, left.bytes(path) - 1);
       const bit = drawInteger(random, 0, 7);
       const rot = { path, position, bit };
-      const outcome = await judged({ seed, rot }, () =>
+      const outcome = await checkAtPoint({ seed, rot }, () =>
         left.readWith('flipped bit', path, position, bit),
       );
       const place = `at rest: ${fileKind(this.#engine, path)}`;
@@ -201,7 +201,7 @@ class Sweep {
   /** Notes a point; false when there have been enough. */
   #cover(call: string, fault: string): boolean {
     this.#signal?.throwIfAborted();
-    if ((this.#coverage.points ?? 0) >= this.#mostPoints) return false;
+    if ((this.#coverage.points ?? 0) >= this.#maxPoints) return false;
     cover(this.#coverage, call, fault);
     return true;
   }

@@ -16,8 +16,8 @@ const MIDDLE = STEPS / 2;
 /** After the last action there are still some steps, so that something can go wrong after it. */
 const LAST_ACTION = STEPS - 4;
 /** More would not fit between the other steps. */
-const MOST_ACTIONS = 8;
-const MOST_VALUE_BYTES = 300;
+const MAX_ACTIONS = 8;
+const MAX_VALUE_BYTES = 300;
 const OTHER_WRITERS_SHARE = 0.4;
 
 /** What happens before a step's batch is written, besides writing. */
@@ -70,8 +70,8 @@ export function workloadOf(engine: Engine, seed: number, length: number = STEPS)
 /** Every kind of action once, the snapshot's release after it has been taken. */
 function drawActions(random: Random, { actions = {}, copy }: Engine): Map<number, StepAction> {
   const others = Object.values(actions);
-  if (others.length > MOST_ACTIONS) {
-    throw new RangeError(`an engine has at most ${MOST_ACTIONS} actions, got ${others.length}`);
+  if (others.length > MAX_ACTIONS) {
+    throw new RangeError(`an engine has at most ${MAX_ACTIONS} actions, got ${others.length}`);
   }
   const placed = new Map<number, StepAction>();
   const place = (action: StepAction, from: number, to: number): number => {
@@ -104,7 +104,7 @@ function drawBatch(random: Random, index: number, engine: Engine): Operation[] {
     if (kind < 0.12) operations.push(drawRange(random));
     else if (kind < 0.35) operations.push({ type: 'delete', key: text(drawKey(random)) });
     else {
-      const bytes = engine.valueBytes?.(random) ?? drawInteger(random, 0, MOST_VALUE_BYTES);
+      const bytes = engine.valueBytes?.(random) ?? drawInteger(random, 0, MAX_VALUE_BYTES);
       const value = text(`${index}/${i}/`.padEnd(bytes, 'x'));
       operations.push({ type: 'put', key: text(drawKey(random)), value });
     }

@@ -3,7 +3,7 @@ import { arrayOf, callable, checkOptions, type Fields, name } from '@ds/internal
 import type { NodeId } from '@ds/transport';
 import type { PartitionKind } from '../network/partitions.ts';
 import type { NodeFactory } from '../node.ts';
-import { anyNumber } from '../option-kinds.ts';
+import { anyNumber } from '../validators.ts';
 import type { BudgetOptions } from './fault-budget.ts';
 
 /** The mean time between two faults of a kind, in ms; `Infinity`: none of that kind. */

@@ -13,7 +13,7 @@ import { drawExponential } from '../network/latency.ts';
 import type { World } from '../world.ts';
 import { type ChaosOptions, type ChaosSettings, resolveChaosOptions } from './chaos-options.ts';
 import { type BudgetReport, FaultBudget } from './fault-budget.ts';
-import { STRIKES, type Storm } from './strikes.ts';
+import { INJECTORS, type InjectorContext } from './fault-injectors.ts';
 
 /** Chaos under way. */
 export interface Chaos {
@@ -37,28 +37,28 @@ export interface ChaosReport extends BudgetReport {
 
 /** Starts chaos; it goes on while the world runs. */
 export function chaos(world: World, options: ChaosOptions = {}): Chaos {
-  return new Weather(world, resolveChaosOptions(options), new FaultBudget(world, options));
+  return new ChaosRunner(world, resolveChaosOptions(options), new FaultBudget(world, options));
 }
 
-class Weather implements Chaos, Storm {
+class ChaosRunner implements Chaos, InjectorContext {
   readonly world: World;
   readonly settings: ChaosSettings;
   readonly budget: FaultBudget;
   readonly #timers = new Set<Timer>();
   /** What is under way, by how it ends. */
   readonly #endings = new Set<() => void>();
-  readonly #struck: Record<string, number> = {};
+  readonly #attempts: Record<string, number> = {};
   #active = true;
 
   constructor(world: World, settings: ChaosSettings, budget: FaultBudget) {
     this.world = world;
     this.settings = settings;
     this.budget = budget;
-    for (const [kind, pace, strike] of STRIKES) {
+    for (const [kind, pace, inject] of INJECTORS) {
       const random = world.fork(`chaos ${kind}`);
       this.#repeat(random, settings[pace], () => {
-        this.#struck[kind] = (this.#struck[kind] ?? 0) + 1;
-        strike(this, random);
+        this.#attempts[kind] = (this.#attempts[kind] ?? 0) + 1;
+        inject(this, random);
       });
     }
     this.#after(settings.durationMs, () => this.stop());
@@ -70,7 +70,7 @@ class Weather implements Chaos, Storm {
 
   report(): ChaosReport {
     const account = this.budget.report();
-    const dealt = Object.entries(this.#struck).map(([kind, count]): [string, number] => [
+    const dealt = Object.entries(this.#attempts).map(([kind, count]): [string, number] => [
       kind,
       count - (account.refused[kind] ?? 0),
     ]);
@@ -95,7 +95,7 @@ class Weather implements Chaos, Storm {
   }
 
   // A property, so that strikes can take it out of the storm.
-  readonly lasting = (random: Random, meanMs: number, end: () => void): void => {
+  readonly scheduleEnd = (random: Random, meanMs: number, end: () => void): void => {
     const finish = (): void => {
       this.#endings.delete(finish);
       end();
@@ -112,11 +112,11 @@ class Weather implements Chaos, Storm {
     if (node.state === 'crashed') this.world.restart(id, version);
   }
 
-  #repeat(random: Random, everyMs: number, strike: () => void): void {
+  #repeat(random: Random, everyMs: number, inject: () => void): void {
     if (everyMs === Number.POSITIVE_INFINITY) return;
     this.#after(drawExponential(random, everyMs), () => {
-      strike();
-      this.#repeat(random, everyMs, strike);
+      inject();
+      this.#repeat(random, everyMs, inject);
     });
   }
 

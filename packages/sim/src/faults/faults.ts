@@ -11,7 +11,7 @@ import type { DiskOptions } from '../disk/disk-options.ts';
 import { drawChance, drawOne, type Random } from '../kernel/random.ts';
 import type { Latency } from '../network/latency.ts';
 import type { NetworkOptions } from '../network/network-options.ts';
-import { CLOCKS, TOLERANCE } from '../option-kinds.ts';
+import { CLOCKS, TOLERANCE } from '../validators.ts';
 import type { World } from '../world.ts';
 import type { ChaosPace } from './chaos-options.ts';
 

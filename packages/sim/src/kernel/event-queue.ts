@@ -11,14 +11,14 @@ import type { Timer } from '@ds/clock';
 /** One life of a machine, from a start to the next crash. What it scheduled dies with it. */
 export interface Owner {
   readonly alive: boolean;
-  readonly machine: Holder;
+  readonly machine: EventHost;
 }
 
 /**
  * A machine that can be paused, so that its events are held back until it resumes, or slow, so that
  * each of them waits for its turn.
  */
-export interface Holder {
+export interface EventHost {
   readonly id: string;
   readonly index: number;
   readonly paused: boolean;
@@ -38,7 +38,7 @@ export class SimEvent implements Timer {
   /** Whose event it is; it does not happen when that life is over. */
   readonly owner: Owner | undefined;
   /** The machine it happens on; it waits while that one is paused. */
-  readonly machine: Holder | undefined;
+  readonly machine: EventHost | undefined;
   readonly fire: () => unknown;
   /** It has waited for a slow machine, and its turn has come. */
   waited = false;
@@ -51,7 +51,7 @@ export class SimEvent implements Timer {
     at: number,
     order: number,
     owner: Owner | undefined,
-    machine: Holder | undefined,
+    machine: EventHost | undefined,
     fire: () => unknown,
   ) {
     this.#queue = queue;

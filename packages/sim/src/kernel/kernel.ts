@@ -10,8 +10,8 @@
  * time. The first failure ends the run.
  */
 import { SimulationError } from '../errors.ts';
-import { type EventKind, EventQueue, type Holder, type Owner, SimEvent } from './event-queue.ts';
-import { enter, type Guest, guardRealWorld } from './real-world.ts';
+import { enter, type GuardedHost, guardGlobals } from './determinism-guard.ts';
+import { type EventHost, type EventKind, EventQueue, type Owner, SimEvent } from './event-queue.ts';
 import { everyTurn, interceptRejections, turnsAreAdjacent } from './scheduler.ts';
 import { Trace } from './trace.ts';
 
@@ -33,7 +33,7 @@ export interface KernelOptions {
   readonly maxEvents: number;
   readonly maxVirtualMs: number;
   /** Hosted code may use the host's time, chance and timers. */
-  readonly allowRealWorld: boolean;
+  readonly allowNondeterminism: boolean;
   /** Remembers where each timer was set, for {@link Kernel.originOf}. */
   readonly keepOrigins: boolean;
   readonly onNodeError: ((error: SimulationError) => void) | undefined;
@@ -46,7 +46,7 @@ export interface RunOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-export class Kernel implements Guest {
+export class Kernel implements GuardedHost {
   readonly seed: number;
   readonly trace: Trace;
   readonly #queue = new EventQueue();
@@ -94,7 +94,7 @@ export class Kernel implements Guest {
   }
 
   /** Whether the code that runs now is a node's. */
-  get hosts(): boolean {
+  get isRunningNodeCode(): boolean {
     return this.#current !== undefined;
   }
 
@@ -104,7 +104,7 @@ export class Kernel implements Guest {
     delayMs: number,
     owner: Owner | undefined,
     fire: () => unknown,
-    machine: Holder | undefined = owner?.machine,
+    machine: EventHost | undefined = owner?.machine,
   ): SimEvent {
     return this.scheduleAt(kind, this.#now + ceilToTick(delayMs), owner, fire, machine);
   }
@@ -115,7 +115,7 @@ export class Kernel implements Guest {
     at: number,
     owner: Owner | undefined,
     fire: () => unknown,
-    machine: Holder | undefined = owner?.machine,
+    machine: EventHost | undefined = owner?.machine,
   ): SimEvent {
     const event = new SimEvent(this.#queue, kind, at, this.#order++, owner, machine, fire);
     if (!this.#closed) this.#queue.push(event);
@@ -126,7 +126,7 @@ export class Kernel implements Guest {
   /** Lets events that were held back happen now, in their order. */
   release(held: readonly SimEvent[]): void {
     for (const event of held) {
-      if (event.pending) this.#again(event, this.#now);
+      if (event.pending) this.#reschedule(event, this.#now);
     }
   }
 
@@ -135,7 +135,7 @@ export class Kernel implements Guest {
     const before = this.#current;
     this.#current = owner;
     const endGuard = this.#guard(true);
-    const guest = enter(this.#options.allowRealWorld ? undefined : this);
+    const guest = enter(this.#options.allowNondeterminism ? undefined : this);
     try {
       return code();
     } finally {
@@ -151,7 +151,7 @@ export class Kernel implements Guest {
   }
 
   /** From here on, errors of the present event are attributed to `owner`. */
-  blame(owner: Owner): void {
+  attributeTo(owner: Owner): void {
     this.#current = owner;
   }
 
@@ -179,7 +179,7 @@ export class Kernel implements Guest {
    * Notes that hosted code used the host's own `what`. This ends the run, even if the code catches
    * the error.
    */
-  refuse(what: string): SimulationError {
+  reportNondeterminism(what: string): SimulationError {
     const owner = this.#current;
     const error = this.error('SIM_REAL_WORLD', `node '${owner?.machine.id}' used ${what}`, {
       node: owner?.machine.id,
@@ -251,10 +251,10 @@ export class Kernel implements Guest {
     const endGuard = this.#guard(true);
     try {
       for (;;) {
-        this.#look();
+        this.#throwIfFailed();
         const event = this.#nextBefore(untilMs);
         if (event === undefined) return;
-        this.#happen(event);
+        this.#dispatch(event);
       }
     } finally {
       enter(undefined);
@@ -278,7 +278,7 @@ export class Kernel implements Guest {
   }
 
   #guard(possible: boolean): () => void {
-    return possible && !this.#options.allowRealWorld ? guardRealWorld() : () => {};
+    return possible && !this.#options.allowNondeterminism ? guardGlobals() : () => {};
   }
 
   #takeRejection(reason: unknown): boolean {
@@ -295,17 +295,17 @@ export class Kernel implements Guest {
   ): boolean | undefined {
     this.#current = undefined;
     for (;;) {
-      this.#look();
+      this.#throwIfFailed();
       signal?.throwIfAborted();
       if (done?.()) return true;
       const event = this.#nextBefore(untilMs);
       if (event === undefined) return false;
-      if (this.#happen(event)) return undefined;
+      if (this.#dispatch(event)) return undefined;
     }
   }
 
   /** Throws the first failure, if there was one. */
-  #look(): void {
+  #throwIfFailed(): void {
     for (const check of this.#watchers) this.#failure ??= check();
     if (this.#failure !== undefined) throw this.#failure;
   }
@@ -315,7 +315,7 @@ export class Kernel implements Guest {
     const event = this.#queue.peek();
     const { maxVirtualMs } = this.#options;
     if (Math.min(event?.at ?? untilMs, untilMs) > maxVirtualMs) {
-      throw (this.#failure ??= this.#endless(`${maxVirtualMs} ms of virtual time`));
+      throw (this.#failure ??= this.#budgetExceeded(`${maxVirtualMs} ms of virtual time`));
     }
     if (event !== undefined && event.at <= untilMs) {
       if (event.at > this.#now) {
@@ -329,7 +329,7 @@ export class Kernel implements Guest {
   }
 
   /** Lets the first event happen; false when its time has passed it by. */
-  #happen(event: SimEvent): boolean {
+  #dispatch(event: SimEvent): boolean {
     this.#queue.pop();
     const { owner, machine, kind } = event;
     if (owner !== undefined && !owner.alive) {
@@ -342,20 +342,20 @@ export class Kernel implements Guest {
     }
     if (machine !== undefined && !event.waited && isBusy(machine, this.#now)) {
       machine.freeAtMs = Math.max(machine.freeAtMs, this.#now) + ceilToTick(machine.eventMs);
-      this.#again(event, machine.freeAtMs).waited = true;
+      this.#reschedule(event, machine.freeAtMs).waited = true;
       return false;
     }
     event.settle();
     this.#events += 1;
     this.#eventsNow += 1;
     if (machine !== undefined && kind !== 'peer') this.#nodeEvents += 1;
-    if (this.#eventsNow > this.#options.maxEventsPerInstant) this.#stuck(machine);
+    if (this.#eventsNow > this.#options.maxEventsPerInstant) this.#livelock(machine);
     if (this.#events > this.#options.maxEvents) {
-      this.#failure ??= this.#endless(`${this.#options.maxEvents} events`, machine);
+      this.#failure ??= this.#budgetExceeded(`${this.#options.maxEvents} events`, machine);
     }
     this.trace.add(this.#now, machine === undefined ? -1 : machine.index, kind);
     this.#current = owner;
-    if (!this.#options.allowRealWorld) enter(this);
+    if (!this.#options.allowNondeterminism) enter(this);
     try {
       const result = event.fire();
       if (isThenable(result)) result.then(undefined, (error) => this.fail(error, owner));
@@ -366,7 +366,7 @@ export class Kernel implements Guest {
   }
 
   /** Lets an event that has surfaced happen later. */
-  #again(event: SimEvent, at: number): SimEvent {
+  #reschedule(event: SimEvent, at: number): SimEvent {
     // The owner can cancel only the old event, so the new one checks whether that was cancelled.
     const fire = (): unknown => {
       if (!event.pending) return undefined;
@@ -376,14 +376,14 @@ export class Kernel implements Guest {
     return this.scheduleAt(event.kind, at, event.owner, fire, event.machine);
   }
 
-  #endless(budget: string, machine?: Holder): SimulationError {
+  #budgetExceeded(budget: string, machine?: EventHost): SimulationError {
     const last = machine === undefined ? '' : `; the last event was on node '${machine.id}'`;
     return this.error('SIM_ENDLESS', `the scenario has not ended within ${budget}${last}`, {
       node: machine?.id,
     });
   }
 
-  #stuck(machine: Holder | undefined): void {
+  #livelock(machine: EventHost | undefined): void {
     const who = machine === undefined ? 'the world' : `node '${machine.id}'`;
     const what = `${this.#eventsNow} events at one instant; the last on ${who}: time stands still`;
     this.#failure ??= this.error('SIM_STUCK', what, { node: machine?.id });
@@ -391,7 +391,7 @@ export class Kernel implements Guest {
 }
 
 /** Whether an event has to wait: it is slow, or has not caught up yet with what it got before. */
-function isBusy({ eventMs, freeAtMs }: Holder, now: number): boolean {
+function isBusy({ eventMs, freeAtMs }: EventHost, now: number): boolean {
   return eventMs > 0 || freeAtMs >= now;
 }
 

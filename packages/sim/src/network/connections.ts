@@ -10,16 +10,16 @@ import type { NodeId } from '@ds/transport';
 import type { Owner, SimEvent } from '../kernel/event-queue.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Random } from '../kernel/random.ts';
-import { Direction, type Door, type Station } from './direction.ts';
+import { Direction, type Endpoint, type NetworkNode } from './direction.ts';
 import { drawLatency, type Latency } from './latency.ts';
 
 interface Connection {
   readonly incarnation: number;
-  readonly first: Door;
-  readonly second: Door;
+  readonly first: Endpoint;
+  readonly second: Endpoint;
 }
 
-type Aim = 'connect' | 'silence' | 'goodbye';
+type PendingChange = 'connect' | 'silence' | 'goodbye';
 
 /** Two machines and the connection between them, if there is one. */
 interface Pair {
@@ -27,12 +27,12 @@ interface Pair {
   readonly back: Direction;
   connection: Connection | undefined;
   /** The next change of the connection, and its time. */
-  aim: Aim | undefined;
+  aim: PendingChange | undefined;
   change: SimEvent | undefined;
 }
 
 /** How long it takes to notice that a peer is there, and that it is gone. */
-export interface Noticing {
+export interface DetectionDelays {
   readonly connect: Latency;
   readonly detect: Latency;
 }
@@ -40,18 +40,18 @@ export interface Noticing {
 export class Connections {
   readonly #kernel: Kernel;
   readonly #random: Random;
-  readonly #noticing: () => Noticing;
-  readonly #pairs = new Map<Station, Map<Station, Pair>>();
+  readonly #delays: () => DetectionDelays;
+  readonly #pairs = new Map<NetworkNode, Map<NetworkNode, Pair>>();
   #incarnation = 0;
 
-  constructor(kernel: Kernel, random: Random, noticing: () => Noticing) {
+  constructor(kernel: Kernel, random: Random, noticing: () => DetectionDelays) {
     this.#kernel = kernel;
     this.#random = random;
-    this.#noticing = noticing;
+    this.#delays = noticing;
   }
 
-  add(station: Station): void {
-    const pairs = new Map<Station, Pair>();
+  add(station: NetworkNode): void {
+    const pairs = new Map<NetworkNode, Pair>();
     for (const [other, others] of this.#pairs) {
       const pair: Pair = {
         there: new Direction(station, other),
@@ -67,7 +67,7 @@ export class Connections {
   }
 
   /** The way from one machine to another; none from a machine to itself. */
-  direction(from: Station, to: Station): Direction | undefined {
+  direction(from: NetworkNode, to: NetworkNode): Direction | undefined {
     const pair = this.#pairs.get(from)?.get(to);
     if (pair === undefined) return undefined;
     return pair.there.from === from ? pair.there : pair.back;
@@ -86,7 +86,7 @@ export class Connections {
   }
 
   /** Notes that a machine came, went, paused or resumed. */
-  changed(station: Station): void {
+  changed(station: NetworkNode): void {
     for (const pair of this.#pairs.get(station)?.values() ?? []) this.#update(pair);
   }
 
@@ -101,24 +101,24 @@ export class Connections {
       !(there.blocked || back.blocked);
     const intact = connection?.first === first && connection?.second === second;
     if (connection === undefined) {
-      this.#aim(pair, possible ? 'connect' : undefined);
+      this.#scheduleChange(pair, possible ? 'connect' : undefined);
     } else if (possible && intact) {
-      this.#aim(pair, undefined);
+      this.#scheduleChange(pair, undefined);
     } else {
-      const known = connection.first.saidGoodbye || connection.second.saidGoodbye;
-      this.#aim(pair, known ? 'goodbye' : 'silence');
+      const known = connection.first.isKnownClosed || connection.second.isKnownClosed;
+      this.#scheduleChange(pair, known ? 'goodbye' : 'silence');
     }
   }
 
   /** Lets the change that is due happen after a while; one that is under way already goes on. */
-  #aim(pair: Pair, aim: Aim | undefined): void {
+  #scheduleChange(pair: Pair, aim: PendingChange | undefined): void {
     if (pair.aim === aim) return;
     pair.change?.cancel();
     pair.aim = aim;
     pair.change = undefined;
     if (aim === undefined) return;
     // A machine that said goodbye, or is back already, is noticed sooner than one that is silent.
-    const { detect, connect } = this.#noticing();
+    const { detect, connect } = this.#delays();
     const delayMs = drawLatency(this.#random, aim === 'silence' ? detect : connect);
     pair.change = this.#kernel.schedule('network', delayMs, undefined, () => {
       pair.change = undefined;
@@ -133,20 +133,20 @@ export class Connections {
     this.#incarnation += 1;
     const incarnation = this.#incarnation;
     pair.connection = { incarnation, first, second };
-    this.#tell(first.owner, () => first.connect(pair.there, incarnation));
-    this.#tell(second.owner, () => second.connect(pair.back, incarnation));
+    this.#notify(first.owner, () => first.connect(pair.there, incarnation));
+    this.#notify(second.owner, () => second.connect(pair.back, incarnation));
   }
 
   #disconnect(pair: Pair): void {
     const { first, second, incarnation } = pair.connection!;
     pair.connection = undefined;
     const [one, other]: [NodeId, NodeId] = [pair.there.from.id, pair.there.to.id];
-    this.#tell(first.owner, () => first.disconnect(other, incarnation));
-    this.#tell(second.owner, () => second.disconnect(one, incarnation));
+    this.#notify(first.owner, () => first.disconnect(other, incarnation));
+    this.#notify(second.owner, () => second.disconnect(one, incarnation));
     this.#update(pair);
   }
 
-  #tell(owner: Owner, fire: () => void): void {
+  #notify(owner: Owner, fire: () => void): void {
     this.#kernel.schedule('peer', 0, owner, fire);
   }
 }

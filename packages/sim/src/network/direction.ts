@@ -7,10 +7,10 @@ import type { Owner, SimEvent } from '../kernel/event-queue.ts';
 import type { LinkOptions } from './network-options.ts';
 
 /** One end of a connection: a transport, as the network sees it. */
-export interface Door {
+export interface Endpoint {
   readonly owner: Owner;
   /** Whether the other ends can know at once that this one is gone: it said so, or is back. */
-  readonly saidGoodbye: boolean;
+  readonly isKnownClosed: boolean;
   /** The incarnation of the connection with `peer`, as this end sees it. */
   incarnationOf(peer: NodeId): number | undefined;
   connect(direction: Direction, incarnation: number): void;
@@ -20,7 +20,7 @@ export interface Door {
 }
 
 /** What the network has to know of a machine. */
-export interface Station {
+export interface NetworkNode {
   readonly id: NodeId;
   readonly index: number;
   readonly paused: boolean;
@@ -28,7 +28,7 @@ export interface Station {
   readonly eventMs: number;
   freeAtMs: number;
   /** The door of the machine's present life; none while it is down or has closed it. */
-  readonly transport: Door | undefined;
+  readonly transport: Endpoint | undefined;
 }
 
 /** What carries the messages that a transport accepts. */
@@ -46,8 +46,8 @@ export interface Carrier {
 
 /** Messages on their way from one machine to another. */
 export class Direction {
-  readonly from: Station;
-  readonly to: Station;
+  readonly from: NetworkNode;
+  readonly to: NetworkNode;
   /** Cut by a partition or a block. */
   cut = false;
   /** The link flaps, and is down just now. */
@@ -66,7 +66,7 @@ export class Direction {
   latest = '';
   burst = 0;
 
-  constructor(from: Station, to: Station) {
+  constructor(from: NetworkNode, to: NetworkNode) {
     this.from = from;
     this.to = to;
   }

@@ -67,7 +67,7 @@ export function drawLatency(random: Random, latency: Latency): number {
 }
 
 /** A delay without any hold-up: the smallest, or the median of a log-normal distribution. */
-export function quickLatency(latency: Latency): number {
+export function baseLatency(latency: Latency): number {
   switch (latency.kind) {
     case 'constant':
       return latency.ms;

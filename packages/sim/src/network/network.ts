@@ -16,8 +16,8 @@ import type { SimEvent } from '../kernel/event-queue.ts';
 import { ceilToTick, type Kernel, TICK_MS } from '../kernel/kernel.ts';
 import { drawChance, type Random, seededRandom } from '../kernel/random.ts';
 import { Connections } from './connections.ts';
-import type { Carrier, Direction, Station } from './direction.ts';
-import { drawExponential, drawLatency, quickLatency } from './latency.ts';
+import type { Carrier, Direction, NetworkNode } from './direction.ts';
+import { baseLatency, drawExponential, drawLatency } from './latency.ts';
 import {
   type LinkOptions,
   type NetworkOptions,
@@ -38,7 +38,7 @@ export interface FlapOptions {
 }
 
 /** A message on its way. */
-interface Parcel {
+interface InFlightMessage {
   readonly direction: Direction;
   readonly connection: number;
   readonly channel: string;
@@ -112,7 +112,11 @@ export class Network implements Carrier {
   }
 
   /** Gives a direction settings of its own, beside those it has; `undefined` takes them away. */
-  configureLink(from: Station, to: Station, options: Partial<LinkOptions> | undefined): void {
+  configureLink(
+    from: NetworkNode,
+    to: NetworkNode,
+    options: Partial<LinkOptions> | undefined,
+  ): void {
     const direction = this.#connections.direction(from, to);
     if (direction === undefined) return;
     const overrides = options && { ...direction.overrides, ...options };
@@ -120,17 +124,17 @@ export class Network implements Carrier {
     direction.overrides = overrides;
   }
 
-  add(station: Station): void {
+  add(station: NetworkNode): void {
     this.#connections.add(station);
   }
 
   /** Notes that a machine came, went, paused or resumed. */
-  changed(station: Station): void {
+  changed(station: NetworkNode): void {
     this.#connections.changed(station);
   }
 
   /** Cuts these ways, opens all others, and ends all flapping. */
-  cutOnly(ways: readonly (readonly [Station, Station])[]): void {
+  cutOnly(ways: readonly (readonly [NetworkNode, NetworkNode])[]): void {
     const cut = new Set(ways.map(([from, to]) => this.#connections.direction(from, to)));
     for (const direction of [...this.#connections.directions()]) {
       this.#setCut(direction, cut.has(direction));
@@ -143,13 +147,13 @@ export class Network implements Carrier {
   }
 
   /** Cuts or opens the direction between two machines. */
-  setCut(from: Station, to: Station, cut: boolean): void {
+  setCut(from: NetworkNode, to: NetworkNode, cut: boolean): void {
     const direction = this.#connections.direction(from, to);
     if (direction !== undefined) this.#setCut(direction, cut);
   }
 
   /** Holds up what would arrive in the next `forMs`, and then lets all of it arrive, in order. */
-  clog(from: Station, to: Station, forMs: number): void {
+  clog(from: NetworkNode, to: NetworkNode, forMs: number): void {
     const direction = this.#connections.direction(from, to);
     if (direction === undefined) return;
     const until = this.#kernel.now + ceilToTick(forMs);
@@ -162,7 +166,7 @@ export class Network implements Carrier {
    * Lets the link between two machines come and go, both ways; it goes down at once. Without
    * options it ends, and the link is up.
    */
-  flap(one: Station, other: Station, options: FlapOptions | undefined): void {
+  flap(one: NetworkNode, other: NetworkNode, options: FlapOptions | undefined): void {
     const direction = this.#connections.direction(one, other);
     if (direction === undefined) return;
     const key = this.#flapping.has(this.#back(direction)) ? this.#back(direction) : direction;
@@ -261,7 +265,7 @@ export class Network implements Carrier {
     random: Random,
   ): number {
     const drawnMs = drawLatency(random, delay);
-    const quickMs = quickLatency(delay);
+    const quickMs = baseLatency(delay);
     // A smaller run may do without this message's being late.
     const delayMs = drawnMs > quickMs && !this.#takes('late', direction) ? quickMs : drawnMs;
     if (drawChance(random, reorder)) {
@@ -277,45 +281,45 @@ export class Network implements Carrier {
     return at;
   }
 
-  #arriveAt(at: number, parcel: Parcel): void {
-    const arrive = (): void => this.#arrive(parcel, true);
-    this.#kernel.scheduleAt('message', ceilToTick(at), undefined, arrive, parcel.direction.to);
+  #arriveAt(at: number, packet: InFlightMessage): void {
+    const arrive = (): void => this.#arrive(packet, true);
+    this.#kernel.scheduleAt('message', ceilToTick(at), undefined, arrive, packet.direction.to);
   }
 
   /** Lets a message through, unless its direction is clogged: then it waits for the end of that. */
-  #arrive(parcel: Parcel, first: boolean): void {
-    const { direction } = parcel;
+  #arrive(packet: InFlightMessage, first: boolean): void {
+    const { direction } = packet;
     const waitMs = direction.cloggedUntilMs - this.#kernel.now;
     // At the end of the clog the waiting messages go first, because they came earlier.
     if (waitMs < 0 || (waitMs === 0 && !first)) {
-      this.#release(direction, parcel.bytes);
-      if (parcel.lost || direction.blocked) this.#lose(parcel);
-      else this.#deliver(parcel);
+      this.#release(direction, packet.bytes);
+      if (packet.lost || direction.blocked) this.#lose(packet);
+      else this.#deliver(packet);
       return;
     }
     if (first) this.#counts.clogged += 1;
-    const again = (): void => this.#arrive(parcel, false);
+    const again = (): void => this.#arrive(packet, false);
     this.#kernel.schedule('message', waitMs, undefined, again, direction.to);
   }
 
-  #deliver(parcel: Parcel): void {
-    const { direction, connection, channel, message, id } = parcel;
+  #deliver(packet: InFlightMessage): void {
+    const { direction, connection, channel, message, id } = packet;
     const { transport } = direction.to;
     const { from } = direction;
     const current = from === direction.to || transport?.incarnationOf(from.id) === connection;
     const { reorder } = direction.settings ?? this.#options;
     if (transport === undefined || (!current && reorder === 0)) {
-      this.#lose(parcel);
+      this.#lose(packet);
       return;
     }
     this.#counts.delivered += 1;
     this.#kernel.trace.addValue(from.index);
     if (this.#kernel.trace.keeps) this.#note('deliver', direction, channel, id, message);
-    this.#kernel.blame(transport.owner);
+    this.#kernel.attributeTo(transport.owner);
     transport.deliver(from.id, channel, message);
   }
 
-  #lose({ direction, channel, message, id }: Parcel): void {
+  #lose({ direction, channel, message, id }: InFlightMessage): void {
     this.#counts.lost += 1;
     if (this.#kernel.trace.keeps) this.#note('lose', direction, channel, id, message);
   }

@@ -106,7 +106,7 @@ export function drawPartition(
  * The ways that are cut between groups of nodes that cannot reach one another.
  * A node in no group reaches all.
  */
-export function waysBetween(groups: readonly (readonly NodeId[])[]): [NodeId, NodeId][] {
+export function directionsBetween(groups: readonly (readonly NodeId[])[]): [NodeId, NodeId][] {
   return groups.flatMap((group, i) =>
     groups.slice(i + 1).flatMap((other) => between(group, other)),
   );

@@ -10,18 +10,18 @@ import {
 } from '@ds/transport';
 import type { Owner } from '../kernel/event-queue.ts';
 import type { Kernel } from '../kernel/kernel.ts';
-import { type Carrier, Direction, type Door, type Station } from './direction.ts';
+import { type Carrier, Direction, type Endpoint, type NetworkNode } from './direction.ts';
 
 interface Link {
   readonly direction: Direction;
   readonly incarnation: number;
 }
 
-export class SimTransport implements Transport, Door, AsyncDisposable {
+export class SimTransport implements Transport, Endpoint, AsyncDisposable {
   readonly self: NodeId;
   readonly maxMessageBytes: number;
   readonly owner: Owner;
-  readonly #station: Station;
+  readonly #station: NetworkNode;
   readonly #table: ChannelTable;
   readonly #links = new Map<NodeId, Link>();
   readonly #loopback: Link;
@@ -31,7 +31,7 @@ export class SimTransport implements Transport, Door, AsyncDisposable {
   constructor(
     kernel: Kernel,
     carrier: Carrier,
-    station: Station,
+    station: NetworkNode,
     owner: Owner,
     onClose: () => void,
   ) {
@@ -53,7 +53,7 @@ export class SimTransport implements Transport, Door, AsyncDisposable {
     });
   }
 
-  get saidGoodbye(): boolean {
+  get isKnownClosed(): boolean {
     const { transport } = this.#station;
     return this.#goodbye || (transport !== undefined && transport !== this);
   }

@@ -6,13 +6,13 @@
  */
 
 import { callable, checkOptions, required } from '@ds/internal';
-import { EXPLORE } from '../option-kinds.ts';
+import { EXPLORE } from '../validators.ts';
 import type { World } from '../world.ts';
 import {
   type ArtifactListener,
   type Exploration,
+  emitArtifacts,
   type Failure,
-  giveArtifacts,
   throwFailures,
 } from './failure.ts';
 import { Schedule } from './schedule.ts';
@@ -78,7 +78,7 @@ export async function collectFailures<Result>(
     if (failure === undefined) onRun?.(seed, result as Result);
     else {
       failures.push(failure);
-      if (onArtifact !== undefined) giveArtifacts(failure, onArtifact);
+      if (onArtifact !== undefined) emitArtifacts(failure, onArtifact);
     }
     done += 1;
     onProgress?.({ done, total: count });

@@ -1,8 +1,8 @@
 /** A failing seed, and its message for people: what broke, and the one line that runs it again. */
 
+import { diagramSvg } from '../diagrams/diagram.ts';
+import { traceLines } from '../diagrams/trace-lines.ts';
 import { SimulationError } from '../errors.ts';
-import { diagramSvg } from '../pictures/diagram.ts';
-import { traceLines } from '../pictures/trace-lines.ts';
 import type { ScheduledStep } from './schedule.ts';
 import { isDelay, isMessage, type Shrunk } from './shrink.ts';
 
@@ -26,7 +26,7 @@ export interface Exploration {
 export type ArtifactListener = (name: string, content: string) => void;
 
 /** Hands out the pictures of a shrunk failure. */
-export function giveArtifacts({ seed, shrunk }: Failure, onArtifact: ArtifactListener): void {
+export function emitArtifacts({ seed, shrunk }: Failure, onArtifact: ArtifactListener): void {
   if (shrunk === undefined) return;
   onArtifact(`seed-${seed}.jsonl`, traceLines(shrunk.trace));
   const title = `seed ${seed}, shrunk to ${shrunk.events} events`;
@@ -55,14 +55,14 @@ function describe({ traceHash, shrunk, error }: Failure): string {
   if (traceHash !== undefined) lines.push(`trace hash: ${traceHash}`);
   if (shrunk !== undefined) {
     const { steps, original, runs, events, minimal } = shrunk;
-    const told = steps.filter(({ name }) => !isMessage(name));
+    const listed = steps.filter(({ name }) => !isMessage(name));
     const isFault = ({ name }: ScheduledStep): boolean => !isMessage(name) && !isDelay(name);
-    const [all, faults] = [original.filter(isFault), told.filter(isFault)];
+    const [all, faults] = [original.filter(isFault), listed.filter(isFault)];
     const least = minimal ? 'none can be spared' : 'the runs ran out';
     lines.push(
       `shrunk from ${all.length} to ${faults.length} steps in ${runs} runs (${least}), ` +
         `${events} events:`,
-      ...told.map(({ name, atMs }) => `  ${atMs.toFixed(3)} ms: ${name}`),
+      ...listed.map(({ name, atMs }) => `  ${atMs.toFixed(3)} ms: ${name}`),
       `  then: ${messageOf(shrunk.error)}`,
       `this run again: only = ${JSON.stringify(steps.map(({ name }) => name))}`,
     );

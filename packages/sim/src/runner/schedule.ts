@@ -12,7 +12,7 @@
  * Invariant: the same seed and the same `only` give the same run.
  */
 import { checkOptions } from '@ds/internal';
-import { SCHEDULE } from '../option-kinds.ts';
+import { SCHEDULE } from '../validators.ts';
 
 /** A step that was taken. */
 export interface ScheduledStep {

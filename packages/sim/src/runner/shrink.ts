@@ -94,31 +94,31 @@ const NOTHING: (name: string) => boolean = () => false;
 
 class Shrinker {
   readonly #options: Required<Omit<ShrinkOptions, 'signal'>> & Pick<ShrinkOptions, 'signal'>;
-  #least: Size;
+  #smallest: Size;
   #runs = 0;
 
   constructor(options: Required<Omit<ShrinkOptions, 'signal'>> & Pick<ShrinkOptions, 'signal'>) {
     this.#options = options;
-    this.#least = { names: options.steps.map(({ name }) => name), events: 0 };
+    this.#smallest = { names: options.steps.map(({ name }) => name), events: 0 };
   }
 
   async run(): Promise<Shrunk> {
-    this.#least = await this.#replay(this.#least.names, false);
+    this.#smallest = await this.#replay(this.#smallest.names, false);
     const isFault = (name: string): boolean => !isMessage(name) && !isDelay(name);
     await this.#dropGroups(isFault, (name) => name.split(' ', 1)[0]!);
     await this.#dropGroups(isFault, (name) => name.split(' ', 2).join(' '));
     await this.#halve(isFault);
     await this.#halve(isMessage);
     await this.#dropSingles();
-    const { names } = this.#least;
-    await this.#quicken();
+    const { names } = this.#smallest;
+    await this.#removeDelays();
     // With other delays, messages are sent at other times.
-    if (this.#least.names !== names) {
+    if (this.#smallest.names !== names) {
       await this.#halve(isMessage);
       await this.#dropSingles();
     }
     const minimal = !this.#spent;
-    const { schedule, world, error, events } = await this.#replay(this.#least.names, true);
+    const { schedule, world, error, events } = await this.#replay(this.#smallest.names, true);
     return {
       steps: schedule.steps,
       original: this.#options.steps,
@@ -140,30 +140,30 @@ class Shrinker {
     groupOf: (name: string) => string,
     admits = NOTHING,
   ): Promise<void> {
-    for (const group of new Set(this.#least.names.filter(belongs).map(groupOf))) {
+    for (const group of new Set(this.#smallest.names.filter(belongs).map(groupOf))) {
       const inGroup = (name: string): boolean => belongs(name) && groupOf(name) === group;
       await this.#tryWithout(inGroup, admits);
     }
   }
 
   async #halve(belongs: (name: string) => boolean): Promise<void> {
-    const count = this.#least.names.filter(belongs).length;
+    const count = this.#smallest.names.filter(belongs).length;
     for (let size = count >> 1; size >= 1; size >>= 1) await this.#dropChunks(size, belongs);
   }
 
   /** Leaving out one step may make others unnecessary, so this repeats until nothing changes. */
   async #dropSingles(): Promise<void> {
     for (;;) {
-      const before = this.#least.names.length;
+      const before = this.#smallest.names.length;
       await this.#dropChunks(1, () => true);
-      if (this.#least.names.length === before || this.#spent) return;
+      if (this.#smallest.names.length === before || this.#spent) return;
     }
   }
 
   async #dropChunks(size: number, belongs: (name: string) => boolean): Promise<void> {
     // From the end, because the last steps are most often the least important.
-    for (let end = this.#least.names.length; end > 0; end -= size) {
-      const candidates = this.#least.names.filter(belongs);
+    for (let end = this.#smallest.names.length; end > 0; end -= size) {
+      const candidates = this.#smallest.names.filter(belongs);
       if (end > candidates.length) continue;
       const chunk = new Set(candidates.slice(Math.max(0, end - size), end));
       await this.#tryWithout((name) => chunk.has(name));
@@ -174,7 +174,7 @@ class Shrinker {
    * Lets messages be quick: all, those of a link, single ones. What follows a message then happens
    * at another time, and messages are known by their times; so those have to be let through.
    */
-  async #quicken(): Promise<void> {
+  async #removeDelays(): Promise<void> {
     await this.#dropGroups(isDelay, () => 'all', isMessage);
     await this.#dropGroups(isDelay, (name) => name.split(' ', 2).join(' '), isMessage);
     await this.#dropGroups(isDelay, (name) => name, isMessage);
@@ -186,15 +186,15 @@ class Shrinker {
    * out of it again first.
    */
   async #tryWithout(isOut: (name: string) => boolean, admits = NOTHING): Promise<void> {
-    const names = this.#least.names.filter((name) => !isOut(name));
-    if (this.#spent || names.length === this.#least.names.length) return;
+    const names = this.#smallest.names.filter((name) => !isOut(name));
+    if (this.#spent || names.length === this.#smallest.names.length) return;
     const run = await this.#fail(names, admits, false);
     if (run === undefined) return;
-    const before = this.#least;
-    this.#least = run;
+    const before = this.#smallest;
+    this.#smallest = run;
     if (admits !== NOTHING) await this.#halve(isMessage);
-    const more = this.#least.names.length - before.names.length;
-    if (more > 0 || (more === 0 && this.#least.events > before.events)) this.#least = before;
+    const more = this.#smallest.names.length - before.names.length;
+    if (more > 0 || (more === 0 && this.#smallest.events > before.events)) this.#smallest = before;
   }
 
   /** A run that has to fail. */

@@ -5,7 +5,7 @@
  * evidence.
  */
 import { argument, callable, checkOptions } from '@ds/internal';
-import { SOAK } from '../option-kinds.ts';
+import { SOAK } from '../validators.ts';
 export interface SoakOptions {
   readonly firstSeed: number;
   /** Runs firstSeed, firstSeed + 1, ... so many. */

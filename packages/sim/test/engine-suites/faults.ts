@@ -5,8 +5,8 @@ import {
   callsOf,
   type Engine,
   type FaultName,
-  huntEngineBug,
-  meetFaultEverywhere,
+  findEngineBug,
+  injectFaultEverywhere,
   type PlantedEngine,
   SEEDS_PER_WORKLOAD,
   sweep,
@@ -46,7 +46,7 @@ export function describeFaults<Store extends KeyValueStore>({
         it(`through a ${fault} at every write and sync (seed ${seed})`, async () => {
           const takes = ({ operation }: DiskCall): boolean =>
             /^(write|datasync|syncDirectory|rename|remove)$/.test(operation);
-          const met = await meetFaultEverywhere(engine, { seed, fault, takes });
+          const met = await injectFaultEverywhere(engine, { seed, fault, takes });
           expect(met).toBeGreaterThan(50);
         }, 120_000);
       }
@@ -81,7 +81,7 @@ export function describePlanted(
     it.each(Object.entries(bugs))(
       '%s',
       async (name, bug) => {
-        const { caught, message } = await huntEngineBug(name, bug, {
+        const { caught, message } = await findEngineBug(name, bug, {
           firstSeed: known[name]!,
           seeds: BUDGET,
           signal: new AbortController().signal,

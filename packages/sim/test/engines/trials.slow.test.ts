@@ -2,13 +2,13 @@
 import { SimulationError } from '@ds/sim';
 import {
   type BatchWriter,
+  corruptEveryByte,
   coverageTable,
-  damageEverywhere,
   type Engine,
   FAULT_NAMES,
-  huntEngineBug,
-  meetFault,
-  meetFaultEverywhere,
+  findEngineBug,
+  injectFault,
+  injectFaultEverywhere,
   SEEDS_PER_WORKLOAD,
   sweep,
 } from '@ds/sim/engines';
@@ -83,15 +83,15 @@ describe('a sound engine', () => {
 
   for (const fault of FAULT_NAMES) {
     it(`passes a ${fault} at every call that can meet it`, async () => {
-      expect(await meetFaultEverywhere(sound, { seed: 1, fault })).toBeGreaterThan(0);
+      expect(await injectFaultEverywhere(sound, { seed: 1, fault })).toBeGreaterThan(0);
     }, 60_000);
   }
 
   it('reports damage to any byte, and to the length', async () => {
-    const flipped = await damageEverywhere(sound, 'flipped bit', { leaving: 'killed' });
+    const flipped = await corruptEveryByte(sound, 'flipped bit', { leaving: 'killed' });
     expect(flipped['whole: reported']).toBeGreaterThan(500);
     expect(flipped['whole: harmless']).toBe(undefined);
-    const cut = await damageEverywhere(sound, 'cut short');
+    const cut = await corruptEveryByte(sound, 'cut short');
     expect(cut['whole: harmless']).toBe(undefined);
   }, 60_000);
 });
@@ -99,7 +99,7 @@ describe('a sound engine', () => {
 describe('the trials catch an engine when', () => {
   for (const [name, planted] of Object.entries(BROKEN)) {
     it(name, async () => {
-      const { caught, message } = await huntEngineBug(name, { planted, sound }, HUNT);
+      const { caught, message } = await findEngineBug(name, { planted, sound }, HUNT);
       expect(caught).toBe(true);
       expect(message).toMatch(/ at \{"seed":/);
       if (name === 'it waits for ever') expect(message).toContain(name);
@@ -114,7 +114,7 @@ describe('the trials catch an engine when', () => {
         }
       },
     );
-    const met = meetFaultEverywhere(stubborn, {
+    const met = injectFaultEverywhere(stubborn, {
       seed: 1,
       fault: 'I/O error, then power cut',
     });
@@ -135,7 +135,7 @@ describe('the trials catch an engine when', () => {
         return new WholeFileStore(fileSystem, directory).open();
       },
     });
-    await expect(meetFaultEverywhere(erratic, { seed: 1, fault: 'power cut' })).rejects.toThrow(
+    await expect(injectFaultEverywhere(erratic, { seed: 1, fault: 'power cut' })).rejects.toThrow(
       'over before',
     );
   });
@@ -181,10 +181,10 @@ it('a sweep ends when it is told to', async () => {
 
 it('a point that was named can be met again', async () => {
   const planted = BROKEN['it acknowledges before its sync'] ?? sound;
-  const { message = '' } = await huntEngineBug('', { planted, sound }, HUNT);
+  const { message = '' } = await findEngineBug('', { planted, sound }, HUNT);
   const point = JSON.parse(message.slice(message.indexOf(' at {') + 4));
-  await expect(meetFault(planted, point)).rejects.toThrow(message);
-  await meetFault(sound, point);
+  await expect(injectFault(planted, point)).rejects.toThrow(message);
+  await injectFault(sound, point);
 }, 60_000);
 
 /** @throws unless the puts ascend */

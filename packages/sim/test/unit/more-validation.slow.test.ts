@@ -44,7 +44,7 @@ const inner = new MemoryFileSystem();
 sweepValidation(engines, {
   callKind: 'called by the trials with an engine that they have looked at',
   coverageTable: { args: () => [{ points: 1, 'write log: kill': 1 }], anyKey: ['0'] },
-  damageEverywhere: {
+  corruptEveryByte: {
     args: () => [
       engine(),
       'missing',
@@ -54,21 +54,28 @@ sweepValidation(engines, {
   },
   alteredFileSystem: { args: () => [inner, { lock: () => inner.lock('a') }], anyKey: ['1'] },
   alteredFiles: { args: () => [inner, () => ({})] },
-  huntEngineBug: {
+  findEngineBug: {
     args: () => ['bug', bug(), soaking()],
     anyKey: ['1.planted.writers', '1.planted.actions', '1.sound.writers', '1.sound.actions'],
   },
-  huntEngineBugs: 'hunts one bug after another',
+  findEngineBugs: 'calls findEngineBug for each bug',
+  damageEverywhere: 'deprecated alias',
+  huntEngineBug: 'deprecated alias',
+  huntEngineBugs: 'deprecated alias',
+  liveLong: 'deprecated alias',
+  meetFault: 'deprecated alias',
+  meetFaultEverywhere: 'deprecated alias',
+
   callsOf: { args: () => [engine(), 1], anyKey: ['0.writers', '0.actions'] },
-  meetFault: {
+  injectFault: {
     args: () => [engine(), { seed: 1, ...at }],
     anyKey: ['0.writers', '0.actions'],
   },
-  meetFaultEverywhere: {
+  injectFaultEverywhere: {
     args: () => [engine(), { seed: 1, fault: 'kill', takes: () => false, signal }],
     anyKey: ['0.writers', '0.actions'],
   },
-  liveLong: {
+  runEndurance: {
     args: () => [
       {
         ...{ seed: 1, fileSystem: new MemoryFileSystem(), directory: 'd', signal },

@@ -138,7 +138,8 @@ sweepValidation(sim, {
   traceLines: PICTURE,
   collectFailures: exploring,
   explore: exploring,
-  hunt: { args: () => ['bug', soaking(), async () => void (await turn())] },
+  findPlantedBug: { args: () => ['bug', soaking(), async () => void (await turn())] },
+  hunt: 'deprecated alias',
   soak: { args: () => [soaking(), turn] },
   shrink: 'called by the explorer with the failure that it has found',
   failureSignature: { args: () => [new Error('any')] },
@@ -151,7 +152,7 @@ sweepValidation(sim, {
       {
         ...{ seed: 7, schedule: new Schedule<sim.World>(), trace: true, maxTraceEvents: 100 },
         ...{ wallMs: 5, maxEventsPerInstant: 100, maxEvents: 100, maxVirtualMs: 1_000 },
-        ...{ allowRealWorld: true, leavesNothing: true, onNodeError: () => {} },
+        ...{ allowNondeterminism: true, checkLeaks: true, onNodeError: () => {} },
         ...{ network: { loss: 0.1 }, disk: { failCall: 0.1 } },
       },
     ],

@@ -5,7 +5,7 @@
 import type { NodeEnvironment, Schedule, World } from '@ds/sim';
 import { seededRandom } from '@ds/sim';
 import type { Channel, NodeId } from '@ds/transport';
-import { CALM_MS, operate, strike, type Weather, worldIn } from './weather.ts';
+import { CALM_MS, operate, strike, type Weather, worldIn } from './fault-profile.ts';
 
 type Message =
   | { readonly kind: 'acquire'; readonly request: number }

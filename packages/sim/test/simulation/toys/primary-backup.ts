@@ -2,7 +2,7 @@
 import type { NodeEnvironment, Schedule, World } from '@ds/sim';
 import type { File } from '@ds/storage';
 import type { Channel } from '@ds/transport';
-import { CALM_MS, operate, strike, type Weather, worldIn } from './weather.ts';
+import { CALM_MS, operate, strike, type Weather, worldIn } from './fault-profile.ts';
 
 type Message = { readonly kind: 'copy' | 'copied'; readonly n: number };
 

@@ -10,7 +10,7 @@ import {
   type World,
 } from '@ds/sim';
 import type { Channel, NodeId } from '@ds/transport';
-import { CALM_MS, operate, strike, type Weather, worldIn } from './weather.ts';
+import { CALM_MS, operate, strike, type Weather, worldIn } from './fault-profile.ts';
 
 interface Stamped {
   readonly stamp: number;

@@ -1,7 +1,7 @@
 /** Two-phase commit: a coordinator and two participants, whose notes survive their crashes. */
 import type { NodeEnvironment, Schedule, World } from '@ds/sim';
 import type { Channel } from '@ds/transport';
-import { CALM_MS, operate, strike, type Weather, worldIn } from './weather.ts';
+import { CALM_MS, operate, strike, type Weather, worldIn } from './fault-profile.ts';
 
 type Outcome = 'commit' | 'abort';
 type Message =

@@ -123,6 +123,6 @@ describe('everyone else goes on as before', () => {
 
   it('a world that allows it', async () => {
     const use = ({ clock }: NodeEnvironment): void => void clock.setTimer(1, () => Date.now());
-    expect(await failureOf(use, { allowRealWorld: true })).toBeUndefined();
+    expect(await failureOf(use, { allowNondeterminism: true })).toBeUndefined();
   });
 });

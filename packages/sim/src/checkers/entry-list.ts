@@ -9,43 +9,43 @@
 import type { Operation } from './history.ts';
 
 /** A call or a return. */
-export interface Moment {
+export interface ListEntry {
   /** The operation's place among those searched. */
   readonly operation: number;
   /** Its place in time, over all moments. */
   readonly rank: number;
   readonly isCall: boolean;
   /** For the call of an operation that returned, its return. */
-  readonly match: Moment | undefined;
-  before: Moment | undefined;
-  after: Moment | undefined;
+  readonly match: ListEntry | undefined;
+  before: ListEntry | undefined;
+  after: ListEntry | undefined;
 }
 
-export interface Moments {
+export interface EntryLists {
   /** Stands before the first call or return of an operation that returned. */
-  readonly returned: Moment;
+  readonly returned: ListEntry;
   /** Stands before the first call of an operation that never returned. */
-  readonly open: Moment;
+  readonly open: ListEntry;
 }
 
-export function linkMoments(operations: readonly Operation<unknown, unknown>[]): Moments {
+export function linkEntries(operations: readonly Operation<unknown, unknown>[]): EntryLists {
   const [returned, open] = [head(), head()];
   // From the end to the front, so that a call finds its return made already.
-  const returns = new Map<number, Moment>();
+  const returns = new Map<number, ListEntry>();
   for (const [rank, { operation, isCall }] of [...pointsOf(operations).entries()].reverse()) {
     const match = isCall ? returns.get(operation) : undefined;
     const list = isCall && match === undefined ? open : returned;
     const { after } = list;
-    const moment: Moment = { operation, rank, isCall, match, before: list, after };
-    if (!isCall) returns.set(operation, moment);
-    if (after !== undefined) after.before = moment;
-    list.after = moment;
+    const entry: ListEntry = { operation, rank, isCall, match, before: list, after };
+    if (!isCall) returns.set(operation, entry);
+    if (after !== undefined) after.before = entry;
+    list.after = entry;
   }
   return { returned, open };
 }
 
 /** Takes an operation's moments out of their list; they remember their places. */
-export function lift({ before, after, match }: Moment): void {
+export function lift({ before, after, match }: ListEntry): void {
   before!.after = after;
   if (after !== undefined) after.before = before;
   if (match === undefined) return;
@@ -54,7 +54,7 @@ export function lift({ before, after, match }: Moment): void {
 }
 
 /** Puts them back. */
-export function unlift(call: Moment): void {
+export function unlift(call: ListEntry): void {
   const { match } = call;
   if (match !== undefined) {
     match.before!.after = match;
@@ -64,7 +64,7 @@ export function unlift(call: Moment): void {
   if (call.after !== undefined) call.after.before = call;
 }
 
-function head(): Moment {
+function head(): ListEntry {
   return {
     operation: -1,
     rank: -1,

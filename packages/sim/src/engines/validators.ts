@@ -16,7 +16,7 @@ import {
   validator,
 } from '@ds/internal';
 import type { KeyValueStore } from '@ds/storage';
-import type { Damage, DamageOptions } from './damage.ts';
+import type { Corruption, CorruptionOptions } from './corruption.ts';
 import type { Action, BatchWriter, CopyAbility, Engine } from './engine.ts';
 import { FAULT_NAMES, type FaultName } from './fault-kinds.ts';
 import type { FaultPoint } from './fault-point.ts';
@@ -69,14 +69,14 @@ export const EVERYWHERE: Fields<EverywhereOptions> = {
   takes: callable,
   signal,
 };
-export const DAMAGE: Fields<DamageOptions> = {
+export const CORRUPTION_OPTIONS: Fields<CorruptionOptions> = {
   seed: number(0),
   steps: number(1, 10_000),
   leaving: oneOf('closed', 'killed'),
   takes: callable,
   signal,
 };
-export const DAMAGES: Validator<Damage> = oneOf('flipped bit', 'cut short', 'missing');
+export const CORRUPTIONS: Validator<Corruption> = oneOf('flipped bit', 'cut short', 'missing');
 
 /** @throws {TypeError | RangeError} with a sentence that names what is wrong */
 export function checkEngine(who: string, engine: Engine): void {

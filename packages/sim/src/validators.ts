@@ -17,9 +17,9 @@ import {
   type Validator,
   validator,
 } from '@ds/internal';
+import type { Floor } from './checkers/history-quality.ts';
 import type { KeyValueModelOptions } from './checkers/models.ts';
 import type { SearchLimits } from './checkers/search-limits.ts';
-import type { Floor } from './checkers/strength.ts';
 import type { DiskOptions } from './disk/disk-options.ts';
 import type { BudgetOptions } from './faults/fault-budget.ts';
 import type { ClockFaults, Tolerance } from './faults/faults.ts';
@@ -119,7 +119,7 @@ export const SCHEDULE: Fields<ScheduleOptions> = {
   trace: flag,
 };
 
-export const WORLD: Fields<WorldOptions> = {
+export const WORLD: Fields<Omit<WorldOptions, 'allowRealWorld' | 'leavesNothing'>> = {
   seed: required(anyNumber),
   schedule: object<{ govern: unknown; takes: unknown }>('a Schedule', 'govern', 'takes'),
   network: plain,
@@ -130,7 +130,7 @@ export const WORLD: Fields<WorldOptions> = {
   maxEventsPerInstant: anyNumber,
   maxEvents: anyNumber,
   maxVirtualMs: anyNumber,
-  allowRealWorld: flag,
-  leavesNothing: flag,
+  allowNondeterminism: flag,
+  checkLeaks: flag,
   onNodeError: callable,
 };

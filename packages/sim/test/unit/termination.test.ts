@@ -48,7 +48,7 @@ describe('a scenario that never ends', () => {
 
 describe('a scenario that promised to leave nothing behind', () => {
   const close = async (factory: (environment: NodeEnvironment) => unknown): Promise<void> => {
-    const world = new World({ seed: 9, leavesNothing: true });
+    const world = new World({ seed: 9, checkLeaks: true });
     world.addNode('tidy', ({ clock }) => {
       const timer = clock.setTimer(1_000, () => {});
       return { stop: () => timer.cancel() };

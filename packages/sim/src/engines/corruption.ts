@@ -7,20 +7,20 @@ import { MemoryFileSystem } from '@ds/storage/memory';
 import { takeTurn } from '../kernel/scheduler.ts';
 import { fileKind } from './coverage.ts';
 import type { Engine } from './engine.ts';
-import { expectDamageReport, expectStorageError, Judge } from './judge.ts';
 import { copyOf, type DiskCopy, fill, Machine } from './machine.ts';
-import { checkEngine, DAMAGE, DAMAGES } from './option-kinds.ts';
+import { expectCorruptionReport, expectStorageError, Oracle } from './oracle.ts';
 import { DIRECTORY, Run } from './run.ts';
-import { judged } from './verdict.ts';
+import { CORRUPTION_OPTIONS, CORRUPTIONS, checkEngine } from './validators.ts';
+import { checkAtPoint } from './verdict.ts';
 import { type Workload, workloadOf } from './workload.ts';
 
 /** What reading gave: all of it right, or a report of the damage. */
-export type DamageOutcome = 'harmless' | 'reported';
+export type CorruptionOutcome = 'harmless' | 'reported';
 
 /** How a store was left: closed, or by a process that died after a sync. */
 export type Leaving = 'closed' | 'killed';
 
-export class FilesLeft {
+export class StoreFiles {
   /** Of those files that hold anything. */
   readonly paths: readonly string[];
   readonly #engine: Engine;
@@ -35,16 +35,16 @@ export class FilesLeft {
   }
 
   /** @throws {SimulationError} `SIM_ENGINE_BROKEN` when the workload fails with nothing to blame */
-  static async of(engine: Engine, workload: Workload, leaving: Leaving): Promise<FilesLeft> {
+  static async of(engine: Engine, workload: Workload, leaving: Leaving): Promise<StoreFiles> {
     const run = new Run(engine, new Machine(workload.seed), workload);
-    await judged({ seed: workload.seed, leaving }, async () => {
+    await checkAtPoint({ seed: workload.seed, leaving }, async () => {
       if (leaving === 'closed') return run.work();
       await run.takeSteps();
       await run.store?.sync();
     });
     // Lets the engine's background work end.
     await takeTurn();
-    return new FilesLeft(engine, workload, copyOf(run.machine.fileSystem, DIRECTORY));
+    return new StoreFiles(engine, workload, copyOf(run.machine.fileSystem, DIRECTORY));
   }
 
   /** The size of a file. */
@@ -57,11 +57,11 @@ export class FilesLeft {
    * @throws {Violation} unless it is right, or the damage reported
    */
   async readWith(
-    damage: Damage,
+    damage: Corruption,
     path: string,
     position: number,
     bit?: number,
-  ): Promise<DamageOutcome> {
+  ): Promise<CorruptionOutcome> {
     const files = new Map(this.#copy);
     const bytes = new Uint8Array(files.get(path) ?? []);
     if (damage === 'missing') files.delete(path);
@@ -73,29 +73,29 @@ export class FilesLeft {
     return this.#read(files);
   }
 
-  async #read(copy: DiskCopy): Promise<DamageOutcome> {
+  async #read(copy: DiskCopy): Promise<CorruptionOutcome> {
     const fileSystem = new MemoryFileSystem();
     await fill(fileSystem, copy);
     const { seed, steps } = this.#workload;
     try {
       const store = await this.#engine.open({ fileSystem, directory: DIRECTORY, seed });
       try {
-        new Judge(this.#engine, this.#workload).exactly(store, steps.length);
+        new Oracle(this.#engine, this.#workload).exactly(store, steps.length);
       } finally {
         await store.close().catch(expectStorageError);
       }
       return 'harmless';
     } catch (error) {
-      expectDamageReport(error);
+      expectCorruptionReport(error);
       return 'reported';
     }
   }
 }
 
 /** What is done to a file: at every place of it, or once. */
-export type Damage = 'flipped bit' | 'cut short' | 'missing';
+export type Corruption = 'flipped bit' | 'cut short' | 'missing';
 
-export interface DamageOptions {
+export interface CorruptionOptions {
   /** Of the workload. @default 1 */
   readonly seed?: number;
   /** How many of its steps are taken: the more, the larger the files. @default 10 */
@@ -113,22 +113,22 @@ export interface DamageOptions {
  * and `'log: reported'`, by kind of file. Cost: opens the store and reads all of it at each byte.
  * @throws {SimulationError} `SIM_ENGINE_BROKEN` when wrong data comes out
  */
-export async function damageEverywhere(
+export async function corruptEveryByte(
   engine: Engine,
-  damage: Damage,
-  options: DamageOptions = {},
+  damage: Corruption,
+  options: CorruptionOptions = {},
 ): Promise<Record<string, number>> {
-  checkEngine('damageEverywhere', engine);
-  argument('damageEverywhere: the damage', damage, DAMAGES);
+  checkEngine('corruptEveryByte', engine);
+  argument('corruptEveryByte: the damage', damage, CORRUPTIONS);
   const {
     seed = 1,
     steps = 10,
     leaving = 'closed',
     takes = () => true,
     signal,
-  } = checkOptions('damageEverywhere', options, DAMAGE);
+  } = checkOptions('corruptEveryByte', options, CORRUPTION_OPTIONS);
   const workload = workloadOf(engine, seed, steps);
-  const left = await FilesLeft.of(engine, workload, leaving);
+  const left = await StoreFiles.of(engine, workload, leaving);
   const counts: Record<string, number> = {};
   for (const path of left.paths) {
     const kind = fileKind(engine, path);
@@ -137,7 +137,7 @@ export async function damageEverywhere(
       if (!takes(kind, position)) continue;
       signal?.throwIfAborted();
       const point = { seed, leaving, damage, path, position };
-      const outcome = await judged(point, () => left.readWith(damage, path, position));
+      const outcome = await checkAtPoint(point, () => left.readWith(damage, path, position));
       const name = `${kind}: ${outcome}`;
       counts[name] = (counts[name] ?? 0) + 1;
     }

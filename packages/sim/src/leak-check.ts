@@ -5,7 +5,7 @@
 import type { SimEvent } from './kernel/event-queue.ts';
 import type { SimNode } from './node.ts';
 
-export interface Leftovers {
+export interface Leak {
   readonly node: string;
   readonly text: string;
   /** The earliest timer left, if there is one. */
@@ -13,11 +13,11 @@ export interface Leftovers {
 }
 
 /** What the first such node has left. Crashed nodes do not count. */
-export function findLeftovers(
+export function findLeak(
   nodes: readonly SimNode[],
   pending: Iterable<SimEvent>,
   nowMs: number,
-): Leftovers | undefined {
+): Leak | undefined {
   const events = [...pending].sort((a, b) => a.at - b.at);
   for (const { id, life } of nodes) {
     if (life === undefined) continue;

@@ -3,7 +3,7 @@
  * that has never failed may be useless.
  */
 import { argument, callable, checkOptions, text } from '@ds/internal';
-import { SOAK } from '../option-kinds.ts';
+import { SOAK } from '../validators.ts';
 import type { SoakOptions } from './soak.ts';
 
 export interface CaughtBug {
@@ -27,14 +27,14 @@ export interface Catch {
  * Tries the first seed, the one after it and so on until `attempt` resolves with a catch, or so
  * many seeds have not.
  */
-export async function hunt(
+export async function findPlantedBug(
   name: string,
   options: SoakOptions,
   attempt: (seed: number) => Promise<Catch | undefined>,
 ): Promise<CaughtBug> {
-  argument('hunt: the name of the bug', name, text);
-  argument('hunt: the attempt', attempt, callable);
-  const { firstSeed, seeds, signal, progress } = checkOptions('hunt', options, SOAK);
+  argument('findPlantedBug: the name of the bug', name, text);
+  argument('findPlantedBug: the attempt', attempt, callable);
+  const { firstSeed, seeds, signal, progress } = checkOptions('findPlantedBug', options, SOAK);
   for (let tried = 1; tried <= seeds; tried += 1) {
     signal.throwIfAborted();
     progress(`${name}: seed ${tried}`);

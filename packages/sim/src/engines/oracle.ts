@@ -19,7 +19,7 @@ export interface Expected {
   readonly atMost: number;
 }
 
-export class Judge {
+export class Oracle {
   readonly #engine: Engine;
   readonly #workload: Workload;
   readonly #refused: ReadonlySet<number>;
@@ -110,9 +110,9 @@ export function expectStorageError(error: unknown): StorageError {
  * cause.
  * @throws {Violation} unless `error` says that there is damage, in which file, and where
  */
-export function expectDamageReport(error: unknown): void {
-  const told = expectStorageError(error);
-  const damage = told.code === 'STORAGE_FAILED' ? expectStorageError(told.cause) : told;
+export function expectCorruptionReport(error: unknown): void {
+  const reported = expectStorageError(error);
+  const damage = reported.code === 'STORAGE_FAILED' ? expectStorageError(reported.cause) : reported;
   const { code, path, offset, message } = damage;
   if (code !== 'STORAGE_CORRUPT' && code !== 'STORAGE_FORMAT') {
     throw new Violation(`damage is reported as ${code}: ${message}`, { cause: error });
@@ -123,10 +123,10 @@ export function expectDamageReport(error: unknown): void {
 }
 
 /** Accepts an error that the fault explains. */
-export function expectExplained(error: unknown, { damages }: FaultKind): void {
+export function expectExplained(error: unknown, { corrupts: damages }: FaultKind): void {
   const { code, message } = expectStorageError(error);
   if (code !== 'STORAGE_CORRUPT' && code !== 'STORAGE_FORMAT') return;
-  if (damages) expectDamageReport(error);
+  if (damages) expectCorruptionReport(error);
   else throw new Violation(`damage without cause: ${message}`, { cause: error });
 }
 

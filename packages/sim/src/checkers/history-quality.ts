@@ -7,7 +7,7 @@
  */
 import { checkOptions } from '@ds/internal';
 import { SimulationError } from '../errors.ts';
-import { FLOOR } from '../option-kinds.ts';
+import { FLOOR } from '../validators.ts';
 import type { Operation } from './history.ts';
 
 export interface Strength {

@@ -22,11 +22,11 @@ import {
 import type { File, FileSystem, KeyValueStore, Operation } from '@ds/storage';
 import { SimulationError } from '../errors.ts';
 import { drawInteger, type Random, seededRandom } from '../kernel/random.ts';
-import { Violation } from './judge.ts';
-import { checkedStore } from './option-kinds.ts';
+import { Violation } from './oracle.ts';
 import { alteredFileSystem } from './planted.ts';
+import { checkedStore } from './validators.ts';
 
-export interface LongLifeOptions {
+export interface EnduranceOptions {
   readonly seed: number;
   /** Where the store is to live: `directory` has to be empty or absent. */
   readonly fileSystem: FileSystem;
@@ -45,9 +45,9 @@ export interface LongLifeOptions {
 }
 
 /** What was measured, by name, a figure for each life. */
-export type LifeFigures = Readonly<Record<string, readonly number[]>>;
+export type EnduranceFigures = Readonly<Record<string, readonly number[]>>;
 
-const OPTIONS: Fields<LongLifeOptions> = {
+const OPTIONS: Fields<EnduranceOptions> = {
   seed: required(integer(0)),
   fileSystem: required(object<FileSystem>('a FileSystem', 'open', 'list')),
   directory: required(aName),
@@ -60,7 +60,7 @@ const OPTIONS: Fields<LongLifeOptions> = {
 };
 
 const OPERATIONS_PER_BATCH = 100;
-const MOST_VALUE_BYTES = 200;
+const MAX_VALUE_BYTES = 200;
 const LONGEST_RANGE = 500;
 /**
  * The last third of the lives may need this many times as much as the second third, plus some
@@ -69,14 +69,14 @@ const LONGEST_RANGE = 500;
 const TOLERATED_GROWTH = 1.25;
 const TOLERATED_BYTES = 4 * 1024 * 1024;
 /** With fewer lives there is nothing to compare. */
-const LEAST_LIVES = 6;
+const MIN_LIVES = 6;
 
 /**
  * Resolves with what was measured.
  * @throws {SimulationError} `SIM_ENGINE_BROKEN` when data are wrong, or something grows
  */
-export async function liveLong(options: LongLifeOptions): Promise<LifeFigures> {
-  const given = checkOptions('liveLong', options, OPTIONS);
+export async function runEndurance(options: EnduranceOptions): Promise<EnduranceFigures> {
+  const given = checkOptions('runEndurance', options, OPTIONS);
   const { seed, lives = 12, watched = {}, directory } = given;
   const meter = new Meter(given.fileSystem, directory);
   const contents = new Contents(seed, given);
@@ -100,7 +100,7 @@ export async function liveLong(options: LongLifeOptions): Promise<LifeFigures> {
       for (const [name, value] of Object.entries(measured)) (figures[name] ??= []).push(value);
       meter.bytesRead = 0;
     }
-    for (const [name, values] of Object.entries(figures)) expectLevel(name, values);
+    for (const [name, values] of Object.entries(figures)) expectNoGrowth(name, values);
     return figures;
   } catch (cause) {
     if (given.signal?.aborted) throw cause;
@@ -109,8 +109,8 @@ export async function liveLong(options: LongLifeOptions): Promise<LifeFigures> {
   }
 }
 
-function expectLevel(name: string, values: readonly number[]): void {
-  if (values.length < LEAST_LIVES) return;
+function expectNoGrowth(name: string, values: readonly number[]): void {
+  if (values.length < MIN_LIVES) return;
   const third = Math.floor(values.length / 3);
   const before = Math.max(...values.slice(third, 2 * third));
   const after = Math.max(...values.slice(-third));
@@ -178,7 +178,7 @@ class Contents {
   readonly #operations: number;
   #count = 0;
 
-  constructor(seed: number, { keys = 50_000, operations = 100_000 }: LongLifeOptions) {
+  constructor(seed: number, { keys = 50_000, operations = 100_000 }: EnduranceOptions) {
     this.#random = seededRandom(seed, 'long life');
     this.#writtenBy = new Uint32Array(keys);
     this.#operations = operations;
@@ -237,5 +237,5 @@ function keyOf(index: number): Uint8Array {
 
 /** Its length and its bytes tell which operation wrote it, nearly always. */
 function valueBy(operation: number): Uint8Array {
-  return new Uint8Array((operation * 7919) % MOST_VALUE_BYTES).fill(operation % 251);
+  return new Uint8Array((operation * 7919) % MAX_VALUE_BYTES).fill(operation % 251);
 }

@@ -13,40 +13,43 @@ import type { ChaosPace, ChaosSettings } from './chaos-options.ts';
 import type { FaultBudget } from './fault-budget.ts';
 
 /** The things that a fault can use. */
-export interface Storm {
+export interface InjectorContext {
   readonly world: World;
   readonly settings: ChaosSettings;
   readonly budget: FaultBudget;
   /** Calls `end` after `meanMs` on average, or when the chaos is over. */
-  lasting(random: Random, meanMs: number, end: () => void): void;
+  scheduleEnd(random: Random, meanMs: number, end: () => void): void;
   /** Starts a node that is down; a running one, too, with `anew`. */
   restart(id: NodeId, random: Random, anew?: 'anew'): void;
 }
 
-export type Strike = (storm: Storm, random: Random) => void;
+export type FaultInjector = (context: InjectorContext, random: Random) => void;
 
 /** Each kind of fault: how often it comes, and what it does. */
-export const STRIKES: readonly (readonly [kind: string, pace: keyof ChaosPace, strike: Strike])[] =
-  [
-    ['crash', 'crashEveryMs', crash],
-    ['blackout', 'blackoutEveryMs', blackout],
-    ['pause', 'pauseEveryMs', pause],
-    ['slow', 'slowEveryMs', slow],
-    ['partition', 'partitionEveryMs', partition],
-    ['clog', 'clogEveryMs', clog],
-    ['flap', 'flapEveryMs', flap],
-    ['bad-link', 'badLinkEveryMs', badLink],
-    ['slow-disk', 'slowDiskEveryMs', slowDisk],
-    ['clock', 'clockEveryMs', wrongClock],
-    ['full-disk', 'fullDiskEveryMs', fullDisk],
-    ['fail-disk', 'failDiskEveryMs', failDisk],
-    ['rot', 'rotEveryMs', rot],
-    ['misdirect', 'misdirectEveryMs', misdirect],
-    ['lose-disk', 'loseDiskEveryMs', loseDisk],
-  ];
+export const INJECTORS: readonly (readonly [
+  kind: string,
+  pace: keyof ChaosPace,
+  strike: FaultInjector,
+])[] = [
+  ['crash', 'crashEveryMs', crash],
+  ['blackout', 'blackoutEveryMs', blackout],
+  ['pause', 'pauseEveryMs', pause],
+  ['slow', 'slowEveryMs', slow],
+  ['partition', 'partitionEveryMs', partition],
+  ['clog', 'clogEveryMs', clog],
+  ['flap', 'flapEveryMs', flap],
+  ['bad-link', 'badLinkEveryMs', badLink],
+  ['slow-disk', 'slowDiskEveryMs', slowDisk],
+  ['clock', 'clockEveryMs', wrongClock],
+  ['full-disk', 'fullDiskEveryMs', fullDisk],
+  ['fail-disk', 'failDiskEveryMs', failDisk],
+  ['rot', 'rotEveryMs', rot],
+  ['misdirect', 'misdirectEveryMs', misdirect],
+  ['lose-disk', 'loseDiskEveryMs', loseDisk],
+];
 
-function crash(storm: Storm, random: Random): void {
-  const { world, budget, settings } = storm;
+function crash(context: InjectorContext, random: Random): void {
+  const { world, budget, settings } = context;
   const id = budget.drawToStop('crash', random);
   if (id === undefined) return;
   const { crashInDiskCall, crashProcess, downMs } = settings;
@@ -57,16 +60,16 @@ function crash(storm: Storm, random: Random): void {
   } else {
     world.crash(id, { disk: drawChance(random, crashProcess) ? 'process' : 'random' });
   }
-  storm.lasting(random, downMs, () => {
+  context.scheduleEnd(random, downMs, () => {
     // The node was to crash in a disk call, but did not make one.
     disk.clearFaults();
     budget.recovered(id);
-    storm.restart(id, random);
+    context.restart(id, random);
   });
 }
 
-function blackout(storm: Storm, random: Random): void {
-  const { world, budget, settings } = storm;
+function blackout(context: InjectorContext, random: Random): void {
+  const { world, budget, settings } = context;
   const ids: NodeId[] = [];
   do {
     const id = budget.drawToStop('blackout', random);
@@ -74,43 +77,52 @@ function blackout(storm: Storm, random: Random): void {
   } while (budget.maySpareOne);
   for (const id of ids) world.crash(id);
   for (const id of ids) {
-    storm.lasting(random, settings.downMs, () => {
+    context.scheduleEnd(random, settings.downMs, () => {
       budget.recovered(id);
-      storm.restart(id, random);
+      context.restart(id, random);
     });
   }
 }
 
-function pause(storm: Storm, random: Random): void {
-  const { world, budget, settings } = storm;
+function pause(context: InjectorContext, random: Random): void {
+  const { world, budget, settings } = context;
   const id = budget.drawToStop('pause', random);
   if (id === undefined) return;
   world.pause(id);
-  storm.lasting(random, settings.pauseMs, () => {
+  context.scheduleEnd(random, settings.pauseMs, () => {
     budget.recovered(id);
     world.resume(id);
   });
 }
 
-function slow({ world, budget, settings, lasting }: Storm, random: Random): void {
+function slow(
+  { world, budget, settings, scheduleEnd: lasting }: InjectorContext,
+  random: Random,
+): void {
   const id = drawOne(random, budget.nodes);
   world.slow(id, random() * settings.maxEventMs);
   lasting(random, settings.spellMs, () => world.slow(id, 0));
 }
 
-function partition({ world, budget, settings, lasting }: Storm, random: Random): void {
+function partition(
+  { world, budget, settings, scheduleEnd: lasting }: InjectorContext,
+  random: Random,
+): void {
   if (budget.nodes.length < 2) return;
   world.partition(drawPartition(random, budget.nodes, settings.partitions));
   lasting(random, settings.partitionMs, () => world.heal());
 }
 
-function clog({ world, budget, settings }: Storm, random: Random): void {
+function clog({ world, budget, settings }: InjectorContext, random: Random): void {
   const ends = drawTwo(budget.nodes, random);
   const forMs = 2 * random() * settings.spellMs;
   if (ends !== undefined) world.link(...ends).clog(forMs);
 }
 
-function flap({ world, budget, settings, lasting }: Storm, random: Random): void {
+function flap(
+  { world, budget, settings, scheduleEnd: lasting }: InjectorContext,
+  random: Random,
+): void {
   const ends = drawTwo(budget.nodes, random);
   const [upMs, downMs] = [drawTenth(random), drawTenth(random)].map((x) => x * settings.spellMs);
   if (ends === undefined) return;
@@ -119,7 +131,10 @@ function flap({ world, budget, settings, lasting }: Storm, random: Random): void
   lasting(random, settings.spellMs, () => link.flap(undefined));
 }
 
-function badLink({ world, budget, settings, lasting }: Storm, random: Random): void {
+function badLink(
+  { world, budget, settings, scheduleEnd: lasting }: InjectorContext,
+  random: Random,
+): void {
   const ends = drawTwo(budget.nodes, random);
   const [loss, medianMs] = [random() * 0.8, 2 + 30 * random()];
   const bytesPerMs = 10 ** (1 + 3 * random());
@@ -130,7 +145,10 @@ function badLink({ world, budget, settings, lasting }: Storm, random: Random): v
   lasting(random, settings.spellMs, () => link.configure(undefined));
 }
 
-function slowDisk({ world, budget, settings, lasting }: Storm, random: Random): void {
+function slowDisk(
+  { world, budget, settings, scheduleEnd: lasting }: InjectorContext,
+  random: Random,
+): void {
   const id = drawOne(random, budget.nodes);
   const slowdown = 10 ** (2 * random());
   if (!world.takes(`slow-disk ${id}`)) return;
@@ -140,7 +158,7 @@ function slowDisk({ world, budget, settings, lasting }: Storm, random: Random): 
   lasting(random, settings.spellMs, () => disk.configure({ slowdown: 1 }));
 }
 
-function wrongClock({ world, budget, settings }: Storm, random: Random): void {
+function wrongClock({ world, budget, settings }: InjectorContext, random: Random): void {
   const id = drawOne(random, budget.nodes);
   const stepMs = (random() * 2 - 1) * settings.maxClockStepMs;
   const driftPpm = (random() * 2 - 1) * settings.maxDriftPpm;
@@ -152,8 +170,8 @@ function wrongClock({ world, budget, settings }: Storm, random: Random): void {
   world.record('clock', isStep ? { stepMs } : { driftPpm }, id);
 }
 
-function fullDisk(storm: Storm, random: Random): void {
-  const { world, budget, settings } = storm;
+function fullDisk(context: InjectorContext, random: Random): void {
+  const { world, budget, settings } = context;
   const id = budget.drawToStop('full-disk', random);
   if (id === undefined) return;
   const leftBytes = drawInteger(random, 0, 4096);
@@ -161,15 +179,15 @@ function fullDisk(storm: Storm, random: Random): void {
   const { bytes, capacityBytes } = disk.status();
   const taken = world.takes(`full-disk ${id}`);
   if (taken) disk.configure({ capacityBytes: Math.min(capacityBytes, bytes + leftBytes + 1) });
-  storm.lasting(random, settings.spellMs, () => {
+  context.scheduleEnd(random, settings.spellMs, () => {
     disk.configure({ capacityBytes });
     budget.recovered(id);
-    if (taken) storm.restart(id, random, 'anew');
+    if (taken) context.restart(id, random, 'anew');
   });
 }
 
-function failDisk(storm: Storm, random: Random): void {
-  const { world, budget, settings } = storm;
+function failDisk(context: InjectorContext, random: Random): void {
+  const { world, budget, settings } = context;
   const id = budget.drawToStop('fail-disk', random);
   if (id === undefined) return;
   const operation = drawOne<DiskOperation>(random, FAILING);
@@ -177,14 +195,14 @@ function failDisk(storm: Storm, random: Random): void {
   const { disk } = world.node(id);
   const taken = world.takes(`break-disk ${id}`);
   if (taken) disk.failNext(operation, fault);
-  storm.lasting(random, settings.spellMs, () => {
+  context.scheduleEnd(random, settings.spellMs, () => {
     disk.clearFaults();
     budget.recovered(id);
-    if (taken) storm.restart(id, random, 'anew');
+    if (taken) context.restart(id, random, 'anew');
   });
 }
 
-function rot({ world, budget }: Storm, random: Random): void {
+function rot({ world, budget }: InjectorContext, random: Random): void {
   const id = budget.drawToDamage('rot', random);
   if (id === undefined) return;
   const atRead = random() < 0.5;
@@ -195,20 +213,20 @@ function rot({ world, budget }: Storm, random: Random): void {
   world.record('rot', atRead ? 'at the next read' : undefined, id);
 }
 
-function misdirect({ world, budget }: Storm, random: Random): void {
+function misdirect({ world, budget }: InjectorContext, random: Random): void {
   const id = budget.drawToDamage('misdirect', random);
   if (id === undefined || !world.takes(`misdirect ${id}`)) return;
   world.node(id).disk.failNext('write', 'misdirect');
 }
 
-function loseDisk(storm: Storm, random: Random): void {
-  const { world, budget, settings } = storm;
+function loseDisk(context: InjectorContext, random: Random): void {
+  const { world, budget, settings } = context;
   const id = budget.drawToDestroy('lose-disk', random);
   if (id === undefined) return;
   world.crash(id, { disk: 'lost' });
-  storm.lasting(random, settings.downMs, () => {
+  context.scheduleEnd(random, settings.downMs, () => {
     budget.recovered(id);
-    storm.restart(id, random);
+    context.restart(id, random);
   });
 }
 

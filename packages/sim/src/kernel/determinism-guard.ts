@@ -11,11 +11,11 @@
  */
 
 /** Who may be running hosted code at the moment. */
-export interface Guest {
+export interface GuardedHost {
   /** Whether the code that runs now is hosted. */
-  readonly hosts: boolean;
+  readonly isRunningNodeCode: boolean;
   /** Notes the forbidden use, and returns the error to throw. */
-  refuse(what: string): Error;
+  reportNondeterminism(what: string): Error;
 }
 
 const NAMES = [
@@ -32,19 +32,19 @@ interface Replaced {
 type Callable = (...args: unknown[]) => unknown;
 
 const guards = new WeakMap<object, object>();
-let active: Guest | undefined;
+let active: GuardedHost | undefined;
 let guarding = 0;
 let replaced: Replaced[] = [];
 
 /** Makes `guest` the one that is asked; returns the one before. */
-export function enter(guest: Guest | undefined): Guest | undefined {
+export function enter(guest: GuardedHost | undefined): GuardedHost | undefined {
   const before = active;
   active = guest;
   return before;
 }
 
 /** Replaces the globals until the result is called; calls may nest and overlap. */
-export function guardRealWorld(): () => void {
+export function guardGlobals(): () => void {
   guarding += 1;
   if (guarding === 1) {
     for (const name of NAMES) replace(globalThis, name, name);
@@ -101,5 +101,5 @@ function name(target: Callable): string {
 }
 
 function check(what: string): void {
-  if (active?.hosts) throw active.refuse(what);
+  if (active?.isRunningNodeCode) throw active.reportNondeterminism(what);
 }
