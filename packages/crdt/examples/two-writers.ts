@@ -12,8 +12,8 @@ undo.insert(4, 'quick brown ');
 bob.insert(13, ' over the lazy dog');
 
 // Each tells what it knows, and gets what it lacks.
-alice.apply(bob.updateSince(alice.known()));
-bob.apply(alice.updateSince(bob.known()));
+alice.apply(bob.updateSince(alice.version()));
+bob.apply(alice.updateSince(bob.version()));
 console.log(alice.toString(), alice.toString() === bob.toString());
 
 // Alice takes back what she did; what Bob did stays.

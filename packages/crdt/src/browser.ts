@@ -1,4 +1,9 @@
-export type { KeptDocument, KeptProblem, KeptStatus } from './browser/kept-document.ts';
+export type * from './browser/deprecated.ts';
 export { type OpenDocumentOptions, openDocument } from './browser/open-document.ts';
+export type {
+  PersistedDocument,
+  PersistenceProblem,
+  PersistenceStatus,
+} from './browser/persisted-document.ts';
 export type { Addition, TabStorage } from './browser/tab-storage.ts';
 export { CrdtError, type CrdtErrorCode } from './errors.ts';

@@ -10,10 +10,11 @@
  * Cost, for n ranges: `has` and `next` O(log n), `add` O(log n) where a range grows, else O(n).
  * Source: P. Almeida et al., "Delta state replicated data types", 2018, section 7.2.
  */
-import { checkReplica } from './arguments.ts';
+
 import type { ByteReader, ByteWriter } from './bytes.ts';
 import { type ReplicaId, readReplica } from './crdt.ts';
 import { malformed } from './errors.ts';
+import { checkReplica } from './validators.ts';
 
 /** A counter is written doubled. */
 export const MAX_COUNTER: number = 2 ** 52 - 1;
@@ -103,7 +104,7 @@ export class CausalContext {
       const ranges = context.#ranges;
       const before = ranges.at(-FIELDS) ?? -1;
       const touches = replica === before && first <= (ranges.at(-1) as number) + 1;
-      if (first === 0 || replica < before || touches) throw malformed('a causal context');
+      if (first === 0 || replica < before || touches) throw malformed('invalid causal context');
       ranges.push(replica, first, last);
     }
     return { context, mark: head % 2 === 1 };

@@ -4,10 +4,11 @@
  * A state is one flat array, replica and count in turn: joining two of the same replicas is a loop
  * over numbers that lie together. Cost: O(replicas).
  */
-import { checkReplica } from './arguments.ts';
+
 import type { ByteReader, ByteWriter } from './bytes.ts';
 import { type Crdt, type ReplicaId, readReplica } from './crdt.ts';
 import { malformed } from './errors.ts';
+import { checkReplica } from './validators.ts';
 
 /** Replica, count, replica, count, ... ascending by replica. */
 export type Counts = number[];
@@ -39,11 +40,11 @@ function absorb(state: Counts, delta: Counts): void {
     if (count > (state[at + 1] as number)) state[at + 1] = count;
     at += 2;
   }
-  if (at < delta.length) absorbStrangers(state, delta, at);
+  if (at < delta.length) absorbUnaligned(state, delta, at);
 }
 
 /** The rest, from `start` on, where the two lists of replicas differ. */
-function absorbStrangers(state: Counts, delta: Counts, start: number): void {
+function absorbUnaligned(state: Counts, delta: Counts, start: number): void {
   let at = start;
   for (let from = start; from < delta.length; from += 2) {
     const replica = delta[from] as number;
@@ -55,10 +56,10 @@ function absorbStrangers(state: Counts, delta: Counts, start: number): void {
   }
 }
 
-function raised(state: Counts, replica: ReplicaId, by: number): Counts {
+function incremented(state: Counts, replica: ReplicaId, by: number): Counts {
   checkReplica(replica);
   if (!(Number.isSafeInteger(by) && by >= 0)) {
-    throw new RangeError(`a counter goes by whole numbers from 0, not by ${String(by)}`);
+    throw new RangeError(`the amount must be a non-negative integer, got ${String(by)}`);
   }
   return [replica, countOf(state, replica) + by];
 }
@@ -93,7 +94,7 @@ export const gCounter: Crdt<
     return joined;
   },
   absorb,
-  mutators: { increment: (state, replica, by = 1) => raised(state, replica, by) },
+  mutators: { increment: (state, replica, by = 1) => incremented(state, replica, by) },
   write,
   read,
 };
@@ -121,12 +122,12 @@ export const pnCounter: Crdt<
   },
   mutators: {
     increment: ({ increments }, replica, by = 1) => ({
-      increments: raised(increments, replica, by),
+      increments: incremented(increments, replica, by),
       decrements: [],
     }),
     decrement: ({ decrements }, replica, by = 1) => ({
       increments: [],
-      decrements: raised(decrements, replica, by),
+      decrements: incremented(decrements, replica, by),
     }),
   },
   write(writer, { increments, decrements }) {

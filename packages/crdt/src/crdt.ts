@@ -10,9 +10,9 @@
  * Source: P. Almeida, A. Shoker, C. Baquero, "Delta state replicated data types", 2018.
  */
 import { argument, bytes as bytesKind } from '@ds/internal';
-import { lattice } from './arguments.ts';
 import { ByteReader, ByteWriter } from './bytes.ts';
 import { CrdtError } from './errors.ts';
+import { lattice } from './validators.ts';
 
 /** The replica that makes a change: a whole number below 2^32, never used by two copies at once. */
 export type ReplicaId = number;

@@ -1,7 +1,7 @@
 export { anchorAt, type PlaceInText, positionOf } from './document/anchor.ts';
+export * from './document/deprecated.ts';
 export { Document } from './document/document.ts';
 export type { DocumentChange, Path } from './document/document-change.ts';
-export { type Forgetting, forgetting } from './document/forgetting.ts';
 export { type ListDraft, list, type Which } from './document/list.ts';
 export { type MapDraft, map, type SetDraft, set } from './document/map.ts';
 export type {
@@ -11,8 +11,21 @@ export type {
   DocumentSchema,
   Store,
 } from './document/options.ts';
-export { type BothDraft, both, highest, last, type SumDraft, sum } from './document/registers.ts';
-export { type Growth, type RichTextDraft, richText, type Span } from './document/rich-text.ts';
+export { type Pruning, pruning } from './document/prune.ts';
+export {
+  type CounterDraft,
+  counter,
+  lww,
+  type MultiValueDraft,
+  max,
+  multiValue,
+} from './document/registers.ts';
+export {
+  type MarkExpansion,
+  type RichTextDraft,
+  richText,
+  type Span,
+} from './document/rich-text.ts';
 export type { DraftOf, GivenOf, Schema, Type, ValueOf } from './document/schema.ts';
 export { type TextDraft, text } from './document/text-field.ts';
 export {
@@ -23,3 +36,4 @@ export {
   tree,
 } from './document/tree.ts';
 export { CrdtError, type CrdtErrorCode } from './errors.ts';
+export type { VersionVector } from './text/update.ts';

@@ -57,7 +57,7 @@ export function dotMap<Name extends Key, Store>(
       const map = new Map<Name, Store>();
       for (let rest = reader.atMost(reader.remaining, 'a length'); rest > 0; rest -= 1) {
         const key = readKey(reader) as Name;
-        if (map.has(key)) throw malformed('a key twice');
+        if (map.has(key)) throw malformed('duplicate key');
         map.set(key, inner.read(reader, depth + 1));
       }
       return map;

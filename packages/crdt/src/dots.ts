@@ -51,7 +51,7 @@ function readDots(reader: ByteReader, read?: () => void): Dots {
     more = head % 2 === 1;
     const counter = Math.floor(head / 2);
     const replica = readReplica(reader);
-    if (counter === 0 || !isBehind(dots, replica, counter)) throw malformed('a dot');
+    if (counter === 0 || !isBehind(dots, replica, counter)) throw malformed('invalid dot');
     dots.push(replica, counter);
     read?.();
   }

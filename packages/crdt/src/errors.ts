@@ -10,7 +10,7 @@ export type CrdtErrorCode =
   | 'CRDT_CLOSED';
 
 /** The edit at which two copies with the same replica id begin to differ. */
-export interface Parting {
+export interface IdConflict {
   readonly replica: number;
   readonly sequence: number;
   readonly isFirst: boolean;
@@ -30,7 +30,7 @@ export class CrdtError extends CodedError<CrdtErrorCode> {
   constructor(
     code: CrdtErrorCode,
     message: string,
-    { replica, sequence, isFirst = false, ...options }: ErrorOptions & Partial<Parting> = {},
+    { replica, sequence, isFirst = false, ...options }: ErrorOptions & Partial<IdConflict> = {},
   ) {
     super(code, message, options);
     this.replica = replica;
@@ -40,21 +40,21 @@ export class CrdtError extends CodedError<CrdtErrorCode> {
 }
 
 /** What becomes of an edit that follows on what was forgotten. */
-export const ADVICE = ': repeat it in a copy that is up to date';
+export const PRUNED_REMEDY = '; redo it on an up-to-date replica';
 
-export function forgotten(what: string): CrdtError {
-  return new CrdtError('CRDT_FORGOTTEN', `forgotten: ${what}`);
+export function prunedError(what: string): CrdtError {
+  return new CrdtError('CRDT_FORGOTTEN', `history was pruned for ${what}`);
 }
 
 export function malformed(what: string): CrdtError {
-  return new CrdtError('CRDT_MALFORMED', `these bytes are damaged or not ours: ${what}`);
+  return new CrdtError('CRDT_MALFORMED', `malformed data: ${what}`);
 }
 
-export function replicaTaken(parting: Parting): CrdtError {
+export function replicaTaken(parting: IdConflict): CrdtError {
   const { replica } = parting;
   return new CrdtError(
     'CRDT_REPLICA_TAKEN',
-    `two copies write as replica ${replica}: one has to go on with renewed({ replica: another })`,
+    `two writers use replica id ${replica}: call withNewReplicaId()`,
     parting,
   );
 }

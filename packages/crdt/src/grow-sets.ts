@@ -1,8 +1,9 @@
 /** Sets without clocks: one that only grows, and one where what was removed never comes back. */
-import { checkKey } from './arguments.ts';
+
 import type { ByteReader, ByteWriter } from './bytes.ts';
 import type { Crdt, ReplicaId } from './crdt.ts';
 import { compareKeys, type Key, readKey, writeKey } from './keys.ts';
+import { checkKey } from './validators.ts';
 
 export interface TwoPhase<Element extends Key> {
   readonly added: Set<Element>;

@@ -42,10 +42,10 @@ export function readScalar(reader: ByteReader, head: number): Key {
   if (head === FLOAT) {
     floatBytes.set(reader.bytes(8));
     const value = float.getFloat64(0);
-    if (isShort(value) || !Number.isFinite(value)) throw malformed('a value of an unknown kind');
+    if (isShort(value) || !Number.isFinite(value)) throw malformed('invalid value');
     return value;
   }
-  if (head > TRUE) throw malformed('a value of an unknown kind');
+  if (head > TRUE) throw malformed('invalid value');
   return head === NULL ? null : head === TRUE;
 }
 
@@ -81,12 +81,12 @@ export function writeString(writer: ByteWriter, value: string): void {
 }
 
 export function readString(reader: ByteReader, head: number): string {
-  if (head < STRING) throw malformed('a value of an unknown kind');
+  if (head < STRING) throw malformed('invalid value');
   const length = head === LONG_STRING ? reader.integer() : head - STRING;
   try {
     return UTF_8.decode(reader.bytes(length));
   } catch (error) {
-    if (error instanceof TypeError) throw malformed('text is not UTF-8');
+    if (error instanceof TypeError) throw malformed('invalid UTF-8');
     throw error;
   }
 }

@@ -14,8 +14,8 @@
  * states are joined in every order. States are compared by their bytes and by their value.
  */
 import { argument, callable, checkOptions, integer, object, required, text } from '@ds/internal';
-import { lattice } from './arguments.ts';
 import { decode, encode, type Lattice, type ReplicaId } from './crdt.ts';
+import { lattice } from './validators.ts';
 
 /** What is needed of vitest, jest or node:test with an `expect`. */
 export interface LawRunner {
@@ -64,7 +64,7 @@ export function crdtLaws<State>(runner: LawRunner, subject: LawSubject<State>): 
       for (let run = 0; run < runs; run += 1) check(sampleOf(subject, seed + run));
     });
   };
-  describe(`${name} keeps the laws`, () => {
+  describe(`${name} satisfies the CRDT laws`, () => {
     law('join is commutative', ({ states: [a, b] }) => same(type.join(a, b), type.join(b, a)));
     law('join is associative', ({ states: [a, b, c] }) =>
       same(type.join(type.join(a, b), c), type.join(a, type.join(b, c))),
@@ -73,26 +73,26 @@ export function crdtLaws<State>(runner: LawRunner, subject: LawSubject<State>): 
       same(type.join(a, a), a);
       same(type.join(type.join(a, b), b), type.join(a, b));
     });
-    law('the initial state adds nothing', ({ states: [a] }) => {
+    law('the initial state is the identity of join', ({ states: [a] }) => {
       same(type.join(a, type.initial()), a);
       same(type.join(type.initial(), a), a);
     });
-    law('joining leaves both states as they were', ({ states: [a, b] }) => {
+    law('join does not mutate its arguments', ({ states: [a, b] }) => {
       const before = [encode(type, a), encode(type, b)];
       type.join(a, b);
       expect([encode(type, a), encode(type, b)]).toEqual(before);
     });
-    law('absorbing is joining in place', ({ states: [a, b] }) => {
+    law('absorb equals join, in place', ({ states: [a, b] }) => {
       const absorbed = copy(a);
       type.absorb(absorbed, b);
       same(absorbed, type.join(a, b));
     });
-    law('a delta joined is the change made', ({ states: [a, b], deltas }) => {
+    law('deltas add nothing beyond the state that produced them', ({ states: [a, b], deltas }) => {
       let changed = copy(b);
       for (const delta of deltas) changed = type.join(changed, delta);
       same(type.join(changed, a), type.join(b, a));
     });
-    law('deltas joined among themselves say what they say one by one', ({ states, deltas }) => {
+    law('a joined group of deltas equals its deltas applied one by one', ({ states, deltas }) => {
       const [, b] = states;
       const group = deltas.reduce<State | undefined>(
         (sum, delta) => (sum === undefined ? delta : type.join(sum, delta)),
@@ -104,7 +104,7 @@ export function crdtLaws<State>(runner: LawRunner, subject: LawSubject<State>): 
         deltas.reduce((sum, delta) => type.join(sum, delta), b),
       );
     });
-    law('deltas may come in any order, and twice', ({ states: [, b], deltas }) => {
+    law('deltas may be reordered and duplicated', ({ states: [, b], deltas }) => {
       const backward = deltas.toReversed().reduce((sum, delta) => type.join(sum, delta), b);
       const forward = deltas.reduce((sum, delta) => type.join(sum, delta), backward);
       same(forward, backward);
@@ -113,7 +113,7 @@ export function crdtLaws<State>(runner: LawRunner, subject: LawSubject<State>): 
         backward,
       );
     });
-    law('bytes bring the state back, and a delta', ({ states: [a], deltas }) => {
+    law('states and deltas survive encode and decode', ({ states: [a], deltas }) => {
       for (const state of [a, ...deltas]) {
         const bytes = encode(type, state);
         expect(encode(type, decode(type, bytes))).toEqual(bytes);

@@ -4,13 +4,14 @@
  * Removals leave a stamp for ever: without it an older write would come back. If the size matters,
  * or clocks are not reliable, use `orMap` and `orSet`.
  */
-import { checkKey, checkPlain } from './arguments.ts';
+
 import type { ByteReader, ByteWriter } from './bytes.ts';
 import type { Crdt, ReplicaId } from './crdt.ts';
 import { malformed } from './errors.ts';
 import { compareKeys, type Key, readKey, writeKey } from './keys.ts';
+import { isLater, NEVER, readStamp, type Stamp, stampAfter, writeStamp } from './lww-timestamp.ts';
 import { type Plain, readPlain, writePlain } from './plain.ts';
-import { isLater, NEVER, readStamp, type Stamp, stampAfter, writeStamp } from './stamp.ts';
+import { checkKey, checkPlain } from './validators.ts';
 
 export interface Entry<Value extends Plain> {
   readonly stamp: Stamp;
@@ -82,7 +83,7 @@ function read<Name extends Key, Value extends Plain>(reader: ByteReader): MapSta
   const state: MapState<Name, Value> = new Map();
   for (let rest = reader.atMost(reader.remaining, 'a length'); rest > 0; rest -= 1) {
     const key = readKey(reader) as Name;
-    if (state.has(key)) throw malformed('a key twice');
+    if (state.has(key)) throw malformed('duplicate key');
     const stamp = readStamp(reader);
     const there = reader.atMost(1, 'a flag') === 1;
     state.set(key, { stamp, value: there ? (readPlain(reader) as Value) : undefined });

@@ -9,12 +9,12 @@
  * Source: P. Almeida et al., "Delta state replicated data types", 2018, section 7.4.
  */
 import { argument, object } from '@ds/internal';
-import { checkKey } from './arguments.ts';
 import { type Causal, causal, deltaOf, type StoreType } from './causal.ts';
 import { CausalContext } from './causal-context.ts';
 import type { Crdt, ReplicaId } from './crdt.ts';
 import { dotMap } from './dot-map.ts';
 import type { Key } from './keys.ts';
+import { checkKey } from './validators.ts';
 
 type State<Name extends Key, Store> = Causal<Map<Name, Store>>;
 

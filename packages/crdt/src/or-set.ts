@@ -7,13 +7,14 @@
  * O(n).
  * Source: A. Bieniusa et al., "An optimized conflict-free replicated set", 2012.
  */
-import { checkKey } from './arguments.ts';
+
 import { type Causal, causal, deltaOf, type StoreType } from './causal.ts';
 import { CausalContext } from './causal-context.ts';
 import type { Crdt, ReplicaId } from './crdt.ts';
 import { dotMap } from './dot-map.ts';
 import { type Dots, dotSet } from './dots.ts';
 import type { Key } from './keys.ts';
+import { checkKey } from './validators.ts';
 
 export type OrSetStore<Element extends Key> = Map<Element, Dots>;
 type State<Element extends Key> = Causal<OrSetStore<Element>>;

@@ -8,10 +8,11 @@
  * Cost: O(items ever inserted) to find a position: for lists of thousands. Text has its own type.
  * Source: M. Weidner and M. Kleppmann, "The Art of the Fugue", 2023.
  */
-import { checkPlain, checkReplica } from './arguments.ts';
+
 import { type Crdt, type ReplicaId, readReplica } from './crdt.ts';
 import { malformed } from './errors.ts';
 import { type Plain, readPlain, writePlain } from './plain.ts';
+import { checkPlain, checkReplica } from './validators.ts';
 
 export interface Item<Value extends Plain> {
   readonly replica: ReplicaId;
@@ -162,7 +163,7 @@ export function orderedList<Value extends Plain>(): Crdt<
           : idOf({ replica: readReplica(reader), counter: reader.integer() });
         const value = (flags & 1) === 0 ? undefined : (readPlain(reader) as Value);
         const item: Item<Value> = { replica, counter, parent, side, value };
-        if (state.has(idOf(item))) throw malformed('an item twice');
+        if (state.has(idOf(item))) throw malformed('duplicate item');
         state.set(idOf(item), item);
       }
       return state;

@@ -36,7 +36,7 @@ export function writePlain(writer: ByteWriter, value: Plain, depth = 0): void {
 }
 
 export function readPlain(reader: ByteReader, depth = 0): Plain {
-  if (depth > MAX_DEPTH) throw malformed('a value of an unknown kind');
+  if (depth > MAX_DEPTH) throw malformed('invalid value');
   const head = reader.byte();
   if (head < BYTES || head > OBJECT) return readScalar(reader, head);
   const length = reader.atMost(reader.remaining, 'a length');
@@ -45,7 +45,7 @@ export function readPlain(reader: ByteReader, depth = 0): Plain {
   const object: { [key: string]: Plain } = {};
   for (let index = 0; index < length; index += 1) {
     const key = readString(reader, reader.byte());
-    if (key === '__proto__') throw malformed('a value of an unknown kind');
+    if (key === '__proto__') throw malformed('invalid value');
     object[key] = readPlain(reader, depth + 1);
   }
   return object;

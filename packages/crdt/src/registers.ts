@@ -2,12 +2,13 @@
  * Registers hold one value. In one type the last write by the clock wins; the other keeps all
  * concurrent values.
  */
-import { checkPlain } from './arguments.ts';
+
 import { type Causal, causal, deltaOf, type StoreType } from './causal.ts';
 import type { Crdt, ReplicaId } from './crdt.ts';
 import { dotFunction, type ValuedDots, valuesInOrder } from './dots.ts';
+import { isLater, NEVER, readStamp, type Stamp, stampAfter, writeStamp } from './lww-timestamp.ts';
 import { type Plain, readPlain, writePlain } from './plain.ts';
-import { isLater, NEVER, readStamp, type Stamp, stampAfter, writeStamp } from './stamp.ts';
+import { checkPlain } from './validators.ts';
 
 export interface LastWrite<Value extends Plain> {
   stamp: Stamp;

@@ -3,7 +3,7 @@
  *
  * A reset removes the part that its maker has seen. A concurrent increment elsewhere renews the dot
  * of its replica with the whole total, and so brings back that replica's part. So a reset is
- * complete only if nobody counts at the same time. Known from Riak (riak_dt issue 98), and kept:
+ * complete only if nobody counts at the same time. VersionVector from Riak (riak_dt issue 98), and kept:
  * one dot per increment would make every counter grow for ever.
  */
 import { type Causal, causal, deltaOf, type StoreType } from './causal.ts';
@@ -28,7 +28,7 @@ export const resettableCounter: Crdt<State, number, ResettableMutators> & {
 } = causal(11, type, ({ values }) => values.reduce((sum, value) => sum + value, 0), {
   add({ store, context }: State, replica: ReplicaId, by: number) {
     if (!Number.isSafeInteger(by))
-      throw new RangeError(`a counter goes by whole numbers, got ${String(by)}`);
+      throw new RangeError(`the amount must be an integer, got ${String(by)}`);
     const at = store.dots.findIndex((id, index) => index % 2 === 0 && id === replica);
     const own =
       at < 0

@@ -18,7 +18,7 @@ export class Status<Fields extends object> {
     const names = Object.keys(now) as (keyof Fields)[];
     if (names.every((name) => before[name] === now[name])) return;
     this.#fields = now;
-    this.#listeners.tell([[]]);
+    this.#listeners.emit([[]]);
   }
 
   /** Calls `listener` after each change, until the returned function is called. */

@@ -3,13 +3,14 @@ export {
   DeltaReplica,
   type DeltaReplicaOptions,
 } from './sync/delta-replica.ts';
-export { decodeKnown, encodeKnown, type Known } from './sync/known.ts';
+export * from './sync/deprecated.ts';
 export { type ReplicateOptions, replicate, type SyncTransport } from './sync/replicate.ts';
 export { Replicator, type ReplicatorStatus } from './sync/replicator.ts';
 export type {
   Neighbours,
-  Replicated,
+  Replicable,
   ReplicatorOptions,
   SyncChannel,
 } from './sync/replicator-options.ts';
 export { decodeSyncMessage, type SyncMessage } from './sync/sync-message.ts';
+export { decodeVersion, encodeVersion, type VersionVector } from './sync/version-vector.ts';

@@ -1,5 +1,5 @@
 /**
- * Replicated types and their exchange with one mistake each, after what Riak's QuickCheck found and
+ * Replicable types and their exchange with one mistake each, after what Riak's QuickCheck found and
  * what is easily forgotten: the simulation, which sees the replicas from outside, has to notice.
  * `npm run planted -- crdt` prints the table.
  */
@@ -8,7 +8,7 @@ import { CausalContext } from '../src/causal-context.ts';
 import { dotMap } from '../src/dot-map.ts';
 import { type Dots, dotSet } from '../src/dots.ts';
 import { gCounter, lwwRegister, orSet, type Text } from '../src/index.ts';
-import type { Known, Replicated, SyncMessage } from '../src/sync.ts';
+import type { Replicable, SyncMessage, VersionVector } from '../src/sync.ts';
 import { EventGraph } from '../src/text/event-graph.ts';
 import { type Subject, subjects } from './classic/subjects.ts';
 import { documentKind } from './document/document-kind.ts';
@@ -23,7 +23,7 @@ import {
   stateKind,
   textKind,
 } from './simulation/scenario.ts';
-import { isTakenEverywhere } from './text/strange-updates.ts';
+import { isTakenEverywhere } from './text/adversarial-updates.ts';
 import { type Undoable, undoAmongOthers } from './text/undo-histories.ts';
 
 export interface PlantedBug {
@@ -62,10 +62,10 @@ function setOver(dots: Partial<StoreType<Dots>>): () => DocumentKind {
 }
 
 /** A document of which some parts are replaced. */
-function wrapped(change: (document: Document, replica: number) => Partial<Replicated>): Decisions {
+function wrapped(change: (document: Document, replica: number) => Partial<Replicable>): Decisions {
   return {
     wrap: (document, replica) => ({
-      known: () => document.known(),
+      version: () => document.version(),
       updateSince: (known, maxBytes) => document.updateSince(known, maxBytes),
       apply: (update) => document.apply(update),
       ...change(document, replica),
@@ -87,14 +87,14 @@ const set = (): DocumentKind => stateKind(subjectOf('orSet'));
 
 /** Text whose ties are broken by the numbers that events have here, which differ by replica. */
 function brokenText(): DocumentKind {
-  const right = EventGraph.prototype.compareNames;
+  const right = EventGraph.prototype.compareIds;
   const wrong = (left: number, other: number): number => left - other;
   const broken = <Result>(act: () => Result): Result => {
-    EventGraph.prototype.compareNames = wrong;
+    EventGraph.prototype.compareIds = wrong;
     try {
       return act();
     } finally {
-      EventGraph.prototype.compareNames = right;
+      EventGraph.prototype.compareIds = right;
     }
   };
   const kind = textKind();
@@ -113,7 +113,10 @@ function brokenText(): DocumentKind {
 
 /** Text, or a document, that forgets by other reports than those it was given. */
 function forgettingBy(
-  change: (reports: ReadonlyMap<number, Known>, known: Known) => ReadonlyMap<number, Known>,
+  change: (
+    reports: ReadonlyMap<number, VersionVector>,
+    known: VersionVector,
+  ) => ReadonlyMap<number, VersionVector>,
   kindOf: () => DocumentKind = () => textKind({ forgets: true, undoes: false }),
 ): () => DocumentKind {
   return () => {
@@ -122,8 +125,8 @@ function forgettingBy(
       ...kind,
       open(replica, saved) {
         const document = kind.open(replica, saved);
-        const forget = (reports: ReadonlyMap<number, Known>): number =>
-          document.forget?.(change(reports, document.known())) ?? 0;
+        const forget = (reports: ReadonlyMap<number, VersionVector>): number =>
+          document.prune?.(change(reports, document.version())) ?? 0;
         return { ...document, forget };
       },
     };
@@ -327,7 +330,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     kind: set,
     decisions: wrapped((document, replica) => ({
       updateSince: (known, maxBytes) => {
-        const others = new Map([...document.known(), [replica, known.get(replica) ?? 0]]);
+        const others = new Map([...document.version(), [replica, known.get(replica) ?? 0]]);
         return document.updateSince(others, maxBytes);
       },
     })),
@@ -353,7 +356,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'a text forgets before what was made without it has arrived',
     kind: forgettingBy((reports, here) => {
-      const heard = (replica: number, known: Known): number =>
+      const heard = (replica: number, known: VersionVector): number =>
         Math.min(known.get(replica) ?? 0, here.get(replica) ?? 0);
       return new Map(
         [...reports].map(([replica, known]) => {
@@ -391,8 +394,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     decisions: wrapped((document) => {
       const claimed = new Map<number, number>();
       return {
-        known: () => {
-          for (const [replica, count] of document.known()) {
+        version: () => {
+          for (const [replica, count] of document.version()) {
             if (count > (claimed.get(replica) ?? 0)) claimed.set(replica, count + 1);
           }
           return claimed;

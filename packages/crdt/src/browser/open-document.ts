@@ -21,11 +21,16 @@ import {
   validator,
 } from '@ds/internal';
 import { Document } from '../document/document.ts';
-import type { Forgetting } from '../document/forgetting.ts';
-import type { DocumentSchema } from '../document/options.ts';
+import { type DocumentSchema, PRUNING } from '../document/options.ts';
+import type { Pruning } from '../document/prune.ts';
 import { isRecord } from '../document/schema.ts';
 import { openIndexedDb } from './indexed-db.ts';
-import { applyAll, KeptDocument, type KeptProblem, problemOf } from './kept-document.ts';
+import {
+  applyAll,
+  PersistedDocument,
+  type PersistenceProblem,
+  problemOf,
+} from './persisted-document.ts';
 import type { TabStorage } from './tab-storage.ts';
 
 export interface OpenDocumentOptions<S extends DocumentSchema> {
@@ -33,8 +38,10 @@ export interface OpenDocumentOptions<S extends DocumentSchema> {
   readonly name: string;
   /** What it holds, as for `new Document`. */
   readonly schema: S;
-  /** `forgetting` of `@ds/crdt/document`, for rooms that forget. @default none */
-  readonly forgetting?: Forgetting;
+  /** `pruning` of `@ds/crdt/document`, for rooms that forget. @default none */
+  readonly pruning?: Pruning;
+  /** @deprecated Use `pruning`. */
+  readonly forgetting?: Pruning;
   /** Where tabs keep it. @default IndexedDB */
   readonly storage?: (name: string) => Promise<TabStorage>;
   /** @default systemClock */
@@ -47,8 +54,9 @@ export interface OpenDocumentOptions<S extends DocumentSchema> {
 const MAX_UPDATES = 200;
 const FIELDS: Fields<OpenDocumentOptions<DocumentSchema>> = {
   name: required(nameKind),
-  schema: required(validator('an object with what the document holds, by name', isRecord)),
-  forgetting: object<Forgetting>('`forgetting` of @ds/crdt/document', 'forget', 'receive'),
+  schema: required(validator('an object', isRecord)),
+  pruning: PRUNING,
+  forgetting: PRUNING,
   storage: callable,
   clock: object<Pick<Clock, 'setTimer'>>('a clock', 'setTimer'),
   random: callable,
@@ -60,12 +68,12 @@ const FIELDS: Fields<OpenDocumentOptions<DocumentSchema>> = {
  */
 export async function openDocument<S extends DocumentSchema>(
   options: OpenDocumentOptions<S>,
-): Promise<KeptDocument<S>> {
+): Promise<PersistedDocument<S>> {
   const given = checkOptions('openDocument', options, FIELDS as Fields<OpenDocumentOptions<S>>);
-  const { name, schema, forgetting, storage: open = openIndexedDb } = given;
+  const { name, schema, pruning = given.forgetting, storage: open = openIndexedDb } = given;
   const { clock = systemClock, random = Math.random } = given;
   let storage: TabStorage | undefined;
-  let problem: KeptProblem | undefined;
+  let problem: PersistenceProblem | undefined;
   const updates: Uint8Array[] = [];
   let last = 0;
   try {
@@ -81,14 +89,14 @@ export async function openDocument<S extends DocumentSchema>(
   for (;;) {
     // 0 is the server's.
     const replica = 1 + Math.floor(random() * (2 ** 32 - 1));
-    const document = new Document({ replica, schema, forgetting });
+    const document = new Document({ replica, schema, pruning });
     const stored = applyAll(document, updates);
     applyAll(document, left.values());
-    if (document.known().has(replica)) continue;
-    const isLong = updates.length > MAX_UPDATES && document.pending === 0;
-    const found = { storage, last, stored, left: [...left.keys()], isLong };
-    const kept = new KeptDocument(document, found, clock, problem);
-    await kept.settled();
-    return kept;
+    if (document.version().has(replica)) continue;
+    const needsCompaction = updates.length > MAX_UPDATES && document.pending === 0;
+    const found = { storage, last, stored, left: [...left.keys()], needsCompaction };
+    const persisted = new PersistedDocument(document, found, clock, problem);
+    await persisted.settled();
+    return persisted;
   }
 }

@@ -10,13 +10,13 @@ import { Annotation, EditorState, type Extension, Transaction } from '@codemirro
 import { EditorView, keymap, ViewPlugin, type ViewUpdate } from '@codemirror/view';
 import { argument, checkOptions, type Fields, object } from '@ds/internal';
 import { aPath } from '../document/anchor.ts';
-import { BoundText, type TextEdit } from '../document/bound-text.ts';
 import type { Document } from '../document/document.ts';
 import type { Path } from '../document/document-change.ts';
 import type { DocumentSchema } from '../document/options.ts';
-import { type CursorRoom, cursorOf, cursorsOf } from '../others.ts';
-import { changeBetween } from '../text/difference.ts';
-import { othersCursors, showOthers } from './others-cursors.ts';
+import { TextBinding, type TextEdit } from '../document/text-binding.ts';
+import { type CursorRoom, cursorOf, cursorsOf } from '../remote-cursors.ts';
+import { changeBetween } from '../text/diff.ts';
+import { remoteCursors, setRemoteCursors } from './remote-cursors.ts';
 
 /** What `joinRoom` of `@ds/crdt/rooms` returns, with a `cursor: ''` in its `presence`. */
 export type SharedTextRoom = CursorRoom;
@@ -30,13 +30,13 @@ export interface SharedTextOptions {
 }
 
 const FIELDS: Fields<SharedTextOptions> = {
-  room: object<SharedTextRoom>('what joinRoom returns', 'onStatus', 'setPresence'),
+  room: object<SharedTextRoom>('a Room from joinRoom', 'onStatus', 'setPresence'),
 };
 const LINE_SEPARATOR = '\n';
 /** A pause this long ends what one undo takes back. */
 const UNDO_GROUP_MS = 700;
 /** What is taken back together with the same before it. */
-const JOINED = ['input.type', 'delete.backward', 'delete.forward'] as const;
+const MERGEABLE_EVENTS = ['input.type', 'delete.backward', 'delete.forward'] as const;
 
 /** Marks what came from the document, so that it does not go back to it. */
 const fromDocument = Annotation.define<true>();
@@ -53,7 +53,7 @@ export function sharedText<S extends DocumentSchema>(
   argument('sharedText: the document', document, object<Document<S>>('a Document', 'change'));
   argument('sharedText: the path', path, aPath);
   const { room } = checkOptions('sharedText', options, FIELDS);
-  const make = (): BoundText => new BoundText(document as unknown as AnyDocument, path);
+  const make = (): TextBinding => new TextBinding(document as unknown as AnyDocument, path);
   // Refuses a path that leads to no text, now and not when the editor is drawn.
   const text = make();
   const binding = ViewPlugin.define((view) => new Binding(view, document, make(), room));
@@ -65,13 +65,13 @@ export function sharedText<S extends DocumentSchema>(
     EditorState.lineSeparator.of(LINE_SEPARATOR),
     // Others may have forgotten what was removed. It is written in again when that is undone.
     EditorState.transactionFilter.of((transaction) =>
-      !transaction.docChanged || transaction.annotation(fromDocument) || text.isThere
+      !transaction.docChanged || transaction.annotation(fromDocument) || text.isVisible
         ? transaction
         : [],
     ),
     // Windows ends a line with two characters, of which the first would stay, unseen.
     EditorView.clipboardInputFilter.of((pasted) => pasted.replace(/\r\n?/g, LINE_SEPARATOR)),
-    othersCursors,
+    remoteCursors,
     binding,
     EditorView.updateListener.of((update) => update.view.plugin(binding)?.write(update)),
     keymap.of([
@@ -92,7 +92,7 @@ type AnyDocument = Document<DocumentSchema>;
 class Binding {
   readonly #view: EditorView;
   readonly #document: { readonly edits: number };
-  readonly #text: BoundText;
+  readonly #text: TextBinding;
   readonly #room: SharedTextRoom | undefined;
   readonly #ends: (() => void)[];
   /** The editor holds the text: not so before it was drawn for the first time, nor at the end. */
@@ -108,7 +108,7 @@ class Binding {
   constructor(
     view: EditorView,
     document: { readonly edits: number },
-    text: BoundText,
+    text: TextBinding,
     room: SharedTextRoom | undefined,
   ) {
     this.#view = view;
@@ -142,7 +142,7 @@ class Binding {
         const insert = inserted.sliceString(0, inserted.length, LINE_SEPARATOR);
         edits.push({ from, to, insert });
       });
-      const kind = JOINED.find((event) => transaction.isUserEvent(event)) ?? '';
+      const kind = MERGEABLE_EVENTS.find((event) => transaction.isUserEvent(event)) ?? '';
       const atMs = transaction.annotation(Transaction.time) ?? 0;
       const last = this.#last;
       const isSoon = atMs - last.atMs < UNDO_GROUP_MS && last.edits === this.#document.edits;
@@ -154,7 +154,7 @@ class Binding {
       }
       this.#last = { atMs, kind, edits: this.#document.edits };
     }
-    if (selectionSet || docChanged || focusChanged) this.#tellCursor();
+    if (selectionSet || docChanged || focusChanged) this.#publishCursor();
   }
 
   revert(act: () => unknown): boolean {
@@ -188,14 +188,14 @@ class Binding {
     const grown = changes.reduce((sum, { from, to, insert }) => sum + insert.length - to + from, 0);
     this.#view.dispatch({
       changes,
-      effects: showOthers.of(cursorsOf(this.#others, (each) => this.#text.positionOf(each))),
+      effects: setRemoteCursors.of(cursorsOf(this.#others, (each) => this.#text.positionOf(each))),
       annotations: [fromDocument.of(true), Transaction.addToHistory.of(false)],
       ...(this.#follows &&
         last && { selection: { anchor: last.to + grown }, scrollIntoView: true }),
     });
   }
 
-  #tellCursor(): void {
+  #publishCursor(): void {
     if (this.#room === undefined || !this.#view.hasFocus) return;
     const { anchor, head } = this.#view.state.selection.main;
     const cursor = cursorOf(this.#text.anchorAt(anchor), this.#text.anchorAt(head));

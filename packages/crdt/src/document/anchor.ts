@@ -116,7 +116,7 @@ export function placeOf(
 /** The entry of a map, or undefined. */
 function entryAt(map: Container | undefined, key: string): Item | undefined {
   const newest = latest(map?.entries.get(key));
-  return newest?.isThere ? newest.item : undefined;
+  return newest?.exists ? newest.item : undefined;
 }
 
 /** The item that a path leads to, and the text in it. */
@@ -137,7 +137,8 @@ export function fieldAt(state: State, path: Path): TextField {
       names = [];
     }
   }
-  if (names.length === 0) throw new RangeError(`${path.join('.') || 'the document'} is no text`);
+  if (names.length === 0)
+    throw new RangeError(`${path.join('.') || 'the document'} is not a text field`);
   return { item, key: `t${names.join('/')}` };
 }
 

@@ -16,14 +16,14 @@ import { malformed } from '../errors.ts';
 import { readString } from '../keys.ts';
 import { writeValue } from '../plain.ts';
 import { EventGraph, insert, isSame, type Version } from '../text/event-graph.ts';
-import { Integers } from '../text/integers.ts';
-import { type EventName, type KnownEvents, MAX_EVENTS, MAX_REPLICA } from '../text/update.ts';
+import { Int32Vector } from '../text/int32-vector.ts';
+import { type EventId, MAX_EVENTS, MAX_REPLICA, type VersionVector } from '../text/update.ts';
 import { type Names, type Operation, OperationReader, type OperationWriter } from './operation.ts';
 
 /** What a commit says before its operations. */
-export interface CommitHead extends EventName {
+export interface CommitHead extends EventId {
   /** What its author knew besides their own last event; none when that had followed on all else. */
-  readonly others: readonly EventName[];
+  readonly others: readonly EventId[];
   /** Fields that its author names for the first time. */
   readonly fields: readonly string[];
   /** Stands behind the head. */
@@ -34,16 +34,16 @@ export interface Operations {
   readonly operations: readonly Operation[];
   readonly count: number;
   /** An event that is named and not known; then the operations say nothing. */
-  readonly missing: EventName | undefined;
+  readonly missing: EventId | undefined;
 }
 
-/** An update begins with it, in the place of the head of a commit, when a {@link Base} follows. */
+/** An update begins with it, in the place of the head of a commit, when a {@link BaseSnapshot} follows. */
 export const BASE = 0;
 
 /** What is left of events that were forgotten, as an update begins with it. */
-export interface Base {
+export interface BaseSnapshot {
   readonly bytes: Uint8Array;
-  readonly counts: KnownEvents;
+  readonly counts: VersionVector;
   /** How many events those are. */
   readonly total: number;
 }
@@ -51,18 +51,18 @@ export interface Base {
 export class Commits {
   readonly graph: EventGraph;
   /** It is in the place of the commits before number `first`. */
-  base: Base | undefined;
+  base: BaseSnapshot | undefined;
   first = 0;
   /** Where new commits find the events that they name; not all that is in the graph. */
   names: Names['graph'];
   /** How many events the graph has never heard of. */
-  unheard = 0;
+  omitted = 0;
   /** Of each run of the graph, the height of its first event. */
-  readonly #heights: Integers = new Integers();
+  readonly #heights: Int32Vector = new Int32Vector();
   readonly #bytes: ByteWriter = new ByteWriter(1024);
   /** Of each commit its first event, and where its bytes begin. */
-  readonly #starts: Integers = new Integers();
-  readonly #offsets: Integers = new Integers();
+  readonly #starts: Int32Vector = new Int32Vector();
+  readonly #offsets: Int32Vector = new Int32Vector();
   readonly #fields: Map<number, string[]> = new Map();
 
   /** @param height that of the first event of the graph, if there is one already */
@@ -178,9 +178,9 @@ export class Commits {
     });
     const operations = source.readAll();
     const count = source.end - start;
-    if (count === 0) throw malformed('an impossible operation');
+    if (count === 0) throw malformed('invalid operation');
     if (sequence + count > MAX_EVENTS || start + count > MAX_EVENTS) {
-      throw malformed('a document without end');
+      throw malformed('too many events');
     }
     return { operations, count, missing: source.missing };
   }
@@ -202,11 +202,11 @@ export function readHead(bytes: Uint8Array): CommitHead {
   const reader = new ByteReader(bytes);
   const replica = reader.atMost(MAX_REPLICA, 'a replica');
   const sequence = reader.atMost(MAX_EVENTS, 'a sequence');
-  const others: EventName[] = [];
+  const others: EventId[] = [];
   const code = reader.atMost(2 * reader.remaining + 1, 'a length');
   for (let rest = Math.floor(code / 2); rest > 0; rest -= 1) {
     const other = reader.atMost(MAX_REPLICA, 'a replica');
-    if (other === replica) throw malformed('an impossible operation');
+    if (other === replica) throw malformed('invalid operation');
     others.push({ replica: other, sequence: reader.atMost(MAX_EVENTS, 'a sequence') });
   }
   const fields: string[] = [];

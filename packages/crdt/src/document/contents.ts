@@ -3,21 +3,21 @@ import type { Key } from '../keys.ts';
 import type { Plain } from '../plain.ts';
 
 /** Something done, which may be taken back: of each kind the latest in force counts. */
-export interface Done {
+export interface Revertible {
   readonly event: number;
-  isInForce: boolean;
+  isActive: boolean;
 }
 
 /** One, or several in order: most lists never hold more than one, and an array takes its room. */
-export type Few<Of> = Of | Of[];
+export type OneOrMany<Of> = Of | Of[];
 
-export function all<Of extends object>(few: Few<Of> | undefined): readonly Of[] {
+export function all<Of extends object>(few: OneOrMany<Of> | undefined): readonly Of[] {
   if (few === undefined) return [];
   return Array.isArray(few) ? few : [few];
 }
 
 /** A value that a field was given, or a number added to it. */
-export interface Write extends Done {
+export interface Write extends Revertible {
   readonly value: Plain;
   readonly isAddition: boolean;
   /** Of fields that keep what was written at once: the writes in whose place it came. */
@@ -25,19 +25,19 @@ export interface Write extends Done {
 }
 
 /** An entry of a map or element of a set that came or went. */
-export interface Entry extends Done {
-  readonly isThere: boolean;
+export interface Entry extends Revertible {
+  readonly exists: boolean;
   /** What it came after. Two who make one entry at once make the same. */
   readonly after: number;
   readonly item: Item | undefined;
 }
 
 /** Where an item was put. */
-export interface Place extends Done {
+export interface Placement extends Revertible {
   readonly item: Item;
   readonly list: Container;
   /** The item would be inside of itself there (places.ts). */
-  hasGivenWay: boolean;
+  skipped: boolean;
 }
 
 /** One end of a mark: before or behind an element; without one, at that end of the text. */
@@ -47,7 +47,7 @@ export interface Gap {
 }
 
 /** A mark that was put on part of a text; with the value null it was taken away. */
-export interface Mark extends Done {
+export interface Mark extends Revertible {
   readonly name: string;
   readonly value: Plain;
   readonly from: Gap;
@@ -61,14 +61,14 @@ export class Item {
   /** Of all that have made the same entry of a map the first: others are told of this one. */
   name: number;
   /** The map that it is an entry of, or the list that it was last shown in. */
-  home: Container | undefined;
+  container: Container | undefined;
   /** Its key in the map. */
   readonly key: Key | undefined;
   /** Where it was ever put, in order; an entry of a map has none. */
-  places: Few<Place> | undefined;
+  places: OneOrMany<Placement> | undefined;
   /** The one of these that counts (places.ts), and the one in which it is seen. */
-  seat: Place | undefined;
-  place: Place | undefined;
+  winner: Placement | undefined;
+  place: Placement | undefined;
   /** Whether items were ever put into it. */
   isParent = false;
   /** How many edits in force remove it. */
@@ -79,16 +79,16 @@ export class Item {
   value: unknown;
   isFresh = false;
 
-  constructor(id: number, home: Container | undefined, key?: Key) {
+  constructor(id: number, container: Container | undefined, key?: Key) {
     this.id = id;
     this.name = id;
-    this.home = home;
+    this.container = container;
     this.key = key;
   }
 }
 
 /** Those of all lists and texts; nothing is ever added. */
-const NO_ENTRIES: Map<Key, Few<Entry>> = new Map();
+const NO_ENTRIES: Map<Key, OneOrMany<Entry>> = new Map();
 
 /** A list, text, map or set. */
 export class Container {
@@ -101,12 +101,12 @@ export class Container {
   readonly head: number;
   length = 0;
   /** Of a text; and what it was read as with them, while that is the same. */
-  marks: Few<Mark> | undefined;
+  marks: OneOrMany<Mark> | undefined;
   spans: unknown;
   /** Of a list, what is seen, while that is the same. */
   order: readonly Item[] | undefined;
   /** Of a map or set, what became of each key. */
-  readonly entries: Map<Key, Few<Entry>>;
+  readonly entries: Map<Key, OneOrMany<Entry>>;
   value: unknown;
   isFresh = false;
 
@@ -132,7 +132,7 @@ export class Characters {
 }
 
 /** The latest in force of what was done, which is in order. */
-export function latest<Of extends Done>(done: Few<Of> | undefined): Of | undefined {
-  if (Array.isArray(done)) return done.findLast(({ isInForce }) => isInForce);
-  return done?.isInForce ? done : undefined;
+export function latest<Of extends Revertible>(done: OneOrMany<Of> | undefined): Of | undefined {
+  if (Array.isArray(done)) return done.findLast(({ isActive }) => isActive);
+  return done?.isActive ? done : undefined;
 }

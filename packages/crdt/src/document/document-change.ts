@@ -15,7 +15,7 @@ export interface DocumentChange {
   readonly paths: readonly Path[];
 }
 
-export class ToldChange implements DocumentChange {
+export class ChangeEvent implements DocumentChange {
   readonly #state: State;
   readonly #touched: readonly Touched[];
   /** The first event of the change. */
@@ -40,7 +40,7 @@ export class ToldChange implements DocumentChange {
   get paths(): readonly Path[] {
     if (this.#paths !== undefined) return this.#paths;
     if (this.#graph.length !== this.#end) {
-      throw new TypeError('read `paths` before the document changes again');
+      throw new TypeError('read `paths` before the next change');
     }
     const seen = new Map<Item, Set<string>>();
     const paths: Path[] = [];
@@ -62,7 +62,7 @@ export class ToldChange implements DocumentChange {
 export function pathOf({ root, elements }: State, item: Item): Path | undefined {
   const path: (string | number)[] = [];
   for (let each = item; each !== root; ) {
-    const { home, place } = each;
+    const { container: home, place } = each;
     if (home === undefined) return undefined;
     if (place !== undefined) path.unshift(elements.indexOf(home.head, place.event));
     else {

@@ -8,7 +8,7 @@
  *
  * Cost, for n items of a list: a change O(log n); reading `value` after it O(n) for the lists that
  * it lies in, and nothing for all others. History takes some 10 bytes for each change, until it is
- * forgotten (forgetting.ts).
+ * forgotten (pruning.ts).
  */
 import {
   argument,
@@ -20,16 +20,14 @@ import {
   positive,
   required,
 } from '@ds/internal';
-import { replicaId } from '../arguments.ts';
 import { CrdtError, malformed } from '../errors.ts';
 import { Listeners } from '../listeners.ts';
-import { exceeds } from '../sync/known.ts';
-import { type KnownEvents, knownMap } from '../text/update.ts';
-import { isArchive, readArchive, writeArchive } from './archive.ts';
-import type { Copy } from './base.ts';
+import { exceeds } from '../sync/version-vector.ts';
+import { type VersionVector, versionVector } from '../text/update.ts';
+import { replicaId } from '../validators.ts';
+import type { ReplicaState } from './base-snapshot.ts';
 import { BASE, Commits } from './commits.ts';
-import { ToldChange } from './document-change.ts';
-import { Inbox, updateFor, updateOf } from './exchange.ts';
+import { ChangeEvent } from './document-change.ts';
 import { readItem } from './list.ts';
 import { OperationWriter } from './operation.ts';
 import {
@@ -41,11 +39,13 @@ import {
   FIELDS,
   type Store,
 } from './options.ts';
-import { doAgain } from './renewal.ts';
+import { replayUnderNewId } from './reassign-replica.ts';
 import { bind, type DraftOf, type Field, type ValueOf } from './schema.ts';
+import { isArchive, readArchive, writeArchive } from './serialize.ts';
 import { State, type Touched } from './state.ts';
 import { Transaction } from './transaction.ts';
-import { type Step, Steps } from './undo-steps.ts';
+import { type Step, UndoStack } from './undo-stack.ts';
+import { Inbox, updateFor, updateOf } from './update.ts';
 
 /** What functions of this package that are not methods see of a document. */
 export let partsOf: <S extends DocumentSchema>(document: Document<S>) => DocumentParts;
@@ -54,9 +54,9 @@ export interface DocumentParts {
   readonly state: State;
   readonly commits: Commits;
   /** Puts another copy in the place of all that is here. */
-  begin(copy: Copy): void;
+  begin(copy: ReplicaState): void;
   /** As `Document.change`. */
-  change(act: (transaction: Transaction) => void, joins: boolean): Uint8Array;
+  change(act: (transaction: Transaction) => void, mergeUndo: boolean): Uint8Array;
 }
 
 export class Document<S extends DocumentSchema> {
@@ -65,7 +65,7 @@ export class Document<S extends DocumentSchema> {
       state: document.#state,
       commits: document.#commits,
       begin: (copy) => document.#begin(copy),
-      change: (act, joins) => document.#change(act, joins),
+      change: (act, mergeUndo) => document.#change(act, mergeUndo),
     });
   }
 
@@ -76,23 +76,23 @@ export class Document<S extends DocumentSchema> {
   #inbox!: Inbox;
   #writer!: OperationWriter;
   readonly #field: Field;
-  #steps!: Steps;
+  #steps!: UndoStack;
   /** The first of our events that the others know we may still revert. */
-  #kept = 0;
+  #undoFloor = 0;
   readonly #listeners: Listeners<Parameters<DocumentListener>> = new Listeners();
   /**
    * Commits made here that no update has held yet. A change that throws leaves some, without which
    * others could not apply the next one.
    */
-  #untold: number[] = [];
+  #unsent: number[] = [];
   /** What listeners are being told of. */
-  #told: ToldChange | undefined;
+  #currentEvent: ChangeEvent | undefined;
   #isChanging = false;
 
   constructor(options: DocumentOptions<S>) {
     const given = checkOptions('Document', options, FIELDS as Fields<DocumentOptions<S>>);
     this.replica = given.replica;
-    this.#options = given;
+    this.#options = { ...given, pruning: given.pruning ?? given.forgetting };
     this.#field = bind(given.schema);
     const commits = new Commits();
     this.#begin({ commits, state: new State(commits) });
@@ -109,7 +109,7 @@ export class Document<S extends DocumentSchema> {
   ): Document<S> {
     const document = new Document(options);
     readArchive(
-      argument('Document.load: the saved document', bytes, bytesKind),
+      argument('Document.load: the bytes', bytes, bytesKind),
       (update) => void document.#receive(update),
     );
     return document;
@@ -134,12 +134,12 @@ export class Document<S extends DocumentSchema> {
    * it throws, what it did is taken back. Returns the update to send to others.
    */
   change(edit: (draft: DraftOf<S>) => unknown, options: ChangeOptions = {}): Uint8Array {
-    argument('change: what makes the change', edit, callable);
-    const { joins = false } = checkOptions('change', options, CHANGE_FIELDS);
+    argument('change: the callback', edit, callable);
+    const { joins = false, mergeUndo = joins } = checkOptions('change', options, CHANGE_FIELDS);
     return this.#change((transaction) => {
       const draft = this.#field.draft(transaction, this.#state.root);
-      checkDone(edit(draft as DraftOf<S>));
-    }, joins);
+      assertSynchronous(edit(draft as DraftOf<S>));
+    }, mergeUndo);
   }
 
   get canUndo(): boolean {
@@ -178,9 +178,9 @@ export class Document<S extends DocumentSchema> {
    * before the fault is applied. `CRDT_LIMIT` when too much waits for something else.
    * `CRDT_REPLICA_TAKEN` when two copies use one replica id; all else is applied.
    */
-  apply(update: Uint8Array): KnownEvents {
-    argument('apply: an update', update, bytesKind);
-    if (isArchive(update)) throw malformed('a saved document, which Document.load reads');
+  apply(update: Uint8Array): VersionVector {
+    argument('apply: the update', update, bytesKind);
+    if (isArchive(update)) throw malformed('a saved document: use Document.load');
     return this.#act('apply', 'remote', () => this.#receive(update));
   }
 
@@ -189,17 +189,19 @@ export class Document<S extends DocumentSchema> {
    * What was changed here since the two copies parted is changed again under the new id. Go on with
    * what is returned, and leave this copy.
    */
-  renewed(options: { readonly replica: number }): Document<S> {
-    const { replica } = checkOptions('renewed', options, { replica: required(replicaId) });
-    if (replica === this.replica) throw new RangeError('renewed: take another replica id');
-    this.#checkIdle('renewed');
-    const renewed = new Document({ ...this.#options, replica });
-    const until = new Map(this.known());
-    until.set(this.replica, this.#inbox.parted ?? this.edits);
-    renewed.apply(updateFor(this.#commits, new Map(), { until }));
-    const from = { replica: this.replica, sequence: renewed.known().get(this.replica) ?? 0 };
-    doAgain(this.#commits, renewed.#commits, from, (act) => renewed.#transact(act));
-    return renewed;
+  withNewReplicaId(options: { readonly replica: number }): Document<S> {
+    const { replica } = checkOptions('withNewReplicaId', options, { replica: required(replicaId) });
+    if (replica === this.replica) throw new RangeError('replica must be a new id');
+    this.#checkIdle('withNewReplicaId');
+    const replacement = new Document({ ...this.#options, replica });
+    const until = new Map(this.version());
+    until.set(this.replica, this.#inbox.conflictAt ?? this.edits);
+    replacement.apply(updateFor(this.#commits, new Map(), { until }));
+    const from = { replica: this.replica, sequence: replacement.version().get(this.replica) ?? 0 };
+    replayUnderNewId(this.#commits, replacement.#commits, from, (act) =>
+      replacement.#transact(act),
+    );
+    return replacement;
   }
 
   /** How many commits wait for something that has not arrived. */
@@ -216,7 +218,7 @@ export class Document<S extends DocumentSchema> {
    * What is known here: of each replica how many events. With `after` it tells only of the replicas
    * that made any but the first `after` events that became known here.
    */
-  known(after?: number): KnownEvents {
+  version(after?: number): VersionVector {
     return this.#commits.graph.counts(after);
   }
 
@@ -225,8 +227,8 @@ export class Document<S extends DocumentSchema> {
    * nothing. With `maxBytes` it ends soon after that many bytes, and the next call gives the rest.
    * Pass `after` when `known` surely holds the first `after` events known here: it saves a search.
    */
-  updateSince(known: KnownEvents = new Map(), maxBytes?: number, after?: number): Uint8Array {
-    argument('updateSince: what is known', known, knownMap);
+  updateSince(known: VersionVector = new Map(), maxBytes?: number, after?: number): Uint8Array {
+    argument('updateSince: the version', known, versionVector);
     if (maxBytes !== undefined) argument('updateSince: maxBytes', maxBytes, positive);
     this.#checkIdle('updateSince');
     return updateFor(this.#commits, known, { maxBytes, after });
@@ -237,12 +239,12 @@ export class Document<S extends DocumentSchema> {
    * here or elsewhere. Cost: O(history up to there).
    * @throws {RangeError} when not all of that is known here.
    */
-  at(known: KnownEvents): ValueOf<S> {
-    argument('at: what was known', known, knownMap);
+  at(known: VersionVector): ValueOf<S> {
+    argument('at: the version', known, versionVector);
     const past = new Document(this.#options);
     past.apply(updateFor(this.#commits, new Map(), { until: known }));
-    if (past.pending > 0 || exceeds(known, past.known())) {
-      throw new RangeError('no version that is known here');
+    if (past.pending > 0 || exceeds(known, past.version())) {
+      throw new RangeError('unknown version');
     }
     return past.value;
   }
@@ -257,14 +259,14 @@ export class Document<S extends DocumentSchema> {
    * their way, what it said last that it knew: its own {@link known}. Nobody's may be missing: what
    * a copy that was left out does without what is forgotten is refused with `CRDT_FORGOTTEN`. What
    * any of these copies can still undo is kept. Cost: O(n log n) for all that this copy has heard.
-   * @throws {TypeError} for a document that was made without `forgetting`.
+   * @throws {TypeError} for a document that was made without `pruning`.
    */
-  forget(reports: ReadonlyMap<number, KnownEvents>): number {
-    const { forgetting } = this.#options;
-    if (!forgetting) throw new TypeError('this document was made without `forgetting`');
+  prune(reports: ReadonlyMap<number, VersionVector>): number {
+    const { pruning } = this.#options;
+    if (!pruning) throw new TypeError('the `pruning` option is required');
     this.#checkIdle('forget');
     const sequence = this.#steps.first ?? this.edits;
-    return forgetting.forget(this.#commits, reports, { replica: this.replica, sequence });
+    return pruning.forget(this.#commits, reports, { replica: this.replica, sequence });
   }
 
   /**
@@ -274,7 +276,7 @@ export class Document<S extends DocumentSchema> {
   keyOf(item: object): string {
     const found = this.#state.shownAs(item);
     if (found === undefined) {
-      throw new TypeError('keyOf takes an item of a list, as `value` shows it');
+      throw new TypeError('keyOf takes a list item from `value`');
     }
     const { graph } = this.#commits;
     return `${graph.replicaOf(found.id)}.${graph.sequenceOf(found.id)}`;
@@ -298,28 +300,43 @@ export class Document<S extends DocumentSchema> {
     return this.#listeners.add(listener);
   }
 
-  #begin({ commits, state }: Copy): void {
+  /** @deprecated Use {@link version}. */
+  known(after?: number): VersionVector {
+    return this.version(after);
+  }
+
+  /** @deprecated Use {@link prune}. */
+  forget(reports: ReadonlyMap<number, VersionVector>): number {
+    return this.prune(reports);
+  }
+
+  /** @deprecated Use {@link withNewReplicaId}. */
+  renewed(options: { readonly replica: number }): Document<S> {
+    return this.withNewReplicaId(options);
+  }
+
+  #begin({ commits, state }: ReplicaState): void {
     const { replica, maxUndoSteps = 1000, maxPendingBytes = 16 * 2 ** 20 } = this.#options;
     this.#commits = commits;
     this.#state = state;
     this.#inbox = new Inbox(commits, state, replica, maxPendingBytes);
-    this.#steps = new Steps(maxUndoSteps);
+    this.#steps = new UndoStack(maxUndoSteps);
     this.#writer = new OperationWriter(commits.graph, commits.fieldsOf(replica));
-    this.#untold = [];
+    this.#unsent = [];
   }
 
-  #receive(update: Uint8Array): KnownEvents {
+  #receive(update: Uint8Array): VersionVector {
     if (update[0] !== BASE) return this.#inbox.receive(update);
-    const { forgetting } = this.#options;
-    if (!forgetting) {
-      throw new CrdtError('CRDT_FORMAT', 'this document was made without `forgetting`');
+    const { pruning } = this.#options;
+    if (!pruning) {
+      throw new CrdtError('CRDT_FORMAT', 'the `pruning` option is required');
     }
-    const { copy, counts, rest } = forgetting.receive(update, this.known());
+    const { copy, counts, rest } = pruning.receive(update, this.version());
     if (copy) this.#begin(copy);
     return new Map([...counts, ...this.#inbox.receive(rest)]);
   }
 
-  #change(act: (transaction: Transaction) => void, joins: boolean): Uint8Array {
+  #change(act: (transaction: Transaction) => void, mergeUndo: boolean): Uint8Array {
     const first = this.edits;
     return this.#edit('change', () => {
       let count = 0;
@@ -329,11 +346,11 @@ export class Document<S extends DocumentSchema> {
           count = this.edits - first;
           const kept = this.#steps.first ?? first;
           // Tells those who forget from where on this copy may still take something back.
-          if (this.#options.forgetting && count > 0 && kept > this.#kept) {
-            transaction.write(this.#state.root, '', (this.#kept = kept));
+          if (this.#options.pruning && count > 0 && kept > this.#undoFloor) {
+            transaction.write(this.#state.root, '', (this.#undoFloor = kept));
           }
         });
-        this.#steps.add({ first, count }, joins);
+        this.#steps.add({ first, count }, mergeUndo);
       } catch (error) {
         count = this.edits - first;
         if (count > 0) this.#transact((transaction) => transaction.revert(first, count));
@@ -352,16 +369,16 @@ export class Document<S extends DocumentSchema> {
 
   /** Changes the document here. Returns the update to send. */
   #edit(who: string, edit: () => void): Uint8Array {
-    const before = this.#untold.length;
+    const before = this.#unsent.length;
     let told: number[] = [];
     try {
       this.#act(who, 'local', () => {
         edit();
-        if (this.#untold.length > before) told = this.#untold.splice(0);
+        if (this.#unsent.length > before) told = this.#unsent.splice(0);
       });
     } catch (error) {
       // A listener threw: nobody gets this update, so the next one holds it.
-      this.#untold.unshift(...told);
+      this.#unsent.unshift(...told);
       throw error;
     }
     return updateOf(...told.map((index) => this.#commits.bytesOf(index)));
@@ -376,7 +393,7 @@ export class Document<S extends DocumentSchema> {
     } finally {
       if (transaction.finish()) {
         this.#inbox.hasEdited = true;
-        this.#untold.push(commits.length - 1);
+        this.#unsent.push(commits.length - 1);
       }
     }
   }
@@ -384,7 +401,7 @@ export class Document<S extends DocumentSchema> {
   /** Changes the document, and tells of it, also when `act` throws. */
   #act<Result>(who: string, origin: 'local' | 'remote', act: () => Result): Result {
     this.#checkIdle(who);
-    this.#told?.settle();
+    this.#currentEvent?.settle();
     const { graph } = this.#commits;
     const start = graph.length;
     let touched: Touched[] = [];
@@ -399,26 +416,26 @@ export class Document<S extends DocumentSchema> {
       // All of it is new to a copy that has caught up with those who forget.
       if (now !== graph) touched = [{ item: this.#state.root, key: '' }];
       if ((now !== graph || now.length > start) && this.#listeners.all.size > 0) {
-        const before = this.#told;
-        this.#told = new ToldChange(this.#state, now, touched, start);
+        const before = this.#currentEvent;
+        this.#currentEvent = new ChangeEvent(this.#state, now, touched, start);
         try {
-          this.#listeners.tell([[this.#told, origin]]);
+          this.#listeners.emit([[this.#currentEvent, origin]]);
         } finally {
-          this.#told = before;
+          this.#currentEvent = before;
         }
       }
     }
   }
 
   #checkIdle(who: string): void {
-    if (this.#isChanging) throw new TypeError(`${who} was called within a change: call it after`);
+    if (this.#isChanging) throw new TypeError(`${who} must not be called within a change`);
   }
 }
 
 /** What is awaited would come when the transaction is over. */
-function checkDone(result: unknown): void {
+function assertSynchronous(result: unknown): void {
   if (typeof (result as { then?: unknown } | undefined)?.then !== 'function') return;
   // It may fail as well when it goes on. Whoever called is told of the first mistake.
   Promise.resolve(result).catch(() => {});
-  throw new TypeError('change takes a function that does not wait: await first, then call change');
+  throw new TypeError('change: the callback must not await');
 }

@@ -1,7 +1,7 @@
 /** Lists, whose items can be moved while others change or move them. */
 import { argument, integer, type Validator, validator } from '@ds/internal';
-import type { Container, Item, Place } from './contents.ts';
-import { unlessSame } from './registers.ts';
+import type { Container, Item, Placement } from './contents.ts';
+import { reuseIfEqual } from './registers.ts';
 import type { ValueOf } from './schema.ts';
 import {
   bind,
@@ -13,7 +13,7 @@ import {
   type Type,
 } from './schema.ts';
 import type { State } from './state.ts';
-import { strict } from './strict.ts';
+import { strict } from './strict-draft.ts';
 import type { Transaction } from './transaction.ts';
 
 /** An item: by its index now, or as `value` showed it at any time, if it is an object. */
@@ -94,12 +94,12 @@ export class ListField implements Field {
 
   read(state: State, item: Item, before: unknown): unknown {
     const list = state.container(item, this.key);
-    if (list === undefined) return unlessSame(before, []);
+    if (list === undefined) return reuseIfEqual(before, []);
     if (!list.isFresh) {
       list.order ??= state.itemsOf(list);
       const items = this.items();
       const values = list.order.map((each) => readItem(state, each, items));
-      list.value = unlessSame(list.value, values);
+      list.value = reuseIfEqual(list.value, values);
       list.isFresh = true;
     }
     return list.value;
@@ -155,7 +155,7 @@ export class ListField implements Field {
       if (other === each) return;
       // Of two ways to put it in its place the one that moves what was dragged.
       if (state.itemAt(list, index + 1) !== each) {
-        draft.move(state.elements.indexOf(list.head, (each.place as Place).event), index);
+        draft.move(state.elements.indexOf(list.head, (each.place as Placement).event), index);
       } else draft.move(index, Math.min(wanted.indexOf(other), draft.length - 1));
     });
   }
@@ -221,14 +221,14 @@ class Draft implements ListDraft<object, unknown, unknown> {
     const moved = this.#known('move', which);
     if (moved.place === undefined) throw new RangeError(`move: ${GONE}`);
     if (typeof which === 'object' && moved.type !== this.#field.items()) {
-      throw new TypeError('move takes items of this list, or of one made with the same object');
+      throw new TypeError('move: the lists must share a schema');
     }
     const from = moved.place.list === this.#list ? this.#indexOf('move', which) : -1;
     const last = from < 0 ? this.length : this.length - 1;
     argument('move: the index', index, integer(0, last));
     if (from === index) return;
-    for (let each: Item | undefined = this.#item; each; each = each.home?.item) {
-      if (each === moved) throw new RangeError('move: an item cannot go into itself');
+    for (let each: Item | undefined = this.#item; each; each = each.container?.item) {
+      if (each === moved) throw new RangeError('move: an item cannot be in itself');
     }
     // The item still stands at its old place when it is put at the new one.
     const behind = from >= 0 && from < index ? 1 : 0;
@@ -264,8 +264,8 @@ class Draft implements ListDraft<object, unknown, unknown> {
     if (typeof which === 'number') return this.#find(who, which);
     const item = this.#transaction.state.shownAs(which);
     if (item !== undefined) return item;
-    throw new TypeError(`${who} takes the index of an item, or an item as \`value\` shows it`);
+    throw new TypeError(`${who} takes an index or a list item from \`value\``);
   }
 }
 
-const GONE = 'this item is not here any more; `indexOf` tells before';
+const GONE = 'the item is not in this list';

@@ -4,7 +4,7 @@ import { compareKeys, type Key } from '../keys.ts';
 import { isWellFormed } from '../plain.ts';
 import { type Container, type Entry, type Item, latest } from './contents.ts';
 import { readItem } from './list.ts';
-import { unlessSame } from './registers.ts';
+import { reuseIfEqual } from './registers.ts';
 import {
   bind,
   type DraftOf,
@@ -16,7 +16,7 @@ import {
   type ValueOf,
 } from './schema.ts';
 import type { State } from './state.ts';
-import { strict } from './strict.ts';
+import { strict } from './strict-draft.ts';
 import type { Transaction } from './transaction.ts';
 
 /** What `change` hands out for a map. */
@@ -54,14 +54,14 @@ export function map<S extends Schema>(
 }
 
 const keyKind: Validator<string> = /* @__PURE__ */ validator(
-  'a string of whole characters, and not __proto__',
+  'a well-formed string, not __proto__',
   (value) => typeof value === 'string' && value !== '__proto__' && isWellFormed(value),
 );
 
 /** The entry that counts for `key`, if it is there. */
 function entryOf(container: Container | undefined, key: Key): Entry | undefined {
   const entry = latest(container?.entries.get(key));
-  return entry?.isThere ? entry : undefined;
+  return entry?.exists ? entry : undefined;
 }
 
 /** Keys in one order everywhere, of those that are there and `accepts` takes. */
@@ -181,7 +181,7 @@ export function set<T extends Key = string>(): Type<readonly T[], SetDraft<T>, r
 }
 
 const element: Validator<Key> = /* @__PURE__ */ validator(
-  'a string of whole characters, a finite number, true, false or null',
+  'a well-formed string, a finite number, true, false or null',
   (value) =>
     typeof value === 'string'
       ? isWellFormed(value)
@@ -201,9 +201,9 @@ class SetField implements Field {
 
   read(state: State, item: Item, before: unknown): unknown {
     const set = state.container(item, this.#key);
-    if (set === undefined) return unlessSame(before, []);
+    if (set === undefined) return reuseIfEqual(before, []);
     if (!set.isFresh) {
-      set.value = unlessSame(set.value, keysOf(set, element));
+      set.value = reuseIfEqual(set.value, keysOf(set, element));
       set.isFresh = true;
     }
     return set.value;

@@ -9,7 +9,7 @@ import { malformed } from '../errors.ts';
 import { readKey, writeKey } from '../keys.ts';
 import { frozen, type Plain, readPlain, writeValue } from '../plain.ts';
 import type { EventGraph, EventRange } from '../text/event-graph.ts';
-import { type EventName, MAX_EVENTS, MAX_REPLICA, readText, writeText } from '../text/update.ts';
+import { type EventId, MAX_EVENTS, MAX_REPLICA, readText, writeText } from '../text/update.ts';
 
 /** A field gets a value. */
 export const WRITE = 0;
@@ -188,7 +188,7 @@ export class OperationWriter {
 /** Reads operations, and finds the events that they name. */
 export class OperationReader {
   /** An event that is named and not known here; then what was read says nothing. */
-  missing: EventName | undefined;
+  missing: EventId | undefined;
   readonly #reader: ByteReader;
   readonly #fields: readonly string[];
   readonly #names: Names;
@@ -255,14 +255,14 @@ export class OperationReader {
     const reader = this.#reader;
     if (kind <= KEEP) {
       const value = frozen(readPlain(reader));
-      if (kind === ADD && typeof value !== 'number') throw malformed('a value of an unknown kind');
+      if (kind === ADD && typeof value !== 'number') throw malformed('invalid value');
       return value;
     }
     if (kind <= LEAVE) return readKey(reader);
     if (kind === MARK) return readMark(reader);
     if (kind !== TYPE) return null;
     const length = reader.atMost(reader.remaining, 'a length');
-    if (length === 0) throw malformed('an impossible operation');
+    if (length === 0) throw malformed('invalid operation');
     return readText(reader, length);
   }
 
@@ -270,20 +270,19 @@ export class OperationReader {
   #name(isOptional: boolean): number {
     const code = this.#reader.integer();
     if (code === 0) {
-      if (!isOptional) throw malformed('an impossible operation');
+      if (!isOptional) throw malformed('invalid operation');
       return NONE;
     }
     const { replica, sequence, start } = this.#names;
     if (code % 2 === 1) {
       const author = (code - 1) / 2;
-      if (author > MAX_REPLICA || author === replica)
-        throw malformed('an event that its author never made');
+      if (author > MAX_REPLICA || author === replica) throw malformed('invalid event id');
       return this.#eventOf(author, this.#reader.atMost(MAX_EVENTS, 'a sequence'));
     }
     const event = this.#event - code / 2;
     if (event >= start) return event;
     const own = sequence + event - start;
-    if (own < 0) throw malformed('an event that its author never made');
+    if (own < 0) throw malformed('invalid event id');
     return this.#eventOf(replica, own);
   }
 
@@ -317,7 +316,7 @@ export class OperationReader {
     const isTooLate = isOwnName && count > code / 2;
     // What is taken back was done by earlier commits.
     if (isWrong || isTooLate || (isOwn && (!isOwnName || first + count > sequence))) {
-      throw malformed('an impossible operation');
+      throw malformed('invalid operation');
     }
     // What this commit itself did is not in the graph yet.
     const fresh = isOwnName ? Math.max(0, first + count - Math.max(first, sequence)) : 0;
@@ -352,7 +351,7 @@ function readMark(reader: ByteReader): Plain {
     mark.length === 3 &&
     typeof mark[0] === 'string' &&
     typeof mark[2] === 'boolean';
-  if (!isMark) throw malformed('a value of an unknown kind');
+  if (!isMark) throw malformed('invalid value');
   return mark;
 }
 
@@ -364,5 +363,5 @@ function checkFlags(head: number, isPlaced: boolean, isAddressed: boolean): void
     (isPlaced || (head & BESIDE_HEAD) === 0) &&
     (kind === MARK || (isPlaced && !isAddressed) || (head & BEFORE_PARENT) === 0) &&
     (isAddressed || (head & SAME_ITEM) === 0);
-  if (!isRight) throw malformed('an impossible operation');
+  if (!isRight) throw malformed('invalid operation');
 }

@@ -1,8 +1,17 @@
 /** What a document is made with, and what it gives to those who listen. */
-import { type Fields, flag, integer, object, positive, required, validator } from '@ds/internal';
-import { replicaId } from '../arguments.ts';
+import {
+  type Fields,
+  flag,
+  integer,
+  object,
+  positive,
+  required,
+  type Validator,
+  validator,
+} from '@ds/internal';
+import { replicaId } from '../validators.ts';
 import type { DocumentChange } from './document-change.ts';
-import type { Forgetting } from './forgetting.ts';
+import type { Pruning } from './prune.ts';
 import { isRecord, type Schema } from './schema.ts';
 
 /** What a document holds, by name. */
@@ -23,14 +32,18 @@ export interface DocumentOptions<S extends DocumentSchema> {
   /** How much of early updates to keep for later. @default 16 MiB */
   readonly maxPendingBytes?: number;
   /**
-   * `forgetting` of `@ds/crdt/document`, to let the document `forget()` its history. Either all
+   * `pruning` of `@ds/crdt/document`, to let the document `forget()` its history. Either all
    * copies have it or none. @default none: all history is kept
    */
-  readonly forgetting?: Forgetting | undefined;
+  readonly pruning?: Pruning | undefined;
+  /** @deprecated Use `pruning`. */
+  readonly forgetting?: Pruning | undefined;
 }
 
 export interface ChangeOptions {
   /** Undone together with the change before it, as the letters of a word are. @default false */
+  readonly mergeUndo?: boolean;
+  /** @deprecated Use `mergeUndo`. */
   readonly joins?: boolean;
 }
 
@@ -43,11 +56,18 @@ export type Store<Value> = readonly [
 
 export type DocumentListener = (change: DocumentChange, origin: 'local' | 'remote') => void;
 
+export const PRUNING: Validator<Pruning> = object<Pruning>(
+  'the `pruning` export',
+  'forget',
+  'receive',
+);
+
 export const FIELDS: Fields<DocumentOptions<DocumentSchema>> = {
   replica: required(replicaId),
-  schema: required(validator('an object with what the document holds, by name', isRecord)),
+  schema: required(validator('an object', isRecord)),
   maxUndoSteps: integer(1),
   maxPendingBytes: positive,
-  forgetting: object<Forgetting>('`forgetting` of @ds/crdt/document', 'forget', 'receive'),
+  pruning: PRUNING,
+  forgetting: PRUNING,
 };
-export const CHANGE_FIELDS: Fields<ChangeOptions> = { joins: flag };
+export const CHANGE_FIELDS: Fields<ChangeOptions> = { mergeUndo: flag, joins: flag };

@@ -1,15 +1,15 @@
 /** Fields that hold a value. Each kind says what becomes of values that were set at once. */
 import { argument, type Validator, validator } from '@ds/internal';
-import { plain } from '../arguments.ts';
 import type { Plain } from '../plain.ts';
 import { plainCopy } from '../plain.ts';
-import { all, type Few, type Item, latest, type Write } from './contents.ts';
+import { plain } from '../validators.ts';
+import { all, type Item, latest, type OneOrMany, type Write } from './contents.ts';
 import type { Field, Type } from './schema.ts';
 import type { State } from './state.ts';
-import { strict } from './strict.ts';
+import { strict } from './strict-draft.ts';
 
 /** Of two that set it at once one wins, the same in all copies. Others see one or the other. */
-export function last<T>(initial: T): Type<T, T, T> {
+export function lww<T>(initial: T): Type<T, T, T> {
   const accepted = like(initial as Plain);
   const start = plainCopy(initial as Plain);
   return {
@@ -35,15 +35,15 @@ export function last<T>(initial: T): Type<T, T, T> {
 }
 
 /** The highest number that anybody has set it to. It never goes down. */
-export function highest(initial = 0): Type<number, number, number> {
-  argument('highest: the number to begin with', initial, finite);
+export function max(initial = 0): Type<number, number, number> {
+  argument('max: the initial value', initial, finite);
   return {
     bind: (name) => {
       const key = `r${name}`;
       const read = (state: State, item: Item): number => {
         let most = initial;
         for (const write of all(state.writes(item, key))) {
-          if (write.isInForce && isValue(write, finite) && (write.value as number) > most) {
+          if (write.isActive && isValue(write, finite) && (write.value as number) > most) {
             most = write.value as number;
           }
         }
@@ -61,8 +61,8 @@ export function highest(initial = 0): Type<number, number, number> {
   };
 }
 
-/** What `change` hands out for a {@link sum}. */
-export interface SumDraft {
+/** What `change` hands out for a {@link counter}. */
+export interface CounterDraft {
   readonly value: number;
   /** Adds `amount`, or takes it away when it is negative. What others add at once counts, too. */
   add(amount: number): void;
@@ -71,8 +71,8 @@ export interface SumDraft {
 }
 
 /** A number to which several people add at once. */
-export function sum(initial = 0): Type<number, SumDraft, number> {
-  argument('sum: the number to begin with', initial, finite);
+export function counter(initial = 0): Type<number, CounterDraft, number> {
+  argument('counter: the initial value', initial, finite);
   return {
     bind: (name) => {
       const key = `r${name}`;
@@ -83,7 +83,7 @@ export function sum(initial = 0): Type<number, SumDraft, number> {
       return {
         read,
         assign,
-        draft: (transaction, item): SumDraft =>
+        draft: (transaction, item): CounterDraft =>
           strict({
             get value() {
               return read(transaction.state, item);
@@ -97,34 +97,34 @@ export function sum(initial = 0): Type<number, SumDraft, number> {
   };
 }
 
-/** What `change` hands out for {@link both}. */
-export interface BothDraft<T> {
+/** What `change` hands out for {@link multiValue}. */
+export interface MultiValueDraft<T> {
   readonly values: readonly T[];
   /** Puts `value` in the place of all values that are there. */
   set(value: T): void;
 }
 
 /** Keeps what was set at once side by side, for people to choose: mostly one value, never none. */
-export function both<T>(initial: T): Type<readonly T[], BothDraft<T>, T> {
+export function multiValue<T>(initial: T): Type<readonly T[], MultiValueDraft<T>, T> {
   const accepted = like(initial as Plain);
   const start = plainCopy(initial as Plain);
   return {
     bind: (name) => {
       const key = `r${name}`;
       const read = (state: State, item: Item, before: unknown): readonly Plain[] => {
-        const values = standing(state.writes(item, key))
+        const values = concurrentWrites(state.writes(item, key))
           .filter((write) => isValue(write, accepted))
           .map(({ value }) => value);
-        return unlessSame(before, values.length === 0 ? [start] : values);
+        return reuseIfEqual(before, values.length === 0 ? [start] : values);
       };
       const assign: Field['assign'] = (transaction, item, value) => {
         const given = plainCopy(argument(name || 'an item', value, accepted));
-        transaction.keep(item, key, given, standing(transaction.state.writes(item, key)));
+        transaction.keep(item, key, given, concurrentWrites(transaction.state.writes(item, key)));
       };
       return {
         read,
         assign,
-        draft: (transaction, item): BothDraft<T> =>
+        draft: (transaction, item): MultiValueDraft<T> =>
           strict({
             get values() {
               return read(transaction.state, item, undefined) as readonly T[];
@@ -137,7 +137,7 @@ export function both<T>(initial: T): Type<readonly T[], BothDraft<T>, T> {
 }
 
 /** A list as it was before, if it holds the same; else the new one, for good. */
-export function unlessSame<T>(before: unknown, list: readonly T[]): readonly T[] {
+export function reuseIfEqual<T>(before: unknown, list: readonly T[]): readonly T[] {
   const old = before as readonly T[] | undefined;
   const isSame = old?.length === list.length && list.every((each, index) => each === old[index]);
   return isSame ? old : Object.freeze(list);
@@ -155,7 +155,7 @@ function isValue({ isAddition, value }: Write, { accepts }: Validator): boolean 
 
 /** What may stand where `initial` stands. In the place of null that is any plain data. */
 function like(initial: Plain): Validator<Plain> {
-  argument('a value to begin with', initial, plain);
+  argument('the initial value', initial, plain);
   if (initial === null) return plain;
   const type = typeof initial;
   if (type === 'number') return finite;
@@ -177,18 +177,18 @@ function like(initial: Plain): Validator<Plain> {
 }
 
 function sumOf(writes: readonly Write[], initial: number): number {
-  const start = writes.findLastIndex((write) => write.isInForce && isValue(write, finite));
+  const start = writes.findLastIndex((write) => write.isActive && isValue(write, finite));
   let total = 0;
   for (let at = start + 1; at < writes.length; at += 1) {
-    const { isInForce, isAddition, value } = writes[at] as Write;
-    if (isInForce && isAddition) total += value as number;
+    const { isActive, isAddition, value } = writes[at] as Write;
+    if (isActive && isAddition) total += value as number;
   }
   // Added last, so that those who have forgotten the first additions come to the same, to the bit.
   return total + (start < 0 ? initial : (writes[start]?.value as number));
 }
 
 /** The writes in force that none of the others in force came after, of those that say so. */
-export function standing(written: Few<Write> | undefined): Write[] {
+export function concurrentWrites(written: OneOrMany<Write> | undefined): Write[] {
   const writes = all(written).filter(({ replaced }) => replaced);
   const replaced = new Set<number>();
   const found: Write[] = [];
@@ -197,7 +197,7 @@ export function standing(written: Few<Write> | undefined): Write[] {
   for (let at = writes.length - 1; at >= 0; at -= 1) {
     const write = writes[at] as Write;
     const isReplaced = write.event === next || replaced.has(write.event);
-    if (!isReplaced && !write.isInForce) continue;
+    if (!isReplaced && !write.isActive) continue;
     if (!isReplaced) found.push(write);
     const { replaced: those = [] } = write;
     if (those.length === 1 && those[0] === writes[at - 1]?.event) next = those[0];

@@ -10,21 +10,33 @@
  * Source: G. Litt, S. Lim, M. Kleppmann, P. van Hardenberg, "Peritext: A CRDT for Collaborative
  * Rich Text Editing", 2022.
  */
-import { argument, integer, oneOf, recordOf, type Validator, validator } from '@ds/internal';
-import { plain } from '../arguments.ts';
+import { argument, integer, oneOf, type Validator, validator } from '@ds/internal';
 import type { Plain } from '../plain.ts';
 import { plainCopy } from '../plain.ts';
+import { plain } from '../validators.ts';
 import { all, type Container, type Gap, type Item, type Mark } from './contents.ts';
 import { NONE } from './operation.ts';
-import { unlessSame } from './registers.ts';
+import { reuseIfEqual } from './registers.ts';
 import { isRecord, type Type } from './schema.ts';
 import type { State } from './state.ts';
-import { strict } from './strict.ts';
+import { strict } from './strict-draft.ts';
 import { PlainTextDraft, type TextDraft, TextField } from './text-field.ts';
 import type { Transaction } from './transaction.ts';
 
 /** What becomes of text typed directly behind a mark: it `grows`, as bold does, or it `stays`. */
+export type MarkExpansion = 'expand' | 'none';
+
+/** @deprecated Use {@link MarkExpansion}: `'expand'` for `'grows'`, `'none'` for `'stays'`. */
 export type Growth = 'grows' | 'stays';
+
+const MARKS: Validator<object> = /* @__PURE__ */ validator(
+  'an object of "expand" or "none"',
+  (value) =>
+    isRecord(value) &&
+    Object.values(value as object).every((each) =>
+      ['expand', 'none', 'grows', 'stays'].includes(each),
+    ),
+);
 
 /** Characters with the same marks. */
 export interface Span<Name extends string = string> {
@@ -39,34 +51,37 @@ export interface RichTextDraft<Name extends string> extends TextDraft {
 }
 
 /**
- * A text with marks, each of which grows or stays, as in `{ bold: 'grows', link: 'stays' }`. It can
+ * A text with marks, each of which grows or stays, as in `{ bold: 'expand', link: 'none' }`. It can
  * be set to a string, or to what `value` shows, as when an item is copied.
  */
 export function richText<Name extends string>(
   marks: {
-    readonly [Each in Name]: Growth;
+    readonly [Each in Name]: MarkExpansion | Growth;
   },
 ): Type<readonly Span<Name>[], RichTextDraft<Name>, string | readonly Span<Name>[]> {
-  argument('richText: the marks', marks, recordOf(oneOf<Growth>('grows', 'stays')));
-  const growth = new Map<string, Growth>(Object.entries(marks) as [Name, Growth][]);
-  return { bind: (name) => new RichTextField(`t${name}`, growth) };
+  argument('richText: the marks', marks, MARKS);
+  const expansion = new Map<string, MarkExpansion>();
+  for (const [name, given] of Object.entries(marks)) {
+    expansion.set(name, given === 'expand' || given === 'grows' ? 'expand' : 'none');
+  }
+  return { bind: (name) => new RichTextField(`t${name}`, expansion) };
 }
 
 class RichTextField extends TextField {
-  readonly growth: ReadonlyMap<string, Growth>;
+  readonly expansion: ReadonlyMap<string, MarkExpansion>;
 
-  constructor(key: string, growth: ReadonlyMap<string, Growth>) {
+  constructor(key: string, expansion: ReadonlyMap<string, MarkExpansion>) {
     super(key);
-    this.growth = growth;
+    this.expansion = expansion;
   }
 
   override read(state: State, item: Item, before: unknown): unknown {
     const text = state.container(item, this.key);
-    if (text === undefined) return unlessSame(before, []);
+    if (text === undefined) return reuseIfEqual(before, []);
     const old = before as readonly Span[] | undefined;
-    text.spans ??= unlessSame(
+    text.spans ??= reuseIfEqual(
       old,
-      spansOf(state, text, this.textOf(state, item), this.growth).map((span, index) => {
+      spansOf(state, text, this.textOf(state, item), this.expansion).map((span, index) => {
         const was = old?.[index];
         return was?.text === span.text && isEqual(was.marks, span.marks) ? was : span;
       }),
@@ -83,7 +98,7 @@ class RichTextField extends TextField {
     const draft = new Draft(transaction, item, this);
     const before = this.read(transaction.state, item, undefined) as readonly Span[];
     draft.set(spans.map(({ text }) => text).join(''));
-    for (const name of this.growth.keys()) {
+    for (const name of this.expansion.keys()) {
       if (before.some(({ marks }) => name in marks)) draft.mark(0, draft.length, name, null);
     }
     let position = 0;
@@ -120,10 +135,10 @@ class Draft extends PlainTextDraft implements RichTextDraft<string> {
   }
 
   mark(position: number, count: number, name: string, ...values: readonly Plain[]): void {
-    const { growth, key } = this.#field;
+    const { expansion, key } = this.#field;
     argument('mark: the position', position, integer(0, this.length));
     argument('mark: the count', count, integer(0, this.length - position));
-    argument('mark: the name', name, oneOf(...growth.keys()));
+    argument('mark: the name', name, oneOf(...expansion.keys()));
     // An address that is undefined by mistake is none.
     const value = values.length > 0 ? values[0] : true;
     const given = plainCopy(argument('mark: the value', value as Plain, plain));
@@ -134,9 +149,9 @@ class Draft extends PlainTextDraft implements RichTextDraft<string> {
     const first = elements.at(head, position);
     const last = elements.at(head, position + count - 1);
     // What is typed behind a link is not in it, nor what is typed beside where it was taken away.
-    const grows = growth.get(name) === 'grows' || given === null;
+    const grows = expansion.get(name) === 'expand' || given === null;
     const from: Gap =
-      growth.get(name) === 'stays' && given === null
+      expansion.get(name) === 'none' && given === null
         ? { element: position === 0 ? NONE : elements.at(head, position - 1), isBefore: false }
         : { element: first, isBefore: true };
     const next = elements.after(last);
@@ -152,7 +167,7 @@ function spansOf(
   state: State,
   text: Container,
   content: string,
-  growth: ReadonlyMap<string, Growth>,
+  expansion: ReadonlyMap<string, MarkExpansion>,
 ): readonly Span[] {
   const { elements } = state;
   const indexOf = ({ element, isBefore }: Gap, end: number): number => {
@@ -160,7 +175,7 @@ function spansOf(
     return isBefore ? elements.indexOf(text.head, element) : elements.endOf(text.head, element);
   };
   const marks = all<Mark>(text.marks)
-    .filter(({ name, isInForce }) => isInForce && growth.has(name))
+    .filter(({ name, isActive }) => isActive && expansion.has(name))
     .map(({ name, value, from, to }) => {
       return { name, value, start: indexOf(from, 0), end: indexOf(to, content.length) };
     })
@@ -180,7 +195,7 @@ function spansOf(
       next[at] = at + 1;
     }
   }
-  return joined(found, borders, content, [...growth.keys()]);
+  return joined(found, borders, content, [...expansion.keys()]);
 }
 
 /** The first piece from `at` on that has no such mark yet. */

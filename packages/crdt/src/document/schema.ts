@@ -9,9 +9,9 @@
 import { argument, show, type Validator, validator } from '@ds/internal';
 import { isWellFormed } from '../plain.ts';
 import type { Item } from './contents.ts';
-import { last } from './registers.ts';
+import { lww } from './registers.ts';
 import type { State } from './state.ts';
-import { isForeign } from './strict.ts';
+import { isProbedProperty } from './strict-draft.ts';
 import type { Transaction } from './transaction.ts';
 
 /**
@@ -71,7 +71,7 @@ export type GivenOf<S> =
 const MAX_DEPTH = 32;
 
 const schemaKind = validator<Schema>(
-  'a value to begin with, an object, or what `list` and so on return',
+  'an initial value, an object or a type',
   (value) => ['string', 'number', 'boolean'].includes(typeof value) || isRecord(value),
 );
 export const record: Validator<Readonly<Record<string, unknown>>> = /* @__PURE__ */ validator<
@@ -80,8 +80,8 @@ export const record: Validator<Readonly<Record<string, unknown>>> = /* @__PURE__
 
 export function bind(schema: Schema, name = '', depth = 0): Field {
   argument(name === '' ? 'a schema' : `the schema of ${name}`, schema, schemaKind);
-  if (depth > MAX_DEPTH) throw new TypeError('this schema is nested too deeply, or holds itself');
-  if (typeof schema !== 'object') return last(schema).bind(name, depth);
+  if (depth > MAX_DEPTH) throw new TypeError('the schema is cyclic or too deep');
+  if (typeof schema !== 'object') return lww(schema).bind(name, depth);
   if (typeof schema.bind === 'function')
     return (schema as Type<never, never, never>).bind(name, depth);
   return new Fields(name, schema as Readonly<Record<string, Schema>>, depth);
@@ -101,7 +101,7 @@ class Fields implements Field {
     const fields = new Map<string, Field>();
     for (const [each, type] of Object.entries(schema)) {
       if (each === '' || each === '__proto__' || each.includes('/') || !isWellFormed(each)) {
-        throw new TypeError(`a field cannot be called ${show(each)}`);
+        throw new TypeError(`invalid field name ${show(each)}`);
       }
       fields.set(each, bind(type, name === '' ? each : `${name}/${each}`, depth + 1));
     }
@@ -148,7 +148,7 @@ class Fields implements Field {
   field(name: string): Field {
     const field = this.#fields.get(name);
     if (field !== undefined) return field;
-    throw new TypeError(`there is no field ${show(name)} here; there are ${this.names.join(', ')}`);
+    throw new TypeError(`no field ${show(name)}; the fields are ${this.names.join(', ')}`);
   }
 }
 
@@ -165,7 +165,7 @@ class FieldsDraft implements ProxyHandler<object> {
   }
 
   get(_: object, name: string | symbol): unknown {
-    if (isForeign(name) && !this.#fields.has(name)) return undefined;
+    if (isProbedProperty(name) && !this.#fields.has(name)) return undefined;
     return this.#fields.field(name as string).draft(this.#transaction, this.#item);
   }
 
@@ -188,6 +188,6 @@ class FieldsDraft implements ProxyHandler<object> {
   }
 
   deleteProperty(_: object, name: string | symbol): boolean {
-    throw new TypeError(`${String(name)} is a field of every copy: set it to another value`);
+    throw new TypeError(`${String(name)} is a schema field: set it`);
   }
 }

@@ -12,22 +12,23 @@
 import type { Key } from '../keys.ts';
 import type { Plain } from '../plain.ts';
 import type { EventRange } from '../text/event-graph.ts';
-import { Integers } from '../text/integers.ts';
-import { Reverted } from '../text/reverts.ts';
+import { Int32Vector } from '../text/int32-vector.ts';
+import { RevertStates } from '../text/reverts.ts';
 import type { Commits } from './commits.ts';
 import {
   all,
   Characters,
   Container,
-  type Done,
   type Entry,
-  type Few,
   Item,
   type Mark,
-  type Place,
+  type OneOrMany,
+  type Placement,
+  type Revertible,
   type Write,
 } from './contents.ts';
-import { Elements } from './elements.ts';
+import { Elements } from './fugue-order.ts';
+import { MoveResolver } from './move-resolution.ts';
 import {
   ADD,
   ENTER,
@@ -43,12 +44,11 @@ import {
   REVERT,
   TYPE,
 } from './operation.ts';
-import { Places } from './places.ts';
 
-type Event = Pick<Done, 'event'>;
+type Event = Pick<Revertible, 'event'>;
 
 /** What later operations name: the makers of items, places, runs of characters. */
-type Named = Place | Characters | Entry;
+type Named = Placement | Characters | Entry;
 
 /** A field in which something has changed. */
 export interface Touched {
@@ -64,14 +64,14 @@ export class State {
   /** What has changed, while somebody wants to know. */
   touched: Touched[] | undefined;
   readonly #commits: Commits;
-  readonly #reverted: Reverted = new Reverted(0);
+  readonly #reverted: RevertStates = new RevertStates(0);
   /** By the key of the field, then by item: the writes of each, in order. */
-  readonly #writes: Map<string, Map<number, Few<Write>>> = new Map();
+  readonly #writes: Map<string, Map<number, OneOrMany<Write>>> = new Map();
   readonly #containers: Map<string, Map<number, Container>> = new Map();
-  readonly places: Places = new Places((a, b) => this.#isBefore(a, b));
+  readonly places: MoveResolver = new MoveResolver((a, b) => this.#isBefore(a, b));
   /** In the order of events, with the event of each. */
   readonly #named: Named[] = [];
-  readonly #events: Integers = new Integers();
+  readonly #events: Int32Vector = new Int32Vector();
 
   constructor(commits: Commits) {
     this.#commits = commits;
@@ -79,7 +79,7 @@ export class State {
   }
 
   /** What was written to a field, in order. */
-  writes(item: Item, key: string): Few<Write> | undefined {
+  writes(item: Item, key: string): OneOrMany<Write> | undefined {
     return this.#writes.get(key)?.get(item.id);
   }
 
@@ -105,14 +105,14 @@ export class State {
     this.elements.each(list.head, (element, count) => {
       // Places that were inserted one after the other may be one run.
       for (let event = element; event < element + count; event += 1) {
-        items.push((this.#at(event) as Place).item);
+        items.push((this.#at(event) as Placement).item);
       }
     });
     return items;
   }
 
   itemAt(list: Container, index: number): Item {
-    return (this.#at(this.elements.at(list.head, index)) as Place).item;
+    return (this.#at(this.elements.at(list.head, index)) as Placement).item;
   }
 
   textOf(text: Container): string {
@@ -134,13 +134,13 @@ export class State {
     if (kind <= KEEP) this.#write(operation);
     else if (kind <= LEAVE) this.#enter(operation);
     else if (kind <= TYPE) this.#put(operation);
-    else if (kind < REVERT) this.#turn(operation, event, event + 1, true);
+    else if (kind < REVERT) this.#setActive(operation, event, event + 1, true);
     else if (kind === MARK) this.#mark(operation);
     else if (ranges.length === 0 || !this.#reverted.isUniform(ranges)) {
       this.#reverted.flip(event, []);
     } else {
-      const isInForce = this.#reverted.flip(event, ranges) < 0;
-      for (const range of ranges) this.#turnAll(range, isInForce);
+      const isActive = this.#reverted.flip(event, ranges) < 0;
+      for (const range of ranges) this.#setRangeActive(range, isActive);
     }
   }
 
@@ -155,7 +155,7 @@ export class State {
     const item = key === '' ? undefined : this.itemOf(maker);
     if (item === undefined) return;
     const replaced = kind === KEEP ? ranges.map(({ start }) => start) : undefined;
-    const write = { event, isInForce: true, value, isAddition: kind === ADD, replaced };
+    const write = { event, isActive: true, value, isAddition: kind === ADD, replaced };
     const writes = mapIn(this.#writes, key);
     writes.set(item.id, this.#with(writes.get(item.id), write));
     this.#change(item, key);
@@ -171,7 +171,7 @@ export class State {
       item = all(entries).find((entry) => entry.item && entry.after === after)?.item;
       item ??= new Item(event, map, value as Key);
     }
-    const entry: Entry = { event, isInForce: true, isThere, after, item };
+    const entry: Entry = { event, isActive: true, exists: isThere, after, item };
     if (item && this.#isBefore(entry, { event: item.name })) item.name = event;
     map.entries.set(value as Key, this.#with(entries, entry));
     this.#name(event, entry);
@@ -192,12 +192,12 @@ export class State {
       return;
     }
     const made = item ?? new Item(event, list);
-    const place: Place = { event, isInForce: true, item: made, list, hasGivenWay: false };
+    const place: Placement = { event, isActive: true, item: made, list, skipped: false };
     list.item.isParent = true;
     made.places = this.#with(made.places, place);
     this.#name(event, place);
     if (item === undefined) {
-      made.seat = place;
+      made.winner = place;
       made.place = place;
       list.length += 1;
       this.#changeAll(list);
@@ -216,7 +216,7 @@ export class State {
     const [name, given, isEndBefore] = value as [string, Plain, boolean];
     const from = { element: parent, isBefore };
     const to = { element: target, isBefore: isEndBefore };
-    const mark: Mark = { event, isInForce: true, name, value: given, from, to };
+    const mark: Mark = { event, isActive: true, name, value: given, from, to };
     text.marks = this.#with(text.marks, mark);
     this.#changeAll(text);
   }
@@ -229,28 +229,28 @@ export class State {
   }
 
   /** Reverts what the events of `range` did, or does it again. */
-  #turnAll({ start, end }: EventRange, isInForce: boolean): void {
+  #setRangeActive({ start, end }: EventRange, isActive: boolean): void {
     const commits = this.#commits;
     for (let index = commits.indexOf(start); index < commits.length; index += 1) {
       if (commits.startOf(index) >= end) return;
       for (const operation of commits.operationsOf(index)) {
         const from = Math.max(start, operation.event);
         const to = Math.min(end, operation.event + eventsOf(operation));
-        if (from < to) this.#turn(operation, from, to, isInForce);
+        if (from < to) this.#setActive(operation, from, to, isActive);
       }
     }
   }
 
   /** Puts an operation in force or takes it back, of typing the events from `from` to `to`. */
-  #turn(operation: Operation, from: number, to: number, isInForce: boolean): void {
+  #setActive(operation: Operation, from: number, to: number, isActive: boolean): void {
     const { kind, event, item: maker, key, value, target, ranges } = operation;
-    const removes = isInForce ? 1 : -1;
+    const removes = isActive ? 1 : -1;
     if (kind <= LEAVE || kind === MARK) {
       const item = this.itemOf(maker);
       if (item === undefined) return;
       const there = kind < ENTER ? undefined : this.container(item, key);
       const entries = there?.entries.get(value as Key) ?? there?.marks;
-      set(there ? entries : this.writes(item, key), event, isInForce);
+      set(there ? entries : this.writes(item, key), event, isActive);
       if (there) this.#changeAll(there);
       else this.#change(item, key);
     } else if (kind === TYPE) this.#hide({ start: from, end: to }, -removes);
@@ -260,8 +260,8 @@ export class State {
       // Entries of maps leave by themselves.
       if (item?.places === undefined) return;
       if (kind === MOVE) {
-        const place = set(item.places, event, isInForce);
-        if (place) this.#settle(place as Place);
+        const place = set(item.places, event, isActive);
+        if (place) this.#settle(place as Placement);
       } else {
         item.removals += kind === INSERT ? -removes : removes;
         this.#show(item);
@@ -270,13 +270,13 @@ export class State {
   }
 
   /** Lets the item of a place that has changed, and all that this concerns, be seen where they are. */
-  #settle(place: Place): void {
+  #settle(place: Placement): void {
     for (const each of this.places.settle(place)) this.#show(each);
   }
 
   /** Shows an item in the place that counts, and nowhere else. */
   #show(item: Item): void {
-    const place = item.removals === 0 ? item.seat : undefined;
+    const place = item.removals === 0 ? item.winner : undefined;
     const before = item.place;
     if (place === before) return;
     item.place = place;
@@ -286,7 +286,7 @@ export class State {
       list.length += this.elements.hide(event, 1, each === place ? -1 : 1);
       this.#changeAll(list);
     }
-    item.home = place?.list ?? item.home;
+    item.container = place?.list ?? item.container;
   }
 
   /** Adds `by` to the number of edits that hide the characters among `range`. */
@@ -315,9 +315,9 @@ export class State {
   #change(item: Item, key: string): void {
     this.touched?.push({ item, key });
     // What holds something that is not fresh is not fresh either.
-    for (let each: Item | undefined = item; each?.isFresh; each = each.home?.item) {
+    for (let each: Item | undefined = item; each?.isFresh; each = each.container?.item) {
       each.isFresh = false;
-      if (each.home) each.home.isFresh = false;
+      if (each.container) each.container.isFresh = false;
     }
   }
 
@@ -334,7 +334,7 @@ export class State {
   }
 
   /** Puts what was done where it belongs in the order of all events: mostly at the end. */
-  #with<Of extends Done>(few: Few<Of> | undefined, added: Of): Few<Of> {
+  #with<Of extends Revertible>(few: OneOrMany<Of> | undefined, added: Of): OneOrMany<Of> {
     if (few === undefined) return added;
     const done = Array.isArray(few) ? few : [few];
     let at = done.length;
@@ -353,7 +353,7 @@ export class State {
 
   #isBefore({ event: a }: Event, { event: b }: Event): boolean {
     const commits = this.#commits;
-    return (commits.heightOf(a) - commits.heightOf(b) || commits.graph.compareNames(a, b)) < 0;
+    return (commits.heightOf(a) - commits.heightOf(b) || commits.graph.compareIds(a, b)) < 0;
   }
 
   #name(event: number, named: Named): void {
@@ -382,9 +382,13 @@ export class State {
   }
 }
 
-function set(done: Few<Done> | undefined, event: number, isInForce: boolean): Done | undefined {
+function set(
+  done: OneOrMany<Revertible> | undefined,
+  event: number,
+  isActive: boolean,
+): Revertible | undefined {
   const found = all(done).findLast((each) => each.event === event);
-  if (found) found.isInForce = isInForce;
+  if (found) found.isActive = isActive;
   return found;
 }
 

@@ -1,10 +1,10 @@
 /** Texts in a document, in which several people type at once. */
 import { argument, integer, text as textKind } from '@ds/internal';
-import { changeBetween } from '../text/difference.ts';
+import { changeBetween } from '../text/diff.ts';
 import type { Container, Item } from './contents.ts';
 import type { Field, Type } from './schema.ts';
 import type { State } from './state.ts';
-import { strict } from './strict.ts';
+import { strict } from './strict-draft.ts';
 import type { Transaction } from './transaction.ts';
 
 /** What `change` hands out for a text. Positions count UTF-16 code units, as strings do. */

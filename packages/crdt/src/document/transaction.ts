@@ -40,7 +40,7 @@ export class Transaction {
   readonly #replica: number;
   readonly #start: number;
   readonly #writer: OperationWriter;
-  #isOver = false;
+  #isFinished = false;
 
   constructor(state: State, commits: Commits, replica: number, writer: OperationWriter) {
     this.state = state;
@@ -53,7 +53,7 @@ export class Transaction {
 
   /** Ends it. Returns whether it changed anything, and so is a commit now. */
   finish(): boolean {
-    this.#isOver = true;
+    this.#isFinished = true;
     if (this.#commits.graph.length === this.#start) return false;
     this.#commits.write(this.#start, this.#writer);
     return true;
@@ -61,7 +61,7 @@ export class Transaction {
 
   /** What `change` hands out is good only until its function returns. */
   check(): void {
-    if (this.#isOver) throw new TypeError('this draft is over: call change() again for another');
+    if (this.#isFinished) throw new TypeError('the draft expired: call change() again');
   }
 
   write(item: Item, key: string, value: Plain): void {
@@ -85,16 +85,16 @@ export class Transaction {
   enter(item: Item, key: string, name: Key): Item {
     const entries = this.state.container(item, key)?.entries.get(name);
     const newest = latest(entries);
-    const removal = newest?.isThere ? newest.after : (newest?.event ?? NONE);
+    const removal = newest?.exists ? newest.after : (newest?.event ?? NONE);
     // Elements of sets have nothing in them: none is another than the one before.
     const target = key < 's' ? removal : NONE;
     const { graph } = this.#commits;
     // The last removal, or what this author has entered since.
-    const found = all(entries).findLast(({ event, isInForce, isThere, after }) => {
+    const found = all(entries).findLast(({ event, isActive, exists: isThere, after }) => {
       const isOwn = after === target && graph.replicaOf(event) === this.#replica;
-      return isInForce && (isOwn || !isThere);
+      return isActive && (isOwn || !isThere);
     });
-    if (found?.isThere) return found.item as Item;
+    if (found?.exists) return found.item as Item;
     return this.state.itemOf(this.#do(ENTER, item.name, key, name, { target })) as Item;
   }
 
@@ -104,13 +104,13 @@ export class Transaction {
 
   /** Makes a new item of a list. */
   insert(item: Item, key: string, index: number): Item {
-    const seat = this.#seat(item, key, index);
+    const seat = this.#insertionPoint(item, key, index);
     return this.state.itemOf(this.#do(INSERT, item.name, key, null, seat)) as Item;
   }
 
   /** Puts an item of this or another list before the one that stands at `index`. */
   move(moved: Item, item: Item, key: string, index: number): void {
-    const seat = this.#seat(item, key, index);
+    const seat = this.#insertionPoint(item, key, index);
     this.#do(MOVE, item.name, key, null, { ...seat, target: moved.id });
   }
 
@@ -119,7 +119,7 @@ export class Transaction {
   }
 
   type(item: Item, key: string, index: number, text: string): void {
-    if (text !== '') this.#do(TYPE, item.name, key, text, this.#seat(item, key, index));
+    if (text !== '') this.#do(TYPE, item.name, key, text, this.#insertionPoint(item, key, index));
   }
 
   erase(item: Item, key: string, index: number, count: number): void {
@@ -144,15 +144,18 @@ export class Transaction {
   }
 
   /** Does what an operation of another copy did, with the events that `here` makes of its own. */
-  repeat(operation: Operation, here: (event: number) => number | undefined): number | undefined {
+  replay(
+    operation: Operation,
+    translate: (event: number) => number | undefined,
+  ): number | undefined {
     const { kind, key, value, isBefore } = operation;
     const [item, parent, target] = [operation.item, operation.parent, operation.target].map(
-      (event) => (event === NONE ? NONE : here(event)),
+      (event) => (event === NONE ? NONE : translate(event)),
     );
     const ranges: EventRange[] = [];
     for (const { start, end } of operation.ranges) {
       for (let event = start; event < end; event += 1) {
-        const found = here(event);
+        const found = translate(event);
         const last = ranges.at(-1);
         if (found === undefined) return undefined;
         if (last?.end === found) ranges[ranges.length - 1] = { start: last.start, end: found + 1 };
@@ -163,7 +166,7 @@ export class Transaction {
     return this.#do(kind, item, key, value, { parent, isBefore, target, ranges });
   }
 
-  #seat(item: Item, key: string, index: number): Details {
+  #insertionPoint(item: Item, key: string, index: number): Details {
     const container = this.state.container(item, key);
     if (container === undefined) return NO_DETAILS;
     const { parent, isBefore } = this.state.elements.parentAt(container.head, index);
@@ -176,7 +179,7 @@ export class Transaction {
     const { graph } = this.#commits;
     const count = eventsOf({ kind, value });
     if (graph.count(this.#replica) + count > MAX_EVENTS) {
-      throw new RangeError('this replica has made 2^30 edits');
+      throw new RangeError('too many events');
     }
     const event = this.#commits.append(this.#replica, count, graph.heads);
     const operation = { kind, event, item, key, parent, isBefore, target, value, ranges };

@@ -10,8 +10,13 @@ import { argument, object } from '@ds/internal';
 import type { Schema } from 'prosemirror-model';
 import type { ListDraft } from '../document/list.ts';
 import { type MapDraft, map } from '../document/map.ts';
-import { last } from '../document/registers.ts';
-import { type Growth, type RichTextDraft, richText, type Span } from '../document/rich-text.ts';
+import { lww } from '../document/registers.ts';
+import {
+  type MarkExpansion,
+  type RichTextDraft,
+  richText,
+  type Span,
+} from '../document/rich-text.ts';
 import type { Type } from '../document/schema.ts';
 import { tree } from '../document/tree.ts';
 import type { Plain } from '../plain.ts';
@@ -56,10 +61,10 @@ export function content(
   schema: Schema,
 ): Type<readonly Block[], BlocksDraft, readonly GivenBlock[]> {
   argument('content: the schema', schema, object<Schema>('a Schema', 'nodeFromJSON'));
-  const marks: Record<string, Growth> = { [LEAF_MARK]: 'stays' };
+  const marks: Record<string, MarkExpansion> = { [LEAF_MARK]: 'none' };
   for (const [name, { spec }] of Object.entries(schema.marks)) {
-    marks[name] = spec.inclusive === false ? 'stays' : 'grows';
+    marks[name] = spec.inclusive === false ? 'none' : 'expand';
   }
-  const blocks = tree({ type: '', attrs: map(last<Plain>(null)), text: richText(marks) });
+  const blocks = tree({ type: '', attrs: map(lww<Plain>(null)), text: richText(marks) });
   return blocks as unknown as Type<readonly Block[], BlocksDraft, readonly GivenBlock[]>;
 }

@@ -17,16 +17,16 @@ import {
 } from 'prosemirror-state';
 import type { DecorationSet, EditorView } from 'prosemirror-view';
 import { anchorAt, aPath, fieldAt, positionOf } from '../document/anchor.ts';
-import { BoundItem } from '../document/bound-item.ts';
 import { type Document, partsOf } from '../document/document.ts';
 import type { Path } from '../document/document-change.ts';
+import { ItemBinding } from '../document/item-binding.ts';
 import type { DocumentSchema } from '../document/options.ts';
-import { type CursorRoom, cursorOf, cursorsOf } from '../others.ts';
+import { type CursorRoom, cursorOf, cursorsOf } from '../remote-cursors.ts';
 import type { Block, BlockDraft, BlocksDraft } from './content.ts';
-import { firstBlocks, isNew } from './first-blocks.ts';
-import { drawn, NOBODY } from './others-cursors.ts';
-import { type Shown, ShownBlocks } from './shown-blocks.ts';
-import { BlockWriter, sameEnds, writeMarks } from './written-blocks.ts';
+import { BlockWriter, sameEnds, writeMarks } from './from-prosemirror.ts';
+import { firstBlocks, isNew } from './initial-blocks.ts';
+import { drawn, NOBODY } from './remote-cursors.ts';
+import { type Shown, ShownBlocks } from './to-prosemirror.ts';
 
 /** What `joinRoom` of `@ds/crdt/rooms` returns, with a `cursor: ''` in its `presence`. */
 export type SharedContentRoom = CursorRoom;
@@ -40,7 +40,7 @@ export interface SharedContentOptions {
 }
 
 const FIELDS: Fields<SharedContentOptions> = {
-  room: object<SharedContentRoom>('what joinRoom returns', 'onStatus', 'setPresence'),
+  room: object<SharedContentRoom>('a Room from joinRoom', 'onStatus', 'setPresence'),
 };
 /** A pause this long ends what one undo takes back. */
 const UNDO_GROUP_MS = 700;
@@ -157,15 +157,16 @@ function groupOf(change: Transaction, { typed }: PluginState): Omit<PluginState,
 /** Blocks of a document, wherever the item goes that they are in. */
 class BoundBlocks {
   readonly document: AnyDocument;
-  readonly #owner: BoundItem;
+  readonly #owner: ItemBinding;
   readonly #names: readonly string[];
 
   constructor(document: AnyDocument, path: Path) {
     const { item, key } = fieldAt(partsOf(document).state, path);
     this.document = document;
-    this.#owner = new BoundItem(document, item);
+    this.#owner = new ItemBinding(document, item);
     this.#names = key.slice(1).split('/');
-    if (!Array.isArray(this.value)) throw new RangeError(`${path.join('.')} is no content()`);
+    if (!Array.isArray(this.value))
+      throw new RangeError(`${path.join('.')} is not a content() field`);
   }
 
   get path(): Path | undefined {
@@ -194,7 +195,7 @@ class BoundBlocks {
         for (const step of this.path ?? []) at = stepInto(at, step);
         edit(at as BlocksDraft);
       },
-      { joins },
+      { mergeUndo: joins },
     );
   }
 }

@@ -6,21 +6,21 @@
  * saved. While one write is under way the changes for the next one gather.
  */
 import type { Clock } from '@ds/clock';
-import { replacesPast } from '../document/forgetting.ts';
-import { CrdtError, forgotten } from '../errors.ts';
-import { encodeKnown, type Known } from '../sync/known.ts';
-import { sizeOfWhole } from '../sync/parts.ts';
+import { replacesHistory } from '../document/prune.ts';
+import { CrdtError, prunedError } from '../errors.ts';
+import { totalSizeOf } from '../sync/chunking.ts';
 import { Replicator } from '../sync/replicator.ts';
 import type { SyncMessage } from '../sync/sync-message.ts';
 import { undecodableWarning } from '../sync/undecodable-warning.ts';
-import { originOf } from './origin.ts';
+import { encodeVersion, type VersionVector } from '../sync/version-vector.ts';
+import { documentIdOf } from './document-identity.ts';
 import type { Presence } from './presence.ts';
+import { PresenceServer } from './presence-server.ts';
 import type { RoomLog } from './room-log.ts';
 import type { RefusalReason, RoomMessage } from './room-message.ts';
-import { Roster } from './roster.ts';
 import { begin, type ServerDocument } from './server-document.ts';
 
-export interface RoomSurroundings {
+export interface RoomDependencies {
   readonly name: string;
   readonly log: RoomLog;
   readonly clock: Clock;
@@ -33,7 +33,7 @@ export interface RoomSurroundings {
 }
 
 /** What somebody who joins says of their copy. */
-export interface Newcomer {
+export interface JoinRequest {
   readonly origin: Uint8Array;
   /** Left out: as they said before. */
   readonly replica?: number;
@@ -52,45 +52,45 @@ export class HostedRoom {
   readonly #replicas: Map<string, number> = new Map();
   /** How many edits each member was told that it cannot take back any more. */
   readonly #settled: Map<string, number> = new Map();
-  readonly #surroundings: RoomSurroundings;
+  readonly #dependencies: RoomDependencies;
   readonly #replicator: Replicator;
-  readonly #roster: Roster;
+  readonly #presence: PresenceServer;
   /** What leaves when all that is known now is on disk. */
   #held: Held[] = [];
   #heldBytes = 0;
   #saving: Promise<void> | undefined;
-  #isForgetting = false;
+  #isPruning = false;
   #isClosed = false;
-  #hear: (from: string, message: SyncMessage) => void = () => {};
-  #tell: PeerListener = () => {};
+  #deliver: (from: string, message: SyncMessage) => void = () => {};
+  #emitPeer: PeerListener = () => {};
   /** What the update told that is being applied. */
-  #told: Known | undefined;
+  #received: VersionVector | undefined;
 
-  constructor(surroundings: RoomSurroundings) {
-    this.#surroundings = surroundings;
-    const { log, clock, exchangeMs, name } = surroundings;
+  constructor(dependencies: RoomDependencies) {
+    this.#dependencies = dependencies;
+    const { log, clock, exchangeMs, name } = dependencies;
     const members = (): Iterable<string> => this.members.keys();
-    this.#roster = new Roster(clock, members, (to, message) => {
+    this.#presence = new PresenceServer(clock, members, (to, message) => {
       this.#send(to, { room: name, ...message });
     });
     const warn = undecodableWarning();
     this.#replicator = new Replicator({
       replicated: {
-        known: (after) => log.document.known(after),
+        version: (after) => log.document.version(after),
         updateSince: (known, maxBytes, after) => log.document.updateSince(known, maxBytes, after),
         apply: (update) => this.#apply(update),
       },
       channel: {
         send: (to, message) => this.#send(to, { room: name, ...message }),
         onMessage: (hear) => {
-          this.#hear = hear;
+          this.#deliver = hear;
           return () => {};
         },
       },
       neighbours: {
         peers: members,
         onPeer: (tell) => {
-          this.#tell = tell;
+          this.#emitPeer = tell;
           return () => {};
         },
       },
@@ -107,26 +107,26 @@ export class HostedRoom {
 
   /** A member tells who it is. */
   here(from: string, presence: Presence, seen: number): void {
-    this.#roster.here(from, presence, seen);
+    this.#presence.here(from, presence, seen);
   }
 
   get log(): RoomLog {
-    return this.#surroundings.log;
+    return this.#dependencies.log;
   }
 
   /** Whether everything is on disk. */
   get isSaved(): boolean {
-    return this.#saving === undefined && !this.#surroundings.log.isChanged;
+    return this.#saving === undefined && !this.#dependencies.log.isChanged;
   }
 
   /** Lets somebody in, whose copy says where it is from. Returns why not. */
   admit(
     peer: string,
     access: 'read' | 'write',
-    { origin, replica = this.#replicas.get(peer) ?? 0 }: Newcomer,
+    { origin, replica = this.#replicas.get(peer) ?? 0 }: JoinRequest,
   ): RefusalReason | undefined {
-    const { document } = this.#surroundings.log;
-    const own = originOf(document);
+    const { document } = this.#dependencies.log;
+    const own = documentIdOf(document, document.version());
     if (origin.length > 0 && own.length > 0 && !isSame(origin, own)) return 'another-document';
     if (origin.length > 0 && own.length === 0) {
       // The server has lost it, or the page has it from elsewhere. It goes on as the same, once
@@ -138,34 +138,34 @@ export class HostedRoom {
     const isMember = this.members.has(peer);
     this.members.set(peer, access);
     this.#replicas.set(peer, replica);
-    this.#welcome(peer);
+    this.#sendJoined(peer);
     // Who is here already wants to know what the server has.
     if (isMember) this.#replicator.exchange([peer]);
-    else this.#tell({ kind: 'up', peer });
+    else this.#emitPeer({ kind: 'up', peer });
     return undefined;
   }
 
-  dismiss(peer: string): void {
+  remove(peer: string): void {
     if (!this.members.delete(peer)) return;
     this.#replicas.delete(peer);
     this.#settled.delete(peer);
-    this.#tell({ kind: 'down', peer });
-    this.#roster.gone(peer);
+    this.#emitPeer({ kind: 'down', peer });
+    this.#presence.gone(peer);
   }
 
   /** What a member says. */
   receive(from: string, message: SyncMessage): void {
-    const { name, log } = this.#surroundings;
+    const { name, log } = this.#dependencies;
     const refusal = isChange(message) ? this.#refusalOf(from, message) : undefined;
     if (refusal !== undefined) {
       this.#send(from, { room: name, kind: 'refused', reason: refusal });
       return;
     }
-    if (this.#settled.get(from) !== this.#settledOf(from)) this.#welcome(from);
-    this.#told = undefined;
-    this.#hear(from, message);
-    const told = log.heldOf(this.#told ?? NOTHING);
-    if (told.size > 0) this.#send(from, { room: name, kind: 'saved', known: encodeKnown(told) });
+    if (this.#settled.get(from) !== this.#settledOf(from)) this.#sendJoined(from);
+    this.#received = undefined;
+    this.#deliver(from, message);
+    const told = log.heldOf(this.#received ?? NOTHING);
+    if (told.size > 0) this.#send(from, { room: name, kind: 'saved', known: encodeVersion(told) });
     this.#save();
   }
 
@@ -173,37 +173,37 @@ export class HostedRoom {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#replicator.close();
-    this.#roster.close();
+    this.#presence.close();
     await this.#saving;
   }
 
-  #apply(update: Uint8Array): Known {
-    const { log, random, maxDocumentBytes } = this.#surroundings;
+  #apply(update: Uint8Array): VersionVector {
+    const { log, random, maxDocumentBytes } = this.#dependencies;
     if (log.isEmpty) {
       begin(log.document, random);
       // Whoever is told that all is saved, and leaves, has to know which document that was.
-      const bytes = originOf(log.document);
-      const message = { room: this.#surroundings.name, kind: 'update', bytes } as const;
+      const bytes = documentIdOf(log.document, log.document.version());
+      const message = { room: this.#dependencies.name, kind: 'update', bytes } as const;
       for (const peer of this.members.keys()) this.#send(peer, message);
     }
     // What a page has not heard of is not gone: only a server that has lost all takes its word.
-    if (!log.isFresh && replacesPast(update, log.document.known())) {
-      throw forgotten('what is here, by a page');
+    if (!log.isFresh && replacesHistory(update, log.document.version())) {
+      throw prunedError('this room by a client, which must not send a snapshot');
     }
     if (log.isFullWith(update, maxDocumentBytes)) throw FULL;
-    this.#told = log.apply(update);
-    return this.#told;
+    this.#received = log.apply(update);
+    return this.#received;
   }
 
   #refusalOf(from: string, { kind, bytes }: SyncMessage): RefusalReason | undefined {
     if (this.members.get(from) === 'read') return 'read-only';
-    const { log, maxDocumentBytes } = this.#surroundings;
-    const size = kind === 'part' ? sizeOfWhole(bytes) : bytes.length;
+    const { log, maxDocumentBytes } = this.#dependencies;
+    const size = kind === 'part' ? totalSizeOf(bytes) : bytes.length;
     return log.memory + size > maxDocumentBytes ? 'document-full' : undefined;
   }
 
-  #welcome(peer: string): void {
-    const { name } = this.#surroundings;
+  #sendJoined(peer: string): void {
+    const { name } = this.#dependencies;
     const access = this.members.get(peer) ?? 'read';
     const settled = this.#settledOf(peer);
     this.#settled.set(peer, settled);
@@ -211,12 +211,12 @@ export class HostedRoom {
   }
 
   #settledOf(peer: string): number {
-    return this.#surroundings.log.settledOf(this.#replicas.get(peer) ?? 0);
+    return this.#dependencies.log.settledOf(this.#replicas.get(peer) ?? 0);
   }
 
   #send(to: string, message: RoomMessage): unknown {
     const isHeld = this.#held.length > 0 || !this.isSaved;
-    if (!isHeld) return this.#surroundings.send(to, message);
+    if (!isHeld) return this.#dependencies.send(to, message);
     // Whoever does not get it asks again, and the next exchange sends what is missing.
     if (this.#heldBytes > MAX_HELD_BYTES) return 'saturated';
     this.#heldBytes += sizeOf(message);
@@ -225,15 +225,15 @@ export class HostedRoom {
   }
 
   #save(): void {
-    if (this.#saving !== undefined || !this.#surroundings.log.isChanged) return;
+    if (this.#saving !== undefined || !this.#dependencies.log.isChanged) return;
     this.#saving = this.#saveAll().catch((error) => {
       this.#saving = undefined;
-      this.#surroundings.failed(error);
+      this.#dependencies.failed(error);
     });
   }
 
   async #saveAll(): Promise<void> {
-    const { log } = this.#surroundings;
+    const { log } = this.#dependencies;
     while (log.isChanged) {
       const held = this.#held.splice(0);
       await log.save();
@@ -241,15 +241,15 @@ export class HostedRoom {
     }
     this.#saving = undefined;
     this.#release(this.#held.splice(0));
-    if (log.isDue && !this.#isForgetting) void this.#forget();
+    if (log.isDue && !this.#isPruning) void this.#prune();
   }
 
   /** Forgets what is old enough, and lets others have their turn again and again. */
-  async #forget(): Promise<void> {
-    const { log, clock, failed } = this.#surroundings;
-    this.#isForgetting = true;
+  async #prune(): Promise<void> {
+    const { log, clock, failed } = this.#dependencies;
+    this.#isPruning = true;
     try {
-      const slices = log.forget();
+      const slices = log.prune();
       while (!this.#isClosed && !slices.next().done) {
         await new Promise<void>((resolve) => void clock.setTimer(0, resolve));
       }
@@ -257,7 +257,7 @@ export class HostedRoom {
     } catch (error) {
       failed(error);
     } finally {
-      this.#isForgetting = false;
+      this.#isPruning = false;
     }
   }
 
@@ -265,7 +265,7 @@ export class HostedRoom {
     for (const { to, message } of held) {
       this.#heldBytes -= sizeOf(message);
       // What finds no room is sent again after the next exchange.
-      if (this.members.has(to) && !this.#isClosed) this.#surroundings.send(to, message);
+      if (this.members.has(to) && !this.#isClosed) this.#dependencies.send(to, message);
     }
   }
 }
@@ -278,7 +278,7 @@ function sizeOf(message: RoomMessage): number {
 }
 
 const FULL = /* @__PURE__ */ new CrdtError('CRDT_LIMIT', 'the document is full');
-const NOTHING: Known = new Map();
+const NOTHING: VersionVector = new Map();
 
 /** False for bytes that are no update: somebody made them up. */
 function isApplied(document: ServerDocument, update: Uint8Array): boolean {

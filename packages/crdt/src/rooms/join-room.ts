@@ -18,16 +18,16 @@ import {
 } from '@ds/internal';
 import type { CrdtError } from '../errors.ts';
 import { Status } from '../status.ts';
-import { decodeKnown, type Known } from '../sync/known.ts';
+import type { Replicated } from '../sync/deprecated.ts';
+import { EventCounter } from '../sync/event-counter.ts';
 import { Replicator } from '../sync/replicator.ts';
-import type { Replicated } from '../sync/replicator-options.ts';
+import { versionOf } from '../sync/replicator-options.ts';
 import type { SyncMessage } from '../sync/sync-message.ts';
-import { Tally } from '../sync/tally.ts';
 import { undecodableWarning } from '../sync/undecodable-warning.ts';
-import { Lobby } from './lobby.ts';
-import { originOf, SERVER } from './origin.ts';
-import { People } from './people.ts';
+import { decodeVersion, type VersionVector } from '../sync/version-vector.ts';
+import { documentIdOf, SERVER } from './document-identity.ts';
 import { isPresence, type Presence, type PresenceOf } from './presence.ts';
+import { PresenceClient } from './presence-client.ts';
 import {
   type Access,
   type RefusalReason,
@@ -35,6 +35,7 @@ import {
   type RoomMessage,
   type RoomTransport,
 } from './room-message.ts';
+import { RoomMultiplexer } from './room-multiplexer.ts';
 import { problemOf, type RoomProblem, type RoomStatus } from './room-status.ts';
 
 export interface RoomOptions<P extends Presence = Presence> {
@@ -77,7 +78,7 @@ const FINAL: ReadonlySet<string> = new Set([
   'forgotten',
   'replica-taken',
 ]);
-const PARTED: ReadonlySet<string> = new Set(['another-document', 'replica-taken']);
+const DIVERGED: ReadonlySet<string> = new Set(['another-document', 'replica-taken']);
 const FIRST_RETRY_MS = 500;
 
 /**
@@ -92,7 +93,7 @@ export function joinRoom<P extends Presence = Presence>(
   argument('joinRoom: the document', document, object<SharedDocument>('a Document', ...methods));
   const given = checkOptions('joinRoom', options, FIELDS as Fields<RoomOptions<P>>);
   if (document.replica === SERVER) {
-    throw new RangeError('joinRoom: replica 0 is the server; take another id for this document');
+    throw new RangeError('joinRoom: replica 0 is reserved for the server; use another id');
   }
   return new Room(document, given);
 }
@@ -100,8 +101,9 @@ export function joinRoom<P extends Presence = Presence>(
 /** A page's end of a room; {@link joinRoom} returns it. */
 export class Room<P extends Presence = Presence> {
   readonly #document: SharedDocument;
+  readonly #version = (after?: number): VersionVector => versionOf(this.#document, after);
   readonly #name: string;
-  readonly #lobby: Lobby;
+  readonly #multiplexer: RoomMultiplexer;
   readonly #clock: Pick<Clock, 'setTimer'>;
   readonly #exchangeMs: number;
   readonly #replicator: Replicator;
@@ -109,16 +111,16 @@ export class Room<P extends Presence = Presence> {
   readonly #servers: Map<string, Access | undefined> = new Map();
   /** Of which replicas the server may lack something, and up to where. */
   readonly #unsaved: Map<number, number> = new Map();
-  readonly #tally: Tally;
-  readonly #ends: (() => void)[];
-  #hear: (from: string, message: SyncMessage) => void = () => {};
-  #tell: (event: { readonly kind: 'up' | 'down'; readonly peer: string }) => void = () => {};
+  readonly #counter: EventCounter;
+  readonly #unsubscribe: (() => void)[];
+  #deliver: (from: string, message: SyncMessage) => void = () => {};
+  #emitPeer: (event: { readonly kind: 'up' | 'down'; readonly peer: string }) => void = () => {};
   /** A change is from the server. */
-  #isTold = false;
+  #isApplyingRemote = false;
   readonly #warnUndecodable: (from: string, error: CrdtError) => void = undecodableWarning();
   #problem: RoomProblem | undefined;
   readonly #status: Status<RoomStatus<P>>;
-  readonly #people: People<P> | undefined;
+  readonly #presence: PresenceClient<P> | undefined;
   #retry: Timer | undefined;
   #retryMs = FIRST_RETRY_MS;
 
@@ -128,30 +130,30 @@ export class Room<P extends Presence = Presence> {
     this.#name = name;
     this.#clock = clock;
     this.#exchangeMs = exchangeMs;
-    this.#tally = new Tally(document);
+    this.#counter = new EventCounter({ version: this.#version });
     this.#count();
     if (presence !== undefined) {
-      this.#people = new People(presence, {
+      this.#presence = new PresenceClient(presence, {
         self: transport.self,
         clock,
-        everyMs: exchangeMs,
+        heartbeatIntervalMs: exchangeMs,
         send: (message) => this.#sendAll({ room: name, ...message }),
-        changed: () => this.#show(),
+        changed: () => this.#publishStatus(),
       });
     }
-    this.#status = new Status(this.#look());
-    this.#lobby = Lobby.of(transport);
-    this.#lobby.enter(name, (from, message) => this.#receive(from, message));
+    this.#status = new Status(this.#computeStatus());
+    this.#multiplexer = RoomMultiplexer.of(transport);
+    this.#multiplexer.enter(name, (from, message) => this.#receive(from, message));
     this.#replicator = this.#replicate();
-    this.#ends = [
+    this.#unsubscribe = [
       transport.onPeer(({ kind, peer }) => {
         if (kind === 'up') this.#join(peer);
         else this.#lose(peer);
       }),
       document.onChange(() => {
-        if (this.#isTold) return;
+        if (this.#isApplyingRemote) return;
         this.#count();
-        this.#show();
+        this.#publishStatus();
       }),
     ];
     for (const peer of transport.peers()) this.#join(peer);
@@ -172,25 +174,25 @@ export class Room<P extends Presence = Presence> {
   /** Changes what the others see of this page's user, as in `{ name: 'Alice' }`. */
   setPresence(presence: Partial<PresenceOf<P>>): void {
     argument('setPresence: the presence', presence, PRESENCE);
-    if (this.#people === undefined) {
-      throw new TypeError('setPresence: first say in `presence` of joinRoom what there is to tell');
+    if (this.#presence === undefined) {
+      throw new TypeError('setPresence: joinRoom was called without `presence`');
     }
     // An editor may close after its room was left: nobody is to be told of its cursor any more.
-    if (this.#ends.length > 0) this.#people.tell(presence as Presence);
+    if (this.#unsubscribe.length > 0) this.#presence.update(presence as Presence);
   }
 
   /** Sends what was changed last, and leaves the room. The document stays as it is. */
   leave(): void {
-    if (this.#ends.length === 0) return;
-    for (const end of this.#ends.splice(0)) end();
+    if (this.#unsubscribe.length === 0) return;
+    for (const end of this.#unsubscribe.splice(0)) end();
     this.#retry?.cancel();
     this.#replicator.exchange();
     this.#replicator.close();
-    this.#people?.end();
+    this.#presence?.end();
     this.#sendAll({ room: this.#name, kind: 'leave' });
-    this.#lobby.leave(this.#name);
+    this.#multiplexer.leave(this.#name);
     this.#servers.clear();
-    this.#show();
+    this.#publishStatus();
   }
 
   [Symbol.dispose](): void {
@@ -205,7 +207,7 @@ export class Room<P extends Presence = Presence> {
         get edits() {
           return document.edits;
         },
-        known: (after) => document.known(after),
+        version: this.#version,
         updateSince: (known, maxBytes, after) => document.updateSince(known, maxBytes, after),
         apply: (update) => this.#apply(update),
         onChange: (listener) => document.onChange(listener),
@@ -213,14 +215,14 @@ export class Room<P extends Presence = Presence> {
       channel: {
         send: (to, message) => this.#send(to, message),
         onMessage: (hear) => {
-          this.#hear = hear;
+          this.#deliver = hear;
           return () => {};
         },
       },
       neighbours: {
         peers: () => [...this.#servers].filter(([, may]) => isIn(may)).map(([server]) => server),
         onPeer: (tell) => {
-          this.#tell = tell;
+          this.#emitPeer = tell;
           return () => {};
         },
       },
@@ -246,57 +248,57 @@ export class Room<P extends Presence = Presence> {
         this.#refused(from, message.reason);
         break;
       case 'saved':
-        this.#saved(decodeKnown(message.known));
+        this.#saved(decodeVersion(message.known));
         break;
       case 'people':
-        if (isIn(this.#servers.get(from))) this.#people?.receive(message);
+        if (isIn(this.#servers.get(from))) this.#presence?.receive(message);
         break;
       case 'join':
       case 'leave':
       case 'here':
         break;
       default:
-        if (isIn(this.#servers.get(from))) this.#hear(from, message);
+        if (isIn(this.#servers.get(from))) this.#deliver(from, message);
     }
   }
 
   #join(server: string): void {
     this.#servers.set(server, undefined);
     // It may be another one, or have lost something since the last time.
-    for (const [replica, count] of this.#document.known()) this.#unsaved.set(replica, count);
+    for (const [replica, count] of this.#version()) this.#unsaved.set(replica, count);
     this.#retryMs = FIRST_RETRY_MS;
-    this.#ask(server);
-    this.#show();
+    this.#sendJoin(server);
+    this.#publishStatus();
   }
 
   #lose(server: string): void {
     this.#enter(server, undefined);
     this.#servers.delete(server);
-    this.#show();
+    this.#publishStatus();
   }
 
-  #ask(server: string): void {
+  #sendJoin(server: string): void {
     const { replica } = this.#document;
-    const origin = originOf(this.#document);
-    this.#lobby.send(server, { room: this.#name, kind: 'join', origin, replica });
+    const origin = documentIdOf(this.#document, this.#version());
+    this.#multiplexer.send(server, { room: this.#name, kind: 'join', origin, replica });
   }
 
   #enter(server: string, access: Access | undefined): void {
     const wasIn = isIn(this.#servers.get(server));
     this.#servers.set(server, access);
     if (isIn(access) !== wasIn) {
-      this.#tell({ kind: wasIn ? 'down' : 'up', peer: server });
-      if (wasIn) this.#people?.end();
-      else this.#people?.begin();
+      this.#emitPeer({ kind: wasIn ? 'down' : 'up', peer: server });
+      if (wasIn) this.#presence?.end();
+      else this.#presence?.begin();
     }
-    this.#show();
+    this.#publishStatus();
   }
 
   #refused(server: string, reason: RefusalReason): void {
     if (reason !== 'not-joined') this.#problem = problemOf(reason);
     if (FINAL.has(reason)) this.#enter(server, 'none');
     else if (reason === 'not-joined' || reason === 'unavailable') this.#enter(server, undefined);
-    else this.#show();
+    else this.#publishStatus();
   }
 
   #rejected(server: string, error: CrdtError): void {
@@ -306,71 +308,71 @@ export class Room<P extends Presence = Presence> {
     if (code !== 'CRDT_REPLICA_TAKEN') return;
     if (replica === SERVER) this.#problem = problemOf('another-document');
     if (replica === this.#document.replica) this.#problem = problemOf('replica-taken');
-    this.#show();
+    this.#publishStatus();
   }
 
   #send(to: string, message: SyncMessage): unknown {
     const isChange = message.kind === 'update' || message.kind === 'part';
     if (isChange && this.#servers.get(to) !== 'write') return 'queued';
-    return this.#lobby.send(to, { room: this.#name, ...message });
+    return this.#multiplexer.send(to, { room: this.#name, ...message });
   }
 
   #sendAll(message: RoomMessage): void {
     for (const [server, access] of this.#servers) {
-      if (isIn(access)) this.#lobby.send(server, message);
+      if (isIn(access)) this.#multiplexer.send(server, message);
     }
   }
 
-  #apply(update: Uint8Array): Known | void {
-    let told = NOTHING as Known | void;
-    this.#isTold = true;
+  #apply(update: Uint8Array): VersionVector | void {
+    let told = NOTHING as VersionVector | void;
+    this.#isApplyingRemote = true;
     try {
       told = this.#document.apply(update);
       return told;
     } finally {
-      this.#isTold = false;
+      this.#isApplyingRemote = false;
       this.#count(told ?? NOTHING);
-      this.#show();
+      this.#publishStatus();
     }
   }
 
   /** Notes what has come to the document, but for what the server has told. */
-  #count(told: Known = NOTHING): void {
-    for (const [replica, count] of this.#tally.takeNews()) {
+  #count(told: VersionVector = NOTHING): void {
+    for (const [replica, count] of this.#counter.takeAdvanced()) {
       if (count > (told.get(replica) ?? 0)) this.#unsaved.set(replica, count);
     }
   }
 
   /** The server has so much on its disk. */
-  #saved(known: Known): void {
+  #saved(known: VersionVector): void {
     for (const [replica, count] of known) {
       if (count >= (this.#unsaved.get(replica) ?? Number.POSITIVE_INFINITY)) {
         this.#unsaved.delete(replica);
       }
     }
-    this.#show();
+    this.#publishStatus();
   }
 
-  #show(): void {
+  #publishStatus(): void {
     const isWaiting = this.#unsaved.size > 0 || [...this.#servers.values()].includes(undefined);
-    if (isWaiting && this.#servers.size > 0) this.#askLater();
-    this.#status.fields = this.#look();
+    if (isWaiting && this.#servers.size > 0) this.#scheduleRetry();
+    this.#status.fields = this.#computeStatus();
   }
 
-  #look(): RoomStatus<P> {
-    const [access] = [...this.#servers.values()].sort(byPower);
+  #computeStatus(): RoomStatus<P> {
+    const [access] = [...this.#servers.values()].sort(byPrivilege);
     const isConnected = isIn(access);
     const reason = this.#problem?.reason ?? '';
     // Of two documents that parted the server may know as many changes, and other ones.
-    const isSaved = this.#unsaved.size === 0 && !PARTED.has(reason);
+    const isSaved = this.#unsaved.size === 0 && !DIVERGED.has(reason);
     const isOver = isConnected && isSaved && !FINAL.has(reason);
     if (isOver) this.#problem = undefined;
-    const others = this.#people?.others ?? NOBODY;
+    const others = this.#presence?.others ?? NOBODY;
     return { isConnected, isSaved, access, problem: this.#problem, others };
   }
 
   /** A message may have been lost; and a server that could not help before may do so now. */
-  #askLater(): void {
+  #scheduleRetry(): void {
     this.#retry ??= this.#clock.setTimer(this.#retryMs, () => {
       this.#retry = undefined;
       this.#retryMs = Math.min(2 * this.#retryMs, this.#exchangeMs);
@@ -378,21 +380,21 @@ export class Room<P extends Presence = Presence> {
         // Nothing is sent that would be refused, so nobody else says it.
         if (access === 'read' && this.#unsaved.size > 0) this.#problem ??= problemOf('read-only');
         if (access === undefined || (access !== 'none' && this.#unsaved.size > 0))
-          this.#ask(server);
+          this.#sendJoin(server);
       }
-      this.#show();
+      this.#publishStatus();
     });
   }
 }
 
-const NOTHING: Known = new Map();
+const NOTHING: VersionVector = new Map();
 const NOBODY: readonly never[] = [];
 
 function isIn(access: Access | undefined): boolean {
   return access === 'write' || access === 'read';
 }
 
-function byPower(a: Access | undefined, b: Access | undefined): number {
+function byPrivilege(a: Access | undefined, b: Access | undefined): number {
   const powers = ['write', 'read', 'none', undefined];
   return powers.indexOf(a) - powers.indexOf(b);
 }

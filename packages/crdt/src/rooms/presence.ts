@@ -59,12 +59,12 @@ function isShort(field: unknown): boolean {
 export function decodePresenceMessage(plain: object): PresenceMessage | undefined {
   const { kind, presence, seen, people, number, isAll } = plain as Record<string, unknown>;
   if (kind === 'here') {
-    if (!isPresence(presence) || typeof seen !== 'number') throw malformed('a presence');
+    if (!isPresence(presence) || typeof seen !== 'number') throw malformed('invalid presence');
     return { kind, presence, seen };
   }
   if (kind !== 'people') return undefined;
   const isRight = Array.isArray(people) && people.every(isPerson) && typeof number === 'number';
-  if (!isRight || typeof isAll !== 'boolean') throw malformed('people');
+  if (!isRight || typeof isAll !== 'boolean') throw malformed('invalid presence list');
   return { kind, people, number, isAll };
 }
 

@@ -15,20 +15,20 @@
  */
 import type { Clock } from '@ds/clock';
 import { ByteReader, ByteWriter } from '../bytes.ts';
-import type { Sliced } from '../document/slices.ts';
-import { decodeKnown, encodeKnown, type Known } from '../sync/known.ts';
-import { Tally } from '../sync/tally.ts';
+import type { Cooperative } from '../document/cooperative.ts';
+import { EventCounter } from '../sync/event-counter.ts';
+import { decodeVersion, encodeVersion, type VersionVector } from '../sync/version-vector.ts';
 import {
   exceedsMemory,
-  forgetKnown,
-  forgottenBy,
   openServerDocument,
+  prunedVersion,
+  pruneUpTo,
   type ServerDocument,
   weightOfAll,
 } from './server-document.ts';
 
 const MAX_UPDATES = 1000;
-const MIN_FOLDED_BYTES = 2 ** 14;
+const MIN_COMPACT_BYTES = 2 ** 14;
 
 const utf8 = new TextEncoder();
 const PREFIX = utf8.encode('rooms/');
@@ -46,9 +46,9 @@ export interface RoomStore {
   write(batch: readonly Operation[], options: { readonly durable: boolean }): Promise<void>;
 }
 
-export interface Remembering {
+export interface PruneSettings {
   /** How long history is kept at least; undefined: for ever. */
-  readonly forgetAfterMs: number | undefined;
+  readonly pruneAfterMs: number | undefined;
   readonly clock: Pick<Clock, 'now'>;
 }
 
@@ -57,10 +57,10 @@ export interface Remembering {
  * none of it back. When that is old enough as well, it is forgotten how it came about. So an undo
  * that was made before its page heard that it was too late for it still finds what it takes back.
  */
-interface Mark {
+interface Watermark {
   readonly atMs: number;
-  readonly known: Known;
-  readonly settled: Known;
+  readonly known: VersionVector;
+  readonly settled: VersionVector;
 }
 
 export class RoomLog {
@@ -70,12 +70,12 @@ export class RoomLog {
   #historyBytes = 0;
   readonly #store: RoomStore;
   readonly #name: string;
-  readonly #remembering: Remembering;
-  #mark: Mark | undefined;
+  readonly #pruning: PruneSettings;
+  #mark: Watermark | undefined;
   #isMarkWritten = true;
   /** Whether the store has more than the document: something was forgotten. */
-  #isSmaller = false;
-  readonly #tally: Tally;
+  #wasPruned = false;
+  readonly #counter: EventCounter;
   /** How many events are in the store. */
   #written: number;
   #next = 0;
@@ -84,10 +84,10 @@ export class RoomLog {
   #savedBytes = 0;
 
   /** @throws {CrdtError} for a document that is damaged. */
-  constructor(store: RoomStore, name: string, remembering: Remembering) {
+  constructor(store: RoomStore, name: string, settings: PruneSettings) {
     this.#store = store;
     this.#name = name;
-    this.#remembering = remembering;
+    this.#pruning = settings;
     const saved = store.get(keyOf(name, SAVED));
     this.document = openServerDocument(saved);
     this.#savedBytes = saved?.length ?? 0;
@@ -101,15 +101,15 @@ export class RoomLog {
       this.#updates += 1;
       this.#updateBytes += value.length;
     }
-    this.#tally = new Tally({ known: (after) => this.document.known(after) });
-    this.#written = this.#tally.events;
+    this.#counter = new EventCounter({ version: (after) => this.document.version(after) });
+    this.#written = this.#counter.events;
   }
 
   /** Applies an update. Returns up to which event of each replica it told. */
-  apply(update: Uint8Array): Known {
-    const { events } = this.#tally;
+  apply(update: Uint8Array): VersionVector {
+    const { events } = this.#counter;
     const told = this.document.apply(update);
-    if (this.#tally.events > events) this.#historyBytes += update.length;
+    if (this.#counter.events > events) this.#historyBytes += update.length;
     return told;
   }
 
@@ -126,30 +126,30 @@ export class RoomLog {
   /** How many events of a replica it is too late to take back. */
   settledOf(replica: number): number {
     const settled = this.#mark?.settled.get(replica) ?? 0;
-    return Math.max(settled, forgottenBy(this.document)?.get(replica) ?? 0);
+    return Math.max(settled, prunedVersion(this.document)?.get(replica) ?? 0);
   }
 
   /** How many events of a replica the document has. */
   countOf(replica: number): number {
-    this.#tally.takeNews();
-    return this.#tally.countOf(replica);
+    this.#counter.takeAdvanced();
+    return this.#counter.countOf(replica);
   }
 
   get isEmpty(): boolean {
-    return this.#tally.events === 0;
+    return this.#counter.events === 0;
   }
 
   /** Whether nothing has come after the first event, which tells where the document is from. */
   get isFresh(): boolean {
-    return this.#tally.events <= 1;
+    return this.#counter.events <= 1;
   }
 
   /** What the document has of `known`: an update tells also of what waits for others. */
-  heldOf(known: Known): Known {
-    this.#tally.takeNews();
+  heldOf(known: VersionVector): VersionVector {
+    this.#counter.takeAdvanced();
     const held = new Map<number, number>();
     for (const [replica, count] of known) {
-      const here = Math.min(count, this.#tally.countOf(replica));
+      const here = Math.min(count, this.#counter.countOf(replica));
       if (here > 0) held.set(replica, here);
     }
     return held;
@@ -157,51 +157,51 @@ export class RoomLog {
 
   /** Whether the store does not have what is here. */
   get isChanged(): boolean {
-    return this.#tally.events > this.#written || !this.#isMarkWritten;
+    return this.#counter.events > this.#written || !this.#isMarkWritten;
   }
 
   /** Writes what is here and the store does not have. Call it again only after it settled. */
   async save(): Promise<void> {
-    const { events } = this.#tally;
+    const { events } = this.#counter;
     const update = this.document.updateSince(new Map(), undefined, this.#written);
-    const isFolded =
-      this.#isSmaller ||
+    const shouldCompact =
+      this.#wasPruned ||
       this.#updates + 1 >= MAX_UPDATES ||
-      this.#updateBytes + update.length > Math.max(MIN_FOLDED_BYTES, this.#savedBytes);
-    const batch = isFolded ? this.#fold() : update.length > 0 ? [this.#put(update)] : [];
+      this.#updateBytes + update.length > Math.max(MIN_COMPACT_BYTES, this.#savedBytes);
+    const batch = shouldCompact ? this.#compact() : update.length > 0 ? [this.#put(update)] : [];
     if (!this.#isMarkWritten && this.#mark !== undefined) {
       batch.push({ type: 'put', key: keyOf(this.#name, MARK), value: markOf(this.#mark) });
     }
     this.#isMarkWritten = true;
-    this.#isSmaller = false;
+    this.#wasPruned = false;
     await this.#store.write(batch, { durable: true });
     this.#written = events;
   }
 
   /** Whether what was known at the last mark is old enough, or there is none yet. */
   get isDue(): boolean {
-    const { forgetAfterMs, clock } = this.#remembering;
-    if (forgetAfterMs === undefined || this.isEmpty) return false;
+    const { pruneAfterMs, clock } = this.#pruning;
+    if (pruneAfterMs === undefined || this.isEmpty) return false;
     const ageMs = clock.now() - (this.#mark?.atMs ?? Number.NEGATIVE_INFINITY);
     // A clock that was set back begins anew.
-    return ageMs >= forgetAfterMs || ageMs < 0;
+    return ageMs >= pruneAfterMs || ageMs < 0;
   }
 
   /**
    * Forgets what was settled at the last mark, and sets another. It takes a second for ten thousand
    * items. In the pauses between its slices all else may go on.
    */
-  *forget(): Sliced<void> {
-    const atMs = this.#remembering.clock.now();
+  *prune(): Cooperative<void> {
+    const atMs = this.#pruning.clock.now();
     const mark = this.#mark ?? { atMs, known: NOTHING, settled: NOTHING };
-    const known = this.document.known();
+    const known = this.document.version();
     if (mark.atMs > atMs) this.#mark = { ...mark, atMs };
     else {
-      const smaller = yield* forgetKnown(this.document, mark.settled);
+      const smaller = yield* pruneUpTo(this.document, mark.settled);
       if (smaller !== undefined) {
         this.document = smaller;
         this.#historyBytes = smaller.updateSince().length;
-        this.#isSmaller = true;
+        this.#wasPruned = true;
       }
       this.#mark = { atMs, known, settled: mark.known };
     }
@@ -215,7 +215,7 @@ export class RoomLog {
     return { type: 'put', key: keyOf(this.#name, UPDATE, this.#next - 1), value };
   }
 
-  #fold(): Operation[] {
+  #compact(): Operation[] {
     const value = this.document.save();
     this.#updates = 0;
     this.#updateBytes = 0;
@@ -227,23 +227,23 @@ export class RoomLog {
   }
 }
 
-const NOTHING: Known = new Map();
+const NOTHING: VersionVector = new Map();
 
-function markOf({ atMs, known, settled }: Mark): Uint8Array {
+function markOf({ atMs, known, settled }: Watermark): Uint8Array {
   const writer = new ByteWriter();
-  const bytes = encodeKnown(known);
+  const bytes = encodeVersion(known);
   writer.integer(Math.max(0, Math.floor(atMs)));
   writer.integer(bytes.length);
   writer.bytes(bytes);
-  writer.bytes(encodeKnown(settled));
+  writer.bytes(encodeVersion(settled));
   return writer.take();
 }
 
-function readMark(bytes: Uint8Array): Mark {
+function readMark(bytes: Uint8Array): Watermark {
   const reader = new ByteReader(bytes);
   const atMs = reader.integer();
-  const known = decodeKnown(reader.bytes(reader.integer()));
-  return { atMs, known, settled: decodeKnown(reader.bytes(reader.remaining)) };
+  const known = decodeVersion(reader.bytes(reader.integer()));
+  return { atMs, known, settled: decodeVersion(reader.bytes(reader.remaining)) };
 }
 
 const SAVED = 0;

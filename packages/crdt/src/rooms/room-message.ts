@@ -17,8 +17,8 @@
  */
 import { validator as kindOf, type Validator } from '@ds/internal';
 import { malformed } from '../errors.ts';
-import { decodeKnown } from '../sync/known.ts';
 import { decodeSyncMessage, type SyncMessage } from '../sync/sync-message.ts';
+import { decodeVersion } from '../sync/version-vector.ts';
 import { decodePresenceMessage, type PresenceMessage } from './presence.ts';
 
 /** What somebody may do in a room. */
@@ -82,13 +82,13 @@ export const ROOM_NAME: Validator<string> = /* @__PURE__ */ kindOf(
 
 /** Checks a message from anywhere. */
 export function decodeRoomMessage(plain: unknown): RoomMessage {
-  if (typeof plain !== 'object' || plain === null) throw malformed('no message');
+  if (typeof plain !== 'object' || plain === null) throw malformed('message is not an object');
   const { kind, origin, replica, access, settled, reason, known, ...rest } = plain as Record<
     string,
     unknown
   >;
   const room = rest.room as string;
-  if (!ROOM_NAME.accepts(room)) throw malformed('the name of a room');
+  if (!ROOM_NAME.accepts(room)) throw malformed('invalid room name');
   switch (kind) {
     case 'leave':
       return { room, kind };
@@ -96,14 +96,14 @@ export function decodeRoomMessage(plain: unknown): RoomMessage {
       if (!(origin instanceof Uint8Array)) throw malformed('a join without origin');
       return { room, kind, origin, replica: count(replica) };
     case 'joined':
-      if (access !== 'write' && access !== 'read') throw malformed('an access');
+      if (access !== 'write' && access !== 'read') throw malformed('invalid access');
       return { room, kind, access, settled: count(settled) };
     case 'refused':
-      if (!REASONS.includes(reason as RefusalReason)) throw malformed('a reason');
+      if (!REASONS.includes(reason as RefusalReason)) throw malformed('invalid reason');
       return { room, kind, reason: reason as RefusalReason };
     case 'saved':
-      if (!(known instanceof Uint8Array)) throw malformed('what is saved');
-      decodeKnown(known);
+      if (!(known instanceof Uint8Array)) throw malformed('invalid saved version');
+      decodeVersion(known);
       return { room, kind, known };
     default:
       return { room, ...(decodePresenceMessage(plain) ?? decodeSyncMessage(plain)) };
@@ -111,6 +111,6 @@ export function decodeRoomMessage(plain: unknown): RoomMessage {
 }
 
 function count(value: unknown): number {
-  if (!Number.isSafeInteger(value) || (value as number) < 0) throw malformed('a number');
+  if (!Number.isSafeInteger(value) || (value as number) < 0) throw malformed('invalid count');
   return value as number;
 }

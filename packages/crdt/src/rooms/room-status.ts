@@ -22,20 +22,18 @@ export interface RoomProblem {
   readonly message: string;
 }
 
-const SENTENCES: { readonly [reason in RoomProblem['reason']]: string } = {
-  'no-access': 'the server does not let you into this room',
-  'read-only': 'you may read this document: what you change stays here',
-  'not-joined': 'the server has to let you in first',
-  'another-document':
-    'the server has another document under this name: what you have here is not sent to it',
-  forgotten:
-    'the server has forgotten what this page has not heard of yet: what you have here is not sent to it',
-  'document-full': 'the document is full: what was changed last stays here',
-  'too-much': 'more was sent at once than the server takes: it is sent again later',
-  unavailable: 'the server cannot open or keep this document now: it is tried again',
-  'replica-taken': 'another copy writes under the id of this one: open the document anew',
+const MESSAGES: { readonly [reason in RoomProblem['reason']]: string } = {
+  'no-access': 'access to this room was denied',
+  'read-only': 'this document is read-only: your changes stay local',
+  'not-joined': 'the room must be joined first',
+  'another-document': 'the server has another document under this name: your changes stay local',
+  forgotten: 'the server pruned history that this client lacks: your changes stay local',
+  'document-full': 'the document is full: your latest changes stay local',
+  'too-much': 'a server limit was exceeded: retrying',
+  unavailable: 'the server cannot load or store this document: retrying',
+  'replica-taken': 'another writer uses this replica id: reopen the document',
 };
 
 export function problemOf(reason: RoomProblem['reason']): RoomProblem {
-  return { reason, message: SENTENCES[reason] };
+  return { reason, message: MESSAGES[reason] };
 }

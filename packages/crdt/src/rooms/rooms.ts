@@ -19,11 +19,12 @@ import {
   object,
   oneOf,
   positive,
+  renameOptions,
   required,
 } from '@ds/internal';
 import type { SyncMessage } from '../sync/sync-message.ts';
-import { HostedRoom, type Newcomer } from './hosted-room.ts';
-import { deletionOf, type Remembering, RoomLog, type RoomStore } from './room-log.ts';
+import { HostedRoom, type JoinRequest } from './hosted-room.ts';
+import { deletionOf, type PruneSettings, RoomLog, type RoomStore } from './room-log.ts';
 import {
   type Access,
   CHANNEL,
@@ -54,10 +55,12 @@ export interface RoomsOptions {
   readonly maxDocumentBytes?: number;
   /**
    * How long somebody can be away and come back with changes of their own, and how far back an undo
-   * goes at least. History is kept two to three times as long. Pages need `forgetting` for it. At
+   * goes at least. History is kept two to three times as long. Pages need `pruning` for it. At
    * least a minute.
    * @default for ever
    */
+  readonly pruneAfterMs?: number;
+  /** @deprecated Use `pruneAfterMs`. */
   readonly forgetAfterMs?: number;
   /** How many rooms a connection may have open. @default 100 */
   readonly maxRoomsPerPeer?: number;
@@ -85,13 +88,13 @@ const MAX_DELAY_MS = 2 ** 31 - 1;
 /** While so many rooms without anybody are loaded, further ones are let go at once. */
 const MAX_LINGERING = 200;
 const CROWDED_LINGER_MS = 20;
-const FIELDS: Fields<RoomsOptions> = {
+const FIELDS: Fields<Omit<RoomsOptions, 'forgetAfterMs'>> = {
   transport: required(object<RoomTransport>('a Transport', 'channel', 'peers', 'onPeer')),
   store: required(object<RoomStore>('a KeyValueStore', 'get', 'range', 'write')),
   access: required(callable),
   onFailure: callable,
   maxDocumentBytes: positive,
-  forgetAfterMs: number(60_000),
+  pruneAfterMs: number(60_000),
   maxRoomsPerPeer: positive,
   maxBytesPerSecond: positive,
   lingerMs: number(0, MAX_DELAY_MS),
@@ -101,20 +104,21 @@ const FIELDS: Fields<RoomsOptions> = {
 };
 
 export class Rooms {
-  readonly #options: Required<Omit<RoomsOptions, 'forgetAfterMs'>>;
-  readonly #remembering: Remembering;
+  readonly #options: Required<Omit<RoomsOptions, 'pruneAfterMs' | 'forgetAfterMs'>>;
+  readonly #pruning: PruneSettings;
   readonly #channel: RoomChannel;
   readonly #rooms: Map<string, HostedRoom> = new Map();
-  readonly #visitors: Map<string, Visitor> = new Map();
+  readonly #connections: Map<string, Connection> = new Map();
   readonly #refused: { [reason in RefusalReason]?: number } = {};
   readonly #lingering: Map<string, Timer> = new Map();
   readonly #stopListening: () => void;
   #isClosed = false;
 
   constructor(options: RoomsOptions) {
-    const { random = Math.random, ...given } = checkOptions('Rooms', options, FIELDS);
+    const renamed = renameOptions('Rooms', options, { forgetAfterMs: 'pruneAfterMs' });
+    const { random = Math.random, ...given } = checkOptions('Rooms', renamed, FIELDS);
     this.#options = {
-      onFailure: (error, room) => console.warn(`@ds/crdt: the room '${room}':`, error),
+      onFailure: (error, room) => console.warn(`@ds/crdt: room '${room}' failed:`, error),
       maxDocumentBytes: 2 ** 28,
       maxRoomsPerPeer: 100,
       maxBytesPerSecond: 2 ** 18,
@@ -125,14 +129,14 @@ export class Rooms {
       ...given,
     };
     const { transport, clock } = this.#options;
-    this.#remembering = { forgetAfterMs: given.forgetAfterMs, clock };
+    this.#pruning = { pruneAfterMs: given.pruneAfterMs, clock };
     this.#channel = transport.channel(CHANNEL, decodeRoomMessage);
     this.#channel.onMessage((from, message) => this.#receive(from, message));
     // A new connection has to join anew.
     this.#stopListening = transport.onPeer(({ peer }) => {
-      const visitor = this.#visitors.get(peer);
-      this.#visitors.delete(peer);
-      for (const room of visitor?.rooms ?? []) this.#leave(peer, room);
+      const connection = this.#connections.get(peer);
+      this.#connections.delete(peer);
+      for (const room of connection?.rooms ?? []) this.#leave(peer, room);
     });
   }
 
@@ -147,15 +151,15 @@ export class Rooms {
    */
   async recheck(room?: string): Promise<void> {
     if (room !== undefined) argument('recheck: the room', room, ROOM_NAME);
-    for (const visitor of this.#visitors.values()) {
-      if (room === undefined || visitor.rooms.has(room)) visitor.rechecks += 1;
+    for (const connection of this.#connections.values()) {
+      if (room === undefined || connection.rooms.has(room)) connection.rechecks += 1;
     }
     const names = room === undefined ? [...this.#rooms.keys()] : [room];
     const asked = names.flatMap((name) =>
       [...(this.#rooms.get(name)?.members.keys() ?? [])].map(async (peer) => {
-        const visitor = this.#visitors.get(peer);
-        if (visitor !== undefined)
-          await this.#join(peer, visitor, name, { origin: new Uint8Array(0) });
+        const connection = this.#connections.get(peer);
+        if (connection !== undefined)
+          await this.#join(peer, connection, name, { origin: new Uint8Array(0) });
       }),
     );
     await Promise.all(asked);
@@ -199,21 +203,21 @@ export class Rooms {
 
   #receive(from: string, message: RoomMessage): void {
     const { room, kind } = message;
-    let visitor = this.#visitors.get(from);
-    if (visitor === undefined) {
+    let connection = this.#connections.get(from);
+    if (connection === undefined) {
       const { maxBytesPerSecond, clock } = this.#options;
-      const allowance = new Allowance(maxBytesPerSecond, clock);
-      visitor = { rooms: new Set(), allowance, rechecks: 0 };
-      this.#visitors.set(from, visitor);
+      const bucket = new TokenBucket(maxBytesPerSecond, clock);
+      connection = { rooms: new Set(), bucket, rechecks: 0 };
+      this.#connections.set(from, connection);
     }
-    if (!visitor.allowance.take(sizeOf(message))) {
+    if (!connection.bucket.take(sizeOf(message))) {
       this.#refuse(from, room, 'too-much');
     } else if (kind === 'join') {
-      void this.#join(from, visitor, room, message);
+      void this.#join(from, connection, room, message);
     } else if (kind === 'leave') {
-      visitor.rooms.delete(room);
+      connection.rooms.delete(room);
       this.#leave(from, room);
-    } else if (!ANSWERS.has(kind)) {
+    } else if (!SERVER_MESSAGES.has(kind)) {
       const open = this.#rooms.get(room);
       if (!open?.members.has(from)) this.#refuse(from, room, 'not-joined');
       else if (kind === 'here') open.here(from, message.presence, message.seen);
@@ -221,9 +225,14 @@ export class Rooms {
     }
   }
 
-  async #join(from: string, visitor: Visitor, name: string, newcomer: Newcomer): Promise<void> {
+  async #join(
+    from: string,
+    connection: Connection,
+    name: string,
+    request: JoinRequest,
+  ): Promise<void> {
     const { maxRoomsPerPeer, onFailure } = this.#options;
-    const { rooms } = visitor;
+    const { rooms } = connection;
     if (rooms.size >= maxRoomsPerPeer && !rooms.has(name)) {
       this.#refuse(from, name, 'too-much');
       return;
@@ -231,11 +240,11 @@ export class Rooms {
     rooms.add(name);
     let refusal: RefusalReason | undefined;
     try {
-      const access = await this.#accessOf(from, visitor, name);
+      const access = await this.#accessOf(from, connection, name);
       // It may have left meanwhile, or come back under the same name.
-      if (this.#isClosed || this.#visitors.get(from) !== visitor || !rooms.has(name)) return;
+      if (this.#isClosed || this.#connections.get(from) !== connection || !rooms.has(name)) return;
       const mayEnter = access === 'write' || access === 'read';
-      refusal = mayEnter ? this.#open(name).admit(from, access, newcomer) : 'no-access';
+      refusal = mayEnter ? this.#open(name).admit(from, access, request) : 'no-access';
     } catch (error) {
       refusal = 'unavailable';
       onFailure(error, name);
@@ -248,12 +257,12 @@ export class Rooms {
     }
   }
 
-  async #accessOf(from: string, visitor: Visitor, name: string): Promise<Access> {
+  async #accessOf(from: string, connection: Connection, name: string): Promise<Access> {
     for (;;) {
-      const { rechecks } = visitor;
+      const { rechecks } = connection;
       const access = await this.#options.access(name, from);
       // An answer from before a recheck may be the one that it takes back: then it asks again.
-      if (rechecks === visitor.rechecks) return argument('what access returns', access, ACCESS);
+      if (rechecks === connection.rechecks) return argument('the result of access', access, ACCESS);
     }
   }
 
@@ -275,24 +284,24 @@ export class Rooms {
   }
 
   #logOf(name: string): RoomLog {
-    return new RoomLog(this.#options.store, name, this.#remembering);
+    return new RoomLog(this.#options.store, name, this.#pruning);
   }
 
   #leave(from: string, name: string): void {
     const room = this.#rooms.get(name);
     if (room === undefined) return;
-    room.dismiss(from);
-    if (room.members.size === 0 && !this.#lingering.has(name)) this.#letGoLater(name, room);
+    room.remove(from);
+    if (room.members.size === 0 && !this.#lingering.has(name)) this.#unloadLater(name, room);
   }
 
-  #letGoLater(name: string, room: HostedRoom): void {
+  #unloadLater(name: string, room: HostedRoom): void {
     const { clock, lingerMs } = this.#options;
     // Or a page that joins and leaves one room after the other would fill the memory.
     const isCrowded = this.#lingering.size >= MAX_LINGERING;
     const ms = isCrowded ? Math.min(lingerMs, CROWDED_LINGER_MS) : lingerMs;
     const timer = clock.setTimer(ms, () => {
       this.#lingering.delete(name);
-      if (!room.isSaved) this.#letGoLater(name, room);
+      if (!room.isSaved) this.#unloadLater(name, room);
       else {
         this.#rooms.delete(name);
         void room.close();
@@ -314,7 +323,7 @@ export class Rooms {
     this.#lingering.get(name)?.cancel();
     this.#lingering.delete(name);
     for (const peer of room?.members.keys() ?? []) {
-      this.#visitors.get(peer)?.rooms.delete(name);
+      this.#connections.get(peer)?.rooms.delete(name);
       this.#refuse(peer, name, reason);
     }
     await room?.close();
@@ -327,13 +336,13 @@ export class Rooms {
 }
 
 /** What only a server says. */
-const ANSWERS: ReadonlySet<string> = new Set(['joined', 'refused', 'saved', 'people']);
+const SERVER_MESSAGES: ReadonlySet<string> = new Set(['joined', 'refused', 'saved', 'people']);
 
 /** A connection. */
-interface Visitor {
+interface Connection {
   /** Where it is, or about to be. */
   readonly rooms: Set<string>;
-  readonly allowance: Allowance;
+  readonly bucket: TokenBucket;
   /** How often its access was asked for again. */
   rechecks: number;
 }
@@ -352,7 +361,7 @@ function sizeOf(message: RoomMessage): number {
 const BURST_SECONDS = 128;
 
 /** How much a connection may still send: a token bucket. */
-class Allowance {
+class TokenBucket {
   readonly #perSecond: number;
   readonly #clock: Pick<Clock, 'monotonic'>;
   #bytes: number;

@@ -5,32 +5,33 @@
  * repeats itself packs into nothing, and an item of a list, two bytes long, takes a hundred times
  * as many.
  */
-import { readArchive } from '../document/archive.ts';
+
 import { BASE, Commits } from '../document/commits.ts';
+import type { Cooperative } from '../document/cooperative.ts';
 import { Document, partsOf } from '../document/document.ts';
-import { eachOperation } from '../document/exchange.ts';
-import { forget, forgetting, receive, split } from '../document/forgetting.ts';
-import { openBase, operationsOf } from '../document/open-base.ts';
 import { type Operation, TYPE } from '../document/operation.ts';
 import type { DocumentOptions } from '../document/options.ts';
-import type { Sliced } from '../document/slices.ts';
+import { prune, pruning, receive, split } from '../document/prune.ts';
+import { operationsOf, readSnapshot } from '../document/read-snapshot.ts';
+import { readArchive } from '../document/serialize.ts';
 import { State } from '../document/state.ts';
-import type { KnownEvents } from '../text/update.ts';
-import { SERVER } from './origin.ts';
+import { eachOperation } from '../document/update.ts';
+import type { VersionVector } from '../text/update.ts';
+import { SERVER } from './document-identity.ts';
 
 /** Of what an operation makes, of a run of text, and of a character: measured in Node 20. */
 const OPERATION_BYTES = 250;
 const TEXT_BYTES = 60;
 const CHARACTER_BYTES = 30;
 /** No operation has less than two bytes. */
-const MOST_FOR_A_BYTE = 1 + OPERATION_BYTES / 2;
+const MAX_MEMORY_PER_BYTE = 1 + OPERATION_BYTES / 2;
 
 function weightOf({ kind, value }: Operation): number {
   const length = typeof value === 'string' ? value.length : 0;
   return (kind === TYPE ? TEXT_BYTES : OPERATION_BYTES) + CHARACTER_BYTES * length;
 }
 
-class WeighedState extends State {
+class MeteredState extends State {
   /** About how much memory it takes. */
   weight = 0;
 
@@ -40,21 +41,21 @@ class WeighedState extends State {
   }
 }
 
-const weighed = (commits: Commits): State => new WeighedState(commits);
+const metered = (commits: Commits): State => new MeteredState(commits);
 
 export type ServerDocument = Document<{ readonly 'room id': '' }>;
 
 const OPTIONS: DocumentOptions<{ readonly 'room id': '' }> = {
   replica: SERVER,
   schema: { 'room id': '' },
-  forgetting: { ...forgetting, receive: (update, known) => receive(update, known, weighed) },
+  pruning: { ...pruning, receive: (update, known) => receive(update, known, metered) },
 };
 
 /** @throws {CrdtError} for a document that is damaged. */
 export function openServerDocument(saved?: Uint8Array): ServerDocument {
   const document = new Document(OPTIONS);
   const commits = new Commits();
-  partsOf(document).begin({ commits, state: weighed(commits) });
+  partsOf(document).begin({ commits, state: metered(commits) });
   if (saved !== undefined) readArchive(saved, (update) => void document.apply(update));
   return document;
 }
@@ -70,11 +71,11 @@ export function begin(document: ServerDocument, random: () => number): void {
 
 /** About how much memory a document takes, but for the bytes of its history. */
 export function weightOfAll(document: ServerDocument): number {
-  return (partsOf(document).state as WeighedState).weight;
+  return (partsOf(document).state as MeteredState).weight;
 }
 
 /** How many events of each replica are forgotten. */
-export function forgottenBy(document: ServerDocument): KnownEvents | undefined {
+export function prunedVersion(document: ServerDocument): VersionVector | undefined {
   return partsOf(document).commits.base?.counts;
 }
 
@@ -89,7 +90,7 @@ export function exceedsMemory(
   left: number,
   countOf: (replica: number) => number,
 ): boolean {
-  if (update.length * MOST_FOR_A_BYTE <= left) return false;
+  if (update.length * MAX_MEMORY_PER_BYTE <= left) return false;
   let bytes = update.length;
   let rest = update;
   if (update[0] === BASE) {
@@ -110,18 +111,18 @@ const PIECE_BYTES = 2 ** 13;
  * Forgets what everybody knows who knows `known`. Returns a smaller document that goes on from
  * there; undefined when there was nothing to forget. The old one may be changed meanwhile.
  */
-export function* forgetKnown(
+export function* pruneUpTo(
   document: ServerDocument,
-  known: KnownEvents,
-): Sliced<ServerDocument | undefined> {
+  known: VersionVector,
+): Cooperative<ServerDocument | undefined> {
   const own = { replica: SERVER, sequence: document.edits };
   const { commits } = partsOf(document);
-  if ((yield* forget(commits, new Map([[SERVER, known]]), own)) === 0) return undefined;
+  if ((yield* prune(commits, new Map([[SERVER, known]]), own)) === 0) return undefined;
   const { content, framed } = split(document.updateSince(new Map(), 1));
   const smaller = openServerDocument();
-  partsOf(smaller).begin(yield* openBase(content, framed, weighed));
+  partsOf(smaller).begin(yield* readSnapshot(content, framed, metered));
   for (;;) {
-    const rest = document.updateSince(smaller.known(), PIECE_BYTES);
+    const rest = document.updateSince(smaller.version(), PIECE_BYTES);
     if (rest.length === 0) return smaller;
     smaller.apply(rest);
     yield;

@@ -24,8 +24,8 @@ import { ByteReader, ByteWriter } from '../bytes.ts';
 import type { Lattice, ReplicaId } from '../crdt.ts';
 import { malformed } from '../errors.ts';
 import { Listeners } from '../listeners.ts';
-import { changeCount, knownMap, replicaId } from './kinds.ts';
-import { decodeKnown, encodeKnown, type Known } from './known.ts';
+import { changeCount, replicaId, versionVector } from './kinds.ts';
+import { decodeVersion, encodeVersion, type VersionVector } from './version-vector.ts';
 
 export interface DeltaReplicaOptions<State> {
   readonly type: Lattice<State>;
@@ -66,7 +66,7 @@ export class DeltaReplica<State> {
   readonly #maxDeltas: number;
   readonly #listeners: Listeners<Parameters<DeltaListener<State>>> = new Listeners();
   #state: State;
-  readonly #known: Map<ReplicaId, number> = new Map();
+  readonly #version: Map<ReplicaId, number> = new Map();
   /** How many changes that are. */
   #changes = 0;
   /** The latest deltas, oldest first; of each replica without gaps. */
@@ -78,7 +78,7 @@ export class DeltaReplica<State> {
     this.replica = replica;
     this.#type = type;
     this.#maxDeltas = maxDeltas;
-    this.#state = argument('DeltaReplica: what type.initial() returns', type.initial(), state);
+    this.#state = argument('DeltaReplica: the result of type.initial()', type.initial(), state);
   }
 
   /** A replica from {@link save}d bytes. */
@@ -100,13 +100,13 @@ export class DeltaReplica<State> {
 
   /** Makes a change: `mutate` is given the state and this replica, and returns a delta. */
   change(mutate: (state: State, replica: ReplicaId) => State): void {
-    argument('DeltaReplica.change: what makes the change', mutate, callable);
+    argument('DeltaReplica.change: the callback', mutate, callable);
     const delta = mutate(this.#state, this.replica);
-    argument('DeltaReplica.change: what the function returns', delta, state);
+    argument('DeltaReplica.change: the result of the callback', delta, state);
     const nth = this.#count(this.replica);
     this.#remember({ replica: this.replica, nth, delta });
     this.#type.absorb(this.#state, delta);
-    this.#listeners.tell([[delta, 'local']]);
+    this.#listeners.emit([[delta, 'local']]);
   }
 
   /**
@@ -117,26 +117,31 @@ export class DeltaReplica<State> {
     return this.#listeners.add(listener);
   }
 
+  /** @deprecated Use {@link version}. */
+  known(after?: number): VersionVector {
+    return this.version(after);
+  }
+
   /**
    * What is known here. With `after` it may tell only of the replicas that made any but the first
    * `after` changes that became known here, which costs no more than these.
    */
-  known(after = 0): Known {
+  version(after = 0): VersionVector {
     argument('DeltaReplica.known: after', after, changeCount);
     const news = this.#changes - after;
     // Counts from elsewhere may be so large that their sum is not exact.
     const isExact = this.#changes < Number.MAX_SAFE_INTEGER;
-    if (!isExact || news > this.#deltas.length) return new Map(this.#known);
+    if (!isExact || news > this.#deltas.length) return new Map(this.#version);
     const latest = this.#deltas.slice(this.#deltas.length - news);
     return new Map(latest.map(({ replica }) => [replica, this.#count(replica)]));
   }
 
   /** What is here and `known` lacks; empty when there is nothing. */
-  updateSince(known: Known = new Map()): Uint8Array {
-    argument('DeltaReplica.updateSince: what the other knows', known, knownMap);
+  updateSince(known: VersionVector = new Map()): Uint8Array {
+    argument('DeltaReplica.updateSince: the version', known, versionVector);
     const missing = this.#deltas.filter(({ replica, nth }) => nth >= (known.get(replica) ?? 0));
     let lacked = 0;
-    for (const [replica, count] of this.#known) {
+    for (const [replica, count] of this.#version) {
       lacked += Math.max(0, count - (known.get(replica) ?? 0));
     }
     if (lacked === 0) return new Uint8Array(0);
@@ -158,20 +163,20 @@ export class DeltaReplica<State> {
    * not here. Returns how many changes of each replica there are up to those of the update.
    * @throws {CrdtError} `CRDT_MALFORMED` for bytes that are no update.
    */
-  apply(update: Uint8Array): Known {
+  apply(update: Uint8Array): VersionVector {
     argument('DeltaReplica.apply: the update', update, bytesKind);
     if (update.length === 0) return new Map();
     const reader = new ByteReader(update);
     const kind = reader.atMost(WHOLE, 'a kind');
-    const from = decodeKnown(reader.bytes(reader.integer()));
-    const to = decodeKnown(reader.bytes(reader.integer()));
+    const from = decodeVersion(reader.bytes(reader.integer()));
+    const to = decodeVersion(reader.bytes(reader.integer()));
     const delta = this.#type.read(reader);
     reader.finish();
     for (const [replica, count] of from) if (count > this.#count(replica)) return to;
     const fresh = [...to].filter(([replica, count]) => count > this.#count(replica));
     if (fresh.length === 0) return to;
     if (kind === DELTAS && fresh.some(([replica]) => !from.has(replica))) {
-      throw malformed('deltas of nobody');
+      throw malformed('deltas without a start version');
     }
     // The deltas in a whole state cannot be separated. A replica that lacks them gets the whole
     // state from here, too.
@@ -180,12 +185,12 @@ export class DeltaReplica<State> {
       this.#note(replica, count, kind === DELTAS ? delta : undefined);
     }
     this.#type.absorb(this.#state, delta);
-    this.#listeners.tell([[delta, 'remote']]);
+    this.#listeners.emit([[delta, 'remote']]);
     return to;
   }
 
   #count(replica: ReplicaId): number {
-    return this.#known.get(replica) ?? 0;
+    return this.#version.get(replica) ?? 0;
   }
 
   /** Counts `replica`'s deltas up to `count`, each of which is in `group`. */
@@ -193,7 +198,7 @@ export class DeltaReplica<State> {
     const first = Math.max(this.#count(replica), count - this.#maxDeltas);
     if (group === undefined) {
       this.#changes += count - this.#count(replica);
-      this.#known.set(replica, count);
+      this.#version.set(replica, count);
       return;
     }
     for (let nth = first; nth < count; nth += 1) this.#remember({ replica, nth, delta: group });
@@ -202,17 +207,17 @@ export class DeltaReplica<State> {
   #remember(named: Named<State>): void {
     this.#deltas.push(named);
     this.#changes += named.nth + 1 - this.#count(named.replica);
-    this.#known.set(named.replica, named.nth + 1);
+    this.#version.set(named.replica, named.nth + 1);
     if (this.#deltas.length > 2 * this.#maxDeltas) {
       this.#deltas = this.#deltas.slice(-this.#maxDeltas);
     }
   }
 
-  #write(kind: number, from: Known, state: State): Uint8Array {
+  #write(kind: number, from: VersionVector, state: State): Uint8Array {
     const writer = new ByteWriter();
     writer.byte(kind);
-    const to = kind === WHOLE ? this.#known : this.#reached(from);
-    for (const known of [encodeKnown(from), encodeKnown(to)]) {
+    const to = kind === WHOLE ? this.#version : this.#reached(from);
+    for (const known of [encodeVersion(from), encodeVersion(to)]) {
       writer.integer(known.length);
       writer.bytes(known);
     }
@@ -220,7 +225,7 @@ export class DeltaReplica<State> {
     return writer.take();
   }
 
-  #reached(from: Known): Known {
+  #reached(from: VersionVector): VersionVector {
     return new Map([...from.keys()].map((replica) => [replica, this.#count(replica)] as const));
   }
 }

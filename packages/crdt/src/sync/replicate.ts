@@ -1,9 +1,10 @@
 /** The short way to a {@link Replicator}: a document and a transport. */
 import { argument, checkOptions, type Fields, name as nameKind, object } from '@ds/internal';
+import type { Replicated } from './deprecated.ts';
 import { Replicator } from './replicator.ts';
 import {
   type Neighbours,
-  type Replicated,
+  type Replicable,
   type ReplicatorOptions,
   SETTINGS,
   type SyncChannel,
@@ -25,7 +26,7 @@ const FIELDS: Fields<ReplicateOptions> = { name: nameKind, ...SETTINGS };
 
 /** Keeps `document` the same on all nodes that `transport` reaches, until it is closed. */
 export function replicate(
-  document: Replicated,
+  document: Replicable | Replicated,
   transport: SyncTransport,
   options: ReplicateOptions = {},
 ): Replicator {

@@ -1,28 +1,37 @@
 /** What a replicator is given. */
 
 import type { Clock } from '@ds/clock';
-import { callable, checkOptions, type Fields, number, object, required } from '@ds/internal';
+import {
+  argument,
+  callable,
+  checkOptions,
+  type Fields,
+  number,
+  object,
+  required,
+} from '@ds/internal';
 import type { CrdtError } from '../errors.ts';
-import type { Known } from './known.ts';
+import type { Replicated } from './deprecated.ts';
 import type { SyncMessage } from './sync-message.ts';
+import type { VersionVector } from './version-vector.ts';
 
 /**
  * The document to replicate: a `Text`, a `DeltaReplica`, or anything else with these methods.
  * `after` may be ignored. It says that the first so many changes that became known here need not be
  * looked at, which makes the cost that of what is new.
  */
-export interface Replicated {
-  known(after?: number): Known;
+export interface Replicable {
+  version(after?: number): VersionVector;
   /**
    * What `known` lacks; `known` is good until this returns. It may leave out what follows after
    * `maxBytes`.
    */
-  updateSince(known: Known, maxBytes?: number, after?: number): Uint8Array;
+  updateSince(known: VersionVector, maxBytes?: number, after?: number): Uint8Array;
   /**
    * May return, for each replica, how many changes there are up to those of `update`. The sender
    * has all of these, so they are not sent to it.
    */
-  apply(update: Uint8Array): Known | void;
+  apply(update: Uint8Array): VersionVector | void;
   /**
    * The id under which this copy makes changes, and how many it has made: a `Text` has both. Then
    * two copies that use one id are found out, and `apply` throws `CRDT_REPLICA_TAKEN`.
@@ -50,7 +59,7 @@ export interface Neighbours {
 }
 
 export interface ReplicatorOptions {
-  readonly replicated: Replicated;
+  readonly replicated: Replicable | Replicated;
   readonly channel: SyncChannel;
   readonly neighbours: Neighbours;
   /** @default systemClock */
@@ -64,7 +73,7 @@ export interface ReplicatorOptions {
   /** Called after something arrived. */
   readonly onApplied?: () => void;
   /** Called with all that a peer knows, as `Text.forget` asks for. @default nothing */
-  readonly onReport?: (from: string, known: Known) => void;
+  readonly onReport?: (from: string, known: VersionVector) => void;
   /**
    * Called when a peer's message could not be applied.
    * @default a console warning for the first message that cannot be decoded
@@ -85,7 +94,7 @@ export const SETTINGS: Fields<Omit<ReplicatorOptions, 'replicated' | 'channel' |
 };
 const FIELDS: Fields<ReplicatorOptions> = {
   replicated: required(
-    object<Replicated>('a Text, a DeltaReplica, or an object', 'known', 'updateSince', 'apply'),
+    object<Replicable>('a Text, a DeltaReplica, or an object', 'updateSince', 'apply'),
   ),
   channel: required(object<SyncChannel>('a channel', 'send', 'onMessage')),
   neighbours: required(object<Neighbours>('a transport', 'peers', 'onPeer')),
@@ -94,4 +103,11 @@ const FIELDS: Fields<ReplicatorOptions> = {
 
 export function checkReplicatorOptions(options: ReplicatorOptions): void {
   checkOptions('Replicator', options, FIELDS);
+  const { version, known } = options.replicated as Partial<Replicable & Replicated>;
+  argument('Replicator: replicated.version', known ?? version, callable);
+}
+
+/** Returns the version vector of `document`, under the current or the deprecated method name. */
+export function versionOf(document: Replicable | Replicated, after?: number): VersionVector {
+  return 'known' in document ? document.known(after) : document.version(after);
 }

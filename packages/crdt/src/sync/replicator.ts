@@ -16,24 +16,24 @@
 import { systemClock, type Timer } from '@ds/clock';
 import { argument, callable } from '@ds/internal';
 import { CrdtError } from '../errors.ts';
+import { ChunkTransfer } from './chunking.ts';
 import {
   bitsFor,
   bitsOf,
+  bucketOf,
   decodeExcerpt,
   decodeSummary,
-  differingParts,
+  differingBuckets,
   encodeExcerpt,
   encodeSummary,
   excerptOf,
-  partOf,
   type Summary,
   sumsOf,
-} from './comparison.ts';
-import { decodeKnown, encodeKnown, type Known } from './known.ts';
-import { Parts } from './parts.ts';
-import { checkReplicatorOptions, type ReplicatorOptions } from './replicator-options.ts';
+} from './reconciliation.ts';
+import { checkReplicatorOptions, type ReplicatorOptions, versionOf } from './replicator-options.ts';
 import type { SyncMessage } from './sync-message.ts';
 import { undecodableWarning } from './undecodable-warning.ts';
+import { decodeVersion, encodeVersion, type VersionVector } from './version-vector.ts';
 
 interface Peer {
   /** How much it is thought to know of the replicas of which it lacks something. */
@@ -41,13 +41,13 @@ interface Peer {
   /** It lacks none of the first so many changes that became known here. */
   after: number;
   /** Ids that it has used and another copy uses, too: it was told so since the last exchange. */
-  readonly contradicted: Set<number>;
+  readonly reportedConflicts: Set<number>;
   /** It was shown an edit of this copy. */
-  isShown: boolean;
+  isProbed: boolean;
   /**
    * The peer is receiving an update in parts. For this many exchanges nothing else is sent to it.
    */
-  patience: number;
+  pausedRounds: number;
 }
 
 export interface ReplicatorStatus {
@@ -61,25 +61,25 @@ export interface ReplicatorStatus {
 const FEW = 32;
 /** What one message holds at most, besides an update. */
 const MAX_ENTRIES = 2 ** 15;
-const PATIENCE = 10;
+const PAUSE_ROUNDS = 10;
 
 export class Replicator {
   readonly #options: Required<Omit<ReplicatorOptions, 'onApplied' | 'onReport' | 'onRejected'>>;
   readonly #onApplied: (() => void) | undefined;
-  readonly #onReport: ((from: string, known: Known) => void) | undefined;
+  readonly #onReport: ((from: string, known: VersionVector) => void) | undefined;
   readonly #onRejected: (from: string, error: CrdtError) => void;
   readonly #peers: Map<string, Peer> = new Map();
-  readonly #parts: Parts;
+  readonly #chunks: ChunkTransfer;
   /** What was known here when last looked, and how many changes that are. */
-  readonly #known: Map<number, number> = new Map();
+  readonly #version: Map<number, number> = new Map();
   #changes = 0;
   /** Of whom there was news since the last exchange, and between that and the one before. */
-  #news: Set<number> = new Set();
-  #olderNews: Set<number> = new Set();
+  #active: Set<number> = new Set();
+  #previouslyActive: Set<number> = new Set();
   /** The update that was made last, which most peers need alike. */
   #latest: { readonly lacks: string; readonly update: Uint8Array } | undefined;
   /** From which of its own edits on this copy has asked for what another made of them. */
-  #asked: number = Number.POSITIVE_INFINITY;
+  #requestedFrom: number = Number.POSITIVE_INFINITY;
   #round = 0;
   readonly #unsubscribe: (() => void)[];
   #exchangeTimer: Timer | undefined;
@@ -96,23 +96,23 @@ export class Replicator {
     const { batchMs = 20, exchangeMs = 1000, maxUpdateBytes = 2 ** 18 } = options;
     const { onApplied, onReport, onRejected = undecodableWarning() } = options;
     this.#options = { replicated, channel, neighbours, clock, batchMs, exchangeMs, maxUpdateBytes };
-    this.#parts = new Parts(channel, maxUpdateBytes);
+    this.#chunks = new ChunkTransfer(channel, maxUpdateBytes);
     this.#onApplied = onApplied;
     this.#onReport = onReport;
     this.#onRejected = onRejected;
-    this.#look();
+    this.#refresh();
     this.#unsubscribe = [
       channel.onMessage((from, message) => this.#receive(from, message)),
       neighbours.onPeer(({ kind, peer }) => {
         this.#peers.delete(peer);
-        this.#parts.drop(peer);
-        this.#asked = Number.POSITIVE_INFINITY;
+        this.#chunks.drop(peer);
+        this.#requestedFrom = Number.POSITIVE_INFINITY;
         if (kind === 'up') this.#exchange([peer]);
       }),
       replicated.onChange?.((_, origin) => origin === 'local' && this.#sendSoon()) ?? (() => {}),
     ];
     for (const end of this.#unsubscribe) {
-      argument('Replicator: what onMessage(), onPeer() and onChange() return', end, callable);
+      argument('Replicator: the result of onMessage(), onPeer() and onChange()', end, callable);
     }
     this.#exchange(neighbours.peers());
     this.#setExchange();
@@ -166,16 +166,16 @@ export class Replicator {
   }
 
   /** Finds out what has changed here: everybody but its author is thought to lack it. */
-  #look(): Known {
+  #refresh(): VersionVector {
     const grown = new Map<number, number>();
     const before = this.#changes;
-    for (const [replica, count] of this.#options.replicated.known(before)) {
+    for (const [replica, count] of versionOf(this.#options.replicated, before)) {
       const had = this.#countOf(replica);
       if (count <= had) continue;
       grown.set(replica, count);
-      this.#known.set(replica, count);
+      this.#version.set(replica, count);
       this.#changes += count - had;
-      this.#news.add(replica);
+      this.#active.add(replica);
       for (const peer of this.#peers.values()) {
         if (peer.lacks.size === 0) peer.after = before;
         if (!peer.lacks.has(replica)) peer.lacks.set(replica, had);
@@ -186,7 +186,7 @@ export class Replicator {
   }
 
   #sendChanges(): void {
-    this.#look();
+    this.#refresh();
     for (const [name, peer] of this.#peers) this.#sendLacking(name, peer);
   }
 
@@ -198,17 +198,17 @@ export class Replicator {
       const due: string[] = [];
       for (const name of this.#options.neighbours.peers()) {
         const peer = this.#peerOf(name);
-        peer.contradicted.clear();
+        peer.reportedConflicts.clear();
         // What it was shown, or its answer, may have been lost.
-        if (this.#round % PATIENCE === 0) peer.isShown = false;
-        const isMoving = this.#parts.isMoving(name);
-        if (peer.patience > 0) peer.patience -= 1;
+        if (this.#round % PAUSE_ROUNDS === 0) peer.isProbed = false;
+        const isMoving = this.#chunks.isProgressing(name);
+        if (peer.pausedRounds > 0) peer.pausedRounds -= 1;
         else if (!isMoving) due.push(name);
       }
       this.#exchange(due);
-      this.#asked = Number.POSITIVE_INFINITY;
-      this.#olderNews = this.#news;
-      this.#news = new Set();
+      this.#requestedFrom = Number.POSITIVE_INFINITY;
+      this.#previouslyActive = this.#active;
+      this.#active = new Set();
       if (!this.#options.channel.isClosed?.()) this.#setExchange();
     });
   }
@@ -230,9 +230,9 @@ export class Replicator {
         (peer = {
           lacks: new Map(),
           after: 0,
-          patience: 0,
-          contradicted: new Set(),
-          isShown: false,
+          pausedRounds: 0,
+          reportedConflicts: new Set(),
+          isProbed: false,
         }),
       );
     return peer;
@@ -240,40 +240,40 @@ export class Replicator {
 
   #summary(bits: number): Summary {
     const listed = new Map<number, number>();
-    if (this.#news.size + this.#olderNews.size <= FEW) {
-      for (const news of [this.#news, this.#olderNews]) {
-        for (const replica of news) listed.set(replica, this.#known.get(replica) as number);
+    if (this.#active.size + this.#previouslyActive.size <= FEW) {
+      for (const news of [this.#active, this.#previouslyActive]) {
+        for (const replica of news) listed.set(replica, this.#version.get(replica) as number);
       }
     }
-    const sums = sumsOf(this.#known, this.#round, bits, listed);
+    const sums = sumsOf(this.#version, this.#round, bits, listed);
     return { round: this.#round, changes: this.#changes, listed, sums };
   }
 
   #receive(from: string, { kind, bytes }: SyncMessage): void {
-    this.#look();
+    this.#refresh();
     const peer = this.#peerOf(from);
     try {
       if (kind === 'update') this.#apply(from, peer, bytes);
       else if (kind === 'part') {
-        const whole = this.#parts.take(from, bytes);
+        const whole = this.#chunks.take(from, bytes);
         if (whole !== undefined) this.#apply(from, peer, whole);
       } else if (kind === 'next') {
-        if (this.#parts.sendNext(from, bytes)) peer.patience = PATIENCE;
+        if (this.#chunks.sendNext(from, bytes)) peer.pausedRounds = PAUSE_ROUNDS;
       } else {
         if (kind === 'exchange') this.#compare(from, peer, decodeSummary(bytes));
         else if (kind === 'entries') this.#learn(from, peer, bytes);
         else {
-          this.#note(peer, decodeKnown(bytes));
-          peer.patience = 0;
+          this.#note(peer, decodeVersion(bytes));
+          peer.pausedRounds = 0;
         }
         this.#sendLacking(from, peer);
       }
     } catch (error) {
       if (!(error instanceof CrdtError)) throw error;
-      if (this.#asksEarlier(from, error)) return;
+      if (this.#requestEarlier(from, error)) return;
       this.#rejected += 1;
       this.#onRejected(from, error);
-      this.#contradict(from, peer, error);
+      this.#reportConflict(from, peer, error);
     }
   }
 
@@ -281,24 +281,24 @@ export class Replicator {
    * Where another copy uses the id of this one, asks for ever earlier edits of it until some are
    * the same: this copy has to know where the two parted.
    */
-  #asksEarlier(from: string, { replica, sequence = 0, isFirst }: CrdtError): boolean {
+  #requestEarlier(from: string, { replica, sequence = 0, isFirst }: CrdtError): boolean {
     const { replica: own, edits = 0 } = this.#options.replicated;
     if (replica === undefined || replica !== own || isFirst) return false;
     const earlier = Math.max(0, sequence - 1 - 2 * (edits - sequence));
     // Once for each place until the next exchange: answers may be doubled.
-    if (earlier >= this.#asked) return true;
-    this.#asked = earlier;
+    if (earlier >= this.#requestedFrom) return true;
+    this.#requestedFrom = earlier;
     this.#request(from, new Map([[replica, earlier]]));
     return true;
   }
 
   /** Tells one who writes under the id of another what that other wrote. */
-  #contradict(from: string, peer: Peer, { replica, sequence }: CrdtError): void {
+  #reportConflict(from: string, peer: Peer, { replica, sequence }: CrdtError): void {
     const isOwn = replica === this.#options.replicated.replica;
     if (replica === undefined || sequence === undefined || isOwn || this.#closed) return;
     // Only once between two exchanges, so that two nodes do not go on contradicting each other.
-    if (peer.contradicted.has(replica)) return;
-    peer.contradicted.add(replica);
+    if (peer.reportedConflicts.has(replica)) return;
+    peer.reportedConflicts.add(replica);
     peer.lacks.set(replica, sequence);
     peer.after = 0;
     this.#sendLacking(from, peer);
@@ -308,31 +308,31 @@ export class Replicator {
   #compare(from: string, peer: Peer, summary: Summary): void {
     const { listed } = summary;
     this.#request(from, this.#note(peer, listed));
-    const parts = differingParts(this.#known, summary);
+    const parts = differingBuckets(this.#version, summary);
     if (parts.length === 0) {
       for (const replica of peer.lacks.keys()) if (!listed.has(replica)) peer.lacks.delete(replica);
       const { replica, edits = 0 } = this.#options.replicated;
       // It knows as many edits of this copy. It is shown one, in case they are those of another.
       const isLacking = replica === undefined || peer.lacks.has(replica);
-      if (!peer.isShown && !isLacking && edits > 0) {
+      if (!peer.isProbed && !isLacking && edits > 0) {
         peer.lacks.set(replica, edits - 1);
         peer.after = 0;
       }
-      peer.isShown = true;
-      this.#onReport?.(from, new Map([...this.#known, ...listed]));
+      peer.isProbed = true;
+      this.#onReport?.(from, new Map([...this.#version, ...listed]));
       return;
     }
     const bits = bitsOf(summary);
     // Of two who both begin, as they do when they meet, one goes on: who has more to learn.
     if (bits === 0 && this.#changes > summary.changes) return;
-    if (bits === 0 && this.#known.size > FEW) {
-      const bytes = encodeSummary(this.#summary(bitsFor(this.#known)));
+    if (bits === 0 && this.#version.size > FEW) {
+      const bytes = encodeSummary(this.#summary(bitsFor(this.#version)));
       this.#options.channel.send(from, { kind: 'exchange', bytes });
       return;
     }
     // The rest follows at the next exchange.
-    const some = parts.slice(0, Math.ceil((MAX_ENTRIES * 2 ** bits) / this.#known.size));
-    const bytes = encodeExcerpt(excerptOf(this.#known, bits, some));
+    const some = parts.slice(0, Math.ceil((MAX_ENTRIES * 2 ** bits) / this.#version.size));
+    const bytes = encodeExcerpt(excerptOf(this.#version, bits, some));
     this.#options.channel.send(from, { kind: 'entries', bytes });
   }
 
@@ -341,16 +341,16 @@ export class Replicator {
     const { bits, parts, entries } = decodeExcerpt(bytes);
     const told = new Set(parts);
     peer.after = 0;
-    peer.patience = 0;
-    for (const replica of this.#known.keys()) {
-      if (told.has(partOf(replica, bits)) && !entries.has(replica)) peer.lacks.set(replica, 0);
+    peer.pausedRounds = 0;
+    for (const replica of this.#version.keys()) {
+      if (told.has(bucketOf(replica, bits)) && !entries.has(replica)) peer.lacks.set(replica, 0);
     }
     this.#request(from, this.#note(peer, entries));
     if (bits === 0 && parts.length > 0) this.#onReport?.(from, entries);
   }
 
   /** Takes note of what a peer says that it knows. Returns what it has and this node lacks. */
-  #note(peer: Peer, entries: Known): Known {
+  #note(peer: Peer, entries: VersionVector): VersionVector {
     const more = new Map<number, number>();
     for (const [replica, count] of entries) {
       const here = this.#countOf(replica);
@@ -365,34 +365,37 @@ export class Replicator {
   }
 
   /** Tells all that is known here; where that is too much for a message, another part each time. */
-  #tell(to: string): void {
-    const bits = this.#known.size > MAX_ENTRIES ? bitsFor(this.#known) : 0;
+  #sendEntries(to: string): void {
+    const bits = this.#version.size > MAX_ENTRIES ? bitsFor(this.#version) : 0;
     const parts = 2 ** bits;
-    const some = Math.min(parts, Math.ceil((MAX_ENTRIES * parts) / Math.max(1, this.#known.size)));
+    const some = Math.min(
+      parts,
+      Math.ceil((MAX_ENTRIES * parts) / Math.max(1, this.#version.size)),
+    );
     const first = (this.#round * some) % parts;
     const told = Array.from({ length: some }, (_, index) => (first + index) % parts);
     const excerpt = excerptOf(
-      this.#known,
+      this.#version,
       bits,
       told.sort((a, b) => a - b),
     );
     this.#options.channel.send(to, { kind: 'entries', bytes: encodeExcerpt(excerpt) });
   }
 
-  #request(from: string, lacking: Known): void {
+  #request(from: string, lacking: VersionVector): void {
     if (lacking.size === 0) return;
-    this.#options.channel.send(from, { kind: 'request', bytes: encodeKnown(lacking) });
+    this.#options.channel.send(from, { kind: 'request', bytes: encodeVersion(lacking) });
   }
 
   #apply(from: string, { lacks }: Peer, update: Uint8Array): void {
     const { replicated, maxUpdateBytes } = this.#options;
-    let told: Known | void;
-    let grown: Known;
+    let told: VersionVector | void;
+    let grown: VersionVector;
     try {
       told = replicated.apply(update);
     } finally {
       // What came before a fault is applied.
-      grown = this.#look();
+      grown = this.#refresh();
       if (grown.size > 0 && !this.#closed) this.#sendSoon();
     }
     this.#appliedUpdates += 1;
@@ -405,7 +408,7 @@ export class Replicator {
       // The sender may have more. If it sent something that is known here already, it is wrong
       // about this node.
       if (grown.size > 0) this.#request(from, grown);
-      else this.#tell(from);
+      else this.#sendEntries(from);
     }
     if (grown.size === 0) return;
     this.#onApplied?.();
@@ -413,18 +416,18 @@ export class Replicator {
 
   #sendLacking(to: string, peer: Peer): void {
     const { lacks } = peer;
-    if (lacks.size === 0 || peer.patience > 0) return;
+    if (lacks.size === 0 || peer.pausedRounds > 0) return;
     const { channel, maxUpdateBytes } = this.#options;
     const update = this.#updateFor(peer);
     if (update.length > 0) {
-      if (update.length > 2 * maxUpdateBytes) this.#parts.send(to, update);
+      if (update.length > 2 * maxUpdateBytes) this.#chunks.send(to, update);
       // The rest is sent with the next change, or at the next exchange.
       else if (channel.send(to, { kind: 'update', bytes: update }) === 'saturated') return;
       this.#sentUpdates += 1;
       this.#sentBytes += update.length;
     }
     // Not again until they tell what they know: what is lost is made up for by the exchange.
-    if (update.length >= maxUpdateBytes) peer.patience = PATIENCE;
+    if (update.length >= maxUpdateBytes) peer.pausedRounds = PAUSE_ROUNDS;
     else lacks.clear();
   }
 
@@ -435,18 +438,18 @@ export class Replicator {
       const { replicated, maxUpdateBytes } = this.#options;
       // The peer knows everything that is known here, except for this. This is faster than a copy.
       const here = [...lacks.keys()].map((replica) => [replica, this.#countOf(replica)] as const);
-      for (const [replica, count] of lacks) this.#known.set(replica, count);
+      for (const [replica, count] of lacks) this.#version.set(replica, count);
       try {
-        const update = replicated.updateSince(this.#known, maxUpdateBytes, after);
+        const update = replicated.updateSince(this.#version, maxUpdateBytes, after);
         this.#latest = { lacks: key, update };
       } finally {
-        for (const [replica, count] of here) this.#known.set(replica, count);
+        for (const [replica, count] of here) this.#version.set(replica, count);
       }
     }
     return this.#latest.update;
   }
 
   #countOf(replica: number): number {
-    return this.#known.get(replica) ?? 0;
+    return this.#version.get(replica) ?? 0;
   }
 }

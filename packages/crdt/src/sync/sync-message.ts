@@ -21,9 +21,9 @@ const KINDS = ['exchange', 'entries', 'request', 'update', 'part', 'next'] as co
 
 /** Checks a message from anywhere: hand it to `transport.channel(name, decodeSyncMessage)`. */
 export function decodeSyncMessage(plain: unknown): SyncMessage {
-  if (typeof plain !== 'object' || plain === null) throw malformed('no message');
+  if (typeof plain !== 'object' || plain === null) throw malformed('message is not an object');
   const { kind, bytes } = plain as Partial<SyncMessage>;
-  if (kind === undefined || !KINDS.includes(kind)) throw malformed('a kind of message');
+  if (kind === undefined || !KINDS.includes(kind)) throw malformed('unknown message kind');
   if (!(bytes instanceof Uint8Array)) throw malformed('a message without bytes');
   return { kind, bytes };
 }

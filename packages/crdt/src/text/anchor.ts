@@ -4,7 +4,7 @@
  */
 import { argument, integer, object, oneOf, type Validator, validator } from '@ds/internal';
 import type { Text } from './text.ts';
-import { type EventName, eventName } from './update.ts';
+import { type EventId, eventId } from './update.ts';
 
 /**
  * Plain data, for every replica of the text to resolve. `side` tells which neighbour it holds on
@@ -13,17 +13,17 @@ import { type EventName, eventName } from './update.ts';
 export interface Anchor {
   readonly side: 'left' | 'right';
   /** Undefined at the start of the text (left) and at its end (right). */
-  readonly character?: EventName;
+  readonly character?: EventId;
 }
 
 const TEXT = /* @__PURE__ */ object<Text>('a Text', 'charactersAt', 'locate');
 const SIDE = /* @__PURE__ */ oneOf('left', 'right');
 
 export const anchorKind: Validator<Anchor> = /* @__PURE__ */ validator(
-  'an anchor, as anchorAt returns it',
+  'an anchor from anchorAt',
   (value) => {
     const { side, character } = (value ?? {}) as Partial<Anchor>;
-    return SIDE.accepts(side) && (character === undefined || eventName.accepts(character));
+    return SIDE.accepts(side) && (character === undefined || eventId.accepts(character));
   },
 );
 

@@ -1,8 +1,8 @@
 /** Which characters stand where: what anchors hold on to. */
 import { argument, integer } from '@ds/internal';
+import { characterOf, eventIdOf } from './event-ids.ts';
 import type { History } from './history.ts';
-import { characterOf, nameOf } from './names.ts';
-import type { CharacterRun, EventName } from './update.ts';
+import type { CharacterRun, EventId } from './update.ts';
 
 export interface CharacterPlace {
   readonly position: number;
@@ -16,7 +16,7 @@ export function charactersAt(history: History, position: number, count: number):
   const runs: CharacterRun[] = [];
   for (let done = 0; done < count; ) {
     tree.seekNewest(position + done);
-    const name = nameOf(history, tree.idHere());
+    const name = eventIdOf(history, tree.idHere());
     const length = Math.min(count - done, tree.lengthHere - tree.offset, name.count);
     runs.push({ ...name, count: length });
     done += length;
@@ -26,14 +26,14 @@ export function charactersAt(history: History, position: number, count: number):
 
 export function placeOf(
   history: History,
-  name: EventName,
+  name: EventId,
   count: number,
 ): CharacterPlace | undefined {
   const id = characterOf(history, name);
   if (id < 0) return undefined;
   const { tree } = history.identities();
   tree.seekId(id);
-  const length = Math.min(count, tree.lengthHere - tree.offset, nameOf(history, id).count);
+  const length = Math.min(count, tree.lengthHere - tree.offset, eventIdOf(history, id).count);
   return { position: tree.newestBefore(), count: length, visible: tree.visibleHere };
 }
 
@@ -42,6 +42,6 @@ export function checkRange(length: number, start: number, count: number): void {
   if (Number.isInteger(start) && Number.isInteger(count) && start >= 0 && count >= 0) {
     if (start + count <= length) return;
   }
-  argument('a position in this text', start, integer(0, length));
-  argument('a number of characters from there on', count, integer(0, length - start));
+  argument('the position', start, integer(0, length));
+  argument('the character count', count, integer(0, length - start));
 }

@@ -11,7 +11,7 @@
  * are themselves, and from 4 on two slots share each power of two.
  */
 import { malformed } from '../errors.ts';
-import { Integers } from './integers.ts';
+import { Int32Vector } from './int32-vector.ts';
 import { BitReader, BitWriter, codeLengths, codesOf, decodingTable } from './prefix-code.ts';
 
 const LENGTHS = 256;
@@ -91,7 +91,7 @@ export function decompress(
     }
     const length = readNumber(reader, symbol - LENGTHS) + MIN_MATCH;
     const from = at - readNumber(reader, reader.symbol(distances)) - 1;
-    if (from < 0 || length > end - at) throw malformed('a reference to nowhere');
+    if (from < 0 || length > end - at) throw malformed('invalid reference');
     for (let index = 0; index < length; index += 1) {
       output[at + index] = output[from + index] as number;
     }
@@ -121,12 +121,12 @@ function extraBits(slot: number): number {
  * Finds what to refer to: the longest of the last occurrences, or the one that starts next. Two
  * numbers each: the length of a reference and its distance, or 0 and a byte.
  */
-function tokensOf(bytes: Uint8Array, dictionary: Uint8Array): Integers {
+function tokensOf(bytes: Uint8Array, dictionary: Uint8Array): Int32Vector {
   const all = new Uint8Array(dictionary.length + bytes.length);
   all.set(dictionary);
   all.set(bytes, dictionary.length);
   const matches = new Matches(all);
-  const tokens = new Integers();
+  const tokens = new Int32Vector();
   for (let at = 0; at < dictionary.length; at += 1) matches.note(at);
   let at = dictionary.length;
   let length = matches.longest(at);

@@ -10,7 +10,7 @@
  * "B-trees with inserts and deletes: why free-at-empty is better than merge-at-half", 1993).
  * Cost: O(log n) per call; `next` and `previous` O(1).
  */
-import { grown } from './integers.ts';
+import { grown } from './int32-vector.ts';
 
 const FANOUT = 16;
 const NONE = -1;

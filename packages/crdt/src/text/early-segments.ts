@@ -1,16 +1,17 @@
 /** Segments of a text that came too early. */
-import type { Partings } from './impostor.ts';
-import { Pending } from './pending.ts';
+
+import { PendingUpdates } from './pending-updates.ts';
+import type { ReplicaIdConflictDetector } from './replica-id-conflict.ts';
 import type { Segment } from './update.ts';
 
-export interface EarlySegment {
+export interface PendingSegment {
   readonly segment: Segment;
   /** Of the update that it came with. */
-  readonly partings: Partings;
+  readonly detector: ReplicaIdConflictDetector;
 }
 
-export function earlySegments(maxBytes: number): Pending<EarlySegment> {
-  return new Pending(
+export function pendingSegments(maxBytes: number): PendingUpdates<PendingSegment> {
+  return new PendingUpdates(
     maxBytes,
     ({ segment }) => 2 * segment.text.length,
     ({ segment: a }, { segment: b }) =>
@@ -20,6 +21,6 @@ export function earlySegments(maxBytes: number): Pending<EarlySegment> {
       a.count === b.count &&
       a.offset === b.offset &&
       a.text === b.text &&
-      a.past === b.past,
+      a.checksum === b.checksum,
   );
 }

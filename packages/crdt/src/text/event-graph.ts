@@ -16,8 +16,8 @@
  * Source: J. Gentle and M. Kleppmann, "Collaborative Text Editing with Eg-walker", EuroSys 2025,
  * sections 2.2 and 3.5.
  */
-import { Integers } from './integers.ts';
-import type { KnownEvents } from './update.ts';
+import { Int32Vector } from './int32-vector.ts';
+import type { VersionVector } from './update.ts';
 
 /** Events, by number, ascending, and all that came before them. Empty: the beginning. */
 export type Version = readonly number[];
@@ -52,24 +52,24 @@ function without(version: Version, others: Version): number[] {
   });
 }
 
-const NOBODY = -1;
+const NO_REPLICA = -1;
 /** What before all events stands for. */
 export const BEGINNING = -1;
 
 export class EventGraph {
-  readonly #starts: Integers = new Integers();
-  readonly #replicas: Integers = new Integers();
-  readonly #sequences: Integers = new Integers();
+  readonly #starts: Int32Vector = new Int32Vector();
+  readonly #replicas: Int32Vector = new Int32Vector();
+  readonly #sequences: Int32Vector = new Int32Vector();
   /** The parents of all runs, and where those of each end. */
-  readonly #parents: Integers = new Integers();
-  readonly #parentEnds: Integers = new Integers();
+  readonly #parents: Int32Vector = new Int32Vector();
+  readonly #parentEnds: Int32Vector = new Int32Vector();
   /** Names of replicas, and by the same index the runs of each. */
   readonly #names: number[] = [];
   readonly #indexes: Map<number, number> = new Map();
   /** The name that was looked up last, and its index: mostly the next one, too. */
-  #latestName = NOBODY;
+  #latestName = NO_REPLICA;
   #latestIndex: number | undefined;
-  readonly #runsOf: Integers[] = [];
+  readonly #runsOf: Int32Vector[] = [];
   readonly #counts: number[] = [];
   /** The newest event of each. */
   readonly #lasts: number[] = [];
@@ -115,7 +115,7 @@ export class EventGraph {
    * Every replica that has made events, with their number; only those who made others than the
    * first `after` that became known here, at the cost of these others.
    */
-  counts(after = 0): KnownEvents {
+  counts(after = 0): VersionVector {
     const counts = new Map<number, number>();
     if (after < this.#before || after === 0) {
       this.#names.forEach((replica, index) => {
@@ -150,7 +150,7 @@ export class EventGraph {
       this.#sequences.push(sequence);
       for (const parent of parents) this.#parents.push(parent);
       this.#parentEnds.push(this.#parents.length);
-      (this.#runsOf[index] as Integers).push(last + 1);
+      (this.#runsOf[index] as Int32Vector).push(last + 1);
     }
     this.#counts[index] = sequence + count;
     this.#length = start + count;
@@ -230,7 +230,7 @@ export class EventGraph {
   }
 
   /** Orders two concurrent events at the same place. */
-  compareNames(left: number, right: number): number {
+  compareIds(left: number, right: number): number {
     const byReplica = this.replicaOf(left) - this.replicaOf(right);
     return byReplica === 0 ? this.sequenceOf(left) - this.sequenceOf(right) : byReplica;
   }
@@ -274,7 +274,7 @@ export class EventGraph {
     this.#indexes.set(replica, index);
     this.#latestIndex = index;
     this.#names.push(replica);
-    this.#runsOf.push(new Integers());
+    this.#runsOf.push(new Int32Vector());
     this.#counts.push(0);
     this.#lasts.push(BEGINNING);
     return index;
@@ -282,7 +282,7 @@ export class EventGraph {
 
   /** The run of `replica` with `sequence`; -1 when that came before the beginning. */
   #runHolding(replica: number, sequence: number): number {
-    const runs = this.#runsOf[replica] as Integers;
+    const runs = this.#runsOf[replica] as Int32Vector;
     let low = -1;
     let high = runs.length - 1;
     while (low < high) {

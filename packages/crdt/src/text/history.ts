@@ -7,9 +7,10 @@
  *
  * Invariant: the text is that of the newest version, the merge of all known events.
  */
-import { ADVICE, forgotten, malformed } from '../errors.ts';
-import type { Base } from './base.ts';
+import { malformed, PRUNED_REMEDY, prunedError } from '../errors.ts';
+import type { BaseSnapshot } from './base-snapshot.ts';
 import { criticalEvent } from './critical-event.ts';
+import { type Changes, Tracker } from './eg-walker.ts';
 import { BEGINNING, EventGraph, isSame, type Version } from './event-graph.ts';
 import {
   eventsOf,
@@ -19,10 +20,9 @@ import {
   REVERT,
   type RunOfOperations,
 } from './operation-log.ts';
-import { Reaches } from './reverts.ts';
+import { RevertReach } from './reverts.ts';
 import { Rope } from './rope.ts';
 import { BEFORE } from './span-tree.ts';
-import { type Changes, Tracker } from './tracker.ts';
 
 /** A change of the text: at `position`, `deleted` characters give way to `inserted`. */
 export interface TextChange {
@@ -56,14 +56,14 @@ export class History {
   readonly log: OperationLog = new OperationLog();
   readonly rope: Rope;
   /** What was forgotten: for the graph it is the beginning. */
-  readonly base: Base | undefined;
+  readonly base: BaseSnapshot | undefined;
   /** How far back reverts reach. */
-  readonly reaches: Reaches = new Reaches();
+  readonly reaches: RevertReach = new RevertReach();
   /** What each replica may revert. A replica without a promise may revert nothing. */
   readonly promises: Map<number, RevertPromise> = new Map();
   #tracker: Tracker | undefined;
 
-  constructor(rope: Rope = new Rope(), base?: Base) {
+  constructor(rope: Rope = new Rope(), base?: BaseSnapshot) {
     this.rope = rope;
     this.base = base;
     this.graph = new EventGraph(base?.counts);
@@ -141,11 +141,11 @@ export class History {
     this.#promiseFor(replica, position);
     const ranges = this.graph.rangesOf(replica, position, count);
     const [oldest] = ranges;
-    if (oldest === undefined) throw forgotten(`what replica ${replica} takes back${ADVICE}`);
+    if (oldest === undefined) throw prunedError(`an undo of replica ${replica}${PRUNED_REMEDY}`);
     let tracker = this.#trackerFor(parents, oldest.start - 1);
     // Only the whole history tells the text of what was there before a tracker's first event.
     if (tracker.base !== BEGINNING && tracker.deletedEarlier(ranges)) tracker = this.identities();
-    if (!tracker.canRevert(ranges)) throw malformed('an edit that cannot be taken back');
+    if (!tracker.canRevert(ranges)) throw malformed('invalid revert');
     tracker.moveTo(parents);
     const event = this.#record(replica, operation, parents);
     tracker.apply(event, operation, this.#changes('', changed));
@@ -185,8 +185,7 @@ export class History {
   noteRevert(event: number, { position, count }: RunOfOperations): void {
     const { graph, promises } = this;
     const replica = graph.replicaOf(event);
-    if (position + count > graph.sequenceOf(event))
-      throw malformed('an edit never made is reverted');
+    if (position + count > graph.sequenceOf(event)) throw malformed('invalid revert');
     if (count === 0) {
       const first = Math.max(position, promises.get(replica)?.first ?? 0);
       promises.set(replica, { first, event });
@@ -194,7 +193,7 @@ export class History {
     }
     const promise = this.#promiseFor(replica, position);
     const oldest = graph.eventOf(replica, position);
-    if (oldest === BEGINNING) throw malformed('an edit that was forgotten is reverted');
+    if (oldest === BEGINNING) throw malformed('revert of a pruned edit');
     // Others that learn of the revert have to see that it was allowed.
     this.reaches.add(event, Math.min(oldest, promise.event));
   }
@@ -202,7 +201,7 @@ export class History {
   #promiseFor(replica: number, position: number): RevertPromise {
     const promise = this.promises.get(replica);
     if (promise === undefined || position < promise.first) {
-      throw malformed(`replica ${replica} reverts an edit that it may not`);
+      throw malformed(`replica ${replica} reverts an edit it must not`);
     }
     return promise;
   }
@@ -267,5 +266,5 @@ function checkPosition(operation: NewOperation, length: number): void {
   const from = firstOf(operation);
   const end = kind === INSERT ? from : from + count;
   if (from < 0 || end > length) throw malformed(`an edit at ${position} of ${length} characters`);
-  if (kind === INSERT && length + count >= BEFORE) throw malformed('a document without end');
+  if (kind === INSERT && length + count >= BEFORE) throw malformed('too many events');
 }

@@ -11,7 +11,7 @@
  */
 import { ByteReader, ByteWriter } from '../bytes.ts';
 import { Content } from './content.ts';
-import { Integers } from './integers.ts';
+import { Int32Vector } from './int32-vector.ts';
 
 export type OperationKind = typeof INSERT | typeof DELETE | typeof BACKSPACE | typeof REVERT;
 /** An event for each character; they stand at `position`, `position + 1`, ... */
@@ -37,10 +37,10 @@ export class OperationLog {
   readonly #sealed: ByteWriter = new ByteWriter(256);
   #sealedRuns = 0;
   /** For every 8th run: its first event, its byte, its content, where the one before it ended. */
-  readonly #indexEvents: Integers = new Integers();
-  readonly #indexBytes: Integers = new Integers();
-  readonly #indexContents: Integers = new Integers();
-  readonly #indexPositions: Integers = new Integers();
+  readonly #indexEvents: Int32Vector = new Int32Vector();
+  readonly #indexBytes: Int32Vector = new Int32Vector();
+  readonly #indexContents: Int32Vector = new Int32Vector();
+  readonly #indexPositions: Int32Vector = new Int32Vector();
   #length = 0;
   /** The last run, which may still grow. */
   #kind: OperationKind = INSERT;

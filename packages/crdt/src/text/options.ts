@@ -1,7 +1,7 @@
 /** What a text is made with. */
 import { type Fields, object, positive, required } from '@ds/internal';
-import { replicaId } from '../arguments.ts';
-import type { Forgetting } from './forgetting.ts';
+import { replicaId } from '../validators.ts';
+import type { Pruning } from './prune.ts';
 
 export interface TextOptions {
   /**
@@ -13,20 +13,25 @@ export interface TextOptions {
   /** How much of early updates to keep for later. @default 16 MiB */
   readonly maxPendingBytes?: number;
   /**
-   * `forgetting` lets this copy {@link Text.forget}, and understand others that do. Without it all
+   * `pruning` lets this copy {@link Text.forget}, and understand others that do. Without it all
    * history is kept. @default undefined
    */
-  readonly forgetting?: Forgetting | undefined;
+  readonly pruning?: Pruning | undefined;
+  /** @deprecated Use `pruning`. */
+  readonly forgetting?: Pruning | undefined;
 }
 
 export const DEFAULT_MAX_PENDING_BYTES: number = 16 * 2 ** 20;
+const PRUNING = /* @__PURE__ */ object<Pruning>(
+  'the `pruning` export',
+  'forget',
+  'receive',
+  'readBase',
+);
+
 export const FIELDS: Fields<TextOptions> = {
   replica: required(replicaId),
   maxPendingBytes: positive,
-  forgetting: /* @__PURE__ */ object<Forgetting>(
-    'what `forgetting` is',
-    'forget',
-    'receive',
-    'readBase',
-  ),
+  pruning: PRUNING,
+  forgetting: PRUNING,
 };

@@ -65,9 +65,9 @@ export function decodingTable(lengths: Uint8Array): Uint16Array {
   let filled = 0;
   lengths.forEach((length, symbol) => {
     if (length === 0) return;
-    if (length > MAX_BITS) throw malformed('no such code');
+    if (length > MAX_BITS) throw malformed('invalid code');
     filled += TABLE >> length;
-    if (filled > TABLE) throw malformed('no such code');
+    if (filled > TABLE) throw malformed('invalid code');
     const step = 1 << length;
     for (let at = codes[symbol] as number; at < TABLE; at += step) table[at] = symbol * 16 + length;
   });
@@ -111,7 +111,7 @@ export class BitReader {
     if (this.#bits < MAX_BITS) this.#fill();
     const entry = table[this.#buffer & (TABLE - 1)] as number;
     const length = entry & 15;
-    if (length === 0) throw malformed('no such code');
+    if (length === 0) throw malformed('invalid code');
     this.#buffer >>>= length;
     this.#bits -= length;
     return entry >> 4;
@@ -134,7 +134,7 @@ export class BitReader {
   /** Throws when more was read than there is. */
   finish(): void {
     if (this.#position - (this.#bits >> 3) > this.#bytes.length) {
-      throw malformed('they end too early');
+      throw malformed('unexpected end of data');
     }
   }
 

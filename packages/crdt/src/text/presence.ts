@@ -47,7 +47,7 @@ export interface PresenceOptions {
   readonly maxReplicas?: number;
 }
 
-interface Heard<User> {
+interface Received<User> {
   readonly message: PresenceMessage<User>;
   readonly atMs: number;
 }
@@ -62,7 +62,7 @@ const selectionKind: Validator<Selection> = /* @__PURE__ */ validator(
   },
 );
 const messageKind: Validator<PresenceMessage<never>> = /* @__PURE__ */ validator(
-  'a message of a Presence',
+  'a Presence message',
   (value) => {
     const { replica, count, anchor, head } = (value ?? {}) as Partial<PresenceMessage<never>>;
     const isAnchor = (place: unknown): boolean => place === undefined || anchorKind.accepts(place);
@@ -74,7 +74,7 @@ export class Presence<User> {
   readonly #text: Text;
   readonly #maxAgeMs: number;
   readonly #maxReplicas: number;
-  readonly #heard: Map<number, Heard<User>> = new Map();
+  readonly #received: Map<number, Received<User>> = new Map();
   #count = 0;
 
   constructor(text: Text, options: PresenceOptions = {}) {
@@ -109,12 +109,12 @@ export class Presence<User> {
   receive(message: PresenceMessage<User>, nowMs: number): boolean {
     const { replica, count } = argument('receive: the message', message, messageKind);
     argument('receive: nowMs', nowMs, TIME);
-    const known = this.#heard.get(replica);
+    const known = this.#received.get(replica);
     if (replica === this.#text.replica || (known && known.message.count >= count)) return false;
-    this.#heard.delete(replica);
-    this.#heard.set(replica, { message, atMs: nowMs });
-    const [eldest] = this.#heard.keys();
-    if (this.#heard.size > this.#maxReplicas) this.#heard.delete(eldest as number);
+    this.#received.delete(replica);
+    this.#received.set(replica, { message, atMs: nowMs });
+    const [eldest] = this.#received.keys();
+    if (this.#received.size > this.#maxReplicas) this.#received.delete(eldest as number);
     return true;
   }
 
@@ -122,8 +122,8 @@ export class Presence<User> {
   others(nowMs: number): Present<User>[] {
     argument('others: nowMs', nowMs, TIME);
     const present: Present<User>[] = [];
-    for (const [replica, { message, atMs }] of [...this.#heard]) {
-      if (nowMs - atMs > this.#maxAgeMs) this.#heard.delete(replica);
+    for (const [replica, { message, atMs }] of [...this.#received]) {
+      if (nowMs - atMs > this.#maxAgeMs) this.#received.delete(replica);
       else if (message.user !== undefined) {
         present.push({ replica, user: message.user, selection: this.#selectionOf(message) });
       }

@@ -5,18 +5,18 @@
  * L. André, C.-L. Ignat, "A CRDT Supporting Selective Undo for Collaborative Text Editing", 2015.
  */
 import type { EventRange } from './event-graph.ts';
-import { Integers } from './integers.ts';
+import { Int32Vector } from './int32-vector.ts';
 
-const IN_FORCE = 0;
-const TAKEN_BACK = 1;
+const ACTIVE = 0;
+const REVERTED = 1;
 /** The event is itself one that took others back, or put them in force again. */
-const TAKES_BACK = 2;
-const PUTS_BACK = 3;
+const REVERTS = 2;
+const RESTORES = 3;
 
 /** The state of each event from `first` on, in runs of one state. Cost: O(runs). */
-export class Reverted {
+export class RevertStates {
   readonly #starts: number[];
-  readonly #states: number[] = [IN_FORCE];
+  readonly #states: number[] = [ACTIVE];
 
   constructor(first: number) {
     this.#starts = [first];
@@ -26,7 +26,7 @@ export class Reverted {
   isUniform(ranges: readonly EventRange[]): boolean {
     const state = this.#stateOf((ranges[0] as EventRange).start);
     return (
-      state <= TAKEN_BACK &&
+      state <= REVERTED &&
       ranges.every(({ start, end }) => {
         let run = this.#runOf(start);
         while (run < this.#starts.length && (this.#starts[run] as number) < end) {
@@ -44,15 +44,15 @@ export class Reverted {
    */
   flip(event: number, ranges: readonly EventRange[]): number {
     const [oldest] = ranges;
-    const takes = oldest !== undefined && this.#stateOf(oldest.start) === IN_FORCE;
-    for (const { start, end } of ranges) this.#set(start, end, takes ? TAKEN_BACK : IN_FORCE);
-    this.#set(event, event + 1, takes ? TAKES_BACK : PUTS_BACK);
+    const takes = oldest !== undefined && this.#stateOf(oldest.start) === ACTIVE;
+    for (const { start, end } of ranges) this.#set(start, end, takes ? REVERTED : ACTIVE);
+    this.#set(event, event + 1, takes ? REVERTS : RESTORES);
     return this.signOf(event);
   }
 
   /** 1 for an event that took others back, -1 for one that put them in force again. */
   signOf(event: number): number {
-    return this.#stateOf(event) === TAKES_BACK ? 1 : -1;
+    return this.#stateOf(event) === REVERTS ? 1 : -1;
   }
 
   #stateOf(event: number): number {
@@ -84,10 +84,10 @@ export class Reverted {
  * How far back reverts reach. To replay a revert one has to begin before the oldest event that it
  * reverts.
  */
-export class Reaches {
+export class RevertReach {
   /** Reverts that reach further back than all later ones; both lists ascend. */
-  readonly #events: Integers = new Integers();
-  readonly #oldest: Integers = new Integers();
+  readonly #events: Int32Vector = new Int32Vector();
+  readonly #oldest: Int32Vector = new Int32Vector();
 
   add(event: number, oldest: number): void {
     let { length } = this.#events;

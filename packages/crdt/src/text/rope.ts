@@ -15,7 +15,7 @@ import { CountedTree } from './counted-tree.ts';
 
 const CAPACITY = 512;
 /** How much a leaf grows at a time. */
-const ROOM = 48;
+const GROWTH = 48;
 const NONE = -1;
 
 /** What comes in a piece of at least this length stays a string. */
@@ -32,7 +32,7 @@ export class Rope {
   /** The leaf at hand, where it starts, and by how much the tree's count of it is behind. */
   #leaf: number = NONE;
   #start = 0;
-  #owed = 0;
+  #pendingDelta = 0;
 
   constructor(text = '') {
     this.#leaf = this.#newLeaf(NONE);
@@ -54,7 +54,7 @@ export class Rope {
       this.#open(at);
       let room = CAPACITY - this.#size(this.#leaf);
       if (room === 0) {
-        this.#makeRoom(at - this.#start);
+        this.#splitLeaf(at - this.#start);
         this.#seek(at);
         room = CAPACITY - this.#size(this.#leaf);
       }
@@ -86,7 +86,7 @@ export class Rope {
   }
 
   slice(from: number, to: number): string {
-    this.#settle();
+    this.#flushDelta();
     let text = '';
     let leaf = this.#tree.find(0, from, true);
     let start = this.#tree.remainder;
@@ -115,22 +115,22 @@ export class Rope {
   }
 
   #goTo(position: number, later: boolean): void {
-    this.#settle();
+    this.#flushDelta();
     this.#leaf = this.#tree.find(0, position, later);
     this.#start = position - this.#tree.remainder;
   }
 
   /** Tells the tree what it has not been told yet. */
-  #settle(): void {
-    if (this.#owed === 0) return;
-    this.#tree.add(this.#leaf, 0, this.#owed);
-    this.#owed = 0;
+  #flushDelta(): void {
+    if (this.#pendingDelta === 0) return;
+    this.#tree.add(this.#leaf, 0, this.#pendingDelta);
+    this.#pendingDelta = 0;
   }
 
   #resize(delta: number): void {
     this.#sizes[this.#leaf] = this.#size(this.#leaf) + delta;
     this.#length += delta;
-    this.#owed += delta;
+    this.#pendingDelta += delta;
   }
 
   /** Puts `text` into a leaf of its own. */
@@ -139,7 +139,7 @@ export class Rope {
     const at = position - this.#start;
     const size = this.#size(this.#leaf);
     if (at > 0 && at < size) this.#cut(at);
-    this.#settle();
+    this.#flushDelta();
     if (size > 0) {
       this.#leaf = this.#newLeaf(at > 0 ? this.#leaf : this.#tree.previous(this.#leaf));
       this.#start = position;
@@ -164,7 +164,7 @@ export class Rope {
 
   /** Cuts the leaf at hand in two, and stays at the first. */
   #cut(at: number): void {
-    this.#settle();
+    this.#flushDelta();
     const leaf = this.#leaf;
     const units = this.#units[leaf] as Units | string;
     const rest = this.#size(leaf) - at;
@@ -194,7 +194,7 @@ export class Rope {
   }
 
   #enlarge(units: Units, size: number): Units {
-    const capacity = Math.min(CAPACITY, size + ROOM);
+    const capacity = Math.min(CAPACITY, size + GROWTH);
     const larger =
       units instanceof Uint8Array ? new Uint8Array(capacity) : new Uint16Array(capacity);
     larger.set(units);
@@ -203,8 +203,8 @@ export class Rope {
   }
 
   /** Splits the full leaf at hand: where it is appended to, by a new empty leaf, else in halves. */
-  #makeRoom(at: number): void {
-    this.#settle();
+  #splitLeaf(at: number): void {
+    this.#flushDelta();
     const leaf = this.#leaf;
     if (at === CAPACITY) {
       this.#start += CAPACITY;
@@ -221,7 +221,7 @@ export class Rope {
 
   #newLeaf(after: number): number {
     const leaf = this.#free.pop() ?? this.#units.length;
-    this.#units[leaf] = new Uint8Array(ROOM);
+    this.#units[leaf] = new Uint8Array(GROWTH);
     this.#sizes[leaf] = 0;
     this.#tree.insertAfter(after, leaf);
     return leaf;
@@ -233,7 +233,7 @@ export class Rope {
     const next = this.#tree.next(leaf);
     const previous = this.#tree.previous(leaf);
     if (next === NONE && previous === NONE) return;
-    this.#settle();
+    this.#flushDelta();
     this.#tree.remove(leaf);
     this.#units[leaf] = new Uint8Array(0);
     this.#free.push(leaf);

@@ -15,7 +15,7 @@ export function writeSection(writer: ByteWriter, section: Uint8Array): void {
 
 export function readSection(reader: ByteReader): ByteReader {
   const section = reader.bytes(reader.atMost(reader.remaining, 'a length'));
-  if (readWord(reader) !== crc32(section)) throw malformed('a checksum is wrong');
+  if (readWord(reader) !== crc32(section)) throw malformed('invalid checksum');
   return new ByteReader(section);
 }
 

@@ -16,13 +16,13 @@
  * Source: J. Gentle and M. Kleppmann, "Collaborative Text Editing with Eg-walker", section 3.
  */
 import { CountedTree } from './counted-tree.ts';
-import { Homes } from './homes.ts';
-import { grown } from './integers.ts';
+import { grown } from './int32-vector.ts';
+import { LeafIndex } from './leaf-index.ts';
 
 /** The first id of what was there before; also how many of them there can be. */
 export const BEFORE: number = 2 ** 30;
 /** No character: the start of the document as a left, its end as a right neighbour. */
-export const NOBODY = -1;
+export const NO_ID = -1;
 
 /** What is counted: what the version at hand shows, what the newest shows, and what is old. */
 export const CURRENT = 0;
@@ -39,10 +39,10 @@ const RIGHT = 3;
 const STATE = 4;
 const HIDDEN = 5;
 /** The state of what the version at hand shows. */
-export const STANDS = 1;
+export const VISIBLE = 1;
 
 /** A seek position, to come back to. */
-export interface Seat {
+export interface SpanCursor {
   readonly leaf: number;
   readonly slot: number;
   readonly offset: number;
@@ -54,7 +54,7 @@ export class SpanTree {
   #sizes: Int32Array = new Int32Array(4);
   #leaves = 1;
   /** For each event from `first` on: the leaf of what it inserted. Others are the tracker's. */
-  protected readonly homes: Homes = new Homes();
+  protected readonly leaves: LeafIndex = new LeafIndex();
   protected readonly first: number;
 
   /** Where the last seek ended: a span, and how many of its characters lie before. */
@@ -66,7 +66,7 @@ export class SpanTree {
   constructor(first: number, before: number) {
     this.first = first;
     this.tree.insertAfter(-1, 0);
-    if (before > 0) this.#put(BEFORE, before, NOBODY, NOBODY, STANDS, 0);
+    if (before > 0) this.#put(BEFORE, before, NO_ID, NO_ID, VISIBLE, 0);
   }
 
   /** The id at the seek position plus `ahead`. */
@@ -108,7 +108,7 @@ export class SpanTree {
 
   seekId(id: number): void {
     if (id >= BEFORE) this.leaf = this.tree.find(OLD, id - BEFORE, true);
-    else this.leaf = this.homes.get(id - this.first);
+    else this.leaf = this.leaves.get(id - this.first);
     const spans = this.#spans;
     let at = this.leaf * ROW;
     while (
@@ -152,11 +152,11 @@ export class SpanTree {
   }
 
   /** The seek position, or `offset` characters into the span there. */
-  seatHere(offset: number = this.offset): Seat {
+  cursor(offset: number = this.offset): SpanCursor {
     return { leaf: this.leaf, slot: this.slot, offset };
   }
 
-  seek({ leaf, slot, offset }: Seat): void {
+  seek({ leaf, slot, offset }: SpanCursor): void {
     this.leaf = leaf;
     this.slot = slot;
     this.offset = offset;
@@ -164,8 +164,8 @@ export class SpanTree {
 
   /** Whether the character `a` stands before `b`; nobody stands behind all. Seeks another place. */
   isBefore(a: number, b: number): boolean {
-    if (a === b || a === NOBODY) return false;
-    if (b === NOBODY) return true;
+    if (a === b || a === NO_ID) return false;
+    if (b === NO_ID) return true;
     this.seekId(a);
     const { leaf, slot } = this;
     this.seekId(b);
@@ -180,14 +180,14 @@ export class SpanTree {
     if (this.isHere && this.offset > 0 && this.offset === this.lengthHere) {
       const at = this.#at();
       if (
-        right === NOBODY &&
+        right === NO_ID &&
         left === id - 1 &&
         (this.#spans[at] as number) + this.offset === id &&
-        this.#spans[at + STATE] === STANDS &&
+        this.#spans[at + STATE] === VISIBLE &&
         this.#spans[at + HIDDEN] === 0
       ) {
         this.#spans[at + LENGTH] = this.offset + count;
-        this.#house(id, count, this.leaf);
+        this.#indexIds(id, count, this.leaf);
         this.#count(this.leaf, at, count, 1);
         return;
       }
@@ -197,7 +197,7 @@ export class SpanTree {
     if (this.offset > 0) {
       this.#splitSpan();
     }
-    this.#put(id, count, left, right, STANDS, 0);
+    this.#put(id, count, left, right, VISIBLE, 0);
   }
 
   /** Makes the span at the seek position start there, and end after at most `count` characters. */
@@ -220,14 +220,14 @@ export class SpanTree {
     const length = spans[at + LENGTH] as number;
     const state = spans[at + STATE] as number;
     const hidden = spans[at + HIDDEN] as number;
-    const stood = state === STANDS ? length : 0;
-    const stands = state + delta === STANDS ? length : 0;
+    const wasVisible = state === VISIBLE ? length : 0;
+    const isVisible = state + delta === VISIBLE ? length : 0;
     const shown = hidden === 0 ? length : 0;
     const shows = hidden + hides === 0 ? length : 0;
     spans[at + STATE] = state + delta;
     spans[at + HIDDEN] = hidden + hides;
-    if (stood !== stands || shown !== shows) {
-      this.tree.addThree(this.leaf, stands - stood, shows - shown, 0);
+    if (wasVisible !== isVisible || shown !== shows) {
+      this.tree.addThree(this.leaf, isVisible - wasVisible, shows - shown, 0);
     }
     this.#join(this.slot);
     if (this.slot > 0) this.#join(this.slot - 1);
@@ -243,7 +243,7 @@ export class SpanTree {
     const spans = this.#spans;
     let at = this.leaf * ROW;
     for (; ; at += FIELDS) {
-      const counts = metric === CURRENT ? spans[at + STATE] === STANDS : spans[at + HIDDEN] === 0;
+      const counts = metric === CURRENT ? spans[at + STATE] === VISIBLE : spans[at + HIDDEN] === 0;
       if (!counts) continue;
       const length = spans[at + LENGTH] as number;
       if (rest < length) break;
@@ -258,7 +258,7 @@ export class SpanTree {
     const count = sign * length;
     this.tree.addThree(
       leaf,
-      this.#spans[at + STATE] === STANDS ? count : 0,
+      this.#spans[at + STATE] === VISIBLE ? count : 0,
       this.#spans[at + HIDDEN] === 0 ? count : 0,
       (this.#spans[at] as number) >= BEFORE ? count : 0,
     );
@@ -276,7 +276,7 @@ export class SpanTree {
     this.#spans[at + LENGTH] = offset;
     this.slot += 1;
     this.offset = 0;
-    this.#put(id + offset, length - offset, id + offset - 1, NOBODY, state, hidden);
+    this.#put(id + offset, length - offset, id + offset - 1, NO_ID, state, hidden);
   }
 
   /** Puts a span before the one at the seek position. */
@@ -301,19 +301,19 @@ export class SpanTree {
     spans[at + STATE] = state;
     spans[at + HIDDEN] = hidden;
     this.#sizes[leaf] = (this.#sizes[leaf] as number) + 1;
-    this.#settle(leaf, at);
+    this.#indexSpan(leaf, at);
     this.#count(leaf, at, length, 1);
   }
 
   /** Tells the characters of the span at `at` that `leaf` is their home. */
-  #settle(leaf: number, at: number): void {
+  #indexSpan(leaf: number, at: number): void {
     const id = this.#spans[at] as number;
-    if (id < BEFORE) this.#house(id, this.#spans[at + LENGTH] as number, leaf);
+    if (id < BEFORE) this.#indexIds(id, this.#spans[at + LENGTH] as number, leaf);
   }
 
-  #house(id: number, count: number, leaf: number): void {
+  #indexIds(id: number, count: number, leaf: number): void {
     const from = id - this.first;
-    this.homes.fill(leaf, from, from + count);
+    this.leaves.fill(leaf, from, from + count);
   }
 
   /** Moves spans of the full leaf here into a new one behind it, and stays at the same place. */
@@ -336,7 +336,7 @@ export class SpanTree {
     this.#sizes[fresh] = SLOTS - keep;
     for (let slot = 0; slot < SLOTS - keep; slot += 1) {
       const at = fresh * ROW + slot * FIELDS;
-      this.#settle(fresh, at);
+      this.#indexSpan(fresh, at);
       this.#count(fresh, at, spans[at + LENGTH] as number, 1);
     }
     if (this.slot > keep) {
@@ -357,7 +357,7 @@ export class SpanTree {
     if (
       spans[next] !== end ||
       spans[next + LEFT] !== end - 1 ||
-      spans[next + RIGHT] !== NOBODY ||
+      spans[next + RIGHT] !== NO_ID ||
       spans[next + STATE] !== spans[at + STATE] ||
       spans[next + HIDDEN] !== spans[at + HIDDEN]
     ) {

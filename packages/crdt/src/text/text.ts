@@ -7,7 +7,7 @@
  *
  * It keeps the text, as a rope, and the operations, as their authors saw them. The identity of each
  * character is computed only while edits are concurrent (history.ts). History that every copy has
- * may be forgotten (forgetting.ts).
+ * may be forgotten (pruning.ts).
  *
  * Positions and lengths count UTF-16 code units, as strings do.
  */
@@ -20,17 +20,15 @@ import {
   text as textKind,
 } from '@ds/internal';
 import { ByteReader, ByteWriter } from '../bytes.ts';
-import { forgotten, replicaTaken } from '../errors.ts';
+import { prunedError, replicaTaken } from '../errors.ts';
 import { Listeners } from '../listeners.ts';
-import { exceeds } from '../sync/known.ts';
-import { type Archive, readArchive, writeArchive } from './archive.ts';
-import { branchByBranch } from './branches.ts';
+import { exceeds } from '../sync/version-vector.ts';
 import { type CharacterPlace, charactersAt, checkRange, placeOf } from './characters.ts';
-import { earlySegments } from './early-segments.ts';
-import type { Forgetting } from './forgetting.ts';
+import { pendingSegments } from './early-segments.ts';
+import { updateBetween } from './encode-update.ts';
+import { endBefore, missingFor, parentIds, parentsOf } from './event-ids.ts';
 import { changeOf, History, type TextChange } from './history.ts';
-import { Partings } from './impostor.ts';
-import { endBefore, missingFor, parentsOf, parentsToName } from './names.ts';
+import { branchByBranch } from './merge-order.ts';
 import {
   BACKSPACE,
   DELETE,
@@ -41,21 +39,23 @@ import {
   REVERT,
 } from './operation-log.ts';
 import { DEFAULT_MAX_PENDING_BYTES, FIELDS, type TextOptions } from './options.ts';
-import { updateBetween } from './outgoing.ts';
-import { typeAgain } from './renewal.ts';
+import type { Pruning } from './prune.ts';
+import { replayUnderNewId } from './reassign-replica.ts';
+import { ReplicaIdConflictDetector } from './replica-id-conflict.ts';
+import { type Archive, readArchive, writeArchive } from './serialize.ts';
 import {
   BASE,
   type CharacterRun,
-  type EventName,
-  eventName,
+  type EventId,
+  eventId,
   expectedAt,
-  type KnownEvents,
-  knownMap,
   MAX_EVENTS,
   readSegment,
   reportMap,
   type Segment,
   sequenceAfter,
+  type VersionVector,
+  versionVector,
   withoutFirst,
   writeSegment,
 } from './update.ts';
@@ -71,26 +71,26 @@ export class Text {
   /** What was loaded, until its history is needed. */
   #archive: Archive | undefined;
   #archived: Uint8Array | undefined;
-  readonly #pending: ReturnType<typeof earlySegments>;
-  readonly #forgetting: Forgetting | undefined;
+  readonly #pending: ReturnType<typeof pendingSegments>;
+  readonly #pruning: Pruning | undefined;
   readonly #listeners: Listeners<Parameters<ChangeListener>> = new Listeners();
   /** Told when all is done: a listener may throw, or edit. */
-  readonly #news: Parameters<ChangeListener>[] = [];
+  readonly #events: Parameters<ChangeListener>[] = [];
   readonly #writer: ByteWriter = new ByteWriter(256);
   /** The first of our edits that each `Undo` may still revert. The next edit tells the others. */
-  readonly #kept: Map<object, number> = new Map();
+  readonly #undoFloors: Map<object, number> = new Map();
   #promise: number | undefined;
   #hasEdited = false;
   /** The first edit of this copy whose name another copy has given to a different edit. */
-  #parted: number | undefined;
+  #conflictAt: number | undefined;
   /** Where the last event of a replica ended, as soon as it has been asked for once. */
   readonly #ends: Map<number, number> = new Map();
 
   constructor(options: TextOptions) {
     const given = checkOptions('Text', options, FIELDS);
     this.replica = given.replica;
-    this.#pending = earlySegments(given.maxPendingBytes ?? DEFAULT_MAX_PENDING_BYTES);
-    this.#forgetting = given.forgetting;
+    this.#pending = pendingSegments(given.maxPendingBytes ?? DEFAULT_MAX_PENDING_BYTES);
+    this.#pruning = given.pruning ?? given.forgetting;
   }
 
   /**
@@ -101,7 +101,7 @@ export class Text {
   static load(bytes: Uint8Array, options: TextOptions): Text {
     const text = new Text(options);
     argument('Text.load: the saved document', bytes, bytesKind);
-    text.#archive = readArchive(bytes, options.forgetting);
+    text.#archive = readArchive(bytes, text.#pruning);
     text.#archived = new Uint8Array(bytes);
     return text;
   }
@@ -131,7 +131,7 @@ export class Text {
     checkRange(this.length, position, 0);
     if (typeof text !== 'string') argument('insert: the text', text, textKind);
     if (text.length > 0) this.#edit(INSERT, position, text.length, text);
-    return this.#told();
+    return this.#emitAndTakeUpdate();
   }
 
   /** Deletes `count` characters from `position` on. Returns the update to send to others. */
@@ -141,7 +141,7 @@ export class Text {
       const backward = count === 1 && position + 1 === this.#endOf(this.replica);
       this.#edit(backward ? BACKSPACE : DELETE, position, count, '');
     }
-    return this.#told();
+    return this.#emitAndTakeUpdate();
   }
 
   /**
@@ -159,10 +159,10 @@ export class Text {
    */
   keep(undo: object, first: number): void {
     argument('keep: the first edit', first, integer(0, this.edits));
-    this.#kept.set(undo, first);
+    this.#undoFloors.set(undo, first);
     const told = this.#history.promises.get(this.replica)?.first;
-    if (told !== undefined && this.#forgetting === undefined) return;
-    const oldest = Math.min(...this.#kept.values());
+    if (told !== undefined && this.#pruning === undefined) return;
+    const oldest = Math.min(...this.#undoFloors.values());
     if (oldest > (told ?? -1)) this.#promise = oldest;
   }
 
@@ -177,7 +177,7 @@ export class Text {
     argument('revert: the first edit', first, integer(0, Math.max(0, edits - 1)));
     argument('revert: the number of edits', count, integer(1, edits - first));
     this.#edit(REVERT, first, count, '');
-    return this.#told();
+    return this.#emitAndTakeUpdate();
   }
 
   /**
@@ -187,28 +187,28 @@ export class Text {
    * before the fault is applied. `CRDT_LIMIT` when too much waits for something else.
    * `CRDT_FORGOTTEN` when edits were made, here or there, without what the other side forgot.
    * `CRDT_REPLICA_TAKEN` when two copies use one replica id; all else is applied.
-   * `CRDT_FORMAT` when the other side forgets and this one was made without `forgetting`.
+   * `CRDT_FORMAT` when the other side forgets and this one was made without `pruning`.
    */
-  apply(update: Uint8Array): KnownEvents {
-    const reader = new ByteReader(argument('apply: an update', update, bytesKind));
+  apply(update: Uint8Array): VersionVector {
+    const reader = new ByteReader(argument('apply: the update', update, bytesKind));
     const segments: Segment[] = [];
-    const partings = new Partings();
-    const forgetting = this.#forgetting;
+    const detector = new ReplicaIdConflictDetector();
+    const pruning = this.#pruning;
     try {
       while (reader.remaining > 0) {
         const head = reader.byte();
-        if (head === BASE && forgetting) this.#receiveBase(reader, forgetting, partings);
+        if (head === BASE && pruning) this.#receiveBase(reader, pruning, detector);
         else segments.push(readSegment(reader, head, segments.at(-1)));
       }
     } finally {
       // What came before a fault is applied.
       try {
-        this.#receive(segments, partings);
+        this.#receive(segments, detector);
       } finally {
-        this.#listeners.tell(this.#news);
+        this.#listeners.emit(this.#events);
       }
     }
-    return partings.agreed;
+    return detector.agreed;
   }
 
   /**
@@ -216,13 +216,13 @@ export class Text {
    * What was typed here since the two copies parted is typed again under the new id. Go on with
    * what is returned, and leave this copy.
    */
-  renewed(options: TextOptions): Text {
+  withNewReplicaId(options: TextOptions): Text {
     const text = new Text(options);
-    if (text.replica === this.replica) throw new RangeError('renewed: take another replica id');
-    const known = new Map(this.known());
-    known.set(this.replica, this.#parted ?? this.edits);
+    if (text.replica === this.replica) throw new RangeError('replica must be a new id');
+    const known = new Map(this.version());
+    known.set(this.replica, this.#conflictAt ?? this.edits);
     text.apply(updateBetween(this.#history, new Map(), { until: known }));
-    typeAgain(this, text);
+    replayUnderNewId(this, text);
     return text;
   }
 
@@ -235,7 +235,7 @@ export class Text {
    * What is known here. With `after` it tells only of the replicas that made any but the first
    * `after` events that became known here, and costs no more than these.
    */
-  known(after?: number): KnownEvents {
+  version(after?: number): VersionVector {
     return this.#history.graph.counts(after);
   }
 
@@ -244,8 +244,8 @@ export class Text {
    * nothing. With `maxBytes` it ends soon after that many bytes, and the next call gives the rest.
    * Pass `after` when `known` surely holds the first `after` events known here: it saves a search.
    */
-  updateSince(known: KnownEvents = new Map(), maxBytes?: number, after?: number): Uint8Array {
-    argument('updateSince: what is known', known, knownMap);
+  updateSince(known: VersionVector = new Map(), maxBytes?: number, after?: number): Uint8Array {
+    argument('updateSince: the version', known, versionVector);
     if (maxBytes !== undefined) argument('updateSince: maxBytes', maxBytes, positive);
     return updateBetween(this.#history, known, { maxBytes, after });
   }
@@ -257,14 +257,14 @@ export class Text {
    * one time.
    * @throws {CrdtError} `CRDT_FORGOTTEN` for a version before what was forgotten.
    */
-  at(known: KnownEvents): string {
-    argument('at: what was known', known, knownMap);
+  at(known: VersionVector): string {
+    argument('at: the version', known, versionVector);
     const { base } = this.#history;
-    if (base !== undefined && exceeds(base.counts, known)) throw forgotten('an earlier version');
-    const past = new Text({ replica: this.replica, forgetting: this.#forgetting });
+    if (base !== undefined && exceeds(base.counts, known)) throw prunedError('an earlier version');
+    const past = new Text({ replica: this.replica, pruning: this.#pruning });
     past.apply(updateBetween(this.#history, new Map(), { until: known }));
-    if (past.pending > 0 || exceeds(known, past.known())) {
-      throw new RangeError('no version that is known here');
+    if (past.pending > 0 || exceeds(known, past.version())) {
+      throw new RangeError('unknown version');
     }
     return past.toString();
   }
@@ -280,15 +280,15 @@ export class Text {
    * a copy that was left out does without what is forgotten is refused with `CRDT_FORGOTTEN`. What
    * an `Undo` of any of these copies can still take back is kept.
    * Whoever joins later starts from a copy. Cost: O(n log n) for the events since the last time.
-   * @throws {TypeError} for a text that was made without `forgetting`.
+   * @throws {TypeError} for a text that was made without `pruning`.
    */
-  forget(reports: ReadonlyMap<number, KnownEvents>): number {
-    if (this.#forgetting === undefined) {
-      throw new TypeError('this text was made without `forgetting`');
+  prune(reports: ReadonlyMap<number, VersionVector>): number {
+    if (this.#pruning === undefined) {
+      throw new TypeError('the `pruning` option is required');
     }
-    argument('forget: the reports', reports, reportMap);
+    argument('prune: the reports', reports, reportMap);
     const { graph } = this.#history;
-    this.#opened = this.#forgetting.forget(this.#history, reports, this.replica);
+    this.#opened = this.#pruning.forget(this.#history, reports, this.replica);
     this.#archived = undefined;
     return graph.length - this.#opened.graph.length;
   }
@@ -307,8 +307,8 @@ export class Text {
    * at most `count`, follow directly in the same condition. Undefined when it is not known here, or
    * its deletion was forgotten. Cost: as {@link charactersAt}.
    */
-  locate(name: EventName, count = 1): CharacterPlace | undefined {
-    argument('locate: the name of a character', name, eventName);
+  locate(name: EventId, count = 1): CharacterPlace | undefined {
+    argument('locate: the character id', name, eventId);
     argument('locate: the count', count, integer(1));
     return placeOf(this.#history, name, count);
   }
@@ -316,6 +316,21 @@ export class Text {
   /** Calls `listener` after each change of the text, until the returned function is called. */
   onChange(listener: ChangeListener): () => void {
     return this.#listeners.add(listener);
+  }
+
+  /** @deprecated Use {@link version}. */
+  known(after?: number): VersionVector {
+    return this.version(after);
+  }
+
+  /** @deprecated Use {@link prune}. */
+  forget(reports: ReadonlyMap<number, VersionVector>): number {
+    return this.prune(reports);
+  }
+
+  /** @deprecated Use {@link withNewReplicaId}. */
+  renewed(options: TextOptions): Text {
+    return this.withNewReplicaId(options);
   }
 
   get #history(): History {
@@ -340,8 +355,7 @@ export class Text {
     const heads = graph.heads;
     const alone = heads.length === 1 && heads[0] === graph.lastOf(replica);
     const sequence = graph.count(replica);
-    if (sequence + eventsOf(kind, count) > MAX_EVENTS)
-      throw new RangeError('this replica has made 2^30 edits');
+    if (sequence + eventsOf(kind, count) > MAX_EVENTS) throw new RangeError('too many events');
     const segment: Segment = {
       replica,
       sequence,
@@ -349,37 +363,41 @@ export class Text {
       offset: position - expectedAt(kind, this.#endOf(replica), sequence),
       count,
       text,
-      parents: alone ? undefined : parentsToName(this.#history, heads, replica),
+      parents: alone ? undefined : parentIds(this.#history, heads, replica),
     };
     const operation = { kind, position, count, text };
-    if (kind === REVERT) this.#history.merge(replica, operation, heads, this.#noting('local'));
+    if (kind === REVERT) this.#history.merge(replica, operation, heads, this.#collector('local'));
     else this.#history.append(replica, operation);
     this.#archived = undefined;
     this.#ends.set(replica, endOf(kind, position, count));
     writeSegment(this.#writer, segment);
     this.#hasEdited = true;
-    if (kind !== REVERT) this.#noting('local')?.(changeOf(operation));
+    if (kind !== REVERT) this.#collector('local')?.(changeOf(operation));
   }
 
-  #receive(segments: readonly Segment[], partings: Partings): void {
+  #receive(segments: readonly Segment[], detector: ReplicaIdConflictDetector): void {
     // First in the order in which they were sent, so that nothing is merged that follows on edits
     // of another copy; then again, since what they follow on may have come with them.
-    const isOurs = (segment: Segment): boolean => !this.#isAnothers(segment, partings);
+    const isOurs = (segment: Segment): boolean => !this.#conflicts(segment, detector);
     const ours = segments.length === 1 ? segments : segments.filter(isOurs);
     for (const segment of branchByBranch(this.#history, ours)) {
-      if (isOurs(segment) && this.#mergeOrKeep(segment, partings)) this.#wake([segment.replica]);
+      if (isOurs(segment) && this.#mergeOrBuffer(segment, detector)) this.#wake([segment.replica]);
     }
-    const parting = partings.foremost(this.replica);
-    if (parting?.replica === this.replica)
-      this.#parted = Math.min(parting.sequence, this.#parted ?? parting.sequence);
-    if (parting) throw replicaTaken(parting);
+    const conflict = detector.primaryConflict(this.replica);
+    if (conflict?.replica === this.replica)
+      this.#conflictAt = Math.min(conflict.sequence, this.#conflictAt ?? conflict.sequence);
+    if (conflict) throw replicaTaken(conflict);
   }
 
-  #isAnothers(segment: Segment, partings: Partings): boolean {
-    return partings.isAnothers(this.#history, segment, this.replica, this.#hasEdited);
+  #conflicts(segment: Segment, detector: ReplicaIdConflictDetector): boolean {
+    return detector.conflicts(this.#history, segment, this.replica, this.#hasEdited);
   }
 
-  #receiveBase(reader: ByteReader, { readBase, receive }: Forgetting, { agreed }: Partings): void {
+  #receiveBase(
+    reader: ByteReader,
+    { readBase, receive }: Pruning,
+    { agreed }: ReplicaIdConflictDetector,
+  ): void {
     const base = readBase(reader.bytes(reader.integer()));
     const { history, change } = receive(this.#history, base);
     for (const [replica, count] of base.counts) agreed.set(replica, count);
@@ -387,7 +405,7 @@ export class Text {
     this.#opened = history;
     this.#archived = undefined;
     this.#ends.clear();
-    if (change !== undefined) this.#news.push([change, 'remote']);
+    if (change !== undefined) this.#events.push([change, 'remote']);
     this.#wake([...base.counts.keys()]);
   }
 
@@ -398,23 +416,23 @@ export class Text {
       for (;;) {
         const woken = this.#pending.take(replica, this.#history.graph.count(replica));
         if (woken === undefined) break;
-        const { segment, partings } = woken;
+        const { segment, detector } = woken;
         // What it waited for may have come from another copy under its author's id.
-        if (this.#isAnothers(segment, partings)) continue;
-        if (this.#mergeOrKeep(segment, partings)) grown.push(segment.replica);
+        if (this.#conflicts(segment, detector)) continue;
+        if (this.#mergeOrBuffer(segment, detector)) grown.push(segment.replica);
       }
     }
   }
 
   /** Merges the new part of `segment`, or keeps it if it came too early. True if it was merged. */
-  #mergeOrKeep(segment: Segment, partings: Partings): boolean {
+  #mergeOrBuffer(segment: Segment, detector: ReplicaIdConflictDetector): boolean {
     const known = this.#history.graph.count(segment.replica);
     if (sequenceAfter(segment) <= known) return false;
     const missing = missingFor(this.#history, segment);
     if (missing === undefined) {
       const skip = known - segment.sequence;
       this.#merge(skip > 0 ? withoutFirst(segment, skip) : segment);
-    } else this.#pending.add({ segment, partings }, missing);
+    } else this.#pending.add({ segment, detector }, missing);
     return missing === undefined;
   }
 
@@ -425,7 +443,7 @@ export class Text {
     const parents = parentsOf(this.#history, segment);
     const position = segment.offset + expectedAt(kind, this.#endOf(replica), sequence);
     const operation = { kind, position, count, text };
-    this.#history.merge(replica, operation, parents, this.#noting('remote'));
+    this.#history.merge(replica, operation, parents, this.#collector('remote'));
     this.#ends.set(replica, endOf(kind, position, count));
   }
 
@@ -436,15 +454,15 @@ export class Text {
     return end ?? endBefore(history, { replica, sequence: history.graph.count(replica) });
   }
 
-  #noting(origin: ChangeOrigin): ((change: TextChange) => void) | undefined {
+  #collector(origin: ChangeOrigin): ((change: TextChange) => void) | undefined {
     return this.#listeners.all.size === 0
       ? undefined
-      : (change) => this.#news.push([change, origin]);
+      : (change) => this.#events.push([change, origin]);
   }
 
   /** The update to send. Listeners hear first: if one throws, the next update holds this one. */
-  #told(): Uint8Array {
-    this.#listeners.tell(this.#news);
+  #emitAndTakeUpdate(): Uint8Array {
+    this.#listeners.emit(this.#events);
     return this.#writer.take();
   }
 }

@@ -2,10 +2,10 @@
  * The spans of a text, with what only replaying its history asks for: the version at hand, and what
  * each event deleted. Documents do without it, and so does what a browser loads for them.
  */
-import { CURRENT, NEWEST, NOBODY, SpanTree } from './span-tree.ts';
+import { CURRENT, NEWEST, NO_ID, SpanTree } from './span-tree.ts';
 
 /** The home of an event that neither inserted nor deleted one: the ~ of an id too large for any. */
-const NO_HOME = -(2 ** 31);
+const NO_LEAF = -(2 ** 31);
 
 export class TrackedSpans extends SpanTree {
   /** How many characters the version at hand shows. */
@@ -35,21 +35,21 @@ export class TrackedSpans extends SpanTree {
 
   /** Notes that `event` deleted the character `id`. */
   noteDeleted(event: number, id: number): void {
-    this.homes.set(event - this.first, ~id);
+    this.leaves.set(event - this.first, ~id);
   }
 
   /** Notes that `event` neither inserted a character nor deleted a single one. */
   noteOther(event: number): void {
-    this.homes.set(event - this.first, NO_HOME);
+    this.leaves.set(event - this.first, NO_LEAF);
   }
 
   isOther(event: number): boolean {
-    return this.homes.get(event - this.first) === NO_HOME;
+    return this.leaves.get(event - this.first) === NO_LEAF;
   }
 
-  /** The character that `event` deleted; {@link NOBODY} for an insertion. */
+  /** The character that `event` deleted; {@link NO_ID} for an insertion. */
   deletedBy(event: number): number {
-    const home = this.homes.get(event - this.first);
-    return home < 0 ? ~home : NOBODY;
+    const home = this.leaves.get(event - this.first);
+    return home < 0 ? ~home : NO_ID;
   }
 }

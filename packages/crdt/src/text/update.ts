@@ -19,20 +19,20 @@ import {
 } from './operation-log.ts';
 
 /** The name of an event: the `sequence`th that `replica` made, from 0 on. */
-export interface EventName {
+export interface EventId {
   readonly replica: number;
   readonly sequence: number;
 }
 
 /** Events, mostly characters, whose names follow on each other: `sequence`, `sequence + 1`, ... */
-export interface CharacterRun extends EventName {
+export interface CharacterRun extends EventId {
   readonly count: number;
 }
 
 /** For each replica, how many of its events are known: everything that a replica knows. */
-export type KnownEvents = ReadonlyMap<number, number>;
+export type VersionVector = ReadonlyMap<number, number>;
 
-export interface Segment extends EventName {
+export interface Segment extends EventId {
   readonly kind: OperationKind;
   /**
    * How far from where its author's event before it ended; from 0 for the author's first. Of a
@@ -43,25 +43,25 @@ export interface Segment extends EventName {
   /** What it inserts, `count` UTF-16 code units. */
   readonly text: string;
   /** What it follows on; undefined: on its author's event before it, alone. */
-  readonly parents: readonly EventName[] | undefined;
+  readonly parents: readonly EventId[] | undefined;
   /** A sum of what it follows on (impostor.ts), for a receiver that has this already. */
-  readonly past?: number | undefined;
+  readonly checksum?: number | undefined;
 }
 
-export const knownMap: Validator<KnownEvents> = /* @__PURE__ */ validator(
-  'a Map as known() returns it',
+export const versionVector: Validator<VersionVector> = /* @__PURE__ */ validator(
+  'a Map from version()',
   (value) => value instanceof Map,
 );
 
-export const reportMap: Validator<ReadonlyMap<number, KnownEvents>> = /* @__PURE__ */ validator(
-  'a Map from each other copy to what its known() returned',
+export const reportMap: Validator<ReadonlyMap<number, VersionVector>> = /* @__PURE__ */ validator(
+  'a Map from replica id to version()',
   (value) => value instanceof Map && [...value.values()].every((each) => each instanceof Map),
 );
 
-export const eventName: Validator<EventName> = /* @__PURE__ */ validator(
-  'an object with a replica and a sequence, both whole numbers',
+export const eventId: Validator<EventId> = /* @__PURE__ */ validator(
+  'an object with a replica and a sequence, both integers',
   (value) => {
-    const { replica, sequence } = (value ?? {}) as Partial<EventName>;
+    const { replica, sequence } = (value ?? {}) as Partial<EventId>;
     return Number.isSafeInteger(replica) && Number.isSafeInteger(sequence);
   },
 );
@@ -73,27 +73,27 @@ export const MAX_EVENTS: number = 2 ** 30 - 1;
 /** Stands before a base (base.ts) instead of a segment. */
 export const BASE = 0xc0;
 /** Stands before a segment, and then the sum of its past. */
-const PAST = 0xc1;
+const CHECKSUM = 0xc1;
 const FULL = 0x80;
 const KIND = 0x03;
 const HAS_PARENTS = 0x04;
 const HAS_OFFSET = 0x08;
 const HAS_COUNT = 0x10;
 /** Of the replica of the segment before, and following on its last event. */
-const GOES_ON = 0x20;
-const FROM_NOWHERE = 'an event goes on from nowhere';
+const CONTINUES = 0x20;
+const NO_PREDECESSOR = 'event without predecessor';
 
 export function writeSegment(writer: ByteWriter, segment: Segment, before?: Segment): void {
-  const { kind, offset, count, text, parents, past } = segment;
-  if (past !== undefined) {
-    writer.byte(PAST);
-    writeWord(writer, past);
+  const { kind, offset, count, text, parents, checksum } = segment;
+  if (checksum !== undefined) {
+    writer.byte(CHECKSUM);
+    writeWord(writer, checksum);
   }
-  const goesOn =
+  const continues =
     before !== undefined &&
     before.replica === segment.replica &&
     sequenceAfter(before) === segment.sequence;
-  if (kind === INSERT && count === 1 && offset === 0 && !parents && !goesOn) {
+  if (kind === INSERT && count === 1 && offset === 0 && !parents && !continues) {
     const code = text.charCodeAt(0);
     if (code < FULL) {
       writer.byte(code);
@@ -106,9 +106,9 @@ export function writeSegment(writer: ByteWriter, segment: Segment, before?: Segm
   if (parents !== undefined) head |= HAS_PARENTS;
   if (offset !== 0) head |= HAS_OFFSET;
   if (count !== 1) head |= HAS_COUNT;
-  if (goesOn) head |= GOES_ON;
+  if (continues) head |= CONTINUES;
   writer.byte(head);
-  if (!goesOn) {
+  if (!continues) {
     writer.integer(segment.replica);
     writer.integer(segment.sequence);
   }
@@ -133,28 +133,38 @@ export function readSegment(
   first: number,
   before: Segment | undefined,
 ): Segment {
-  const past = first === PAST ? readWord(reader) : undefined;
-  const head = first === PAST ? reader.byte() : first;
-  if (head >= BASE) throw new CrdtError('CRDT_FORMAT', 'this text does not read such segments');
+  const checksum = first === CHECKSUM ? readWord(reader) : undefined;
+  const head = first === CHECKSUM ? reader.byte() : first;
+  if (head >= BASE)
+    throw new CrdtError('CRDT_FORMAT', 'unsupported segment: upgrade or pass `pruning`');
   if (head < FULL) {
     const replica = reader.atMost(MAX_REPLICA, 'a replica');
     const sequence = reader.atMost(MAX_EVENTS, 'a sequence');
-    if (sequence === 0) throw malformed(FROM_NOWHERE);
-    return segmentOf(replica, sequence, INSERT, 0, 1, String.fromCharCode(head), undefined, past);
+    if (sequence === 0) throw malformed(NO_PREDECESSOR);
+    return segmentOf(
+      replica,
+      sequence,
+      INSERT,
+      0,
+      1,
+      String.fromCharCode(head),
+      undefined,
+      checksum,
+    );
   }
   const kind = (head & KIND) as OperationKind;
-  const { replica, sequence } = (head & GOES_ON) === 0 ? readName(reader) : nameAfter(before);
+  const { replica, sequence } = (head & CONTINUES) === 0 ? readId(reader) : idAfter(before);
   const parents = (head & HAS_PARENTS) === 0 ? undefined : readParents(reader);
   const offset = (head & HAS_OFFSET) === 0 ? 0 : reader.signed();
   const count = (head & HAS_COUNT) === 0 ? 1 : reader.atMost(MAX_EVENTS, 'a length');
   checkCount(kind, count);
-  if (sequence + eventsOf(kind, count) > MAX_EVENTS) throw malformed('a document without end');
+  if (sequence + eventsOf(kind, count) > MAX_EVENTS) throw malformed('too many events');
   if (kind === REVERT && (offset + count > 0 || sequence + offset < 0)) {
-    throw malformed('an edit never made is reverted');
+    throw malformed('invalid revert');
   }
-  if (sequence === 0 && parents === undefined) throw malformed(FROM_NOWHERE);
+  if (sequence === 0 && parents === undefined) throw malformed(NO_PREDECESSOR);
   const text = kind === INSERT ? readText(reader, count) : '';
-  return segmentOf(replica, sequence, kind, offset, count, text, parents, past);
+  return segmentOf(replica, sequence, kind, offset, count, text, parents, checksum);
 }
 
 /** Of a run of operations: how many characters, or events that it reverts. */
@@ -162,7 +172,7 @@ export function checkCount(kind: OperationKind, count: number): void {
   const most = kind === BACKSPACE ? MAX_BACKSPACES : MAX_EVENTS;
   // Updates have no version marker. A longer run of backspaces is the only sign of release 78e7923.
   if (count > most) throw malformed('old update: see @ds/migrate');
-  if (count === 0 && kind !== REVERT) throw malformed('an impossible operation');
+  if (count === 0 && kind !== REVERT) throw malformed('invalid operation');
 }
 
 /** Made in one place, so that all segments have one shape. */
@@ -173,14 +183,14 @@ export function segmentOf(
   offset: number,
   count: number,
   text: string,
-  parents: readonly EventName[] | undefined,
-  past: number | undefined,
+  parents: readonly EventId[] | undefined,
+  checksum: number | undefined,
 ): Segment {
-  return { replica, sequence, kind, offset, count, text, parents, past };
+  return { replica, sequence, kind, offset, count, text, parents, checksum };
 }
 
-function nameAfter(before: Segment | undefined): EventName {
-  if (before === undefined) throw malformed(FROM_NOWHERE);
+function idAfter(before: Segment | undefined): EventId {
+  if (before === undefined) throw malformed(NO_PREDECESSOR);
   return { replica: before.replica, sequence: sequenceAfter(before) };
 }
 
@@ -189,17 +199,17 @@ export function sequenceAfter({ sequence, kind, count }: Segment): number {
   return sequence + eventsOf(kind, count);
 }
 
-function readName(reader: ByteReader): EventName {
+function readId(reader: ByteReader): EventId {
   const replica = reader.atMost(MAX_REPLICA, 'a replica');
   return { replica, sequence: reader.atMost(MAX_EVENTS, 'a sequence') };
 }
 
-function readParents(reader: ByteReader): EventName[] {
+function readParents(reader: ByteReader): EventId[] {
   // There may be as many as there were concurrent events. Only the length of the update limits
   // them.
   const count = reader.atMost(reader.remaining, 'the number of parents');
-  const parents: EventName[] = [];
-  for (let index = 0; index < count; index += 1) parents.push(readName(reader));
+  const parents: EventId[] = [];
+  for (let index = 0; index < count; index += 1) parents.push(readId(reader));
   return parents;
 }
 
@@ -238,23 +248,23 @@ export function readText(reader: ByteReader, units: number): string {
     }
     text += String.fromCodePoint(...points);
   }
-  if (count > units) throw malformed('text is not UTF-8');
+  if (count > units) throw malformed('invalid UTF-8');
   return text;
 }
 
 function readPoint(reader: ByteReader): number {
   const first = reader.byte();
   if (first < 0x80) return first;
-  if (first < 0xc2 || first > 0xf4) throw malformed('text is not UTF-8');
+  if (first < 0xc2 || first > 0xf4) throw malformed('invalid UTF-8');
   const more = first < 0xe0 ? 1 : first < 0xf0 ? 2 : 3;
   let point = first & (0x3f >> more);
   for (let index = 0; index < more; index += 1) {
     const next = reader.byte();
-    if ((next & 0xc0) !== 0x80) throw malformed('text is not UTF-8');
+    if ((next & 0xc0) !== 0x80) throw malformed('invalid UTF-8');
     point = (point << 6) | (next & 0x3f);
   }
   const least = [0, 0x80, 0x800, 0x10000][more] as number;
-  if (point < least || point > 0x10ffff) throw malformed('text is not UTF-8');
+  if (point < least || point > 0x10ffff) throw malformed('invalid UTF-8');
   return point;
 }
 

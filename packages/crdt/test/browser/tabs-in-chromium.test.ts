@@ -17,7 +17,7 @@ const PROGRAM = `
   };`;
 
 declare const tab: {
-  readonly kept: { readonly status: { readonly isKept: boolean }; delete(): Promise<void> };
+  readonly kept: { readonly status: { readonly isPersisted: boolean }; delete(): Promise<void> };
   add(title: string): void;
   titles(): string;
 };
@@ -56,7 +56,7 @@ describe.skipIf(!hasChromium)('tabs in Chromium', { timeout: 120_000 }, () => {
     await one.close();
     const three = await visit(context);
     await shows(three, 'a,b');
-    expect(await three.evaluate(() => tab.kept.status)).toEqual({ isKept: true });
+    expect(await three.evaluate(() => tab.kept.status)).toEqual({ isPersisted: true });
     await context.close();
   });
 
@@ -67,7 +67,7 @@ describe.skipIf(!hasChromium)('tabs in Chromium', { timeout: 120_000 }, () => {
     await shows(two, 'a');
     await one.evaluate(() => tab.kept.delete());
     await two.evaluate(() => tab.add('b'));
-    await two.waitForFunction(() => !tab.kept.status.isKept, undefined, { polling: 20 });
+    await two.waitForFunction(() => !tab.kept.status.isPersisted, undefined, { polling: 20 });
     await shows(await visit(context), '');
     await context.close();
   });

@@ -1,12 +1,12 @@
 /** Several tabs of one browser that have a document open. */
 import { ManualClock } from '@ds/clock/memory';
 import { describe, expect, it } from 'vitest';
-import { type KeptDocument, openDocument } from '../../src/browser.ts';
-import { Document, forgetting, list } from '../../src/document.ts';
+import { openDocument, type PersistedDocument } from '../../src/browser.ts';
+import { Document, list, pruning } from '../../src/document.ts';
 import { SharedStorage } from './shared-storage.ts';
 
 const schema = { todos: list({ title: '' }) };
-type Kept = KeptDocument<typeof schema>;
+type Kept = PersistedDocument<typeof schema>;
 
 class Browser {
   readonly clock = new ManualClock();
@@ -19,7 +19,7 @@ class Browser {
   async open() {
     const storage = this.storage.tab();
     const { clock } = this;
-    const tab = { schema, forgetting, clock, storage: async () => storage };
+    const tab = { schema, pruning, clock, storage: async () => storage };
     const kept = await openDocument({ name: 'a', ...tab });
     return { kept, ...storage };
   }
@@ -49,7 +49,7 @@ describe('a document kept in a browser', () => {
     await two.kept.close();
     const again = await browser.open();
     expect(titles(again.kept)).toEqual(['milk', 'bread']);
-    expect(again.kept.status).toEqual({ isKept: true });
+    expect(again.kept.status).toEqual({ isPersisted: true });
   });
 
   it('goes on in all tabs when others have forgotten what it was', async () => {
@@ -58,22 +58,22 @@ describe('a document kept in a browser', () => {
     add(one.kept, 'milk');
     await one.kept.settled();
     await two.kept.settled();
-    const options = { replica: 0, schema, forgetting, maxUndoSteps: 1 };
+    const options = { replica: 0, schema, pruning, maxUndoSteps: 1 };
     const server = new Document(options);
     server.apply(one.kept.document.updateSince());
     for (let nth = 0; nth < 9; nth += 1) {
       server.change(({ todos }) => todos.set(0, { title: `milk ${nth}` }));
     }
-    expect(server.forget(new Map())).toBeGreaterThan(8);
+    expect(server.prune(new Map())).toBeGreaterThan(8);
     const { document } = one.kept;
-    document.apply(server.updateSince(document.known()));
+    document.apply(server.updateSince(document.version()));
     add(one.kept, 'bread');
     for (const { kept } of [one, two, one, two]) await kept.settled();
     expect(titles(two.kept)).toEqual(['milk 8', 'bread']);
     for (const { kept } of [one, two]) await kept.close();
     const again = await browser.open();
     expect(titles(again.kept)).toEqual(['milk 8', 'bread']);
-    server.apply(again.kept.document.updateSince(server.known()));
+    server.apply(again.kept.document.updateSince(server.version()));
     expect(server.value).toEqual(again.kept.document.value);
   });
 
@@ -113,11 +113,11 @@ describe('a document kept in a browser', () => {
     browser.storage.failure = new DOMException('full', 'QuotaExceededError');
     add(kept, 'milk');
     await kept.settled();
-    expect(kept.status).toMatchObject({ isKept: false, problem: { reason: 'full' } });
+    expect(kept.status).toMatchObject({ isPersisted: false, problem: { reason: 'full' } });
     browser.storage.failure = undefined;
     add(kept, 'bread');
     await kept.settled();
-    expect(kept.status).toEqual({ isKept: true });
+    expect(kept.status).toEqual({ isPersisted: true });
     expect(titles((await browser.open()).kept)).toEqual(['milk', 'bread']);
   });
 
@@ -143,7 +143,7 @@ describe('a document kept in a browser', () => {
     const kept = await openDocument({ name: 'a', schema, storage });
     add(kept, 'milk');
     expect(titles(kept)).toEqual(['milk']);
-    expect(kept.status).toMatchObject({ isKept: false, problem: { reason: 'unavailable' } });
+    expect(kept.status).toMatchObject({ isPersisted: false, problem: { reason: 'unavailable' } });
   });
 
   it('does not grow with the number of changes', async () => {

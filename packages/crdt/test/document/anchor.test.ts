@@ -56,7 +56,7 @@ describe('an anchor in a text of a document', () => {
     one.change(({ title }) => title.insert(5, ' you'));
     const anchor = anchorAt(one, ['title'], 8);
     expect(positionOf(two, anchor)).toBeUndefined();
-    two.apply(one.updateSince(two.known()));
+    two.apply(one.updateSince(two.version()));
     expect(positionOf(two, anchor)?.position).toBe(8);
     for (const wrong of ['', '<', '<9.9  title', '<1.0 9.9 title', '<1.6  title', '<1..0  title']) {
       expect(positionOf(two, wrong)).toBeUndefined();
@@ -66,7 +66,7 @@ describe('an anchor in a text of a document', () => {
   it('is refused where there is no text', () => {
     const { one } = pair();
     expect(() => anchorAt(one, ['cards', 7, 'note'], 0)).toThrow('there is no cards,7');
-    expect(() => anchorAt(one, ['cards', 0], 0)).toThrow('is no text');
+    expect(() => anchorAt(one, ['cards', 0], 0)).toThrow('is not a text field');
     expect(() => anchorAt(one, ['title'], 6)).toThrow(RangeError);
   });
 });

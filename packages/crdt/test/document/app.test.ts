@@ -1,13 +1,13 @@
 /** What happens to people who build an app: mistakes, listeners, updates sent by hand. */
 import { describe, expect, it } from 'vitest';
-import { both, Document, list, map, set, sum, tree } from '../../src/document.ts';
+import { counter, Document, list, map, multiValue, set, tree } from '../../src/document.ts';
 
 const schema = {
   title: '',
   todos: list({ title: '' }),
-  cart: map({ quantity: sum() }),
+  cart: map({ quantity: counter() }),
   tags: set(),
-  place: both(''),
+  place: multiValue(''),
   outline: tree({ title: '' }),
 };
 type Doc = Document<typeof schema>;
@@ -67,7 +67,7 @@ describe('updates sent by hand', () => {
     const update = twin.change(({ todos }) => todos.push({ title: 'tea' }));
     b.apply(update);
     expect(() => a.apply(update)).toThrow('replica');
-    const renewed = a.renewed({ replica: 3 });
+    const renewed = a.withNewReplicaId({ replica: 3 });
     renewed.apply(update);
     b.apply(renewed.change((draft) => Object.assign(draft, { title: 'shopping' })));
     expect(b.value).toEqual(renewed.value);

@@ -1,10 +1,10 @@
 /** Documents for the simulation: lists of todos that people edit, move, delete and take back. */
-import { Document, forgetting, list, map, sum, text } from '../../src/document.ts';
-import type { Known } from '../../src/sync.ts';
+import { counter, Document, list, map, pruning, text } from '../../src/document.ts';
+import type { VersionVector } from '../../src/sync.ts';
 import type { DocumentKind } from '../simulation/scenario.ts';
 
 const todo = { name: 0, title: '', note: text() };
-const schema = { title: '', todos: list(todo), done: list(todo), cart: map({ count: sum() }) };
+const schema = { title: '', todos: list(todo), done: list(todo), cart: map({ count: counter() }) };
 
 type Doc = Document<typeof schema>;
 
@@ -22,11 +22,11 @@ export function documentKind({
   movesByCopy = false,
   run = (act) => act(),
 }: Habits = {}): DocumentKind {
-  const habits = forgets ? { forgetting, maxUndoSteps: 3 } : {};
+  const habits = forgets ? { pruning, maxUndoSteps: 3 } : {};
   let all = new Document({ replica: 0, schema });
   let names = 0;
   const print = (document: Doc): string =>
-    `${JSON.stringify(document.value)} ${[...document.known()].sort()}`;
+    `${JSON.stringify(document.value)} ${[...document.version()].sort()}`;
   const edit = (document: Doc, random: () => number): Uint8Array => {
     const below = (count: number): number => Math.floor(random() * count);
     const choice = random();
@@ -73,13 +73,13 @@ export function documentKind({
         get edits() {
           return document.edits;
         },
-        known: (after) => document.known(after),
+        version: (after) => document.version(after),
         updateSince: (known, maxBytes, after) => document.updateSince(known, maxBytes, after),
         apply: (update) => run(() => document.apply(update)),
         save: () => document.save(),
         fingerprint: () => print(document),
         ...(forgets && {
-          forget: (reports: ReadonlyMap<number, Known>) => document.forget(reports),
+          forget: (reports: ReadonlyMap<number, VersionVector>) => document.prune(reports),
         }),
         change: (random) => void all.apply(run(() => edit(document, random))),
       };

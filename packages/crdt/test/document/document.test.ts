@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import {
-  both,
+  counter,
   Document,
-  highest,
-  last,
   list,
+  lww,
   map,
+  max,
+  multiValue,
   type Path,
   set,
-  sum,
   text,
 } from '../../src/document.ts';
 
@@ -17,11 +17,11 @@ const schema = {
   todos: list(card),
   archive: list(card),
   settings: { theme: 'light', size: 12 },
-  cart: map({ quantity: sum() }),
-  score: highest(),
-  place: both('home'),
+  cart: map({ quantity: counter() }),
+  score: max(),
+  place: multiValue('home'),
   tags: set(),
-  owner: last<string | null>(null),
+  owner: lww<string | null>(null),
 };
 
 type Doc = Document<typeof schema>;
@@ -40,8 +40,8 @@ function pair(): readonly [Doc, Doc] {
 }
 
 function meet(a: Doc, b: Doc): void {
-  a.apply(b.updateSince(a.known()));
-  b.apply(a.updateSince(b.known()));
+  a.apply(b.updateSince(a.version()));
+  b.apply(a.updateSince(b.version()));
   expect(a.value).toEqual(b.value);
 }
 
@@ -162,7 +162,7 @@ describe('a transaction', () => {
     const a = open(1);
     a.change(({ todos }) => todos.push({ title: 'first' }));
     a.change(({ todos }) => todos.at(0).note.insert(0, 'w'));
-    a.change(({ todos }) => todos.at(0).note.insert(1, 'o'), { joins: true });
+    a.change(({ todos }) => todos.at(0).note.insert(1, 'o'), { mergeUndo: true });
     a.undo();
     expect(a.value.todos[0]?.note).toBe('');
     a.redo();
@@ -176,14 +176,14 @@ describe('a transaction', () => {
       kept = todos;
     });
     expect(() => kept?.push({ title: 'late' })).toThrow('call change() again');
-    expect(() => a.change(async () => {})).toThrow('await first');
+    expect(() => a.change(async () => {})).toThrow('must not await');
     // Nobody hears this one: an unheard rejection would end the process, and so this test.
     const late = async (): Promise<void> => {
       await Promise.resolve();
       throw new Error('too late');
     };
-    expect(() => a.change(late)).toThrow('await first');
-    expect(() => a.change(() => a.undo())).toThrow('undo was called within a change');
+    expect(() => a.change(late)).toThrow('must not await');
+    expect(() => a.change(() => a.undo())).toThrow('undo must not be called within a change');
     expect(a.value).toEqual(open(2).value);
   });
 });
@@ -243,7 +243,7 @@ describe('the value', () => {
   it('tells items apart that look the same', () => {
     const document = new Document({
       replica: 1,
-      schema: { rows: list(list('')), sizes: list(last({ width: 0 })) },
+      schema: { rows: list(list('')), sizes: list(lww({ width: 0 })) },
     });
     document.change(({ rows, sizes }) => {
       rows.push([], []);
@@ -299,9 +299,9 @@ describe('the value', () => {
   it('is the same for all, whatever strings and numbers are in it', () => {
     const document = new Document({
       replica: 1,
-      schema: { any: last<unknown>(null), note: text() },
+      schema: { any: lww<unknown>(null), note: text() },
     });
-    const other = new Document({ replica: 2, schema: { any: last<unknown>(null), note: text() } });
+    const other = new Document({ replica: 2, schema: { any: lww<unknown>(null), note: text() } });
     const odd = [
       '\ud83d',
       -0,
@@ -355,7 +355,7 @@ describe('listeners', () => {
     a.change(({ tags }) => tags.add('x'));
     stop();
     a.change(({ tags }) => tags.add('z'));
-    expect(() => kept?.paths).toThrow('before the document changes again');
+    expect(() => kept?.paths).toThrow('before the next change');
     kept = undefined;
     a.change(({ tags }) => tags.add('y'));
     expect(kept).toBeUndefined();
@@ -365,13 +365,13 @@ describe('listeners', () => {
 describe('a document', () => {
   it('is saved and loaded with its history', () => {
     const [a, b] = pair();
-    const early = a.known();
+    const early = a.version();
     b.change(({ todos }) => todos.at(1).note.set('green tea'));
     meet(a, b);
     const loaded = Document.load(a.save(), { replica: 3, schema });
     expect(loaded.value).toEqual(a.value);
     expect(loaded.at(early)).toEqual(pair()[0].value);
-    expect(() => loaded.at(new Map([[7, 1]]))).toThrow('no version');
+    expect(() => loaded.at(new Map([[7, 1]]))).toThrow('unknown version');
     const damaged = a.save();
     damaged[damaged.length >> 1]! ^= 1;
     expect(() => Document.load(damaged, { replica: 3, schema })).toThrow('checksum');
@@ -388,7 +388,7 @@ describe('a document', () => {
   });
 
   it('shows nothing that a field cannot hold', () => {
-    const odd = new Document({ replica: 1, schema: { owner: last(0), settings: { size: '' } } });
+    const odd = new Document({ replica: 1, schema: { owner: lww(0), settings: { size: '' } } });
     const right = open(2);
     right.change((draft) => {
       draft.settings.size = 14;
@@ -418,11 +418,11 @@ describe('a document', () => {
     });
     b.undo();
     server.apply(a.updateSince());
-    expect(() => server.apply(b.updateSince(server.known()))).toThrow(
-      'two copies write as replica 7',
+    expect(() => server.apply(b.updateSince(server.version()))).toThrow(
+      'two writers use replica id 7',
     );
-    expect(() => b.apply(server.updateSince())).toThrow('renewed');
-    const renewed = b.renewed({ replica: 8 });
+    expect(() => b.apply(server.updateSince())).toThrow('withNewReplicaId');
+    const renewed = b.withNewReplicaId({ replica: 8 });
     expect(renewed.value).toEqual(b.value);
     meet(renewed, server);
     expect(titles(server).sort()).toEqual(['of a', 'of b', 'shared']);

@@ -3,11 +3,11 @@
  * naive document makes of the same. Updates arrive late, doubled and in any order.
  */
 import { seededRandom } from '@ds/sim';
-import { forgetting } from '../../src/document.ts';
-import { type Deed, NaiveDocument, type What } from '../naive/naive-document.ts';
+import { pruning } from '../../src/document.ts';
+import { NaiveDocument, type NaiveEvent, type What } from '../naive/naive-document.ts';
 import { naiveValue } from './naive-value.ts';
 import { type Doc, type Draft, open } from './schema.ts';
-import { untold } from './untold.ts';
+import { unreportedChange } from './unreported-change.ts';
 
 type Random = () => number;
 
@@ -20,7 +20,7 @@ class Person {
   document: Doc;
   readonly #forgets: boolean;
   readonly #random: Random;
-  readonly #all: Deed[];
+  readonly #all: NaiveEvent[];
   readonly #only: Only | undefined;
   readonly #done: string[][] = [];
   readonly #undone: string[][] = [];
@@ -30,7 +30,7 @@ class Person {
   #naive: NaiveDocument = new NaiveDocument([]);
   #made: string[] = [];
 
-  constructor(replica: number, all: Deed[], random: Random, { only, forgets }: Habits) {
+  constructor(replica: number, all: NaiveEvent[], random: Random, { only, forgets }: Habits) {
     this.#only = only;
     this.#forgets = forgets ?? false;
     this.document = this.#open(replica);
@@ -46,7 +46,7 @@ class Person {
   }
 
   #open(replica: number, saved?: Uint8Array): Doc {
-    const more = this.#forgets ? { forgetting, maxUndoSteps: MAX_STEPS } : {};
+    const more = this.#forgets ? { pruning, maxUndoSteps: MAX_STEPS } : {};
     const document = open(replica, saved, more);
     this.#seen = document.value;
     document.onChange(({ paths }) => {
@@ -56,13 +56,13 @@ class Person {
   }
 
   meet({ document }: Person): void {
-    this.document.apply(document.updateSince(this.document.known()));
+    this.document.apply(document.updateSince(this.document.version()));
   }
 
   /** What has changed since the last look, and nobody told. */
   untold(): string | undefined {
     const { value } = this.document;
-    const path = untold(this.#seen, value, this.#told);
+    const path = unreportedChange(this.#seen, value, this.#told);
     this.#seen = value;
     this.#told.clear();
     return path && `nobody told that ${JSON.stringify(path)} has changed`;
@@ -70,7 +70,7 @@ class Person {
 
   /** The naive document of all that this copy knows. */
   naive(): NaiveDocument {
-    const known = this.document.known();
+    const known = this.document.version();
     return new NaiveDocument(
       this.#all.filter(({ replica, sequence }) => sequence < (known.get(replica) ?? 0)),
     );
@@ -88,7 +88,7 @@ class Person {
       (draft) => {
         for (let left = count; left > 0; left -= 1) this.#change(draft);
       },
-      { joins },
+      { mergeUndo: joins },
     );
     if (this.#made.length > 0) {
       const before = joins && this.#undone.length === 0 ? (this.#done.pop() ?? []) : [];
@@ -162,7 +162,7 @@ class Person {
       }
       draft.score = number;
     } else if (choice === 3) {
-      const replaces = this.#naive.standing('/place').map(({ id }) => id);
+      const replaces = this.#naive.concurrentWrites('/place').map(({ id }) => id);
       draft.place.set(value);
       this.#do({ do: 'keep', field: '/place', value, replaces });
     } else if (number > 0) {
@@ -359,7 +359,7 @@ const MAX_STEPS = 2;
 /** What differs at the end of a history, or on the way there; undefined when nothing does. */
 export function differenceIn(seed: number, steps = 30, habits: Habits = {}): string | undefined {
   const random = seededRandom(seed, 'documents');
-  const all: Deed[] = [];
+  const all: NaiveEvent[] = [];
   const count = 2 + Math.floor(random() * 2);
   const people = Array.from(
     { length: count },
@@ -379,8 +379,8 @@ export function differenceIn(seed: number, steps = 30, habits: Habits = {}): str
     if (habits.forgets && random() < 0.3) {
       const others = people.filter((other) => other !== person);
       if (random() < 0.4) for (const other of people) for (const each of people) other.meet(each);
-      const reports = new Map(others.map(({ document }) => [document.replica, document.known()]));
-      const events = person.document.forget(reports);
+      const reports = new Map(others.map(({ document }) => [document.replica, document.version()]));
+      const events = person.document.prune(reports);
       habits.forgotten?.(events);
       if (random() < 0.5) person.reload();
     }
@@ -395,7 +395,7 @@ export function differenceIn(seed: number, steps = 30, habits: Habits = {}): str
     if (wrong !== undefined) return `after step ${step}: ${wrong}`;
   }
   for (const { document } of people) {
-    for (const other of people) document.apply(other.document.updateSince(document.known()));
+    for (const other of people) document.apply(other.document.updateSince(document.version()));
   }
   const ends = people.map(({ document }) => JSON.stringify(document.value));
   if (new Set(ends).size > 1) return `copies differ: ${ends.join(' | ')}`;

@@ -1,23 +1,23 @@
 import { seededRandom } from '@ds/sim';
 import { describe, expect, it } from 'vitest';
-import { updateOf } from '../../src/document/exchange.ts';
 import { ERASE, WRITE } from '../../src/document/operation.ts';
+import { updateOf } from '../../src/document/update.ts';
 import {
   CrdtError,
+  counter,
   Document,
-  forgetting,
   list,
   map,
+  pruning,
   richText,
   set,
-  sum,
 } from '../../src/document.ts';
-import { Stranger } from './strange-commits.ts';
+import { Stranger } from './adversarial-commits.ts';
 
 const inner = {
   title: '',
-  count: sum(),
-  note: richText({ bold: 'grows' }),
+  count: counter(),
+  note: richText({ bold: 'expand' }),
   set: set(),
   items: list(''),
 };
@@ -72,7 +72,12 @@ function heard(updates: readonly Uint8Array[], random: () => number): string {
     if (random() < 0.1) JSON.stringify(document.value);
   }
   const numbers = updates.flatMap((update, index) => (refused.has(update) ? [index] : []));
-  return JSON.stringify([document.value, [...document.known()].sort(), numbers, document.pending]);
+  return JSON.stringify([
+    document.value,
+    [...document.version()].sort(),
+    numbers,
+    document.pending,
+  ]);
 }
 
 describe('whatever somebody sends', () => {
@@ -135,12 +140,12 @@ describe('whatever somebody sends', () => {
     ['fields', commitOf([1, 0, 1, ...lengthOf(MANY), ...repeated([EMPTY]), WRITE, 0, 0, 0])],
     ['ranges', commitOf([1, 0, 0, ERASE, ...lengthOf(MANY), ...repeated([5, 0, 1])])],
   ])('may name more %s than a call takes as arguments', (_, update) => {
-    const options = { replica: 3, schema, forgetting, maxUndoSteps: 1 };
+    const options = { replica: 3, schema, pruning, maxUndoSteps: 1 };
     const document = new Document(options);
     document.apply(open(2).change(({ items }) => items.push({ title: 'milk' })));
     expect(tell(document, update)).toBeUndefined();
     for (const title of 'abc') document.change(({ items }) => items.push({ title }));
-    expect(document.forget(new Map())).toBeGreaterThan(0);
+    expect(document.prune(new Map())).toBeGreaterThan(0);
     expect(Document.load(document.save(), options).value).toEqual(document.value);
   });
 
@@ -152,7 +157,7 @@ describe('whatever somebody sends', () => {
       other.change(({ note }) => note.insert(0, `${index}`)),
     );
     expect(late.map((update) => tell(document, update))).toContain('CRDT_LIMIT');
-    document.apply(other.updateSince(document.known()));
+    document.apply(other.updateSince(document.version()));
     expect(document.value).toEqual(other.value);
     expect(document.pending).toBe(0);
   });

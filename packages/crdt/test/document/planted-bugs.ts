@@ -1,13 +1,13 @@
 /** Documents with one mistake each. */
 import { Commits } from '../../src/document/commits.ts';
 import { latest } from '../../src/document/contents.ts';
-import { Elements } from '../../src/document/elements.ts';
-import { forgetting } from '../../src/document/forgetting.ts';
+import { Elements } from '../../src/document/fugue-order.ts';
+import { MoveResolver } from '../../src/document/move-resolution.ts';
 import { NONE } from '../../src/document/operation.ts';
-import { Places } from '../../src/document/places.ts';
+import { pruning } from '../../src/document/prune.ts';
 import { Transaction } from '../../src/document/transaction.ts';
 import { EventGraph } from '../../src/text/event-graph.ts';
-import { Reaches } from '../../src/text/reverts.ts';
+import { RevertReach } from '../../src/text/reverts.ts';
 import { BEFORE } from '../../src/text/span-tree.ts';
 import type { PlantedBug } from '../planted.ts';
 import { documentKind } from './document-kind.ts';
@@ -42,19 +42,15 @@ function replacing<Owner extends object, Name extends keyof Owner>(
 
 const heardLast = replacing(Commits.prototype, 'heightOf', (event) => event);
 
-const asTheyArrived = replacing(
-  EventGraph.prototype,
-  'compareNames',
-  (left, right) => left - right,
-);
+const asTheyArrived = replacing(EventGraph.prototype, 'compareIds', (left, right) => left - right);
 
-const intoEachOther = replacing(Places.prototype, 'settle', ({ item }) => {
-  item.seat = latest(item.places);
-  let around = item.seat?.list.item;
+const intoEachOther = replacing(MoveResolver.prototype, 'settle', ({ item }) => {
+  item.winner = latest(item.places);
+  let around = item.winner?.list.item;
   while (around !== undefined && around !== item) {
-    around = (around.seat?.list ?? around.home)?.item;
+    around = (around.winner?.list ?? around.container)?.item;
   }
-  if (around === item) item.seat = undefined;
+  if (around === item) item.winner = undefined;
   return [item];
 });
 
@@ -70,8 +66,8 @@ const upToTheNext = replacing(
 
 /** Runs anything while documents that forget do so with a mistake. */
 function forgettingWith(mistake: <Result>(act: () => Result) => Result) {
-  const { forget } = forgetting;
-  return replacing(forgetting, 'forget', (...given) => mistake(() => forget(...given)));
+  const { forget } = pruning;
+  return replacing(pruning, 'forget', (...given) => mistake(() => forget(...given)));
 }
 
 const { after } = Elements.prototype;
@@ -85,7 +81,7 @@ const withoutNames = forgettingWith(
   }),
 );
 
-const withoutUndo = forgettingWith(replacing(Reaches.prototype, 'add', () => {}));
+const withoutUndo = forgettingWith(replacing(RevertReach.prototype, 'add', () => {}));
 
 export const documentBugs: readonly PlantedBug[] = [
   {

@@ -79,7 +79,7 @@ async function pair(): Promise<[Person, Person]> {
 
 function meet(...people: readonly Person[]): void {
   for (const { document } of [...people, ...people]) {
-    for (const other of people) document.apply(other.document.updateSince(document.known()));
+    for (const other of people) document.apply(other.document.updateSince(document.version()));
   }
   const [first, ...others] = people.map(({ state }) => JSON.stringify(state.doc));
   for (const other of others) expect(other).toBe(first);

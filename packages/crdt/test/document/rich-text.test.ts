@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Document, richText } from '../../src/document.ts';
 
-const schema = { note: richText({ bold: 'grows', link: 'stays' }) };
+const schema = { note: richText({ bold: 'expand', link: 'none' }) };
 
 type Doc = Document<typeof schema>;
 
@@ -13,8 +13,8 @@ function pair(text: string): readonly [Doc, Doc] {
 }
 
 function meet(a: Doc, b: Doc): void {
-  a.apply(b.updateSince(a.known()));
-  b.apply(a.updateSince(b.known()));
+  a.apply(b.updateSince(a.version()));
+  b.apply(a.updateSince(b.version()));
   expect(a.value).toEqual(b.value);
 }
 
@@ -68,7 +68,7 @@ describe('a mark', () => {
     a.change(({ note }) => note.mark(0, 13, 'bold'));
     meet(a, b);
     b.change(({ note }) => note.mark(4, 3, 'bold', null));
-    b.change(({ note }) => note.insert(7, '!'), { joins: true });
+    b.change(({ note }) => note.insert(7, '!'), { mergeUndo: true });
     meet(a, b);
     expect(show(a)).toBe('*one *two!* three*');
     b.undo();
@@ -122,6 +122,6 @@ it('a rich text can be set to what another one shows, and its words stay', () =>
   expect(a.value.note.map(({ text }) => text).join('')).toBe('one or three!');
   for (const wrong of [['one'], [{ text: 'one' }], [{ text: 1, marks: {} }], null]) {
     const set = () => a.change((draft) => Object.assign(draft, { note: wrong }));
-    expect(set).toThrow('note has to be a string, or an array of { text, marks }');
+    expect(set).toThrow('note must be a string, or an array of { text, marks }');
   }
 });

@@ -1,23 +1,23 @@
 /** One document with all kinds of fields, for the tests that need them all. */
 import {
-  both,
+  counter,
   Document,
   type DocumentOptions,
   type DraftOf,
-  highest,
   list,
   map,
+  max,
+  multiValue,
   richText,
   set,
-  sum,
   text,
   tree,
 } from '../../src/document.ts';
 
 type Texts = ReturnType<typeof text>;
 type Strings = ReturnType<typeof list<string>>;
-type Sum = ReturnType<typeof sum>;
-type Both = ReturnType<typeof both<string>>;
+type Sum = ReturnType<typeof counter>;
+type Both = ReturnType<typeof multiValue<string>>;
 type Tags = ReturnType<typeof set>;
 type Todo = { title: string; done: boolean; note: Texts; kids: Strings };
 type Parts = ReturnType<typeof map<{ names: Strings }>>;
@@ -26,7 +26,7 @@ type Card = { title: string; votes: Sum; note: Texts; who: Both; parts: Parts };
 export type Schema = {
   title: string;
   settings: { theme: string; size: number };
-  score: ReturnType<typeof highest>;
+  score: ReturnType<typeof max>;
   votes: Sum;
   place: Both;
   tags: Tags;
@@ -43,21 +43,21 @@ export type Draft = DraftOf<Schema>;
 
 const todo: Todo = { title: '', done: false, note: text(), kids: list('') };
 const parts = map({ names: list('') });
-const card: Card = { title: '', votes: sum(), note: text(), who: both(''), parts };
+const card: Card = { title: '', votes: counter(), note: text(), who: multiValue(''), parts };
 
 const schema: Schema = {
   title: '',
   settings: { theme: '', size: 0 },
-  score: highest(),
-  votes: sum(),
-  place: both(''),
+  score: max(),
+  votes: counter(),
+  place: multiValue(''),
   tags: set(),
   note: text(),
-  essay: richText({ bold: 'grows', link: 'stays' }),
+  essay: richText({ bold: 'expand', link: 'none' }),
   todos: list(todo),
   done: list(todo),
   outline: tree({ title: '' }),
-  cart: map({ quantity: sum(), marks: set() }),
+  cart: map({ quantity: counter(), marks: set() }),
   columns: list({ cards: list(card) }),
 };
 

@@ -50,7 +50,7 @@ describe('a tree', () => {
     const [b] = one.value.outline as [Nodes[0]];
     const intoItself = (): unknown =>
       one.change(({ outline }) => outline.at(b).children.at(0).children.move(b, 0));
-    expect(intoItself).toThrow('cannot go into itself');
+    expect(intoItself).toThrow('cannot be in itself');
   });
 
   it('leaves a node whose move has given way where it is, whatever becomes of the other', () => {

@@ -3,10 +3,10 @@
  * expect: a field holds what was set last, of all that nobody has taken back.
  */
 import { seededRandom } from '@ds/sim';
-import { Document, type DocumentSchema, last } from '../../src/document.ts';
+import { Document, type DocumentSchema, lww } from '../../src/document.ts';
 
 const FIELDS = ['a', 'b', 'c'];
-const schema: DocumentSchema = Object.fromEntries(FIELDS.map((name) => [name, last(0)]));
+const schema: DocumentSchema = Object.fromEntries(FIELDS.map((name) => [name, lww(0)]));
 
 interface Deed {
   readonly field: string;

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { Document, last, list, map, richText, sum } from '../../src/document.ts';
+import { counter, Document, list, lww, map, richText } from '../../src/document.ts';
 
 const schema = {
-  ...{ todos: list({ title: '' }), settings: { size: 12 }, cart: map(''), votes: sum() },
-  look: last({}),
-  note: richText({ bold: 'grows' }),
+  ...{ todos: list({ title: '' }), settings: { size: 12 }, cart: map(''), votes: counter() },
+  look: lww({}),
+  note: richText({ bold: 'expand' }),
 };
 
 function open(): Document<typeof schema> {
@@ -18,7 +18,7 @@ const wrong: readonly (readonly [string, (draft: never) => unknown, string])[] =
   [
     'a wrong type',
     (draft: { settings: object }) => Object.assign(draft.settings, { size: 'x' }),
-    'settings/size has to be',
+    'settings/size must be',
   ],
   [
     'an index that is not there',
@@ -28,7 +28,7 @@ const wrong: readonly (readonly [string, (draft: never) => unknown, string])[] =
   [
     'an object that is no item',
     (draft: { todos: { at(i: object): void } }) => draft.todos.at({}),
-    'as `value` shows it',
+    'a list item from `value`',
   ],
   [
     'an unknown field of an item',
@@ -38,46 +38,46 @@ const wrong: readonly (readonly [string, (draft: never) => unknown, string])[] =
   [
     'a field that is deleted',
     (draft: { todos?: unknown }) => delete draft.todos,
-    'is a field of every copy',
+    'is a schema field',
   ],
   [
     'an item that is set as in an array',
     (draft: { todos: object[] }) => {
       draft.todos[0] = { title: 'tea' };
     },
-    '"0" cannot be used here; take length, at,',
+    '"0" cannot be used here; use length, at,',
   ],
   [
     'an item that is deleted as in an array',
     (draft: { todos: object[] }) => delete draft.todos[0],
-    '"0" cannot be used here; take length, at,',
+    '"0" cannot be used here; use length, at,',
   ],
   [
     'an entry that is deleted as in an object',
     (draft: { cart: { tea?: unknown } }) => delete draft.cart.tea,
-    '"tea" cannot be used here; take size,',
+    '"tea" cannot be used here; use size,',
   ],
   [
     'a map that is listed as an object, which would have no keys',
     (draft: { cart: object }) => Object.keys(draft.cart),
-    'take size, keys,',
+    'use size, keys,',
   ],
   [
     'an entry that is looked for as in an object',
     (draft: { cart: object }) => 'tea' in draft.cart,
-    '"tea" cannot be used here; take size, keys, has,',
+    '"tea" cannot be used here; use size, keys, has,',
   ],
   [
     'a sum that is counted up as a number',
     (draft: { votes: number }) => {
       draft.votes += 1;
     },
-    'take value, add, set',
+    'use value, add, set',
   ],
   [
     'a date within plain data',
     (draft: { look: object }) => Object.assign(draft, { look: { since: new Date(0) } }),
-    'without undefined, NaN or dates in them',
+    'without undefined, NaN or dates',
   ],
   [
     'a length that is set',
@@ -88,24 +88,24 @@ const wrong: readonly (readonly [string, (draft: never) => unknown, string])[] =
   [
     'an entry that is read or set as in an object',
     (draft: { cart: { tea: unknown } }) => draft.cart.tea,
-    '"tea" cannot be used here; take size, keys, has, get, getOrInsert, set, delete',
+    '"tea" cannot be used here; use size, keys, has, get, getOrInsert, set, delete',
   ],
   [
     'a sum that is set as a field of itself',
     (draft: { votes: object }) => Reflect.set(draft.votes, 'value', 3),
-    '"value" cannot be used here; take value, add, set',
+    '"value" cannot be used here; use value, add, set',
   ],
   [
     'a mark that is set as in an object',
     (draft: { note: { bold: boolean } }) => {
       draft.note.bold = true;
     },
-    'take mark, length, toString, insert, delete, set',
+    'use mark, length, toString, insert, delete, set',
   ],
   [
     'no finite number',
     (draft: { votes: { add(amount: number): void } }) => draft.votes.add(Number.NaN),
-    'add: the amount has to be a finite number, got NaN',
+    'add: the amount must be a finite number, got NaN',
   ],
 ] as never;
 
@@ -122,12 +122,12 @@ describe('wrong input is refused by a sentence', () => {
   });
 
   it('a schema that makes no sense', () => {
-    expect(() => new Document({ replica: 1, schema: { 'a/b': '' } })).toThrow('cannot be called');
+    expect(() => new Document({ replica: 1, schema: { 'a/b': '' } })).toThrow('invalid field name');
     expect(() => new Document({ replica: 1, schema: { a: null as never } })).toThrow(
       'the schema of a',
     );
     const self: { [name: string]: never } = {};
     self.self = self as never;
-    expect(() => new Document({ replica: 1, schema: self })).toThrow('holds itself');
+    expect(() => new Document({ replica: 1, schema: self })).toThrow('is cyclic');
   });
 });

@@ -7,8 +7,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { forgetting as documentForgetting } from '../../src/document.ts';
-import { decode, encode, forgetting, Text } from '../../src/index.ts';
+import { pruning as documentForgetting } from '../../src/document.ts';
+import { decode, encode, pruning, Text } from '../../src/index.ts';
 import { DeltaReplica } from '../../src/sync.ts';
 import { subjects } from '../classic/subjects.ts';
 import { open } from '../document/schema.ts';
@@ -69,7 +69,7 @@ describe('bytes of format 1', () => {
 describe('bytes of a text', () => {
   it.each([
     [5, {}],
-    [6, { forgetting }],
+    [6, { pruning }],
   ] as const)('of format %s are read, and written again as they were', (format, options) => {
     const { archive, update, keystroke, text } = read<GoldenText>(`text-${format}`);
     expect(bytesOf(archive)[4]).toBe(format);
@@ -92,7 +92,7 @@ describe('bytes of a text', () => {
 
 it.each([
   ['document-1', {}],
-  ['document-1-forgotten', { forgetting: documentForgetting }],
+  ['document-1-forgotten', { pruning: documentForgetting }],
 ])('bytes of %s are read, and written again as they were', (name, options) => {
   const { archive, update, change, value } = read<GoldenDocument>(name);
   const loaded = open(9, bytesOf(archive), options);

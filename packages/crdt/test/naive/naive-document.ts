@@ -4,7 +4,7 @@
  */
 import type { Plain } from '../../src/index.ts';
 
-export interface Deed {
+export interface NaiveEvent {
   readonly id: string;
   readonly replica: number;
   readonly sequence: number;
@@ -55,23 +55,23 @@ export interface Gap {
   readonly side: 'before' | 'behind';
 }
 
-function compare(a: Deed, b: Deed): number {
+function compare(a: NaiveEvent, b: NaiveEvent): number {
   return a.height - b.height || byName(a, b);
 }
 
-function byName(a: Deed, b: Deed): number {
+function byName(a: NaiveEvent, b: NaiveEvent): number {
   return a.replica - b.replica || a.sequence - b.sequence;
 }
 
 export class NaiveDocument {
-  readonly deeds: Deed[];
+  readonly deeds: NaiveEvent[];
 
-  constructor(deeds: readonly Deed[]) {
+  constructor(deeds: readonly NaiveEvent[]) {
     this.deeds = [...deeds].sort(compare);
   }
 
   /** A deed by one who knows all of this. */
-  make(replica: number, sequence: number, what: What): Deed {
+  make(replica: number, sequence: number, what: What): NaiveEvent {
     const height = 1 + Math.max(-1, ...this.deeds.map((deed) => deed.height));
     const deed = { id: `${replica}.${sequence}`, replica, sequence, height, what };
     this.deeds.push(deed);
@@ -84,7 +84,7 @@ export class NaiveDocument {
   }
 
   /** What was written to a field and is in force, in order. */
-  writes(field: string): Deed[] {
+  writes(field: string): NaiveEvent[] {
     return this.#inField(field).filter(({ id }) => this.isInForce(id));
   }
 
@@ -107,9 +107,9 @@ export class NaiveDocument {
   }
 
   /** The writes of which no other that is in force knew, even through others. */
-  standing(field: string): Deed[] {
+  concurrentWrites(field: string): NaiveEvent[] {
     const inForce = this.writes(field);
-    const knew = (later: Deed, earlier: Deed): boolean =>
+    const knew = (later: NaiveEvent, earlier: NaiveEvent): boolean =>
       later.what.do === 'keep' &&
       later.what.replaces.some(
         (id) => id === earlier.id || knew(this.deeds.find((deed) => deed.id === id)!, earlier),
@@ -118,7 +118,7 @@ export class NaiveDocument {
   }
 
   both(field: string, initial: Plain): Plain[] {
-    const values = this.standing(field).map(({ what }) => (what as { value: Plain }).value);
+    const values = this.concurrentWrites(field).map(({ what }) => (what as { value: Plain }).value);
     return values.length === 0 ? [initial] : values;
   }
 
@@ -150,8 +150,8 @@ export class NaiveDocument {
   }
 
   /** All that ever stood in a list or text, from left to right. */
-  elements(field: string): Deed[] {
-    const beside = (parent: string, side: 'left' | 'right'): Deed[] =>
+  elements(field: string): NaiveEvent[] {
+    const beside = (parent: string, side: 'left' | 'right'): NaiveEvent[] =>
       this.deeds
         .filter(({ what }) => 'seat' in what && what.seat.field === field)
         .filter(({ what }) => {
@@ -164,7 +164,7 @@ export class NaiveDocument {
   }
 
   /** Those of them that are there. */
-  visible(field: string): Deed[] {
+  visible(field: string): NaiveEvent[] {
     const seats = this.seats();
     return this.elements(field).filter((element) =>
       element.what.do === 'character'
@@ -174,10 +174,10 @@ export class NaiveDocument {
   }
 
   /** Where each item was put last; moves that would have put one inside of itself do not count. */
-  seats(): Map<string, Deed> {
-    const seats = new Map<string, Deed>();
-    const isInside = (deed: Deed): boolean => {
-      let at: Deed | undefined = deed;
+  seats(): Map<string, NaiveEvent> {
+    const seats = new Map<string, NaiveEvent>();
+    const isInside = (deed: NaiveEvent): boolean => {
+      let at: NaiveEvent | undefined = deed;
       while (at !== undefined) {
         const { field } = (at.what as { seat: Seat }).seat;
         const around = field.slice(0, field.lastIndexOf('/'));
@@ -221,17 +221,17 @@ export class NaiveDocument {
 
   /** Where to put what is to stand at `index`. */
   seat(field: string, index: number): Seat {
-    const left = index === 0 ? field : (this.visible(field)[index - 1] as Deed).id;
+    const left = index === 0 ? field : (this.visible(field)[index - 1] as NaiveEvent).id;
     const all = this.elements(field);
     const hasRight = this.deeds.some(
       ({ what }) => 'seat' in what && what.seat.parent === left && what.seat.side === 'right',
     );
     if (!hasRight) return { field, parent: left, side: 'right' };
-    const next = all[all.findIndex(({ id }) => id === left) + 1] as Deed;
+    const next = all[all.findIndex(({ id }) => id === left) + 1] as NaiveEvent;
     return { field, parent: next.id, side: 'left' };
   }
 
-  #inField(field: string): Deed[] {
+  #inField(field: string): NaiveEvent[] {
     return this.deeds.filter(({ what }) => 'field' in what && what.field === field);
   }
 
@@ -243,6 +243,6 @@ export class NaiveDocument {
   }
 }
 
-function itemOf({ id, what }: Deed): string {
+function itemOf({ id, what }: NaiveEvent): string {
   return what.do === 'move' ? what.item : id;
 }

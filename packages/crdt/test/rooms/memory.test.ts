@@ -2,17 +2,17 @@
 import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it, vi } from 'vitest';
 import { OperationReader } from '../../src/document/operation.ts';
-import { Document, forgetting } from '../../src/document.ts';
+import { Document, pruning } from '../../src/document.ts';
 import { Rooms } from '../../src/rooms.ts';
-import { encodeKnown } from '../../src/sync.ts';
-import { schema, Town } from './town.ts';
+import { encodeVersion } from '../../src/sync.ts';
+import { schema, TestServer } from './test-server.ts';
 
 describe('a room that forgets', () => {
   const AGE_MS = 60_000;
-  const open = (replica: number) => new Document({ replica, schema, forgetting, maxUndoSteps: 1 });
+  const open = (replica: number) => new Document({ replica, schema, pruning, maxUndoSteps: 1 });
 
   it('stays small, and brings those up to date who were away and have changed nothing', async () => {
-    const town = new Town({ forgetAfterMs: AGE_MS });
+    const town = new TestServer({ pruneAfterMs: AGE_MS });
     const [alice, carol] = [town.page('a', open(1)), town.page('a', open(2))];
     alice.add('first');
     await town.pass(100);
@@ -43,20 +43,20 @@ describe('a room that forgets', () => {
     await town.rooms.close();
     const { document } = town.page(
       'b',
-      Document.load(town.rooms.read('a') ?? new Uint8Array(), { replica: 9, schema, forgetting }),
+      Document.load(town.rooms.read('a') ?? new Uint8Array(), { replica: 9, schema, pruning }),
     );
     expect(document.value).toEqual(alice.document.value);
   });
 
   it('forgets the past of many items in slices, while people go on writing', async () => {
-    const town = new Town({ forgetAfterMs: AGE_MS });
+    const town = new TestServer({ pruneAfterMs: AGE_MS });
     const [alice, ben] = [town.page('a', open(1)), town.page('a', open(2))];
     await town.pass(100);
     const titles = Array.from({ length: 3000 }, (_, nth) => ({ title: `${nth}` }));
     alice.document.change(({ todos }) => todos.push(...titles));
     alice.document.change(({ todos }) => todos.delete(0));
     await town.pass(100);
-    const early = alice.document.known();
+    const early = alice.document.version();
     for (let day = 0; day < 3; day += 1) {
       ben.add('from Ben');
       await town.pass(100);
@@ -85,7 +85,7 @@ describe('a room that forgets', () => {
   });
 
   it('tells who comes back too late with changes of their own, and goes on for the others', async () => {
-    const town = new Town({ forgetAfterMs: AGE_MS });
+    const town = new TestServer({ pruneAfterMs: AGE_MS });
     const [alice, dave] = [town.page('a', open(1)), town.page('a', open(2))];
     alice.add('first');
     await town.pass(100);
@@ -104,7 +104,7 @@ describe('a room that forgets', () => {
     await town.pass(300);
     expect(alice.room.status).toMatchObject({ isSaved: true, problem: undefined });
     expect(alice.titles()).toHaveLength(22);
-    // A page that was made without `forgetting` is told, too.
+    // A page that was made without `pruning` is told, too.
     const plain = town.page('a', new Document({ replica: 5, schema }));
     await town.pass(300);
     expect(plain.room.status.problem?.reason).toBe('forgotten');
@@ -114,17 +114,17 @@ describe('a room that forgets', () => {
 
 describe('the past of a document', () => {
   it('is not replaced by what a page says that it was', async () => {
-    const town = new Town();
+    const town = new TestServer();
     const alice = town.page('a');
     alice.add('milk');
     await town.pass(100);
-    const early = alice.document.known();
+    const early = alice.document.version();
     // Eve has all that Alice has, and lets nothing of it be left.
-    const options = { replica: 66, schema, forgetting, maxUndoSteps: 1 };
+    const options = { replica: 66, schema, pruning, maxUndoSteps: 1 };
     const eve = Document.load(alice.document.save(), options);
     eve.change(({ todos }) => todos.delete(0));
     for (let nth = 0; nth < 3; nth += 1) eve.change(({ todos }) => todos.push({ title: 'ha' }));
-    expect(eve.forget(new Map())).toBeGreaterThan(3);
+    expect(eve.prune(new Map())).toBeGreaterThan(3);
     const page = town.page('a', Document.load(eve.save(), options));
     await town.pass(300);
     expect(page.room.status.problem?.reason).toBe('forgotten');
@@ -135,13 +135,13 @@ describe('the past of a document', () => {
   });
 
   it('is taken from a page by a server that has lost its disk', async () => {
-    const town = new Town();
-    const options = { replica: 5, schema, forgetting, maxUndoSteps: 1 };
+    const town = new TestServer();
+    const options = { replica: 5, schema, pruning, maxUndoSteps: 1 };
     const alice = town.page('a', new Document(options));
     for (let nth = 0; nth < 9; nth += 1) alice.add(`${nth}`);
     await town.pass(100);
     alice.room.leave();
-    alice.document.forget(new Map());
+    alice.document.prune(new Map());
     const saved = alice.document.save();
     await town.rooms.delete('a');
     const again = town.page('a', Document.load(saved, { ...options, replica: 6 }));
@@ -156,7 +156,7 @@ describe('the past of a document', () => {
 
 describe('the memory of a server', () => {
   it('is measured while an update is applied, which is read only once', async () => {
-    const town = new Town();
+    const town = new TestServer();
     const alice = town.page('a');
     alice.add('first');
     await town.pass(100);
@@ -173,7 +173,7 @@ describe('the memory of a server', () => {
   });
 
   it('is not taken by a document that packs into nothing', async () => {
-    const town = new Town({ maxDocumentBytes: 10_000_000 });
+    const town = new TestServer({ maxDocumentBytes: 10_000_000 });
     const eve = town.page('a');
     for (let nth = 0; nth < 10; nth += 1) {
       eve.add('x'.repeat(50_000));
@@ -186,7 +186,7 @@ describe('the memory of a server', () => {
   });
 
   it('is not taken by what waits for a slow disk', async () => {
-    const town = new Town();
+    const town = new TestServer();
     await town.rooms.close();
     const { store } = town;
     let go = (): void => {};
@@ -241,7 +241,7 @@ describe('the memory of a server', () => {
       channel.send('server', {
         room: 'a',
         kind: 'request',
-        bytes: encodeKnown(new Map([[7, 0]])),
+        bytes: encodeVersion(new Map([[7, 0]])),
       } as never);
       await town.pass(10);
     }

@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { Document } from '../../src/document.ts';
 import { type Access, joinRoom, Rooms } from '../../src/rooms.ts';
-import { schema, Town } from './town.ts';
+import { schema, TestServer } from './test-server.ts';
 
 describe('a room', () => {
   it('that cannot be opened is told of, and the server goes on', async () => {
@@ -10,7 +10,7 @@ describe('a room', () => {
       if (name === 'odd') throw new TypeError('not a name of ours');
       return 'write';
     };
-    const town = new Town({ access });
+    const town = new TestServer({ access });
     const [odd, good] = [town.page('odd'), town.page('good')];
     await town.pass(100);
     expect(odd.room.status.problem?.reason).toBe('unavailable');
@@ -22,15 +22,15 @@ describe('a room', () => {
   it.each([true, undefined, 'admin'])('says on the server that %j is no access', async (answer) => {
     const failures: unknown[] = [];
     const access = () => answer as Access;
-    const town = new Town({ access, onFailure: (error) => failures.push(error) });
+    const town = new TestServer({ access, onFailure: (error) => failures.push(error) });
     const alice = town.page('a');
     await town.pass(100);
     expect(alice.room.status.isConnected).toBe(false);
-    expect(String(failures[0])).toContain('has to be "write" or "read" or "none", got');
+    expect(String(failures[0])).toContain('must be "write" or "read" or "none", got');
   });
 
   it('keeps the copies of its members in step, and no others', async () => {
-    const town = new Town();
+    const town = new TestServer();
     const [alice, ben, eve] = [town.page('a'), town.page('a'), town.page('b')];
     await town.pass(50);
     alice.add('milk');
@@ -41,7 +41,7 @@ describe('a room', () => {
   });
 
   it('brings together what was changed apart, and what was there before anybody met', async () => {
-    const town = new Town();
+    const town = new TestServer();
     const [alice, ben] = [town.page('a'), town.page('a')];
     alice.add('before');
     town.network.cut('server', ben.self);
@@ -58,14 +58,14 @@ describe('a room', () => {
   });
 
   it('is told apart from a later one of its name by whoever leaves as soon as all is saved', async () => {
-    const town = new Town();
+    const town = new TestServer();
     const alice = town.page('a');
     alice.add('milk');
     alice.room.onStatus(() => alice.room.status.isSaved && alice.room.leave());
     await town.pass(100);
     expect(alice.room.status.isSaved).toBe(true);
     await town.rooms.close();
-    const later = new Town();
+    const later = new TestServer();
     later.page('a', new Document({ replica: 5, schema })).add('milk');
     await later.pass(100);
     const { room, titles } = later.page('a', alice.document);
@@ -75,7 +75,7 @@ describe('a room', () => {
   });
 
   it('is there again after a restart of the server', async () => {
-    const town = new Town();
+    const town = new TestServer();
     const alice = town.page('a');
     alice.add('milk');
     await town.pass(100);
@@ -83,7 +83,7 @@ describe('a room', () => {
     await alice.transport.close();
     await town.rooms.close();
     expect([...town.store.range()]).toHaveLength(1);
-    const other = new Town();
+    const other = new TestServer();
     const { store } = town;
     await other.rooms.close();
     other.clock.advance(1);
@@ -100,11 +100,11 @@ describe('a room', () => {
   it('lets readers in again whose server has lost its disk, once a writer has come back', async () => {
     const may: Record<string, Access> = { 'page-1': 'write', 'page-2': 'read' };
     const access = (_room: string, peer: string): Access => may[peer] ?? 'none';
-    const town = new Town({ access });
+    const town = new TestServer({ access });
     const [writer, reader] = [town.page('a'), town.page('a')];
     writer.add('milk');
     await town.pass(200);
-    const emptied = new Town({ access });
+    const emptied = new TestServer({ access });
     const back = emptied.page('a', reader.document);
     await emptied.pass(1000);
     expect(back.room.status.problem?.reason).toBe('unavailable');
@@ -115,7 +115,7 @@ describe('a room', () => {
 
   it('takes nothing from those who may only read, and tells nothing to the others', async () => {
     const may: Record<string, Access> = { 'page-1': 'write', 'page-2': 'read', 'page-3': 'none' };
-    const town = new Town({ access: (_room, peer) => may[peer] ?? 'none' });
+    const town = new TestServer({ access: (_room, peer) => may[peer] ?? 'none' });
     const [alice, ben, eve] = [town.page('a'), town.page('a'), town.page('a')];
     await town.pass(100);
     alice.add('milk');
@@ -142,7 +142,7 @@ describe('a room', () => {
 describe('a server', () => {
   it('takes a right back, and gives another, while somebody is there', async () => {
     let access: Access = 'write';
-    const town = new Town({ access: () => access });
+    const town = new TestServer({ access: () => access });
     const alice = town.page('a');
     await town.pass(100);
     access = 'read';
@@ -157,7 +157,7 @@ describe('a server', () => {
 
   it('lets nobody in by an answer from before their right was taken back', async () => {
     const answers: ((access: Access) => void)[] = [];
-    const town = new Town({ access: () => new Promise((answer) => answers.push(answer)) });
+    const town = new TestServer({ access: () => new Promise((answer) => answers.push(answer)) });
     const alice = town.page('a');
     await town.pass(100);
     const rechecked = town.rooms.recheck('a');
@@ -171,7 +171,7 @@ describe('a server', () => {
   });
 
   it('reads and deletes a document', async () => {
-    const town = new Town();
+    const town = new TestServer();
     const alice = town.page('a');
     alice.add('milk');
     await town.pass(100);
@@ -186,7 +186,7 @@ describe('a server', () => {
   });
 
   it('tells a page whose id another one uses, and goes on telling', async () => {
-    const town = new Town();
+    const town = new TestServer();
     const open = (self: string) => {
       const transport = town.network.join(self);
       const document = new Document({ replica: 1, schema });
@@ -205,7 +205,7 @@ describe('a server', () => {
   });
 
   it('never mixes two documents that had the same name', async () => {
-    const town = new Town();
+    const town = new TestServer();
     const alice = town.page('a');
     alice.add('old');
     await town.pass(100);
@@ -228,7 +228,7 @@ describe('a server', () => {
 
   it('refuses a page that makes up where its copy is from, and tells nobody of a failure', async () => {
     const failures: unknown[] = [];
-    const town = new Town({ onFailure: (error) => failures.push(error) });
+    const town = new TestServer({ onFailure: (error) => failures.push(error) });
     const transport = town.network.join('eve');
     const told: unknown[] = [];
     const channel = transport.channel('rooms', (plain) => plain);
@@ -245,7 +245,11 @@ describe('a server', () => {
   });
 
   it('refuses too much by a sentence, and goes on for the others', async () => {
-    const town = new Town({ maxDocumentBytes: 60_000, maxRoomsPerPeer: 1, maxBytesPerSecond: 100 });
+    const town = new TestServer({
+      maxDocumentBytes: 60_000,
+      maxRoomsPerPeer: 1,
+      maxBytesPerSecond: 100,
+    });
     const [alice, ben] = [town.page('a'), town.page('b')];
     await town.pass(100);
     alice.add('x'.repeat(3000));
@@ -269,13 +273,13 @@ describe('a server', () => {
 });
 
 describe('a hostile page', () => {
-  const eveOf = (town: Town) => {
+  const eveOf = (town: TestServer) => {
     const channel = town.network.join('eve').channel('rooms', (plain) => plain);
     return (message: object): void => void channel.send('server', message);
   };
 
   it('cannot fill the memory with rooms that it leaves again', async () => {
-    const town = new Town();
+    const town = new TestServer();
     const say = eveOf(town);
     for (let first = 0; first < 1000; first += 100) {
       const names = Array.from({ length: 100 }, (_, nth) => `${first + nth}`);
@@ -288,7 +292,7 @@ describe('a hostile page', () => {
   });
 
   it('pays for what it says of where its copy is from', async () => {
-    const town = new Town({ maxBytesPerSecond: 1000 });
+    const town = new TestServer({ maxBytesPerSecond: 1000 });
     const say = eveOf(town);
     const origin = new Uint8Array(100_000);
     for (const room of ['a', 'b', 'c']) say({ room, kind: 'join', origin, replica: 1 });
@@ -299,7 +303,7 @@ describe('a hostile page', () => {
 
 describe('people in a room', () => {
   it('see each other, until they leave or their connection is lost', async () => {
-    const town = new Town();
+    const town = new TestServer();
     const [alice, ben, eve] = [town.page('a'), town.page('a'), town.page('b')];
     alice.room.setPresence({ name: 'Alice' });
     await town.pass(200);
@@ -322,7 +326,7 @@ describe('people in a room', () => {
   });
 
   it('are told of nothing that the server would refuse', async () => {
-    const town = new Town();
+    const town = new TestServer();
     const [alice, ben] = [town.page('a'), town.page('a')];
     alice.room.setPresence({ name: 'Alice' });
     const cursor: object = { cursor: 'c'.repeat(980) };
@@ -332,7 +336,7 @@ describe('people in a room', () => {
   });
 
   it('leave nothing running, also when an editor closes after its room was left', async () => {
-    const town = new Town();
+    const town = new TestServer();
     const alice = town.page('a');
     await town.pass(100);
     alice.room.leave();

@@ -1,13 +1,13 @@
 /** What pages can undo when the server forgets. */
 import { describe, expect, it } from 'vitest';
-import { Document, forgetting } from '../../src/document.ts';
-import { schema, Town } from './town.ts';
+import { Document, pruning } from '../../src/document.ts';
+import { schema, TestServer } from './test-server.ts';
 
 const AGE_MS = 60_000;
 
 it('an undo never reaches back to what the server has forgotten, also after a break', async () => {
-  const town = new Town({ forgetAfterMs: AGE_MS });
-  const open = (replica: number) => new Document({ replica, schema, forgetting });
+  const town = new TestServer({ pruneAfterMs: AGE_MS });
+  const open = (replica: number) => new Document({ replica, schema, pruning });
   const pages = [1, 2, 3].map((replica) => town.page('a', open(replica)));
   const [alice, ben, carol] = pages as [(typeof pages)[0], (typeof pages)[0], (typeof pages)[0]];
   for (const page of pages) {
@@ -40,8 +40,8 @@ it('an undo never reaches back to what the server has forgotten, also after a br
 
 describe.each([1, 2, 3, 4, 5])('what is undone when the server forgets, on day %i', (day) => {
   it.each(['on its way', 'without a network'])('is heard, or comes to nothing: %s', async (how) => {
-    const town = new Town({ forgetAfterMs: AGE_MS });
-    const open = (replica: number) => new Document({ replica, schema, forgetting });
+    const town = new TestServer({ pruneAfterMs: AGE_MS });
+    const open = (replica: number) => new Document({ replica, schema, pruning });
     const [alice, ben] = [town.page('a', open(1)), town.page('a', open(2))];
     const nextDay = (): void => {
       town.clock.advance(AGE_MS);
@@ -49,7 +49,7 @@ describe.each([1, 2, 3, 4, 5])('what is undone when the server forgets, on day %
     };
     alice.add('first');
     await town.pass(100);
-    const early = alice.document.known();
+    const early = alice.document.version();
     for (let passed = 1; passed < day; passed += 1) {
       nextDay();
       await town.pass(100);

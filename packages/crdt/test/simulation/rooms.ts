@@ -9,7 +9,7 @@
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, World } from '@ds/sim';
 import { MemoryStore } from '@ds/storage/memory';
 import { partsOf } from '../../src/document/document.ts';
-import { Document, forgetting, list, text } from '../../src/document.ts';
+import { Document, list, pruning, text } from '../../src/document.ts';
 import { joinRoom, type Room, type RoomStore, Rooms, type RoomTransport } from '../../src/rooms.ts';
 
 export interface RoomsRun {
@@ -51,7 +51,7 @@ export async function runRooms(seed: number, store: Store = (disk) => disk): Pro
   let rooms: Rooms | undefined;
   const openPage = ({ self, transport, clock, random }: NodeEnvironment): object => {
     copies += 1;
-    const document = new Document({ replica: copies, schema, forgetting });
+    const document = new Document({ replica: copies, schema, pruning });
     const room = joinRoom(document, {
       ...{ name: 'room', transport: near(transport), clock, exchangeMs: EXCHANGE_MS },
       presence: { name: self },
@@ -81,7 +81,7 @@ export async function runRooms(seed: number, store: Store = (disk) => disk): Pro
       random,
       exchangeMs: EXCHANGE_MS,
       lingerMs: 100,
-      forgetAfterMs: DAY_MS,
+      pruneAfterMs: DAY_MS,
     };
     rooms = new Rooms({
       transport,
@@ -124,7 +124,7 @@ export async function runRooms(seed: number, store: Store = (disk) => disk): Pro
     const { events, crashes } = world.counts();
     const kept = pages.get(ids[0] as string)?.document.value.items.length ?? 0;
     const saved = rooms?.read('room') ?? new Uint8Array();
-    const late = Document.load(saved, { replica: 2 ** 20, schema, forgetting });
+    const late = Document.load(saved, { replica: 2 ** 20, schema, pruning });
     const hasForgotten = partsOf(late).commits.base !== undefined;
     const hash = world.traceHash();
     return { hash, events, crashes, promised: promised.size, kept, hasForgotten };

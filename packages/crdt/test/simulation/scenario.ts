@@ -6,16 +6,16 @@
  * come to hold the same, and that must be the join of all changes ever made, as seen from outside.
  */
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, World } from '@ds/sim';
-import { encode, forgetting, Text, Undo } from '../../src/index.ts';
+import { encode, pruning, Text, Undo } from '../../src/index.ts';
 import {
   DeltaReplica,
-  decodeKnown,
   decodeSyncMessage,
-  encodeKnown,
-  type Known,
-  type Replicated,
+  decodeVersion,
+  encodeVersion,
+  type Replicable,
   Replicator,
   type SyncChannel,
+  type VersionVector,
 } from '../../src/sync.ts';
 import type { Subject } from '../classic/subjects.ts';
 
@@ -49,12 +49,12 @@ export interface DocumentKind {
   judge(documents: readonly Document[]): void;
 }
 
-export interface Document extends Replicated {
+export interface Document extends Replicable {
   /** Makes a random change. */
   change(random: () => number): void;
   save(): Uint8Array;
   /** Forgets what is stable by what the other replicas said that they know. Returns how much. */
-  forget?(reports: ReadonlyMap<number, Known>): number;
+  prune?(reports: ReadonlyMap<number, VersionVector>): number;
   /** Everything a user sees, and all that matters to later joins. */
   fingerprint(): string;
 }
@@ -75,7 +75,7 @@ const EARLIER_WRITERS = 100;
 export interface Decisions {
   /** What a node finds on its disk when it comes back. */
   readonly saved?: (bytes: Uint8Array) => Uint8Array | undefined;
-  readonly wrap?: (document: Document, replica: number) => Replicated;
+  readonly wrap?: (document: Document, replica: number) => Replicable;
   readonly channel?: (channel: SyncChannel) => SyncChannel;
 }
 
@@ -109,7 +109,7 @@ export async function runConvergence(
       const heard = number === 0 ? earlier.length : Math.floor(chance() * (earlier.length + 1));
       for (const update of earlier.slice(0, heard)) document.apply(update);
     }
-    const reports = new Map<number, Known>();
+    const reports = new Map<number, VersionVector>();
     const channel = transport.channel('sync', decodeSyncMessage);
     const replicator = new Replicator({
       replicated: decisions.wrap?.(document, number + 1) ?? document,
@@ -134,12 +134,12 @@ export async function runConvergence(
       document.change(chance);
       changes += 1;
       replicator.changed();
-      if (document.forget !== undefined && reports.size === ids.length - 1 && chance() < 0.3) {
-        forgotten += document.forget(reports);
+      if (document.prune !== undefined && reports.size === ids.length - 1 && chance() < 0.3) {
+        forgotten += document.prune(reports);
       }
       clock.setTimer(1 + 80 * chance(), edit);
     };
-    if (document.forget !== undefined) tellAll(document, reports, number + 1, transport, clock);
+    if (document.prune !== undefined) tellAll(document, reports, number + 1, transport, clock);
     // Somebody may type before anything has arrived.
     if (chance() < 0.5) edit();
     else clock.setTimer(1 + 80 * chance(), edit);
@@ -187,7 +187,7 @@ function written(kind: DocumentKind, count: number, random: () => number): Uint8
   for (let writer = 0; writer < count; writer += 1) {
     const document = kind.open(1000 + writer * 7919, undefined);
     for (const update of updates) document.apply(update);
-    const before = document.known();
+    const before = document.version();
     document.change(random);
     updates.push(document.updateSince(before));
   }
@@ -197,7 +197,7 @@ function written(kind: DocumentKind, count: number, random: () => number): Uint8
 /** Tells everybody, neighbour or not, now and then what is known here, and hears the same. */
 function tellAll(
   document: Document,
-  reports: Map<number, Known>,
+  reports: Map<number, VersionVector>,
   replica: number,
   transport: NodeEnvironment['transport'],
   clock: NodeEnvironment['clock'],
@@ -206,9 +206,9 @@ function tellAll(
     const { from, known } = plain as { from: number; known: Uint8Array };
     return { from, known };
   });
-  channel.onMessage((_, { from, known }) => reports.set(from, decodeKnown(known)));
+  channel.onMessage((_, { from, known }) => reports.set(from, decodeVersion(known)));
   const tell = (): void => {
-    const message = { from: replica, known: encodeKnown(document.known()) };
+    const message = { from: replica, known: encodeVersion(document.version()) };
     for (const peer of transport.peers()) channel.send(peer, message);
     clock.setTimer(REPORT_MS, tell);
   };
@@ -253,12 +253,12 @@ export function stateKind(subject: Subject, judged: Subject = subject): Document
       const copy =
         saved === undefined ? new DeltaReplica(options) : DeltaReplica.load(saved, options);
       return {
-        known: () => copy.known(),
+        version: () => copy.version(),
         updateSince: (known) => copy.updateSince(known),
         apply: (update) => copy.apply(update),
         save: () => copy.save(),
         fingerprint: () =>
-          `${Buffer.from(encode(type, copy.state)).toString('hex')} ${[...copy.known()].sort()}`,
+          `${Buffer.from(encode(type, copy.state)).toString('hex')} ${[...copy.version()].sort()}`,
         change(random) {
           let made: unknown;
           copy.change((state) => {
@@ -294,7 +294,7 @@ export function textKind({
   undoes?: boolean;
 } = {}): DocumentKind {
   let all = new Text({ replica: 0 });
-  const print = (text: Text): string => `${text} ${[...text.known()].sort()}`;
+  const print = (text: Text): string => `${text} ${[...text.version()].sort()}`;
   return {
     name: forgets ? 'text that forgets' : 'text',
     open(replica, saved) {
@@ -304,12 +304,14 @@ export function textKind({
       const undo = new Undo(text, { maxGroups: 4 });
       const editor = undoes ? undo : text;
       return {
-        known: () => text.known(),
+        version: () => text.version(),
         updateSince: (known, maxBytes) => text.updateSince(known, maxBytes),
         apply: (update) => text.apply(update),
         save: () => (forgets ? text.save() : text.updateSince()),
         fingerprint: () => print(text),
-        ...(forgets && { forget: (reports: ReadonlyMap<number, Known>) => text.forget(reports) }),
+        ...(forgets && {
+          forget: (reports: ReadonlyMap<number, VersionVector>) => text.prune(reports),
+        }),
         change(random) {
           const { length } = text;
           const at = Math.floor(random() * (length + 1));
@@ -337,6 +339,6 @@ export function textKind({
 }
 
 function openForgetting(replica: number, saved: Uint8Array | undefined): Text {
-  const options = { replica, forgetting };
+  const options = { replica, pruning };
   return saved === undefined ? new Text(options) : Text.load(saved, options);
 }

@@ -8,7 +8,7 @@ import { ByteWriter } from '../../src/bytes.ts';
 import { Text } from '../../src/index.ts';
 import { DELETE, INSERT, type OperationKind, REVERT } from '../../src/text/operation-log.ts';
 import { SpanTree } from '../../src/text/span-tree.ts';
-import { type EventName, writeSegment } from '../../src/text/update.ts';
+import { type EventId, writeSegment } from '../../src/text/update.ts';
 
 const EDITS = 2000;
 
@@ -37,7 +37,7 @@ class Hostile {
     replica: number,
     sequence: number,
     kind: OperationKind,
-    parents: readonly EventName[] | undefined,
+    parents: readonly EventId[] | undefined,
     { offset = 0, count = 1 } = {},
   ): void {
     const text = kind === INSERT ? '!' : '';
@@ -47,7 +47,7 @@ class Hostile {
 
 type Attack = (hostile: Hostile, nth: number, text: Text, count: number) => void;
 
-const first = (sequence: number): EventName[] => [{ replica: 0, sequence }];
+const first = (sequence: number): EventId[] => [{ replica: 0, sequence }];
 
 const attacks: Readonly<Record<string, Attack>> = {
   'that knew ever less': (hostile, nth, { edits }, count) =>

@@ -85,7 +85,7 @@ class Group {
   }
 
   merge(author: Author, other: Author, split: number): void {
-    const update = other.text.updateSince(author.text.known());
+    const update = other.text.updateSince(author.text.version());
     author.text.apply(update);
     // Once more, in two halves of single edits: nothing may change.
     if (split % 3 === 0) author.text.apply(update);
@@ -211,7 +211,7 @@ describe('text and its naive double', () => {
         for (const { who, action, at: place, from } of steps) {
           const text = (group.authors[who] as Author).text;
           const other = (group.authors[from] as Author).text;
-          if (action === 'merge') text.apply(other.updateSince(text.known()));
+          if (action === 'merge') text.apply(other.updateSince(text.version()));
           else text.insert(place % (text.length + 1), `${at % 10}`);
         }
         expect(marked.length).toBeGreaterThan(0);

@@ -17,7 +17,7 @@ describe('growth', () => {
     const loaded = Text.load(archive, { replica: 2 });
     expect(loaded.toString()).toBe('still here');
     loaded.insert(5, ' very');
-    author.apply(loaded.updateSince(author.known()));
+    author.apply(loaded.updateSince(author.version()));
     expect(author.toString()).toBe('still very here');
   });
 

@@ -3,9 +3,9 @@
 import { simulation } from '@ds/sim/vitest';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type CharacterRun, CrdtError, forgetting, Text } from '../../src/index.ts';
-import { Base, type BaseContent, readBase } from '../../src/text/base.ts';
-import { isTakenEverywhere } from './strange-updates.ts';
+import { type CharacterRun, CrdtError, pruning, Text } from '../../src/index.ts';
+import { BaseSnapshot, readBase, type SnapshotContent } from '../../src/text/base-snapshot.ts';
+import { isTakenEverywhere } from './adversarial-updates.ts';
 
 function document(): Text {
   const a = new Text({ replica: 1 });
@@ -16,23 +16,23 @@ function document(): Text {
   a.delete(4, 6);
   b.delete(0, 2);
   b.insert(3, '\u4e2d\u6587');
-  a.apply(b.updateSince(a.known()));
+  a.apply(b.updateSince(a.version()));
   return a;
 }
 
 /** One that has forgotten where a part of it comes from. */
 function forgetful(): Text {
-  const [a, b] = [7, 300].map((replica) => new Text({ replica, forgetting })) as [Text, Text];
+  const [a, b] = [7, 300].map((replica) => new Text({ replica, pruning })) as [Text, Text];
   a.apply(document().updateSince());
   b.apply(a.updateSince());
   a.insert(3, 'typed by a, ');
-  b.apply(a.updateSince(b.known()));
+  b.apply(a.updateSince(b.version()));
   b.delete(1, 9);
-  a.apply(b.updateSince(a.known()));
-  expect(a.forget(new Map([[300, b.known()]]))).toBeGreaterThan(90);
+  a.apply(b.updateSince(a.version()));
+  expect(a.prune(new Map([[300, b.version()]]))).toBeGreaterThan(90);
   a.insert(0, 'since then: ');
   b.delete(5, 1);
-  a.apply(b.updateSince(a.known()));
+  a.apply(b.updateSince(a.version()));
   return a;
 }
 
@@ -56,7 +56,7 @@ function refused(act: () => unknown): boolean {
 function isSound(text: Text): void {
   text.insert(text.length, '!');
   if (text.length > 1) text.delete(0);
-  const follower = new Text({ replica: 4_000_000_000, forgetting });
+  const follower = new Text({ replica: 4_000_000_000, pruning });
   follower.apply(text.updateSince());
   expect(follower.toString()).toBe(text.toString());
   const { length } = text;
@@ -84,7 +84,7 @@ describe('what one copy has taken', () => {
     expect(`${alice}`).toBe(`Bob writes on. Alice writes on. ${'.'.repeat(2000)}`);
     // Only the edit that joins them all has to name them.
     expect(alice.insert(0, '!').length).toBeLessThan(10);
-    bob.apply(alice.updateSince(bob.known()));
+    bob.apply(alice.updateSince(bob.version()));
     const later = Text.load(bob.save(), { replica: 3 });
     const newcomer = new Text({ replica: 4 });
     newcomer.apply(later.updateSince());
@@ -103,7 +103,7 @@ describe('hostile bytes', () => {
         fc.property(fc.array(change, { minLength: 1, maxLength: 4 }), fc.nat(9), (changes, cut) => {
           const bytes = update.slice(0, update.length - cut);
           for (const { at, value } of changes) bytes[at] = value;
-          const text = new Text({ replica: 9, forgetting });
+          const text = new Text({ replica: 9, pruning });
           refused(() => text.apply(bytes));
           isSound(text);
         }),
@@ -115,7 +115,7 @@ describe('hostile bytes', () => {
   it('random bytes are no update and no archive that breaks anything', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
-        const text = new Text({ replica: 9, forgetting });
+        const text = new Text({ replica: 9, pruning });
         refused(() => text.apply(bytes));
         // As what somebody else has forgotten the source of.
         refused(() => text.apply(Uint8Array.of(0xc0, bytes.length, ...bytes)));
@@ -133,7 +133,7 @@ describe('hostile bytes', () => {
       for (let bit = 0; bit < archive.length * 8; bit += 1) {
         const damaged = archive.slice();
         damaged[bit >> 3] = (damaged[bit >> 3] as number) ^ (1 << (bit & 7));
-        expect(refused(() => Text.load(damaged, { replica: 1, forgetting }))).toBe(true);
+        expect(refused(() => Text.load(damaged, { replica: 1, pruning }))).toBe(true);
       }
     },
   );
@@ -141,9 +141,9 @@ describe('hostile bytes', () => {
   it.each(kinds)('the archive of %s, cut short anywhere, is told when it is loaded', (_, make) => {
     const archive = make().save();
     for (let length = 0; length < archive.length; length += 1) {
-      expect(
-        refused(() => Text.load(archive.subarray(0, length), { replica: 1, forgetting })),
-      ).toBe(true);
+      expect(refused(() => Text.load(archive.subarray(0, length), { replica: 1, pruning }))).toBe(
+        true,
+      );
     }
   });
 
@@ -161,10 +161,10 @@ describe('hostile bytes', () => {
         { replica: 2, sequence: 1, count: 1 },
       ],
     };
-    const base = new Base(right);
+    const base = new BaseSnapshot(right);
     expect(readBase(base.bytes()).bytes()).toEqual(base.bytes());
     const [ofOne] = right.characters as [CharacterRun];
-    const wrong: Partial<BaseContent>[] = [
+    const wrong: Partial<SnapshotContent>[] = [
       { text: 'abc' },
       { text: 'abcde' },
       { lastReplica: 3 },
@@ -173,7 +173,8 @@ describe('hostile bytes', () => {
       { characters: [ofOne, { replica: 3, sequence: 0, count: 1 }] },
       { characters: [ofOne, { replica: 1, sequence: 2, count: 1 }] },
     ];
-    for (const change of wrong) expect(refused(() => new Base({ ...right, ...change }))).toBe(true);
+    for (const change of wrong)
+      expect(refused(() => new BaseSnapshot({ ...right, ...change }))).toBe(true);
   });
 
   it('what comes too early is kept up to a bound, and told beyond it', () => {
@@ -184,7 +185,7 @@ describe('hostile bytes', () => {
     const taken = late.filter((update) => !refused(() => reader.apply(update)));
     expect(taken.length).toBe(reader.pending);
     expect(reader.pending).toBeLessThan(20);
-    reader.apply(author.updateSince(reader.known()));
+    reader.apply(author.updateSince(reader.version()));
     expect(reader.toString()).toBe(author.toString());
     expect(reader.pending).toBe(0);
   });

@@ -19,7 +19,8 @@ function typedBackward(text: Text, position: number, word: string): void {
 
 /** Everybody learns everything; returns the text they agree on. */
 function exchange(...texts: Text[]): string {
-  for (const text of texts) for (const other of texts) text.apply(other.updateSince(text.known()));
+  for (const text of texts)
+    for (const other of texts) text.apply(other.updateSince(text.version()));
   const ends = new Set(texts.map(String));
   expect(ends.size).toBe(1);
   return [...ends][0] as string;

@@ -13,8 +13,8 @@ function apart(): { alice: Text; bob: Text; updates: Uint8Array[] } {
 }
 
 function sync(alice: Text, bob: Text): void {
-  alice.apply(bob.updateSince(alice.known()));
-  bob.apply(alice.updateSince(bob.known()));
+  alice.apply(bob.updateSince(alice.version()));
+  bob.apply(alice.updateSince(bob.version()));
 }
 
 /** An editor, which does what it is told. */

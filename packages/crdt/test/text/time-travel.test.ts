@@ -1,7 +1,7 @@
 /** Every version that anybody had can be read again. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type KnownEvents, Text } from '../../src/index.ts';
+import { Text, type VersionVector } from '../../src/index.ts';
 
 const step = fc.record({
   who: fc.nat(2),
@@ -15,18 +15,18 @@ describe('an earlier version', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const texts = [1, 2, 3].map((replica) => new Text({ replica })) as [Text, Text, Text];
-        const versions: { known: KnownEvents; text: string }[] = [];
+        const versions: { known: VersionVector; text: string }[] = [];
         for (const { who, action, at, from } of steps) {
           const text = texts[who] as Text;
           const other = texts[from] as Text;
           const position = at % (text.length + 1);
-          if (action === 'merge') text.apply(other.updateSince(text.known()));
+          if (action === 'merge') text.apply(other.updateSince(text.version()));
           else if (action === 'insert') text.insert(position, 'abc'.slice(at % 3));
           else if (position < text.length) text.delete(position);
-          versions.push({ known: text.known(), text: text.toString() });
+          versions.push({ known: text.version(), text: text.toString() });
         }
         const [reader] = texts;
-        for (const text of texts) reader.apply(text.updateSince(reader.known()));
+        for (const text of texts) reader.apply(text.updateSince(reader.version()));
         const reloaded = Text.load(reader.save(), { replica: 9 });
         for (const { known, text } of versions) {
           expect(reader.at(known)).toBe(text);
@@ -42,8 +42,8 @@ describe('an earlier version', () => {
     alice.insert(0, 'one');
     bob.apply(alice.updateSince());
     bob.insert(3, ' two');
-    expect(() => alice.at(bob.known())).toThrow(RangeError);
-    alice.apply(bob.updateSince(alice.known()));
+    expect(() => alice.at(bob.version())).toThrow(RangeError);
+    alice.apply(bob.updateSince(alice.version()));
     expect(() => alice.at(new Map([[2, 4]]))).toThrow(RangeError);
     expect(alice.at(new Map([[1, 3]]))).toBe('one');
     expect(alice.at(new Map())).toBe('');

@@ -83,8 +83,8 @@ describe.skipIf(!present)('recorded editing sessions', { timeout: 300_000 }, () 
     const { writers } = replayConcurrent({ ...trace, txns });
     const [first, second] = writers as [Text, Text];
     const meet = (): string => {
-      first.apply(second.updateSince(first.known()));
-      second.apply(first.updateSince(second.known()));
+      first.apply(second.updateSince(first.version()));
+      second.apply(first.updateSince(second.version()));
       expect(first.toString() === second.toString()).toBe(true);
       return first.toString();
     };
@@ -124,7 +124,7 @@ describe.skipIf(!present)('recorded editing sessions', { timeout: 300_000 }, () 
     for (const update of updates.flat()) reader.apply(update);
     expect(reader.toString()).toBe(trace.endContent);
     for (const writer of writers) {
-      writer.apply(reader.updateSince(writer.known()));
+      writer.apply(reader.updateSince(writer.version()));
       expect(writer.toString()).toBe(trace.endContent);
     }
     expect(Text.load(reader.save(), { replica: 8 }).updateSince()).toEqual(reader.updateSince());

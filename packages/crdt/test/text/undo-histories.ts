@@ -133,7 +133,7 @@ export function undoAmongOthers(seed: number, open: Open = openUndo): Verdict {
   };
   const meet = (): Verdict => {
     for (const { text } of [...people, ...people]) {
-      for (const other of people) text.apply(other.text.updateSince(text.known()));
+      for (const other of people) text.apply(other.text.updateSince(text.version()));
     }
     const [first = '', ...others] = people.map(({ text }) => `${text}`);
     if (others.some((other) => other !== first)) return `${first} here is ${others} elsewhere`;

@@ -7,8 +7,8 @@ function pair(): { alice: Text; bob: Text; sync(): void } {
   const alice = new Text({ replica: 1 });
   const bob = new Text({ replica: 2 });
   const sync = (): void => {
-    alice.apply(bob.updateSince(alice.known()));
-    bob.apply(alice.updateSince(bob.known()));
+    alice.apply(bob.updateSince(alice.version()));
+    bob.apply(alice.updateSince(bob.version()));
     expect(alice.toString()).toBe(bob.toString());
   };
   return { alice, bob, sync };

@@ -1,10 +1,10 @@
 import { ManualClock } from '@ds/clock/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it } from 'vitest';
-import { forgetting, gCounter, type KnownEvents, Text } from '../../src/index.ts';
+import { gCounter, pruning, Text, type VersionVector } from '../../src/index.ts';
 import {
   DeltaReplica,
-  type Replicated,
+  type Replicable,
   Replicator,
   replicate,
   type SyncChannel,
@@ -40,7 +40,7 @@ function wire(): { ends: SyncChannel[]; deliver(): number; sent: SyncMessage[] }
   return { ends: [end(0), end(1)], deliver, sent };
 }
 
-function connect(replicated: readonly Replicated[], options = {}) {
+function connect(replicated: readonly Replicable[], options = {}) {
   const clock = new ManualClock();
   const { ends, deliver, sent } = wire();
   const replicators = replicated.map(
@@ -104,12 +104,12 @@ describe('a replicator', () => {
     expect([a.value, b.value]).toEqual([51, 51]);
     const loaded = DeltaReplica.load(a.save(), { ...options, replica: 1 });
     expect(loaded.value).toBe(51);
-    expect(loaded.known()).toEqual(a.known());
+    expect(loaded.version()).toEqual(a.version());
   });
 
   it('two who cannot help each other do not talk for ever', () => {
-    const silent = (text: Text): Replicated => ({
-      known: () => text.known(),
+    const silent = (text: Text): Replicable => ({
+      version: () => text.version(),
       updateSince: () => new Uint8Array(0),
       apply: (update) => text.apply(update),
     });
@@ -120,10 +120,10 @@ describe('a replicator', () => {
   });
 
   it('what a peer reports is enough for a text to forget what both have', () => {
-    const texts = [1, 2].map((replica) => new Text({ replica, forgetting })) as [Text, Text];
+    const texts = [1, 2].map((replica) => new Text({ replica, pruning })) as [Text, Text];
     const [first, second] = texts;
-    const reports = new Map<number, KnownEvents>();
-    const onReport = (from: string, known: KnownEvents): void => {
+    const reports = new Map<number, VersionVector>();
+    const onReport = (from: string, known: VersionVector): void => {
       reports.set(Number(from) + 1, known);
     };
     const { deliver, clock, replicators } = connect(texts, { onReport });
@@ -134,12 +134,12 @@ describe('a replicator', () => {
     deliver();
     expect(second.toString()).toBe('forget me');
     first.insert(9, '!');
-    expect(first.forget(new Map([[2, reports.get(2) ?? new Map()]]))).toBe(0);
+    expect(first.prune(new Map([[2, reports.get(2) ?? new Map()]]))).toBe(0);
     clock.advance(1000);
     deliver();
     clock.advance(1000);
     deliver();
-    expect(first.forget(new Map([[2, reports.get(2) ?? new Map()]]))).toBe(10);
+    expect(first.prune(new Map([[2, reports.get(2) ?? new Map()]]))).toBe(10);
   });
 
   it('counts what cannot be applied, and goes on', () => {

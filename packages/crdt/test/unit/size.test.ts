@@ -30,7 +30,7 @@ describe('size', () => {
   });
 
   it('a Document with all kinds of fields is at most 24.6 kB', () => {
-    const names = 'Document, list, tree, map, set, text, richText, last, highest, sum, both';
+    const names = 'Document, list, tree, map, set, text, richText, lww, max, counter, multiValue';
     const bytes = packedBytes(documents, names);
     expect(bytes).toBeGreaterThan(4_000);
     expect(bytes).toBeLessThanOrEqual(24.6 * 1024);

@@ -84,6 +84,6 @@ it('a copy that comes back after a few others wrote hears of these alone', () =>
     new Replicator({ replicated, channel, neighbours: transport, clock });
   }
   for (let turn = 0; turn < 20; turn += 1) clock.advance(10);
-  expect(texts[1].known().get(drawnId(9_999))).toBe(1);
+  expect(texts[1].version().get(drawnId(9_999))).toBe(1);
   expect(bytes).toBeLessThan(15_000);
 });

@@ -1,7 +1,7 @@
 import { sweepValidation } from '@ds/internal/sweep';
 import * as documents from '../../src/document.ts';
 
-const { Document, forgetting, list, text } = documents;
+const { Document, pruning, list, text } = documents;
 
 const schema = { todos: list({ title: '' }), note: text() };
 const none = { args: () => [] };
@@ -22,26 +22,30 @@ sweepValidation(documents, {
   list: { args: () => [{ title: '' }], anyKey: ['0'] },
   map: { args: () => [{ title: '' }], anyKey: ['0'] },
   tree: { args: () => [{ title: '' }], anyKey: ['0'] },
-  richText: { args: () => [{ bold: 'grows' }], anyKey: ['0'] },
+  richText: { args: () => [{ bold: 'expand' }], anyKey: ['0'] },
   set: none,
   text: none,
-  sum: { args: () => [1] },
-  highest: { args: () => [1] },
-  last: { args: () => [1] },
-  both: { args: () => [1] },
+  counter: { args: () => [1] },
+  sum: 'deprecated alias of counter',
+  max: { args: () => [1] },
+  highest: 'deprecated alias of max',
+  lww: { args: () => [1] },
+  last: 'deprecated alias of lww',
+  multiValue: { args: () => [1] },
+  both: 'deprecated alias of multiValue',
   Document: {
-    args: () => [{ replica: 7, schema, maxUndoSteps: 9, maxPendingBytes: 1000, forgetting }],
-    anyKey: ['0.schema', '0.schema.todos', '0.schema.note', '0.forgetting'],
+    args: () => [{ replica: 7, schema, maxUndoSteps: 9, maxPendingBytes: 1000, pruning }],
+    anyKey: ['0.schema', '0.schema.todos', '0.schema.note', '0.pruning'],
     methods: {
-      change: { args: () => [() => {}, { joins: true }] },
+      change: { args: () => [() => {}, { mergeUndo: true }] },
       undo: none,
       redo: none,
       apply: { args: () => [update] },
-      renewed: { args: () => [{ replica: 9 }] },
-      known: none,
+      withNewReplicaId: { args: () => [{ replica: 9 }] },
+      version: none,
       updateSince: { args: () => [new Map([[7, 3]]), 100] },
       at: { args: () => [new Map()] },
-      forget: { args: () => [new Map()] },
+      prune: { args: () => [new Map()] },
       onChange: { args: () => [() => {}] },
       save: none,
     },

@@ -20,7 +20,7 @@ sweepValidation(rooms, {
         access: () => 'write',
         onFailure: () => {},
         maxDocumentBytes: 1000,
-        forgetAfterMs: 60_000,
+        pruneAfterMs: 60_000,
         maxRoomsPerPeer: 10,
         maxBytesPerSecond: 1000,
         lingerMs: 10,

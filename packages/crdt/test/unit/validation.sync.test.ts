@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { gCounter, Text } from '../../src/index.ts';
 import * as sync from '../../src/sync.ts';
 
-const known = () => new Map([[7, 3]]);
+const version = () => new Map([[7, 3]]);
 const options = () => ({ type: gCounter, replica: 7, maxDeltas: 10 });
 /** A type is somebody else's to make, with what else they like. */
 const typeIsOpen = (path: string): string[] => [`${path}.type`, `${path}.type.mutators`];
@@ -53,15 +53,17 @@ sweepValidation(sync, {
     anyKey: typeIsOpen('0'),
     methods: {
       change: { args: () => [gCounter.mutators.increment] },
-      known: { args: () => [0] },
-      updateSince: { args: () => [known()] },
+      version: { args: () => [0] },
+      updateSince: { args: () => [version()] },
       apply: { args: () => [counted()] },
       save: { args: () => [] },
       onChange: { args: () => [() => {}] },
     },
   },
-  encodeKnown: { args: () => [known()] },
-  decodeKnown: { args: () => [sync.encodeKnown(known())] },
+  encodeVersion: { args: () => [version()] },
+  decodeVersion: { args: () => [sync.encodeVersion(version())] },
+  encodeKnown: 'deprecated alias of encodeVersion',
+  decodeKnown: 'deprecated alias of decodeVersion',
   decodeSyncMessage: {
     args: () => [{ kind: 'update', bytes: new Uint8Array(0) }],
     // What a newer version adds is left out.

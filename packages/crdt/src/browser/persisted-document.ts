@@ -1,0 +1,242 @@
+/** A document in a tab, and what it does to be kept (open-document.ts). */
+import type { Clock, Timer } from '@ds/clock';
+import type { Document } from '../document/document.ts';
+import type { DocumentSchema } from '../document/options.ts';
+import { CrdtError } from '../errors.ts';
+import { Status } from '../status.ts';
+import { EventCounter } from '../sync/event-counter.ts';
+import type { VersionVector } from '../sync/version-vector.ts';
+import type { Addition, TabStorage } from './tab-storage.ts';
+
+/** Whether the browser keeps what is in this tab; a new object at each change. */
+export interface PersistenceStatus {
+  /** Everything that is here is in the browser's storage. */
+  readonly isPersisted: boolean;
+  /** @deprecated Use `isPersisted`. */
+  readonly isKept: boolean;
+  /** Why the storage takes nothing, for as long as that is so. */
+  readonly problem: PersistenceProblem | undefined;
+}
+
+export interface PersistenceProblem {
+  readonly reason: 'full' | 'unavailable';
+  /** A sentence. */
+  readonly message: string;
+}
+
+/** What was found in the storage, and applied. */
+export interface LoadedState {
+  readonly storage: TabStorage | undefined;
+  /** The number of the last update in the list. */
+  readonly last: number;
+  /** What the list holds. */
+  readonly stored: VersionVector;
+  /** The names of what earlier tabs have left. */
+  readonly left: readonly string[];
+  /** The list is to be replaced by one update. */
+  readonly needsCompaction: boolean;
+}
+
+/** What others did is kept by whichever tab is first. */
+const REMOTE_DELAY_MS = 1000;
+
+export class PersistedDocument<S extends DocumentSchema> {
+  readonly document: Document<S>;
+  readonly #storage: TabStorage | undefined;
+  readonly #clock: Pick<Clock, 'setTimer'>;
+  readonly #status: Status<PersistenceStatus>;
+  readonly #counter: EventCounter;
+  readonly #stored: Map<number, number>;
+  /** The first so many events of the document are surely in the list. */
+  #persistedEvents = 0;
+  #last: number;
+  #left: readonly string[];
+  #needsCompaction: boolean;
+  /** How often this tab has left something, for the name of it. */
+  #stashCount = 0;
+  #isApplyingStored = false;
+  #persisting: Promise<void> | undefined;
+  /** Something came while it was keeping. */
+  #isDue = false;
+  #later: Timer | undefined;
+  readonly #stopListening: () => void;
+
+  constructor(
+    document: Document<S>,
+    { storage, last, stored, left, needsCompaction }: LoadedState,
+    clock: Pick<Clock, 'setTimer'>,
+    problem: PersistenceProblem | undefined,
+  ) {
+    this.document = document;
+    this.#storage = storage;
+    this.#clock = clock;
+    this.#counter = new EventCounter(document);
+    this.#stored = new Map(stored);
+    this.#last = last;
+    this.#left = left;
+    this.#needsCompaction = needsCompaction;
+    this.#status = new Status<PersistenceStatus>({ isPersisted: false, isKept: false, problem });
+    this.#stopListening = document.onChange((_, origin) => {
+      if (this.#isApplyingStored) return;
+      if (origin === 'local') this.#persist();
+      else this.#persistLater();
+      this.#publishStatus(this.status.problem);
+    });
+    storage?.onTold(() => this.#persist());
+    storage?.onLeaving(() => {
+      if (this.#stash()) this.#persist();
+    });
+    this.#persist();
+  }
+
+  get status(): PersistenceStatus {
+    return this.#status.fields;
+  }
+
+  /** Calls `listener` when {@link status} has changed, until the returned function is called. */
+  get onStatus(): (listener: () => void) => () => void {
+    return this.#status.listen;
+  }
+
+  /** Resolves when all that is here now is kept, or the status says why not. */
+  async settled(): Promise<void> {
+    while (this.#persisting !== undefined) await this.#persisting;
+  }
+
+  /** Keeps what was changed last, and stops. */
+  async close(): Promise<void> {
+    this.#stopListening();
+    this.#later?.cancel();
+    this.#persist();
+    await this.settled();
+    this.#stash();
+    this.#storage?.close();
+  }
+
+  /** Removes the document from this browser, also for its other tabs. It stays on the server. */
+  async delete(): Promise<void> {
+    this.#stopListening();
+    this.#later?.cancel();
+    await this.settled();
+    await this.#storage?.delete();
+  }
+
+  #persistLater(): void {
+    this.#later ??= this.#clock.setTimer(REMOTE_DELAY_MS, () => {
+      this.#later = undefined;
+      if (this.#counter.events > this.#persistedEvents) this.#persist();
+    });
+  }
+
+  #persist(): void {
+    if (this.#storage === undefined) return;
+    this.#isDue = true;
+    this.#persisting ??= this.#persistAll(this.#storage);
+  }
+
+  async #persistAll(storage: TabStorage): Promise<void> {
+    let problem: PersistenceProblem | undefined;
+    while (this.#isDue && problem === undefined) {
+      this.#isDue = false;
+      try {
+        await this.#exchange(storage);
+      } catch (error) {
+        problem = problemOf(error);
+      }
+    }
+    this.#persisting = undefined;
+    this.#publishStatus(problem);
+  }
+
+  /** Takes what other tabs have added to the list, and adds what it lacks. */
+  async #exchange(storage: TabStorage): Promise<void> {
+    const left = this.#left;
+    let news: VersionVector = new Map();
+    let events = 0;
+    let isAdding = false;
+    this.#last = await storage.exchange(this.#last, (updates) => {
+      this.#isApplyingStored = true;
+      try {
+        const told = applyAll(this.document, updates);
+        for (const [replica, count] of told) this.#note(replica, count);
+      } finally {
+        // A listener of the app may have thrown.
+        this.#isApplyingStored = false;
+      }
+      news = this.document.version(this.#persistedEvents);
+      events = this.#counter.events;
+      const addition = this.#addition();
+      isAdding = addition.update.length > 0;
+      return addition;
+    });
+    for (const [replica, count] of news) this.#note(replica, count);
+    this.#persistedEvents = events;
+    this.#needsCompaction = false;
+    this.#left = this.#left.filter((name) => !left.includes(name));
+    for (const name of left) storage.leave(name, NOTHING);
+    if (isAdding) storage.tellOthers();
+  }
+
+  #addition(): Addition {
+    const isWhole = this.#needsCompaction;
+    const update = isWhole
+      ? this.document.updateSince()
+      : this.document.updateSince(this.#stored, undefined, this.#persistedEvents);
+    return { update, isWhole };
+  }
+
+  #note(replica: number, count: number): void {
+    if (count > (this.#stored.get(replica) ?? 0)) this.#stored.set(replica, count);
+  }
+
+  /**
+   * The page may end before the list has what was changed last: leaves all that the list lacks, in
+   * place of what was left before. Returns whether there was anything.
+   */
+  #stash(): boolean {
+    if (this.#storage === undefined || this.#counter.events === this.#persistedEvents) return false;
+    this.#stashCount += 1;
+    const name = `${this.document.replica}.${this.#stashCount}`;
+    const update = this.document.updateSince(this.#stored, undefined, this.#persistedEvents);
+    if (this.#storage.leave(name, update)) {
+      for (const earlier of this.#left) this.#storage.leave(earlier, NOTHING);
+      this.#left = [name];
+    }
+    return true;
+  }
+
+  #publishStatus(problem: PersistenceProblem | undefined): void {
+    const isPersisted =
+      this.#storage !== undefined && this.#counter.events === this.#persistedEvents;
+    this.#status.fields = { isPersisted, isKept: isPersisted, problem };
+  }
+}
+
+const NOTHING = new Uint8Array(0);
+
+/** Applies what can be applied. Returns up to which event of each replica the updates told. */
+export function applyAll(
+  document: Pick<Document<DocumentSchema>, 'apply'>,
+  updates: Iterable<Uint8Array>,
+): VersionVector {
+  const all = new Map<number, number>();
+  for (const update of updates) {
+    try {
+      for (const [replica, count] of document.apply(update)) {
+        if (count > (all.get(replica) ?? 0)) all.set(replica, count);
+      }
+    } catch (error) {
+      // It is damaged: the rest is good, and the server may have what is missing.
+      if (!(error instanceof CrdtError)) throw error;
+    }
+  }
+  return all;
+}
+
+export function problemOf(error: unknown): PersistenceProblem {
+  if ((error as Error | null)?.name === 'QuotaExceededError') {
+    return { reason: 'full', message: 'browser storage is full' };
+  }
+  const why = error instanceof Error ? error.message : String(error);
+  return { reason: 'unavailable', message: `browser storage is unavailable: ${why}` };
+}

@@ -1,0 +1,193 @@
+/**
+ * What a document still needs when nobody can take back, or be unaware of, any of its events: what
+ * is to be seen, and the names that later edits may speak of.
+ *
+ * Of a field that is the last value of each kind, the highest number, the sum of what was added,
+ * and the values that stand side by side. Of a list or text it is what is seen, and the element
+ * directly behind each of these: whoever inserts between two elements names one of the two that
+ * stand there, seen or not. Of a map it is also each key that was ever removed, since what comes
+ * under it next has to be the same for all who put it there.
+ */
+import type { ElementRun } from './base-snapshot.ts';
+import type { Mark, Write } from './contents.ts';
+import { all, type Container, type Entry, type Item, latest, type OneOrMany } from './contents.ts';
+import { type Cooperative, runYielding } from './cooperative.ts';
+import { ADD, KEEP, NONE, WRITE } from './operation.ts';
+import { concurrentWrites } from './registers.ts';
+import type { State } from './state.ts';
+
+/** A write that stays, perhaps with what others have added before it. */
+export interface KeptWrite {
+  readonly kind: number;
+  readonly value: Write['value'];
+}
+
+/** The writes of a field that stay, by their events. */
+export function keptWrites(written: OneOrMany<Write> | undefined): ReadonlyMap<number, KeptWrite> {
+  const kept = new Map<number, KeptWrite>();
+  // Most fields were written once.
+  if (written !== undefined && !Array.isArray(written)) {
+    const { event, value, isActive, isAddition, replaced } = written;
+    const kind = isAddition ? ADD : replaced ? KEEP : WRITE;
+    return isActive ? kept.set(event, { kind, value }) : kept;
+  }
+  const writes = all(written).filter(({ isActive }) => isActive);
+  const keep = ({ event, value }: Write): unknown => kept.set(event, { kind: WRITE, value });
+  const values = writes.filter(({ isAddition }) => !isAddition);
+  const latestOf = new Map(values.map((write) => [kindOf(write), write]));
+  for (const write of latestOf.values()) keep(write);
+  const numbers = values.filter((write) => kindOf(write) === 'number');
+  if (numbers.length > 0) keep(numbers.reduce((a, b) => ((a.value ?? 0) < (b.value ?? 0) ? b : a)));
+  for (const { event, value } of concurrentWrites(written)) kept.set(event, { kind: KEEP, value });
+  const last = latestOf.get('number');
+  const added = writes.slice(last ? writes.indexOf(last) + 1 : 0).filter((each) => each.isAddition);
+  const total = added.reduce((sum, { value }) => sum + (value as number), 0);
+  if (Number.isFinite(total) && added.length > 0) {
+    kept.set((added.at(-1) as Write).event, { kind: ADD, value: total });
+  } else for (const { event, value } of added) kept.set(event, { kind: ADD, value });
+  return kept;
+}
+
+/** Values of one kind can stand in one field: a schema that has changed finds its own again. */
+function kindOf({ value }: Write): string {
+  return Array.isArray(value) ? 'array' : value === null ? 'null' : typeof value;
+}
+
+/** What stays of all that became of one key of a map, or of one element of a set. */
+export interface KeptEntry {
+  readonly isThere: boolean;
+  /** The event that made what is there, or what is there again when somebody enters the key. */
+  readonly made: number;
+  /** The last removal before that; of a set it says nothing to anybody. */
+  readonly removal: number;
+}
+
+export function keptEntry(key: string, entries: OneOrMany<Entry> | undefined): KeptEntry {
+  const newest = latest(entries);
+  const isThere = newest?.exists ?? false;
+  if (!key.startsWith('m')) return { isThere, made: newest?.event ?? NONE, removal: NONE };
+  const removal = isThere ? (newest?.after ?? NONE) : (newest?.event ?? NONE);
+  // Whoever made it may have taken that back; it has what others did in it since.
+  const made = all(entries).find(({ item, after }) => item && after === removal)?.item?.name;
+  return { isThere, made: made ?? NONE, removal };
+}
+
+/** What of a list or text stays, in order. */
+export function* keptPieces(
+  { elements }: State,
+  { head }: Container,
+): Cooperative<readonly ElementRun[]> {
+  const runs: { start: number; count: number }[] = [];
+  elements.each(head, (start, count) => runs.push({ start, count }));
+  const pieces: ElementRun[] = [];
+  let before = head;
+  let index = 0;
+  runs.push({ start: NONE, count: 0 });
+  yield* runYielding(runs, ({ start, count }) => {
+    const next = elements.after(before);
+    const isChild = elements.parentAt(head, index).isBefore;
+    if (next !== start && next >= 0) pieces.push({ start: next, count: 1, isChild });
+    if (count > 0) pieces.push({ start, count, isChild: isChild && next === start });
+    before = start + count - 1;
+    index += count;
+  });
+  return pieces;
+}
+
+/** Tells which items are to be seen, or may be again; O(1) for each, however deep it lies. */
+export class LiveSet {
+  readonly #known: Map<Item, boolean>;
+
+  constructor(root: Item) {
+    this.#known = new Map([[root, true]]);
+  }
+
+  has(item: Item | undefined): boolean {
+    const path: Item[] = [];
+    let at = item;
+    let isSeen = false;
+    while (at !== undefined) {
+      const known = this.#known.get(at);
+      isSeen = known ?? false;
+      if (known !== undefined) break;
+      path.push(at);
+      at = parentOf(at);
+    }
+    for (const each of path) this.#known.set(each, isSeen);
+    return isSeen;
+  }
+}
+
+/** What an item is in; undefined when it is not to be seen, and never will be. */
+function parentOf({ place, places, container: home, key, name }: Item): Item | undefined {
+  if (places !== undefined || home === undefined) return place?.list.item;
+  return keptEntry(home.key, home.entries.get(key as string)).made === name ? home.item : undefined;
+}
+
+/** A mark between two gaps that stay. */
+export type KeptMark = Pick<Mark, 'name' | 'value' | 'from' | 'to'>;
+
+/**
+ * The marks of a text that something seen has, or something typed later could have, by their
+ * events. Between the elements that are seen are gaps, in which text may still be typed: the nth
+ * gap has number 2 n, the nth element 2 n + 1.
+ */
+export function keptMarks(state: State, text: Container): ReadonlyMap<number, KeptMark> {
+  const placeOf = ({ element, isBefore }: Mark['from'], none: number): number => {
+    if (element === NONE) return none;
+    const index = state.elements.indexOf(text.head, element);
+    const isSeen = state.elements.endOf(text.head, element) > index;
+    return 2 * index + (isSeen && !isBefore ? 2 : 1);
+  };
+  const marks = all(text.marks)
+    .filter(({ isActive }) => isActive)
+    .map((mark) => {
+      return { mark, start: placeOf(mark.from, 0), end: placeOf(mark.to, 2 * text.length + 1) };
+    })
+    .filter(({ start, end }) => start < end);
+  const borders = [...new Set(marks.flatMap(({ start, end }) => [start, end]))].sort(
+    (a, b) => a - b,
+  );
+  const places = new Map(borders.map((border, index) => [border, index]));
+  // Of each name, the first part from each border on that has no later mark.
+  const free = new Map<string, number[]>();
+  const shown = marks.reverse().filter(({ mark: { name }, start, end }) => {
+    const next = free.get(name) ?? borders.map((_, index) => index);
+    free.set(name, next);
+    const last = places.get(end) as number;
+    let isShown = false;
+    for (let at = firstFree(next, places.get(start) as number); at < last; ) {
+      isShown = true;
+      next[at] = at + 1;
+      at = firstFree(next, at + 1);
+    }
+    return isShown;
+  });
+  const gapAt = (place: number): Mark['from'] => {
+    const index = place >> 1;
+    const before = index === 0 ? text.head : state.elements.at(text.head, index - 1);
+    if (place % 2 === 0) return { element: index === 0 ? NONE : before, isBefore: false };
+    return { element: Math.max(state.elements.after(before), NONE), isBefore: true };
+  };
+  const kept = new Map<number, KeptMark>();
+  const begun = new Set<string>();
+  for (const { mark, start, end } of shown.reverse()) {
+    const { name, value, event } = mark;
+    // There is nothing that it would take away.
+    if (value === null && !begun.has(name)) continue;
+    begun.add(name);
+    kept.set(event, { name, value, from: gapAt(start), to: gapAt(end) });
+  }
+  return kept;
+}
+
+function firstFree(next: number[], from: number): number {
+  let end = from;
+  while (next[end] !== end && end < next.length) end = next[end] as number;
+  for (let at = from; at < end; ) {
+    const after = next[at] as number;
+    next[at] = end;
+    at = after;
+  }
+  return end;
+}

@@ -1,0 +1,201 @@
+/**
+ * One text of a document as an editor sees it: wherever the item goes that it belongs to, and each
+ * change as what was inserted and deleted where.
+ *
+ * Characters keep their order, and each has a name. So what has changed follows from the names that
+ * were seen before and those that are seen now. Cost: O(r log r) for r runs of characters, once for
+ * each change of the document.
+ */
+import { changeBetween } from '../text/diff.ts';
+import type { EventRange } from '../text/event-graph.ts';
+import { anchorIn, fieldAt, placeOf } from './anchor.ts';
+import type { Container } from './contents.ts';
+import { type Document, partsOf } from './document.ts';
+import type { Path } from './document-change.ts';
+import { ItemBinding } from './item-binding.ts';
+import type { DocumentSchema } from './options.ts';
+
+/** Puts `insert` in the place of what is between two positions of the text before the change. */
+export interface TextEdit {
+  readonly from: number;
+  readonly to: number;
+  readonly insert: string;
+}
+
+export class TextBinding {
+  readonly #document: Document<DocumentSchema>;
+  readonly #owner: ItemBinding;
+  readonly #key: string;
+  #runs: readonly EventRange[] = [];
+
+  constructor(document: Document<DocumentSchema>, path: Path) {
+    const { item, key } = fieldAt(partsOf(document).state, path);
+    this.#document = document;
+    this.#owner = new ItemBinding(document, item);
+    this.#key = key;
+  }
+
+  toString(): string {
+    const text = this.#text;
+    return text === undefined ? '' : partsOf(this.#document).state.textOf(text);
+  }
+
+  /** Whether it is to be seen. Nobody is to write in what was removed: others may forget it. */
+  get isVisible(): boolean {
+    return this.#owner.path !== undefined;
+  }
+
+  /** Makes edits that do not overlap, from the start to the end of the text. */
+  edit(edits: readonly TextEdit[], mergeUndo: boolean): void {
+    const { item } = this.#owner;
+    if (item === undefined) return;
+    partsOf(this.#document).change((transaction) => {
+      let moved = 0;
+      for (const { from, to, insert } of edits) {
+        transaction.erase(item, this.#key, from + moved, to - from);
+        transaction.type(item, this.#key, from + moved, insert);
+        moved += insert.length - (to - from);
+      }
+    }, mergeUndo);
+  }
+
+  /** Calls `listener` with what has changed in this text, until the returned function is called. */
+  onChange(listener: (edits: readonly TextEdit[]) => void): () => void {
+    this.#runs = this.#visibleRuns();
+    let { state } = partsOf(this.#document);
+    let text = this.#text;
+    return this.#document.onChange(() => {
+      const [old, was, before] = [state, text, this.#runs];
+      ({ state } = partsOf(this.#document));
+      text = this.#text;
+      this.#runs = this.#visibleRuns();
+      // A document that has caught up with others who forget calls everything anew.
+      const edits =
+        state === old
+          ? editsBetween(before, this.#runs, () => this.toString())
+          : editFrom(was === undefined ? '' : old.textOf(was), this.toString());
+      if (edits.length > 0) listener(edits);
+    });
+  }
+
+  anchorAt(position: number): string {
+    const { item } = this.#owner;
+    const parts = partsOf(this.#document);
+    return item ? anchorIn(parts, { item, key: this.#key }, position, 'left') : '';
+  }
+
+  /** Where an anchor is in this text; undefined for one of another. */
+  positionOf(anchor: string): number | undefined {
+    const place = placeOf(partsOf(this.#document), anchor);
+    const isHere = place?.key === this.#key && place.item === this.#owner.item;
+    return isHere ? place.position : undefined;
+  }
+
+  get #text(): Container | undefined {
+    const { item } = this.#owner;
+    return item && partsOf(this.#document).state.container(item, this.#key);
+  }
+
+  /** The characters that are seen, by name. */
+  #visibleRuns(): readonly EventRange[] {
+    const text = this.#text;
+    const runs: EventRange[] = [];
+    if (text === undefined) return runs;
+    const { elements } = partsOf(this.#document).state;
+    elements.each(text.head, (start, count) => runs.push({ start, end: start + count }));
+    return runs;
+  }
+}
+
+function editFrom(before: string, after: string): readonly TextEdit[] {
+  const change = changeBetween(before, after);
+  if (change === undefined) return [];
+  const { position, deleted, inserted } = change;
+  return [{ from: position, to: position + deleted, insert: inserted }];
+}
+
+/** The edits that lead from some characters to others; `textOf` gives the text after them. */
+export function editsBetween(
+  before: readonly EventRange[],
+  after: readonly EventRange[],
+  textOf: () => string,
+): readonly TextEdit[] {
+  const [had, has] = [inOrder(before), inOrder(after)];
+  const edits: { from: number; to: number; start: number; end: number }[] = [];
+  const [old, now] = [new Walk(before), new Walk(after)];
+  const change = (deleted: number, inserted: number): void => {
+    const last = edits.at(-1);
+    if (last?.to !== old.position || last.end !== now.position) {
+      const [from, start] = [old.position, now.position];
+      edits.push({ from, to: from + deleted, start, end: start + inserted });
+    } else {
+      last.to += deleted;
+      last.end += inserted;
+    }
+  };
+  while (old.event >= 0 || now.event >= 0) {
+    const gone = old.event < 0 ? 0 : lengthOutside(has, old.event, old.rest);
+    const come = now.event < 0 ? 0 : lengthOutside(had, now.event, now.rest);
+    if (gone > 0 || come > 0) {
+      change(gone, come);
+      old.advance(gone);
+      now.advance(come);
+    } else {
+      // Both stand at the same character.
+      const same = Math.min(old.rest, now.rest);
+      old.advance(same);
+      now.advance(same);
+    }
+  }
+  const text = edits.length > 0 ? textOf() : '';
+  return edits.map(({ from, to, start, end }) => ({ from, to, insert: text.slice(start, end) }));
+}
+
+/** Goes along some runs of characters. */
+class Walk {
+  position = 0;
+  readonly #runs: readonly EventRange[];
+  #index = 0;
+  #offset = 0;
+
+  constructor(runs: readonly EventRange[]) {
+    this.#runs = runs;
+  }
+
+  /** The character here; negative at the end. */
+  get event(): number {
+    const run = this.#runs[this.#index];
+    return run === undefined ? -1 : run.start + this.#offset;
+  }
+
+  /** How much of the run lies ahead. */
+  get rest(): number {
+    const run = this.#runs[this.#index];
+    return run === undefined ? 0 : run.end - run.start - this.#offset;
+  }
+
+  /** Goes on by no more than {@link rest}. */
+  advance(count: number): void {
+    const isEnd = count === this.rest;
+    this.position += count;
+    this.#offset = isEnd ? 0 : this.#offset + count;
+    if (isEnd && count > 0) this.#index += 1;
+  }
+}
+
+function inOrder(runs: readonly EventRange[]): readonly EventRange[] {
+  return [...runs].sort((a, b) => a.start - b.start);
+}
+
+/** How many of `count` characters from `event` on come before the first that is in `runs`. */
+function lengthOutside(runs: readonly EventRange[], event: number, count: number): number {
+  let low = 0;
+  let high = runs.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((runs[middle] as EventRange).end <= event) low = middle + 1;
+    else high = middle;
+  }
+  const next = runs[low];
+  return next === undefined ? count : Math.min(count, Math.max(0, next.start - event));
+}

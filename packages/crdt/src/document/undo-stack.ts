@@ -1,0 +1,69 @@
+/** What one user can undo and redo: steps, each of some of their own events. */
+
+/** Events of one replica: the `first`th and those after it. */
+export interface OwnEvents {
+  readonly first: number;
+  readonly count: number;
+}
+
+export type Step = readonly OwnEvents[];
+
+export class UndoStack {
+  readonly #max: number;
+  #done: Step[] = [];
+  #undone: Step[] = [];
+
+  constructor(max: number) {
+    this.#max = max;
+  }
+
+  /** The first event that can still be taken back or done again; undefined when there is none. */
+  get first(): number | undefined {
+    return (this.#done[0] ?? this.#undone.at(-1))?.[0]?.first;
+  }
+
+  get canUndo(): boolean {
+    return this.#done.length > 0;
+  }
+
+  get canRedo(): boolean {
+    return this.#undone.length > 0;
+  }
+
+  /** Remembers a new change. What was undone before it cannot be redone any more. */
+  add(events: OwnEvents, mergeUndo: boolean): void {
+    if (events.count === 0) return;
+    const canJoin = mergeUndo && this.#undone.length === 0;
+    this.#undone.length = 0;
+    const before = canJoin ? (this.#done.pop() ?? []) : [];
+    const last = before.at(-1);
+    const goesOn = last !== undefined && last.first + last.count === events.first;
+    this.#done.push(
+      goesOn
+        ? [...before.slice(0, -1), { first: last.first, count: last.count + events.count }]
+        : [...before, events],
+    );
+    if (this.#done.length > this.#max) this.#done.shift();
+  }
+
+  /** Drops the steps of which some event came before number `first`. */
+  clear(first: number): void {
+    const stays = ([oldest]: Step): boolean => (oldest as OwnEvents).first >= first;
+    this.#done = this.#done.filter(stays);
+    this.#undone = this.#undone.filter(stays);
+  }
+
+  undo(): Step | undefined {
+    return move(this.#done, this.#undone);
+  }
+
+  redo(): Step | undefined {
+    return move(this.#undone, this.#done);
+  }
+}
+
+function move(from: Step[], to: Step[]): Step | undefined {
+  const step = from.pop();
+  if (step !== undefined) to.push(step);
+  return step;
+}

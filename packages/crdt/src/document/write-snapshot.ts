@@ -1,0 +1,361 @@
+/**
+ * Writes down what is left of a document (survivors.ts) as a base: everything that is to be seen,
+ * made anew in the order in which it was made.
+ *
+ * Every value, item and character that stays keeps its name. The order of lists and texts is
+ * written by itself, so it does not matter in which order their elements were made.
+ */
+import { EventGraph } from '../text/event-graph.ts';
+import type { EventId } from '../text/update.ts';
+import { type ElementRun, FINISHER, MAKER, type SnapshotContent } from './base-snapshot.ts';
+import { Commits } from './commits.ts';
+import type { Container, Item } from './contents.ts';
+import { type Cooperative, runYielding } from './cooperative.ts';
+import {
+  type KeptEntry,
+  type KeptMark,
+  type KeptWrite,
+  keptEntry,
+  keptMarks,
+  keptPieces,
+  keptWrites,
+  LiveSet,
+} from './live-set.ts';
+import {
+  ENTER,
+  ERASE,
+  eventsOf,
+  INSERT,
+  KEEP,
+  LEAVE,
+  MARK,
+  MOVE,
+  NONE,
+  type Operation,
+  OperationWriter,
+  REMOVE,
+  TYPE,
+} from './operation.ts';
+import type { LoadedSnapshot } from './read-snapshot.ts';
+import { updateOf } from './update.ts';
+
+const VISIBLE = 1;
+/** It is not to be seen, but an edit may still speak of it. */
+const TOMBSTONE = 2;
+/** The list for items that were made in a list which is gone: no schema can name it. */
+const ORPHAN_LIST = 'l';
+/** For a deleted character of which only the name is left. */
+const BLANK = ' ';
+
+/** An operation that can still change; all have one shape, since there may be very many. */
+type MutableOperation = { -readonly [Part in keyof Operation]: Operation[Part] };
+
+const NO_RANGES: Operation['ranges'] = [];
+
+function operation(
+  kind: number,
+  item = NONE,
+  key = '',
+  value: MutableOperation['value'] = null,
+): MutableOperation {
+  const [parent, target, isBefore] = [NONE, NONE, false];
+  return { kind, event: 0, item, key, parent, isBefore, target, value, ranges: NO_RANGES };
+}
+
+/** What the base says of a document that is as it was at a stable event. */
+export function* snapshotAt(copy: LoadedSnapshot): Cooperative<SnapshotContent> {
+  const builder = new SnapshotBuilder(copy);
+  yield* builder.find();
+  return yield* builder.content();
+}
+
+class SnapshotBuilder {
+  readonly #copy: LoadedSnapshot;
+  readonly #live: LiveSet;
+  /** Of each event whether it stays as an element, and its number among all that stay. */
+  readonly #retained: Uint8Array;
+  readonly #numbers: Int32Array;
+  /** Items that were moved, by what made them. */
+  readonly #moved: Set<number> = new Set();
+  readonly #pieces: Map<Container, readonly ElementRun[]> = new Map();
+  readonly #writes: Map<object, ReadonlyMap<number, KeptWrite>> = new Map();
+  readonly #entries: Map<object, KeptEntry> = new Map();
+  readonly #marks: Map<Container, ReadonlyMap<number, KeptMark>> = new Map();
+  readonly #made: MutableOperation[] = [];
+  readonly #done: MutableOperation[] = [];
+  readonly #names: (EventId & { count: number })[] = [];
+  #next = 0;
+  /** Lists and texts in the order in which they are spoken of. */
+  readonly #order: Set<Container | undefined> = new Set();
+  readonly #orphans: ElementRun[] = [];
+  /** Deleted characters of which the name stays, by number. */
+  readonly #blanks: number[] = [];
+
+  constructor(copy: LoadedSnapshot) {
+    const { length } = copy.commits.graph;
+    this.#copy = copy;
+    this.#live = new LiveSet(copy.state.root);
+    this.#retained = new Uint8Array(length);
+    this.#numbers = new Int32Array(length).fill(NONE);
+  }
+
+  /** Finds all that stays, and gives it its numbers. */
+  *find(): Cooperative<void> {
+    const { state, commits, operations } = this.#copy;
+    const lists = new Set<Container>();
+    yield* runYielding(operations, ({ kind, event }) => {
+      const list = kind >= INSERT && kind <= TYPE ? state.containerAt(event, kind) : undefined;
+      if (list !== undefined) lists.add(list);
+    });
+    for (const list of lists) yield* this.#scan(list);
+    const ordered = yield* this.#inOrder();
+    yield* runYielding(ordered, (each) => this.#take(each));
+    // Last, since they end at characters that may have been typed later.
+    yield* runYielding(ordered, (each) => {
+      if (each.kind === MARK) this.#takeMark(each);
+    });
+    const last = commits.graph.length - 1;
+    if (this.#numbers[last] !== this.#next - 1 || this.#next === 0) {
+      this.#make(last, operation(ERASE));
+    }
+  }
+
+  *content(): Cooperative<SnapshotContent> {
+    const { commits, origin } = this.#copy;
+    const { graph, base } = commits;
+    const first = commits.indexOf(graph.eventOf(0, 0));
+    const blanks = rangesOf(this.#blanks);
+    if (blanks.length > 0) this.#done.unshift({ ...operation(ERASE), ranges: blanks });
+    const unnamed = this.#done.length;
+    const scratch = new EventGraph();
+    if (unnamed > 0) scratch.append(FINISHER, unnamed, []);
+    scratch.append(MAKER, this.#next, []);
+    const written = new Commits(scratch);
+    function* write(
+      replica: number,
+      start: number,
+      operations: readonly MutableOperation[],
+    ): Cooperative<void> {
+      const writer = new OperationWriter(scratch, written.fieldsOf(replica));
+      writer.clear();
+      let event = start;
+      yield* runYielding(operations, (each) => {
+        shift(each, unnamed);
+        each.event = event;
+        writer.write(each);
+        event += eventsOf(each);
+      });
+      written.write(start, writer);
+    }
+    if (unnamed > 0) yield* write(FINISHER, 0, this.#done);
+    yield* write(MAKER, unnamed, this.#made);
+    const last = graph.length - 1;
+    const order: (readonly ElementRun[])[] = [];
+    for (const list of this.#order) order.push(yield* this.#orderOf(list, unnamed));
+    return {
+      origin: first < 0 ? origin : updateOf(commits.bytesOf(first)),
+      counts: new Map([...(base?.counts ?? []), ...graph.counts()]),
+      fieldsOf: (replica) => commits.fieldsOf(replica),
+      lastReplica: graph.replicaOf(last),
+      height: commits.heightOf(last),
+      unnamed,
+      names: this.#names,
+      order,
+      commits: written.length > 1 ? [written.bytesOf(1), written.bytesOf(0)] : [written.bytesOf(0)],
+    };
+  }
+
+  /** Notes what stays of a list or text. */
+  *#scan(list: Container): Cooperative<void> {
+    const { state } = this.#copy;
+    const isSeen = list.key !== ORPHAN_LIST && this.#live.has(list.item);
+    const pieces = isSeen ? yield* keptPieces(state, list) : [];
+    this.#pieces.set(list, pieces);
+    yield* runYielding(pieces, ({ start, count }) => {
+      const isThere =
+        state.elements.endOf(list.head, start) > state.elements.indexOf(list.head, start);
+      this.#retained.fill(isThere ? VISIBLE : TOMBSTONE, start, start + count);
+      if (!isThere || list.key.startsWith('t')) return;
+      for (let event = start; event < start + count; event += 1) {
+        const item = state.itemOf(event) as Item;
+        if (item.id !== event) this.#moved.add(item.id);
+      }
+    });
+  }
+
+  /** All that was ever done, in the one order of all events. */
+  *#inOrder(): Cooperative<readonly Operation[]> {
+    const { commits, operations } = this.#copy;
+    const { graph } = commits;
+    const lowest = commits.heightOf(0);
+    const byHeight: Operation[][] = [];
+    yield* runYielding(operations, (each) => {
+      const height = commits.heightOf(each.event) - lowest;
+      const others = byHeight[height];
+      if (others) others.push(each);
+      else byHeight[height] = [each];
+    });
+    const ordered: Operation[] = [];
+    yield* runYielding(byHeight, (some = []) => {
+      if (some.length > 1) some.sort((a, b) => graph.compareIds(a.event, b.event));
+      for (const each of some) ordered.push(each);
+    });
+    return ordered;
+  }
+
+  #take(operation: Operation): void {
+    const { kind } = operation;
+    if (kind <= KEEP) this.#takeWrite(operation);
+    else if (kind <= LEAVE) this.#takeEntry(operation);
+    else if (kind === TYPE) this.#takeText(operation);
+    else if (kind <= MOVE) this.#takePlace(operation);
+  }
+
+  #takeWrite({ event, item: maker, key }: Operation): void {
+    const { state } = this.#copy;
+    const item = key === '' ? undefined : state.itemOf(maker);
+    const writes = item && this.#live.has(item) ? state.writes(item, key) : undefined;
+    if (item === undefined || writes === undefined) return;
+    let kept = this.#writes.get(writes);
+    if (kept === undefined) this.#writes.set(writes, (kept = keptWrites(writes)));
+    const write = kept.get(event);
+    if (write)
+      this.#make(event, operation(write.kind, this.#numberOf(item.name), key, write.value));
+  }
+
+  #takeEntry({ event, item: maker, key, value }: Operation): void {
+    const { state } = this.#copy;
+    const item = key === '' ? undefined : state.itemOf(maker);
+    const map = item && this.#live.has(item) ? state.container(item, key) : undefined;
+    const entries = map?.entries.get(value as string);
+    if (item === undefined || entries === undefined) return;
+    let kept = this.#entries.get(entries);
+    if (kept === undefined) this.#entries.set(entries, (kept = keptEntry(key, entries)));
+    const isHere = event === kept.made && (kept.isThere || key.startsWith('m'));
+    if (!isHere && event !== kept.removal) return;
+    const make = (kind: number): MutableOperation =>
+      operation(kind, this.#numberOf(item.name), key, value);
+    if (isHere) {
+      this.#make(event, { ...make(ENTER), target: this.#numberOf(kept.removal) });
+      if (!kept.isThere) this.#done.push(make(LEAVE));
+    } else this.#make(event, make(LEAVE));
+  }
+
+  #takePlace({ kind, event }: Operation): void {
+    const { state } = this.#copy;
+    const list = state.containerAt(event, kind);
+    const stays = this.#retained[event];
+    const isMoved = this.#moved.has(event);
+    if (list === undefined || (!stays && !isMoved)) return;
+    const isHere = stays === VISIBLE && kind === MOVE;
+    const made = stays
+      ? operation(isHere ? MOVE : INSERT, this.#numberOf(list.item.name), list.key)
+      : operation(INSERT, NONE, ORPHAN_LIST);
+    if (isHere) made.target = this.#numberOf((state.itemOf(event) as Item).id);
+    this.#order.add(stays ? list : undefined);
+    const number = this.#make(event, made);
+    if (!stays) this.#orphans.push({ start: number, count: 1, isChild: true });
+    else if (stays === TOMBSTONE && !isMoved) {
+      this.#done.push({ ...operation(REMOVE), target: number });
+    }
+  }
+
+  #takeText({ event, value }: Operation): void {
+    const list = this.#copy.state.containerAt(event, TYPE);
+    if (list === undefined) return;
+    const text = value as string;
+    for (let at = 0; at < text.length; at += 1) {
+      const stays = this.#retained[event + at];
+      if (!stays) continue;
+      const character = stays === VISIBLE ? text[at] : BLANK;
+      const item = this.#numberOf(list.item.name);
+      const last = this.#made.at(-1);
+      this.#order.add(list);
+      const goesOn = last?.kind === TYPE && last.item === item && last.key === list.key;
+      const number = goesOn
+        ? this.#name(event + at)
+        : this.#make(event + at, operation(TYPE, item, list.key, ''));
+      const made = this.#made.at(-1) as { value: string };
+      made.value += character;
+      if (stays === TOMBSTONE) this.#blanks.push(number);
+    }
+  }
+
+  #takeMark({ event, item: maker, key }: Operation): void {
+    const { state } = this.#copy;
+    const item = key === '' ? undefined : state.itemOf(maker);
+    const text = item && this.#live.has(item) ? state.container(item, key) : undefined;
+    if (item === undefined || text === undefined) return;
+    let kept = this.#marks.get(text);
+    if (kept === undefined) this.#marks.set(text, (kept = keptMarks(state, text)));
+    const mark = kept.get(event);
+    if (mark === undefined) return;
+    const { name, value, from, to } = mark;
+    this.#done.push({
+      ...operation(MARK, this.#numberOf(item.name), key, [name, value, to.isBefore]),
+      isBefore: from.isBefore,
+      parent: this.#numberOf(from.element),
+      target: this.#numberOf(to.element),
+    });
+  }
+
+  #make(event: number, made: MutableOperation): number {
+    this.#made.push(made);
+    return this.#name(event);
+  }
+
+  /** Gives the next number to an event that stays, with its name. */
+  #name(event: number): number {
+    const { graph } = this.#copy.commits;
+    const number = this.#next;
+    const replica = graph.replicaOf(event);
+    const sequence = graph.sequenceOf(event);
+    const last = this.#names.at(-1);
+    if (last?.replica === replica && last.sequence + last.count === sequence) last.count += 1;
+    else this.#names.push({ replica, sequence, count: 1 });
+    this.#numbers[event] = number;
+    this.#next += 1;
+    return number;
+  }
+
+  #numberOf(event: number): number {
+    return event === NONE ? NONE : (this.#numbers[event] as number);
+  }
+
+  /** The elements of a list or text by their new numbers. */
+  *#orderOf(list: Container | undefined, unnamed: number): Cooperative<readonly ElementRun[]> {
+    if (list === undefined) {
+      return this.#orphans.map((piece) => ({ ...piece, start: piece.start + unnamed }));
+    }
+    const pieces: { start: number; count: number; isChild: boolean }[] = [];
+    yield* runYielding(this.#pieces.get(list) ?? [], ({ start, count, isChild }) => {
+      for (let event = start; event < start + count; event += 1) {
+        const number = this.#numberOf(event) + unnamed;
+        const last = pieces.at(-1);
+        const isNext = event > start || isChild;
+        if (last && isNext && last.start + last.count === number) last.count += 1;
+        else pieces.push({ start: number, count: 1, isChild: isNext });
+      }
+    });
+    return pieces;
+  }
+}
+
+/** Numbers of what stays, which follow on those without names. */
+function shift(made: MutableOperation, by: number): void {
+  if (made.item !== NONE) made.item += by;
+  if (made.parent !== NONE) made.parent += by;
+  if (made.target !== NONE) made.target += by;
+  if (made.ranges.length === 0) return;
+  made.ranges = made.ranges.map(({ start, end }) => ({ start: start + by, end: end + by }));
+}
+
+function rangesOf(numbers: readonly number[]): { start: number; end: number }[] {
+  const ranges: { start: number; end: number }[] = [];
+  for (const number of numbers) {
+    const last = ranges.at(-1);
+    if (last?.end === number) last.end += 1;
+    else ranges.push({ start: number, end: number + 1 });
+  }
+  return ranges;
+}

@@ -1,0 +1,43 @@
+/** Other people's cursors and selections in ProseMirror, each with a name and a colour. */
+import type { Node } from 'prosemirror-model';
+import { Decoration, DecorationSet } from 'prosemirror-view';
+import type { Cursor } from '../remote-cursors.ts';
+
+export const NOBODY: DecorationSet = DecorationSet.empty;
+
+const CURSOR = 'margin: 0 -1px; position: relative; pointer-events: none';
+const NAME = [
+  'border-radius: 3px; bottom: 100%; color: white; font: 11px sans-serif; left: -1px',
+  'padding: 1px 4px; position: absolute; user-select: none; white-space: nowrap; z-index: 1',
+].join(';');
+
+/**
+ * They have a look of their own, and classes for those who want another: `ProseMirror-otherCursor`,
+ * `ProseMirror-otherName` and `ProseMirror-otherSelection`, with the colour as `--other`.
+ */
+export function drawn(doc: Node, cursors: readonly Cursor[]): DecorationSet {
+  const decorations = cursors.flatMap(({ id, name, colour, anchor, head }) => {
+    const [from, to] = [Math.min(anchor, head), Math.max(anchor, head)];
+    const cursor = Decoration.widget(head, ({ dom }) => flag(dom.ownerDocument, name, colour), {
+      ...{ key: `${id} ${name} ${colour}`, side: 1, ignoreSelection: true },
+    });
+    const style = `--other: ${colour}; background: color-mix(in srgb, ${colour} 25%, transparent)`;
+    const selection = { class: 'ProseMirror-otherSelection', style };
+    return from === to ? [cursor] : [cursor, Decoration.inline(from, to, selection)];
+  });
+  return DecorationSet.create(doc, decorations);
+}
+
+function flag(page: Document, name: string, colour: string): HTMLElement {
+  const cursor = page.createElement('span');
+  cursor.className = 'ProseMirror-otherCursor';
+  cursor.style.cssText = `--other: ${colour}; border-left: 2px solid ${colour}; ${CURSOR}`;
+  cursor.setAttribute('aria-hidden', 'true');
+  const label = page.createElement('span');
+  label.className = 'ProseMirror-otherName';
+  label.style.cssText = `background: ${colour}; ${NAME}`;
+  label.textContent = name;
+  // Joined to no character, so that the line does not break before it.
+  cursor.append('\u2060', label);
+  return cursor;
+}

@@ -1,0 +1,44 @@
+/** Lets the rooms that a page has open share one channel of its transport. */
+import type { RoomChannel, RoomMessage, RoomTransport } from './room-message.ts';
+import { CHANNEL, decodeRoomMessage } from './room-message.ts';
+
+type Handler = (from: string, message: RoomMessage) => void;
+
+const multiplexers: WeakMap<RoomTransport, RoomMultiplexer> = new WeakMap();
+
+export class RoomMultiplexer {
+  readonly #transport: RoomTransport;
+  readonly #channel: RoomChannel;
+  readonly #rooms: Map<string, Handler> = new Map();
+
+  static of(transport: RoomTransport): RoomMultiplexer {
+    const multiplexer = multiplexers.get(transport) ?? new RoomMultiplexer(transport);
+    multiplexers.set(transport, multiplexer);
+    return multiplexer;
+  }
+
+  private constructor(transport: RoomTransport) {
+    this.#transport = transport;
+    this.#channel = transport.channel(CHANNEL, decodeRoomMessage);
+    this.#channel.onMessage((from, message) => this.#rooms.get(message.room)?.(from, message));
+  }
+
+  /** Hands `hear` what is said in a room. */
+  enter(room: string, handler: Handler): void {
+    if (this.#rooms.has(room)) {
+      throw new TypeError(`joinRoom: '${room}' is already joined on this transport; leave() first`);
+    }
+    this.#rooms.set(room, handler);
+  }
+
+  leave(room: string): void {
+    this.#rooms.delete(room);
+    if (this.#rooms.size > 0) return;
+    this.#channel.close();
+    multiplexers.delete(this.#transport);
+  }
+
+  send(to: string, message: RoomMessage): unknown {
+    return this.#channel.send(to, message);
+  }
+}

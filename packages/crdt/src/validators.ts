@@ -1,0 +1,61 @@
+/** The kinds of values that users of the types hand in, and quick checks of them for mutators. */
+import { argument, integer, type Validator, validator } from '@ds/internal';
+import type { Lattice, ReplicaId } from './crdt.ts';
+import type { Key } from './keys.ts';
+import type { Plain } from './plain.ts';
+
+export const replicaId: Validator<ReplicaId> = /* @__PURE__ */ integer(0, 2 ** 32 - 1);
+
+const key: Validator<Key> = /* @__PURE__ */ validator(
+  'a string, a finite number, true, false or null',
+  isKey,
+);
+
+export const plain: Validator<Plain> = /* @__PURE__ */ validator(
+  'plain data (JSON or bytes), without undefined, NaN or dates',
+  (value) => isPlain(value, 0),
+);
+
+const METHODS = ['initial', 'value', 'join', 'absorb', 'write', 'read'] as const;
+
+export const lattice: Validator<Lattice<never>> = /* @__PURE__ */ validator(
+  'a replicated type, such as gCounter or orSet()',
+  (value) => {
+    const type = (value ?? {}) as Partial<Lattice<never>>;
+    return Number.isInteger(type.tag) && METHODS.every((name) => typeof type[name] === 'function');
+  },
+);
+
+export function checkReplica(replica: ReplicaId): void {
+  if (typeof replica !== 'number' || replica >>> 0 !== replica) {
+    argument('a replica', replica, replicaId);
+  }
+}
+
+/**
+ * Refuses values that cannot be encoded. Otherwise the error would come only when somebody saves
+ * the state.
+ */
+export function checkKey(value: Key): void {
+  if (!isKey(value)) argument('a key or element', value, key);
+}
+
+export function checkPlain(value: Plain): void {
+  if (!isKey(value)) argument('a value', value, plain);
+}
+
+function isKey(value: unknown): boolean {
+  const type = typeof value;
+  return type === 'string' || type === 'boolean' || value === null || Number.isFinite(value);
+}
+
+function isPlain(value: unknown, depth: number): boolean {
+  if (isKey(value) || value instanceof Uint8Array) return true;
+  if (typeof value !== 'object' || value === null || depth > 64) return false;
+  if (Array.isArray(value)) return value.every((item) => isPlain(item, depth + 1));
+  const prototype = Object.getPrototypeOf(value);
+  const isRecord = prototype === Object.prototype || prototype === null;
+  // What reads the bytes refuses that name.
+  if (!isRecord || Object.hasOwn(value, '__proto__')) return false;
+  return Object.values(value).every((item) => isPlain(item, depth + 1));
+}

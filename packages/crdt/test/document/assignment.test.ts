@@ -1,0 +1,152 @@
+/** Apps that hand over whole arrays and objects, as React apps and drag and drop libraries do. */
+import { describe, expect, it } from 'vitest';
+import type { Schema } from '../../src/document/schema.ts';
+import { counter, Document, list, map, multiValue, set, text, tree } from '../../src/document.ts';
+
+function pair<S extends { readonly [name: string]: Schema }>(schema: S) {
+  const [a, b] = [new Document({ replica: 1, schema }), new Document({ replica: 2, schema })];
+  const meet = (): void => {
+    const [fromA, fromB] = [a.updateSince(b.version()), b.updateSince(a.version())];
+    a.apply(fromB);
+    b.apply(fromA);
+    expect(a.value).toEqual(b.value);
+  };
+  return { a, b, meet };
+}
+
+function dragged<T>(items: readonly T[], from: number, to: number): T[] {
+  const moved = [...items];
+  moved.splice(to, 0, ...moved.splice(from, 1));
+  return moved;
+}
+
+const schema = { todos: list({ title: '', isDone: false, tags: set(), where: multiValue('') }) };
+
+function threeTodos() {
+  const { a, b, meet } = pair(schema);
+  a.change(({ todos }) => todos.push({ title: '1' }, { title: '2' }, { title: '3' }));
+  meet();
+  const titles = (): string => a.value.todos.map(({ title }) => title).join('');
+  return { a, b, meet, titles };
+}
+
+describe('a whole array', () => {
+  it('moves what was dragged, once, when two people drag at once', () => {
+    const { a, b, meet, titles } = threeTodos();
+    const keys = a.value.todos.map((todo) => a.keyOf(todo)).sort();
+    a.change((draft) => Object.assign(draft, { todos: dragged(a.value.todos, 2, 0) }));
+    b.change((draft) => Object.assign(draft, { todos: dragged(b.value.todos, 0, 2) }));
+    meet();
+    expect(titles()).toBe('321');
+    expect(a.value.todos.map((todo) => a.keyOf(todo)).sort()).toEqual(keys);
+  });
+
+  it('adds what is new, when two people add at once', () => {
+    const { a, b, meet, titles } = threeTodos();
+    a.change((draft) => Object.assign(draft, { todos: [...a.value.todos, { title: 'a' }] }));
+    b.change((draft) => Object.assign(draft, { todos: [{ title: 'b' }, ...b.value.todos] }));
+    meet();
+    expect(titles()).toBe('b123a');
+  });
+
+  it('changes in one item what is new in it, when others change the rest', () => {
+    const { a, b, meet } = threeTodos();
+    for (const each of [a, b]) {
+      const todos = each.value.todos.map((todo, nth) =>
+        nth === 1 ? { ...todo, isDone: true } : todo,
+      );
+      each.change((draft) => Object.assign(draft, { todos }));
+    }
+    b.change(({ todos }) => todos.at(1).tags.add('new'));
+    b.change(({ todos }) => Object.assign(todos.at(1), { title: 'two' }));
+    meet();
+    const second = { title: 'two', isDone: true, tags: ['new'], where: [''] };
+    expect(a.value.todos).toHaveLength(3);
+    expect(a.value.todos[1]).toEqual(second);
+  });
+
+  it('removes what is not in it, and leaves what others did to the rest', () => {
+    const { a, b, meet, titles } = threeTodos();
+    a.change((draft) => Object.assign(draft, { todos: a.value.todos.slice(1) }));
+    b.change(({ todos }) => Object.assign(todos.at(2), { title: 'three' }));
+    meet();
+    expect(titles()).toBe('2three');
+  });
+
+  it('keeps what others changed since an app has read its items', () => {
+    const { a, b, meet, titles } = threeTodos();
+    const seen = a.value.todos;
+    b.change(({ todos }) => Object.assign(todos.at(0), { title: 'one' }));
+    meet();
+    a.change((draft) => Object.assign(draft, { todos: dragged(seen, 0, 2) }));
+    expect(titles()).toBe('23one');
+  });
+
+  it('is what the list holds then, whatever it was before', () => {
+    const names = ['', 'a', 'a', 'b', 'c', 'd', 'e'];
+    let seed = 7;
+    const below = (end: number): number => {
+      seed = (seed * 48271) % 2147483647;
+      return seed % end;
+    };
+    const { a, b, meet } = pair({ names: list(''), todos: list({ title: '', count: counter() }) });
+    for (let round = 0; round < 200; round += 1) {
+      const given = Array.from({ length: below(7) }, () => names[below(7)] as string);
+      const old = a.value.todos;
+      const todos = Array.from({ length: below(7) }, (_, nth) => {
+        const todo = old[below(old.length + 2)];
+        const made = { title: `${round}-${nth}`, count: nth };
+        return todo === undefined ? made : below(3) === 0 ? { ...todo, count: nth } : todo;
+      });
+      a.change((draft) => Object.assign(draft, { names: given, todos }));
+      expect(a.value).toEqual({ names: given, todos });
+    }
+    meet();
+    expect(b.value).toEqual(a.value);
+  });
+
+  it('takes trees, and lists in lists', () => {
+    const { a, b, meet } = pair({ pages: tree({ title: '' }), rows: list(list(0)) });
+    a.change(({ pages, rows }) => {
+      pages.push({ title: 'a', children: [{ title: 'b' }, { title: 'c' }] });
+      rows.push([1, 2], [3]);
+    });
+    meet();
+    const [page] = a.value.pages;
+    const children = dragged(page?.children ?? [], 0, 1);
+    a.change((draft) => Object.assign(draft, { pages: [{ ...page, children }] }));
+    b.change(({ pages }) => Object.assign(pages.at(0).children.at(0), { title: 'B' }));
+    a.change((draft) => Object.assign(draft, { rows: [[1, 2, 9], ...a.value.rows.slice(1)] }));
+    b.change(({ rows }) => rows.at(0).insert(0, 0));
+    meet();
+    expect(a.value.pages[0]?.children.map(({ title }) => title)).toEqual(['c', 'B']);
+    expect(a.value.rows).toEqual([[0, 1, 2, 9], [3]]);
+  });
+});
+
+describe('a whole object', () => {
+  it('changes what is new in it, and leaves the rest to others', () => {
+    const font = { family: 'mono', size: 12 };
+    const { a, b, meet } = pair({
+      editor: { font, doesWrap: true },
+      cart: map({ count: counter() }),
+    });
+    a.change(({ cart }) => cart.set('apples', { count: 1 }));
+    meet();
+    a.change((draft) => Object.assign(draft, { editor: { ...a.value.editor, doesWrap: false } }));
+    b.change(({ editor }) => Object.assign(editor.font, { size: 14 }));
+    a.change((draft) => Object.assign(draft, { cart: { ...a.value.cart, pears: { count: 1 } } }));
+    b.change(({ cart }) => cart.set('apples', { count: 3 }));
+    meet();
+    expect(a.value.editor).toEqual({ font: { family: 'mono', size: 14 }, doesWrap: false });
+    expect(a.value.cart).toEqual({ apples: { count: 3 }, pears: { count: 1 } });
+  });
+
+  it('that is new keeps what it was given, even if an app begins with something else later', () => {
+    const { a } = pair({ todos: list({ size: 0, note: text() }) });
+    a.change(({ todos }) => todos.push({ size: 0 }));
+    const later = { todos: list({ size: 5, note: text() }) };
+    const loaded = Document.load(a.save(), { replica: 3, schema: later });
+    expect(loaded.value.todos[0]?.size).toBe(0);
+  });
+});

@@ -1,0 +1,398 @@
+/** What a document that forgets keeps, what it refuses, and what becomes of who was away. */
+import { seededRandom } from '@ds/sim';
+import { describe, expect, it } from 'vitest';
+import { runToCompletion } from '../../src/document/cooperative.ts';
+import { partsOf } from '../../src/document/document.ts';
+import { prune } from '../../src/document/prune.ts';
+import { TextBinding, type TextEdit } from '../../src/document/text-binding.ts';
+import {
+  anchorAt,
+  CrdtError,
+  counter,
+  Document,
+  list,
+  map,
+  multiValue,
+  positionOf,
+  pruning,
+  richText,
+  set,
+  text,
+  tree,
+} from '../../src/document.ts';
+import type { VersionVector } from '../../src/index.ts';
+import { Stranger } from './adversarial-commits.ts';
+
+const todo = { title: '', done: false, note: text() };
+const schema = {
+  todos: list(todo),
+  done: list(todo),
+  tags: set(),
+  votes: counter(),
+  place: multiValue(''),
+};
+type Doc = Document<typeof schema>;
+
+function open(replica: number, saved?: Uint8Array, maxUndoSteps = 2): Doc {
+  const options = { replica, schema, pruning, maxUndoSteps };
+  return saved === undefined ? new Document(options) : Document.load(saved, options);
+}
+
+function codeOf(act: () => unknown): string | undefined {
+  try {
+    act();
+    return undefined;
+  } catch (error) {
+    expect(error).toBeInstanceOf(CrdtError);
+    return (error as CrdtError).code;
+  }
+}
+
+function exchange(...documents: readonly Doc[]): void {
+  for (const one of [...documents, ...documents]) {
+    for (const other of documents) one.apply(other.updateSince(one.version()));
+  }
+}
+
+/** A document that two have worked on for long, and how much was forgotten. */
+function aged(): { alice: Doc; bob: Doc; early: VersionVector; forgotten: number } {
+  const [alice, bob] = [open(1), open(2)];
+  alice.change(({ todos }) => todos.push({ title: 'Buy milk', note: 'two' }, { title: 'Rest' }));
+  exchange(alice, bob);
+  const early = alice.version();
+  for (let day = 0; day < 200; day += 1) {
+    const one = day % 2 === 0 ? alice : bob;
+    one.change(({ todos, votes, place, tags }) => {
+      todos.insert(0, { title: `day ${day}`, note: 'much to write' });
+      todos.at(0).note.delete(2, 5);
+      todos.move(0, todos.length - 1);
+      if (todos.length > 4) todos.delete(1);
+      votes.add(1);
+      place.set(`${day}`);
+      tags.add('a');
+      if (day % 3 === 0) tags.delete('a');
+    });
+    exchange(alice, bob);
+  }
+  const forgotten = alice.prune(new Map([[2, bob.version()]]));
+  return { alice, bob, early, forgotten };
+}
+
+describe('a document that forgets', () => {
+  it('is small, and shows the same, also to those who join later', () => {
+    const { alice, bob, forgotten } = aged();
+    expect(forgotten).toBeGreaterThan(1500);
+    expect(alice.value).toEqual(bob.value);
+    expect(alice.save().length).toBeLessThan(bob.save().length / 8);
+    const carol = open(3);
+    carol.apply(alice.updateSince());
+    const dave = open(4, alice.save());
+    for (const late of [carol, dave]) {
+      expect(late.value).toEqual(bob.value);
+      expect(late.version()).toEqual(new Map(bob.version()));
+      expect(late.value.todos.map((item) => late.keyOf(item))).toEqual(
+        bob.value.todos.map((item) => bob.keyOf(item)),
+      );
+    }
+    carol.change(({ todos }) => {
+      todos.move(1, 0);
+      todos.at(2).note.insert(3, 'new');
+    });
+    dave.change(({ todos }) => todos.at(2).note.insert(3, 'and newer'));
+    bob.change(({ todos }) => todos.insert(1, { title: 'at once' }));
+    exchange(alice, bob, carol, dave);
+    expect(new Set([alice, bob, carol, dave].map(({ value }) => JSON.stringify(value))).size).toBe(
+      1,
+    );
+  });
+
+  it('keeps what can be undone, here and by others', () => {
+    const { alice, bob } = aged();
+    const before = alice.value;
+    alice.undo();
+    bob.undo();
+    exchange(alice, bob);
+    expect(alice.value.votes).toBe(before.votes - 2);
+    alice.redo();
+    bob.redo();
+    exchange(alice, bob);
+    expect([alice.value, bob.value]).toEqual([before, before]);
+  });
+
+  it('reads no version from before that, and says so', () => {
+    const { alice, bob, early } = aged();
+    expect(codeOf(() => alice.at(early))).toBe('CRDT_FORGOTTEN');
+    expect(bob.at(early).todos[0]?.title).toBe('Buy milk');
+    expect(alice.at(alice.version())).toEqual(alice.value);
+  });
+
+  it('forgets nothing that somebody has not said that they know', () => {
+    const { alice, bob } = aged();
+    const all = alice.version();
+    const carol = open(3, bob.save());
+    alice.change(({ todos }) => todos.push({ title: 'new' }));
+    for (let step = 0; step < 9; step += 1) alice.change(({ votes }) => votes.add(1));
+    const reports = new Map([2, 3].map((replica) => [replica, all]));
+    alice.prune(reports);
+    carol.change(({ todos }) => todos.push({ title: 'old' }));
+    bob.change(({ todos }) => todos.push({ title: 'older' }));
+    exchange(alice, bob, carol);
+    expect(alice.value).toEqual(carol.value);
+  });
+
+  it('refuses edits of a copy that was left out, and both keep what they had', () => {
+    const { alice, bob, early } = aged();
+    const [away, late] = [open(5), open(6)];
+    away.apply(bob.updateSince());
+    const old = new Document({ replica: 5, schema, pruning });
+    old.apply(bob.updateSince(new Map(), 1));
+    expect(old.version()).toEqual(early);
+    old.change(({ todos }) => todos.push({ title: 'written while away' }));
+    const [here, there] = [open(7, alice.save()).value, old.value];
+    const based = open(7, alice.save());
+    expect(codeOf(() => based.apply(old.updateSince(early)))).toBe('CRDT_FORGOTTEN');
+    expect(codeOf(() => old.apply(based.updateSince(old.version())))).toBe('CRDT_FORGOTTEN');
+    expect([based.value, old.value]).toEqual([here, there]);
+    // Who has typed before they had heard of anything was left out, too.
+    late.change(({ votes }) => votes.add(1));
+    expect(codeOf(() => based.apply(late.updateSince()))).toBe('CRDT_FORGOTTEN');
+    expect(() => based.apply(late.updateSince())).toThrow('on an up-to-date replica');
+  });
+
+  it.each([1, 2])('takes the same as a copy that was loaded from it, and no more: %i', (undone) => {
+    const [alice, bob] = [open(1), open(2)];
+    const away = new Document({ replica: 5, schema, pruning });
+    away.change(({ todos }) => todos.push({ title: 'mine', note: 'to be kept' }, { title: 'x' }));
+    away.change(({ todos }) => todos.delete(1));
+    exchange(alice, bob, away);
+    const late = open(6, away.save());
+    for (let step = 0; step < 9; step += 1) alice.change(({ votes }) => votes.add(1));
+    exchange(alice, bob, away);
+    // Both were left out: one takes back what was forgotten, the other has not heard of it.
+    expect(alice.prune(new Map([[2, bob.version()]]))).toBeGreaterThan(10);
+    const loaded = open(7, alice.save());
+    late.change(({ todos }) => todos.push({ title: 'late' }));
+    for (let step = 0; step < undone; step += 1) away.undo();
+    for (const each of [alice, loaded]) {
+      const { value } = each;
+      for (const other of [away, late]) {
+        expect(codeOf(() => each.apply(other.updateSince(each.version())))).toBe('CRDT_FORGOTTEN');
+      }
+      expect(each.value).toBe(value);
+      each.change(({ votes }) => votes.add(1));
+    }
+    exchange(alice, bob, loaded);
+    expect(open(8, alice.save()).value).toEqual(bob.value);
+    expect(open(8, loaded.save()).value).toEqual(bob.value);
+  });
+
+  it('brings those up to date who were away and have changed nothing since', () => {
+    const { alice, bob } = aged();
+    const old = open(5);
+    old.apply(bob.updateSince(new Map(), 1));
+    const [first] = old.value.todos;
+    const key = old.keyOf(first as object);
+    const editor = new TextBinding(old as never, ['todos', 0, 'note']);
+    const edits: TextEdit[][] = [];
+    editor.onChange((some) => void edits.push([...some]));
+    const paths: unknown[] = [];
+    old.onChange((change) => void paths.push(...change.paths));
+    old.apply(alice.updateSince(old.version()));
+    expect(old.value).toEqual(alice.value);
+    expect(paths).toEqual([[]]);
+    expect(old.canUndo).toBe(false);
+    const found = alice.value.todos.find((item) => alice.keyOf(item) === key);
+    expect(`${editor}`).toBe(found?.note ?? '');
+    if (found === undefined) expect(edits).toEqual([[{ from: 0, to: 3, insert: '' }]]);
+    old.change(({ votes }) => votes.add(1));
+    exchange(alice, bob, old);
+    expect(bob.value).toEqual(old.value);
+  });
+
+  it('comes to nothing when somebody takes some of it back meanwhile', () => {
+    const [alice, bob] = [open(1), open(2)];
+    bob.change(({ todos }) => {
+      for (let nth = 0; nth < 1000; nth += 1) todos.push({ title: `${nth}` });
+    });
+    exchange(alice, bob);
+    for (let step = 0; step < 5; step += 1) alice.change(({ votes }) => votes.add(1));
+    const own = { replica: 1, sequence: alice.edits };
+    const slices = prune(partsOf(alice).commits, new Map([[3, alice.version()]]), own);
+    for (let pause = 0; pause < 5; pause += 1) expect(slices.next().done).toBe(false);
+    const undone = bob.undo();
+    alice.apply(undone);
+    expect(runToCompletion(slices)).toBe(0);
+    bob.redo();
+    exchange(alice, bob);
+    expect(alice.value.todos).toHaveLength(1000);
+    expect(open(4, alice.save()).value).toEqual(alice.value);
+  });
+
+  it('forgets also when people have moved two nodes of a tree into each other', () => {
+    const schema = { nodes: tree({ name: '' }) };
+    const [alice, bob] = [1, 2].map(
+      (replica) => new Document({ replica, schema, pruning, maxUndoSteps: 1 }),
+    ) as [Document<typeof schema>, Document<typeof schema>];
+    const share = (): void => {
+      alice.apply(bob.updateSince(alice.version()));
+      bob.apply(alice.updateSince(bob.version()));
+    };
+    alice.change(({ nodes }) => nodes.push({ name: 'a' }, { name: 'b' }));
+    share();
+    for (const [nth, each] of [alice, bob].entries()) {
+      const moved = each.value.nodes[1 - nth] as (typeof each.value.nodes)[number];
+      each.change(({ nodes }) => nodes.at(nth).children.move(moved, 0));
+    }
+    share();
+    for (let step = 0; step < 5; step += 1) {
+      for (const each of [alice, bob]) {
+        each.change(({ nodes }) => {
+          nodes.at(0).name = `${step}`;
+        });
+        share();
+      }
+    }
+    expect(alice.prune(new Map([[2, bob.version()]]))).toBeGreaterThan(5);
+    // What had given way stays where it is when the other one leaves, for all alike.
+    const late = Document.load(alice.save(), { replica: 3, schema, pruning });
+    const [inner] = late.value.nodes[0]?.children ?? [];
+    late.change(({ nodes }) => nodes.move(inner as never, 0));
+    for (const each of [alice, bob]) {
+      each.apply(late.updateSince(each.version()));
+      expect(each.value.nodes.map(({ name }) => name)).toEqual(['b', '4']);
+      expect(each.value).toEqual(late.value);
+    }
+  });
+
+  it('keeps places in texts that are still there', () => {
+    const [alice, bob] = [open(1), open(2)];
+    alice.change(({ todos }) => todos.push({ title: 'x', note: 'one two three' }));
+    alice.change(({ todos }) => todos.at(0).note.delete(4, 4));
+    exchange(alice, bob);
+    const anchor = anchorAt(alice, ['todos', 0, 'note'], 4, 'right');
+    for (let step = 0; step < 5; step += 1) alice.change(({ votes }) => votes.add(1));
+    exchange(alice, bob);
+    expect(alice.prune(new Map([[2, bob.version()]]))).toBeGreaterThan(10);
+    const late = open(3, alice.save());
+    expect(positionOf(late, anchor)).toEqual({ path: ['todos', 0, 'note'], position: 4 });
+    late.change(({ todos }) => todos.at(0).note.insert(0, '> '));
+    expect(positionOf(late, anchor)?.position).toBe(6);
+    alice.apply(late.updateSince(alice.version()));
+    expect(positionOf(alice, anchor)?.position).toBe(6);
+  });
+
+  it('goes on under a new id when another copy uses its own, with all in its place', () => {
+    const { alice } = aged();
+    const [one, two] = [open(5, alice.save()), open(5, alice.save())];
+    one.change(({ todos }) => todos.push({ title: 'from one' }));
+    two.change(({ todos }) => todos.push({ title: 'from two' }));
+    expect(codeOf(() => two.apply(one.updateSince(two.version())))).toBe(undefined);
+    two.change(({ todos }) => todos.at(0).note.insert(0, '!'));
+    expect(codeOf(() => two.apply(one.updateSince()))).toBe('CRDT_REPLICA_TAKEN');
+    const renewed = two.withNewReplicaId({ replica: 6 });
+    renewed.apply(one.updateSince(renewed.version()));
+    one.apply(renewed.updateSince(one.version()));
+    expect(one.value).toEqual(renewed.value);
+    const titles = one.value.todos.map(({ title }) => title);
+    expect(titles).toEqual([...alice.value.todos.map(({ title }) => title), ...titles.slice(-2)]);
+    expect(titles.slice(-2).sort()).toEqual(['from one', 'from two']);
+  });
+
+  it('is refused with a sentence by a copy that was made without `pruning`', () => {
+    const { alice, bob } = aged();
+    const plain = new Document({ replica: 9, schema });
+    expect(codeOf(() => plain.apply(alice.updateSince()))).toBe('CRDT_FORMAT');
+    expect(codeOf(() => Document.load(alice.save(), { replica: 9, schema }))).toBe('CRDT_FORMAT');
+    expect(() => plain.prune(new Map())).toThrow(TypeError);
+    plain.apply(bob.updateSince());
+    expect(plain.value).toEqual(alice.value);
+  });
+
+  it('forgets again what came since, and stays as small as what it shows', () => {
+    let alice = open(1);
+    const sizes: number[] = [];
+    for (let year = 0; year < 4; year += 1) {
+      for (let day = 0; day < 100; day += 1) {
+        alice.change(({ todos, tags }) => {
+          todos.insert(0, { title: `${day}`, note: 'words that do not last' });
+          if (todos.length > 5) todos.delete(5);
+          tags.add(`${year}.${day}`);
+          tags.delete(`${year}.${day}`);
+        });
+      }
+      alice.prune(new Map());
+      alice = open(1, alice.save());
+      sizes.push(alice.save().length);
+    }
+    expect(alice.value.todos).toHaveLength(5);
+    expect(Math.max(...sizes)).toBeLessThan(1.2 * Math.min(...sizes));
+  });
+});
+
+describe('whatever somebody has written', () => {
+  const inner = {
+    title: '',
+    count: counter(),
+    note: richText({ bold: 'expand' }),
+    items: list(''),
+  };
+  const strange = { ...inner, set: set(), map: map(inner), items: list(inner), tree: tree(inner) };
+
+  it('is the same after it was forgotten how it came about', () => {
+    let forgotten = 0;
+    let taken = 0;
+    for (let seed = 0; seed < 100; seed += 1) {
+      const random = seededRandom(seed, 'strange histories');
+      const strangers = [1, 2, 3].map((replica) => new Stranger(replica, random));
+      const updates: Uint8Array[] = [];
+      for (let step = 0; step < 20; step += 1) {
+        const stranger = strangers[Math.floor(random() * 3)] as Stranger;
+        updates.push(stranger.commit());
+        if (random() < 0.5) for (const update of updates) stranger.apply(update);
+      }
+      const document = new Document({ replica: 4, schema: strange, pruning, maxUndoSteps: 1 });
+      for (const update of updates) codeOf(() => document.apply(update));
+      for (let last = 0; last < 3; last += 1) document.change((draft) => draft.count.add(1));
+      const all = document.updateSince();
+      forgotten += document.prune(new Map());
+      const again = Document.load(document.save(), { replica: 5, schema: strange, pruning });
+      expect(again.value, `seed ${seed}`).toEqual(document.value);
+      // What is written from now on is taken by both, or by none.
+      for (let replica = 10; replica < 20; replica += 1) {
+        const stranger = new Stranger(replica, random);
+        if (random() < 0.9) stranger.apply(all);
+        const update = stranger.commit();
+        const [code, other] = [document, again].map((each) => codeOf(() => each.apply(update)));
+        expect(code, `seed ${seed}`).toBe(other);
+        if (code === undefined) taken += 1;
+      }
+      expect(again.value, `seed ${seed}`).toEqual(document.value);
+      const last = Document.load(document.save(), { replica: 6, schema: strange, pruning });
+      expect(last.value, `seed ${seed}`).toEqual(document.value);
+    }
+    expect(forgotten).toBeGreaterThan(1000);
+    expect(taken).toBeGreaterThan(10);
+    expect(taken).toBeLessThan(500);
+  });
+
+  it('is refused when it is a damaged base, and harms nothing', () => {
+    const { alice } = aged();
+    const whole = alice.updateSince();
+    const codes = new Map<string, number>();
+    for (let seed = 0; seed < 400; seed += 1) {
+      const random = seededRandom(seed, 'damaged bases');
+      const bytes = whole.slice();
+      for (let left = 1 + Math.floor(random() * 3); left > 0; left -= 1) {
+        bytes[Math.floor(random() * bytes.length)] = Math.floor(random() * 256);
+      }
+      const document = open(9);
+      const code = codeOf(() => document.apply(bytes)) ?? 'taken';
+      codes.set(code, (codes.get(code) ?? 0) + 1);
+      // Whatever it has come to can be read, changed and saved.
+      JSON.stringify(document.value);
+      document.change(({ todos }) => todos.push({ title: 'mine' }));
+      expect(open(8, document.save()).value).toEqual(document.value);
+    }
+    expect(codes.get('CRDT_MALFORMED')).toBeGreaterThan(80);
+  });
+});

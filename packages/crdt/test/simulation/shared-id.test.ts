@@ -1,0 +1,91 @@
+/** One id in several copies, in every order of edits and cuts that a seed can choose. */
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { ByteReader, ByteWriter } from '../../src/bytes.ts';
+import type { Text } from '../../src/index.ts';
+import type { Replicable } from '../../src/sync.ts';
+import { readSegment, type Segment, writeSegment } from '../../src/text/update.ts';
+import { type Step, Twins } from './shared-id.ts';
+
+const step: fc.Arbitrary<Step> = fc.record({
+  who: fc.nat(2),
+  what: fc.constantFrom('type', 'type', 'type', 'type', 'delete', 'cut', 'heal', 'pass'),
+  at: fc.nat(2_000),
+  count: fc.integer({ min: 1, max: 4 }),
+});
+const history = fc.record({
+  copies: fc.integer({ min: 2, max: 3 }),
+  latencyMs: fc.constantFrom<number[]>(0, 10, 200),
+  steps: fc.array(step, { minLength: 10, maxLength: 40 }),
+});
+
+type History = typeof history extends fc.Arbitrary<infer Value> ? Value : never;
+
+function faultOf({ copies, latencyMs, steps }: History, wrap?: (text: Text) => Replicable) {
+  const twins = new Twins(copies, latencyMs, wrap);
+  for (const each of steps) twins.do(each);
+  return twins.settle();
+}
+
+/** Histories that once failed: who does what, by turns; a number lets so many milliseconds pass. */
+const known: readonly (readonly [latencyMs: number, steps: string])[] = [
+  [0, 'a cut, a type, b type, a type, 11, c type, b type, 11, a type, a type, a type'],
+  [10, 'b type, a cut, c type, 71, a type, a type, a type, a type, c delete, a type'],
+  [200, 'b cut, 141, c type, 661, a type, a type, 461, a type, b type, c type, 361, a type'],
+];
+
+function written(latencyMs: number, steps: string): History {
+  const read = (each: string): Step => {
+    const [who = '', what = 'pass'] = each.split(' ');
+    const at = what === 'pass' ? Number(who) : 0;
+    return { who: 'abc'.indexOf(who), what: what as Step['what'], at, count: 1 };
+  };
+  return { copies: 3, latencyMs, steps: steps.split(', ').map(read) };
+}
+
+/** Planted: an update does not tell which past of its author it follows on. */
+function withoutPast(text: Text): Replicable {
+  return {
+    replica: text.replica,
+    get edits() {
+      return text.edits;
+    },
+    version: (after) => text.version(after),
+    apply: (update) => text.apply(update),
+    onChange: (listener) => text.onChange(listener),
+    updateSince: (known, maxBytes, after) => {
+      const reader = new ByteReader(text.updateSince(known, maxBytes, after));
+      const writer = new ByteWriter();
+      let before: Segment | undefined;
+      while (reader.remaining > 0) {
+        const segment = readSegment(reader, reader.byte(), before);
+        writeSegment(writer, { ...segment, checksum: undefined }, before);
+        before = segment;
+      }
+      return writer.take();
+    },
+  };
+}
+
+describe('copies that write under one id while connections come and go', () => {
+  it('end with one text, in which every word stands once', () => {
+    fc.assert(
+      fc.property(history, (each) => {
+        expect(faultOf(each)).toBeUndefined();
+      }),
+      { numRuns: 200 },
+    );
+  });
+
+  it.each(known)('do so with a latency of %i ms: %s', (latencyMs, steps) => {
+    expect(faultOf(written(latencyMs, steps))).toBeUndefined();
+  });
+
+  it('would not if updates did not tell what they follow on', () => {
+    const found = fc.check(
+      fc.property(history, (each) => faultOf(each, withoutPast) === undefined),
+      { numRuns: 300, endOnFailure: true },
+    );
+    expect(found.failed).toBe(true);
+  });
+});
