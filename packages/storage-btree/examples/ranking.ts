@@ -1,4 +1,4 @@
-/** A leaderboard: keys are points, so a key's rank is its place, and a place has its key. */
+/** A leaderboard. Keys start with the score, so rank queries map between players and positions. */
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { openBtreeStore } from '@ds/storage-btree';
 

@@ -1,15 +1,15 @@
 #!/usr/bin/env node
-/** `npx @ds/storage-btree inspect DIR [--entries]`: the files of a store as text. */
+/** `npx @ds/storage-btree inspect FILE [--entries]` prints a store's files as text. */
 import { basename, dirname } from 'node:path';
 import { runInspect } from '@ds/storage/node';
 import { DATA_NAME } from './file-names.ts';
-import { inspect } from './reading/inspect.ts';
+import { inspect } from './read/inspect.ts';
 
 const USAGE = `usage: storage-btree inspect FILE [--entries]
 
-Says what the files of a store hold, page by page, and where they are damaged. Changes nothing.
-FILE is the directory of the store, or the ${DATA_NAME} in it.
-  --entries  every entry, not only how many there are`;
+Prints the files of a store page by page and reports corruption. Modifies nothing.
+FILE is the store's directory, or the ${DATA_NAME} in it.
+--entries  list every entry instead of only counts`;
 
 runInspect(USAGE, ({ directory: path, ...target }) => {
   const directory = basename(path) === DATA_NAME ? dirname(path) : path;

@@ -1,4 +1,4 @@
-/** What the files of a store are called. */
+/** Names and format identifiers of a store's files. */
 import type { FileSystem } from '@ds/storage';
 import { type FileFormat, numberIn } from '@ds/storage/engine';
 
@@ -6,13 +6,13 @@ export const DATA_NAME = 'tree.data';
 export const LOCK_NAME = 'tree-lock';
 
 export const LOG_FORMAT: FileFormat = { magic: 'DSBTRLOG', version: 2, name: 'tree-log' };
-/** `tree.data`; the name is that of the next one, while it is made. */
+/** The format of `tree.data`. `name` is the prefix of its temporary name during creation. */
 export const DATA_FORMAT: FileFormat = { magic: 'DSBTREE1', version: 2, name: 'tree-new' };
 
-/** Numbers above this are ignored when a free number is chosen: the store will never get there. */
+/** File numbers from here on are ignored when choosing the next one; a store never reaches them. */
 const FAR_NUMBER = 2 ** 31;
 
-/** The numbers of the files with names of that format, ascending. */
+/** Lists the numbers of the files of `format` in ascending order. */
 export function numbersOf(format: FileFormat, fileSystem: FileSystem, directory: string): number[] {
   return fileSystem
     .list(directory)

@@ -1,10 +1,10 @@
-/** Opening a store: its directory, its lock, its recovery. */
+/** Opens a store: prepares the directory, takes the lock and runs recovery. */
 
 import { openDirectory } from '@ds/storage';
 import { readBesideWriter, takeLock } from '@ds/storage/engine';
-import { SAFE_DECISIONS, type SafetyDecisions } from './decisions.ts';
-import { checkDirectory } from './durable/data-file.ts';
-import { recover } from './durable/recovery.ts';
+import { SAFE_DECISIONS, type SafetyDecisions } from './safety-rules.ts';
+import { checkDirectory } from './persistence/data-file.ts';
+import { recover } from './persistence/recovery.ts';
 import { LOCK_NAME } from './file-names.ts';
 import {
   type BtreeStoreOptions,
@@ -15,10 +15,10 @@ import { openToRead, type ReadOnlyBtreeStore } from './read-only-store.ts';
 import { BtreeStore } from './store.ts';
 
 /**
- * Opens the store in `directory`, or begins one, and recovers what a crash left.
+ * Opens or creates the store in `directory`, and recovers from a crash if necessary.
  * @throws {StorageError} `STORAGE_LOCKED`, `STORAGE_CORRUPT`, `STORAGE_FORMAT`,
- *   `STORAGE_NOT_A_DIRECTORY`, and what the file system throws; with `readOnly`,
- *   `STORAGE_NOT_FOUND` where there is no store
+ *   `STORAGE_NOT_A_DIRECTORY` or a file system error; with `readOnly`, `STORAGE_NOT_FOUND` if there
+ *   is no store
  */
 export async function openBtreeStore(
   options: ReadOnlyBtreeStoreOptions,
@@ -32,7 +32,7 @@ export async function openBtreeStore(
     : openWithDecisions(options, SAFE_DECISIONS);
 }
 
-/** @internal For forests, and for tests that plant a mistake in one decision. */
+/** @internal For forests, and for mutation tests that replace one safety rule. */
 export async function openWithDecisions(
   options: BtreeStoreOptions,
   decisions: SafetyDecisions,
@@ -42,8 +42,8 @@ export async function openWithDecisions(
   const { fileSystem } = settings;
   const directory = await openDirectory(fileSystem, settings.directory);
   const resolved = { ...settings, directory };
-  // Checked before the lock, which leaves files in the directory, and it may be somebody else's.
-  // Checked again under the lock.
+  // Check before locking, because the lock creates files in a directory that may belong to another
+  // program. Recovery checks again under the lock.
   readBesideWriter(directory, () => checkDirectory(resolved));
   const lock = takeLock(fileSystem, `${directory}/${LOCK_NAME}`);
   try {

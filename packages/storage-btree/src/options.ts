@@ -1,4 +1,4 @@
-/** The options of a store, and their checked form with all defaults filled in. */
+/** Store options, with validation and defaults. */
 import {
   checkOptions,
   type Fields,
@@ -11,54 +11,55 @@ import {
 } from '@ds/internal';
 import { type BasicFileSystem, DEFAULT_LIMITS, type FileSystem } from '@ds/storage';
 import { completeFileSystem } from '@ds/storage/engine';
-import { SAFE_DECISIONS, type SafetyDecisions } from './decisions.ts';
+import { SAFE_DECISIONS, type SafetyDecisions } from './safety-rules.ts';
 import { pageLimits } from './pages/page.ts';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
 export interface BtreeStoreOptions {
-  /** Where the files lie; made when absent. It belongs to this store alone. */
+  /** The data directory, created if missing. It must not be shared with another store. */
   readonly directory: string;
-  /** `nodeFileSystem()` of `@ds/storage/node`, `new MemoryFileSystem()` of `@ds/storage/memory`. */
+  /**
+   * `nodeFileSystem()` from `@ds/storage/node`, or a `MemoryFileSystem` from `@ds/storage/memory`.
+   */
   readonly fileSystem: BasicFileSystem;
   /** See {@link ReadOnlyBtreeStoreOptions}. @default false */
   readonly readOnly?: false;
-  /** The longest value, in bytes. @default 67108864 (64 MiB) */
+  /** Maximum value size. @default 67108864 (64 MiB) */
   readonly maxValueBytes?: number;
   /**
-   * The size of a page, a power of two; fixed when the file is made, and then taken from it. A key
-   * may be almost a quarter of it. @default 8192 (8 KiB)
+   * Page size, a power of two. It applies only when the file is created. The maximum key size is
+   * just under a quarter of it. @default 8192 (8 KiB)
    */
   readonly pageBytes?: number;
   /**
-   * The memory for pages that were read or written, in bytes; taken as pages come in. A read of a
-   * page that is not there costs two to three times as much.
+   * Page cache size, allocated on demand. A lookup that misses the cache costs two to three times
+   * as much as a hit.
    * @default an eighth of the machine's memory, from 32 MiB to 1 GiB
    */
   readonly cacheBytes?: number;
-  /** How much the file grows ahead of what is written, in bytes. @default 4194304 (4 MiB) */
+  /** Maximum space preallocated when the data file grows. @default 4194304 (4 MiB) */
   readonly extentBytes?: number;
   /**
-   * The memory for entries that are written and not yet in the tree, in bytes; while a checkpoint
-   * runs, up to three times as much. A larger buffer makes random writes cheaper. @default 16777216
-   * (16 MiB)
+   * Write buffer (memtable) size that triggers a checkpoint. Memory use can reach three times this
+   * during a checkpoint. A larger buffer makes random writes cheaper.
+   * @default 16777216 (16 MiB)
    */
   readonly bufferBytes?: number;
-  /** How much of the log is allocated ahead, in bytes. @default 1048576 (1 MiB) */
+  /** Space preallocated for the write-ahead log. @default 1048576 (1 MiB) */
   readonly logPreallocateBytes?: number;
   /**
-   * How much of the log may wait in memory, in bytes, while nobody needs it durable. With 0, a
-   * process that is killed loses nothing that was written; with more, it may lose the latest
-   * batches, as a power cut always may. For data that can be written again, such as a state machine
-   * behind a log of its own. @default 0
+   * Maximum non-durable log data buffered in memory. With 0, a process crash loses no acknowledged
+   * write. With more, it may lose the latest non-durable batches, as a power loss always may. Use
+   * it for data that can be replayed, such as a state machine with its own log. @default 0
    */
   readonly logBufferBytes?: number;
 }
 
 /**
- * Opens an existing store for reading only: no file is created, changed, removed or locked. For a
- * backup, or a directory that nobody has open for writing.
+ * Opens an existing store without creating, modifying, removing or locking any file. It works on
+ * backups and beside a running writer, where reads may throw `STORAGE_CHANGED`.
  */
 export interface ReadOnlyBtreeStoreOptions extends Omit<BtreeStoreOptions, 'readOnly'> {
   readonly readOnly: true;
@@ -70,11 +71,11 @@ export interface ResolvedOptions extends Required<Omit<BtreeStoreOptions, 'readO
   readonly isForest: boolean;
 }
 
-/** What each option may be. */
+/** The validator of each option. */
 const FIELDS: Fields<Omit<BtreeStoreOptions, 'readOnly'> & { readonly readOnly?: boolean }> = {
   directory: required(name),
   fileSystem: required(
-    object<BasicFileSystem>('a FileSystem, such as nodeFileSystem(),', 'open', 'lock'),
+    object<BasicFileSystem>('a FileSystem, such as nodeFileSystem()', 'open', 'lock'),
   ),
   readOnly: flag,
   maxValueBytes: integer(0, 512 * MIB),
@@ -90,7 +91,7 @@ const FIELDS: Fields<Omit<BtreeStoreOptions, 'readOnly'> & { readonly readOnly?:
   logBufferBytes: integer(0, 64 * MIB),
 };
 
-/** @throws {TypeError | RangeError} with a sentence that names the option */
+/** @throws {TypeError | RangeError} naming the invalid option */
 export function resolveOptions(
   options: BtreeStoreOptions | ReadOnlyBtreeStoreOptions,
   decisions: SafetyDecisions = SAFE_DECISIONS,
@@ -113,7 +114,7 @@ export function resolveOptions(
   return { directory, fileSystem, pageBytes, ...numbers, ...log, decisions, isForest };
 }
 
-/** A larger cache would slow the garbage collector down, because each page is an object. */
+/** Capped at 1 GiB, because each page is an object and more would slow garbage collection. */
 function cacheFor({ memoryBytes = 0 }: FileSystem): number {
   return Math.min(Math.max(32 * MIB, Math.floor(memoryBytes / 8)), 1024 * MIB);
 }

@@ -1,10 +1,9 @@
 /**
- * A store opened for reading only. It shows what the files held when it was opened.
+ * A read-only store, which shows the state at the time of opening.
  *
- * No file is created, changed, removed or locked: the contents of the logs are read into memory and
- * stay there. Opening it beside a writer, in this process or another, repeats the reading until all
- * files are from one moment. The writer does not know of this reader and overwrites old pages: a
- * read that comes too late throws `STORAGE_CHANGED`.
+ * It creates, modifies, removes and locks no file. The log is replayed into memory. If a writer in
+ * any process is active, opening retries until it has read a consistent set of files. The writer is
+ * unaware of this reader and reuses old pages, so a later read may throw `STORAGE_CHANGED`.
  */
 import {
   type Batch,
@@ -17,14 +16,14 @@ import {
   type WriteOptions,
 } from '@ds/storage';
 import { Gaps, Health, Pace, readBesideWriter } from '@ds/storage/engine';
-import { type OpenedData, openDataFileToRead } from './durable/data-file.ts';
-import { replay } from './durable/recovery.ts';
+import { type OpenedData, openDataFileToRead } from './persistence/data-file.ts';
+import { replay } from './persistence/recovery.ts';
 import { longestKey, type ResolvedOptions } from './options.ts';
-import { ForwardingReader } from './reading/forwarding-reader.ts';
-import { type BtreeSnapshot, HeldReader } from './reading/snapshot.ts';
-import { type TreeReport, verifyTree } from './reading/verify.ts';
-import type { View } from './reading/view.ts';
-import { ViewReader } from './reading/view-reader.ts';
+import { ForwardingReader } from './read/forwarding-reader.ts';
+import { type BtreeSnapshot, HeldReader } from './read/snapshot.ts';
+import { type TreeReport, verifyTree } from './read/verify.ts';
+import type { View } from './read/view.ts';
+import { ViewReader } from './read/view-reader.ts';
 
 /**
  * @throws {StorageError} `STORAGE_NOT_FOUND`, `STORAGE_CHANGED`, `STORAGE_CORRUPT`,
@@ -76,7 +75,7 @@ export class ReadOnlyBtreeStore extends ForwardingReader implements KeyValueStor
     this.#verify = () => verifyTree(view.tree, pages, data.writer.space, data.checkpoints, pace);
   }
 
-  /** The store itself never changes, so it is its own snapshot. */
+  /** The store is immutable, so a snapshot shares its view. */
   snapshot(): BtreeSnapshot {
     this.#health.checkReadable();
     this.#snapshots += 1;
@@ -92,23 +91,23 @@ export class ReadOnlyBtreeStore extends ForwardingReader implements KeyValueStor
     });
   }
 
-  /** Rejects: `STORAGE_READ_ONLY`, or what is wrong with the batch. */
+  /** Always rejects: with `STORAGE_READ_ONLY`, or with a validation error for an invalid batch. */
   async write(batch: Batch, options?: WriteOptions): Promise<void> {
     this.#health.checkReadable();
     checkBatch(batch, this.#limits);
     isDurable(options);
     const path = this.#directory;
-    throw new StorageError('STORAGE_READ_ONLY', `the store in ${path} is open for reading`, {
+    throw new StorageError('STORAGE_READ_ONLY', `the store in ${path} is open for reading only; reopen it without readOnly`, {
       path,
     });
   }
 
-  /** Resolves at once: nothing was written. */
+  /** Resolves immediately, since there are no writes to sync. */
   async sync(): Promise<void> {
     this.#health.checkReadable();
   }
 
-  /** See `BtreeStore.verify`; what the logs hold was verified when it was opened. */
+  /** See `BtreeStore.verify`. The log was already verified during opening. */
   async verify(): Promise<TreeReport> {
     this.#health.checkReadable();
     return await this.#verify();

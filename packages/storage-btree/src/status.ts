@@ -1,24 +1,24 @@
-/** The status that a store reports. */
+/** The result of `BtreeStore.status()`. */
 import type { StoreStatus } from '@ds/storage';
-import type { Recovered } from './durable/recovery.ts';
-import type { WriteBuffer } from './durable/write-buffer.ts';
+import type { Recovered } from './persistence/recovery.ts';
+import type { WriteBuffer } from './persistence/write-buffer.ts';
 
 export interface BtreeStatus extends StoreStatus {
-  /** Entries that are in the tree; `countRange()` also counts what is in the buffer. */
+  /** Entries in the tree, excluding the write buffer. `countRange()` includes both. */
   readonly entriesInTree: number;
-  /** The memory of entries that are written and not in the tree yet. */
+  /** Memory used by writes that have not yet been applied to the tree. */
   readonly bufferBytes: number;
   readonly logBytes: number;
   readonly pageBytes: number;
-  /** Pages that the tree and its space map are made of. */
+  /** Pages used by the tree and its space map. */
   readonly usedPages: number;
-  /** Pages given up that some reader or the last checkpoint still needs. */
+  /** Freed pages that a reader or the last checkpoint still needs. */
   readonly waitingPages: number;
-  /** The part of these that the oldest snapshot or range holds, in bytes: the file grows by it. */
+  /** Bytes of freed pages that the oldest snapshot or range keeps from reuse, growing the file. */
   readonly heldByOldestReaderBytes: number;
-  /** Snapshots and ranges that are being read. */
+  /** Open snapshots and range iterators. */
   readonly readers: number;
-  /** The levels of the tree; a lookup reads one page of each. */
+  /** The height of the tree. A lookup reads one page per level. */
   readonly levels: number;
   readonly cachedBytes: number;
   /** Pages read from the file since opening. */
@@ -28,14 +28,14 @@ export interface BtreeStatus extends StoreStatus {
   readonly checkpoints: number;
   /** Bytes written to logs since opening. */
   readonly logBytesWritten: number;
-  /** Groups of durable writes that were synced together. */
+  /** The number of group commits. */
   readonly syncs: number;
-  /** Operations written so far, and how many of them would survive a power cut. */
+  /** Sequence number of the last write. Writes up to `syncedSequence` survive a power loss. */
   readonly lastSequence: number;
   readonly syncedSequence: number;
 }
 
-/** Puts the status together, from the store and its parts. */
+/** Collects the status from the store's components. */
 export function statusOf(
   { data, working, log }: Recovered,
   buffer: WriteBuffer,

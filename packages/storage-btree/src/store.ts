@@ -1,9 +1,9 @@
 /**
- * The store: writes go to the log and the buffer, reads look into the buffer before the tree, and
- * checkpoints move the buffer into the tree in the background.
+ * The public store. Writes go to the write-ahead log and the memtable, reads check the memtables
+ * before the tree, and background checkpoints merge the memtables into the tree.
  *
- * Invariants: the log has every batch before a reader sees it as durable; what a reader sees never
- * changes under it; a view of the present always shows all accepted batches.
+ * Invariants: a batch is in the log before it is reported as durable; a snapshot or range never
+ * changes; the current view includes every accepted batch.
  */
 import {
   type Batch,
@@ -18,23 +18,23 @@ import {
   type WriteOptions,
 } from '@ds/storage';
 import { GroupCommit, Health, isFull, Pace } from '@ds/storage/engine';
-import { type BulkLoadOptions, bulkLoad } from './changing/bulk-load.ts';
-import { compactFile } from './changing/compaction.ts';
-import { type BackupOptions, openTarget, writeBackup } from './durable/backup.ts';
-import { Checkpointer } from './durable/checkpointer.ts';
-import type { Recovered } from './durable/recovery.ts';
-import { Room } from './durable/room.ts';
-import { WriteBuffer } from './durable/write-buffer.ts';
+import { type BulkLoadOptions, bulkLoad } from './write/bulk-load.ts';
+import { compactFile } from './write/compaction.ts';
+import { type BackupOptions, openTarget, writeBackup } from './persistence/backup.ts';
+import { Checkpointer } from './persistence/checkpointer.ts';
+import type { Recovered } from './persistence/recovery.ts';
+import { Room } from './persistence/delete-reserve.ts';
+import { WriteBuffer } from './persistence/write-buffer.ts';
 import { longestKey, type ResolvedOptions } from './options.ts';
-import { ForwardingReader } from './reading/forwarding-reader.ts';
-import { type BtreeSnapshot, HeldReader } from './reading/snapshot.ts';
-import { lastKey, type PageSource } from './reading/tree-reader.ts';
-import { type TreeReport, verifyTree } from './reading/verify.ts';
-import type { View } from './reading/view.ts';
-import { ViewReader } from './reading/view-reader.ts';
+import { ForwardingReader } from './read/forwarding-reader.ts';
+import { type BtreeSnapshot, HeldReader } from './read/snapshot.ts';
+import { lastKey, type PageSource } from './read/tree-reader.ts';
+import { type TreeReport, verifyTree } from './read/verify.ts';
+import type { View } from './read/view.ts';
+import { ViewReader } from './read/view-reader.ts';
 import { type BtreeStatus, statusOf } from './status.ts';
 import { Transaction, transact } from './transactions/transaction.ts';
-import { WriterTurns } from './transactions/writer-turns.ts';
+import { WriterTurns } from './transactions/write-lock.ts';
 
 const DONE: Promise<void> = Promise.resolve();
 
@@ -57,12 +57,12 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
   protected readonly reader: ViewReader;
   readonly #turns: WriterTurns;
   readonly #room: Room;
-  /** The present view; made again when the tree or the memtables were replaced. */
+  /** The cached current view, invalidated when the tree or the memtable list changes. */
   #view: View | undefined;
   #snapshots = 0;
-  /** Writes up to this one have resolved or will do so next, durable or not. */
+  /** The last sequence number acknowledged (or about to be) to a non-durable write. */
   #acknowledgedSequence = 0;
-  /** Settles when the load under way has ended; never rejects. */
+  /** Resolves when the running bulk load has ended. Never rejects. */
   #loading: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
 
@@ -163,7 +163,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
           },
           view: () => view,
           countableView: () => view,
-          // A range ends with its snapshot, which holds what it reads.
+          // The snapshot already holds this version, and its ranges end when it is released.
           open: () => ({ view, release: () => {} }),
         }),
       onRelease: () => {
@@ -179,8 +179,9 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
   }
 
   /**
-   * Begins a transaction: resolves when nobody else writes, and lets nobody else write until it has
-   * ended. Reads go on. A store that closes rolls it back. {@link transact} ends it in any case.
+   * Begins a transaction. Resolves with the write lock held, so other writers wait until it ends;
+   * reads are not blocked. Closing the store rolls it back. Prefer {@link transact}, which always
+   * ends it.
    * @throws {StorageError} `STORAGE_CLOSED`, `STORAGE_FAILED`, `STORAGE_BUSY`
    */
   async begin({ signal }: { readonly signal?: AbortSignal } = {}): Promise<Transaction> {
@@ -188,8 +189,8 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
     let transaction: Transaction | undefined;
     const cancel = (): void => transaction?.rollback();
     const end = await this.#turns.take({ cancel, uses: () => transaction?.uses ?? 0 }, signal);
-    // The store may have closed after the turn was given, and before there was a transaction to
-    // cancel.
+    // The store may have closed after the lock was granted, when there was no transaction to cancel
+    // yet.
     if (this.#health.state !== 'open') end();
     this.#health.checkWritable();
     transaction = new Transaction({
@@ -207,7 +208,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
     return transaction;
   }
 
-  /** Runs `work` in a transaction: commits when it returns, takes everything back when it throws. */
+  /** Runs `work` in a transaction. Commits if it returns, and rolls back if it throws. */
   async transact<T>(
     work: (transaction: Transaction) => T | Promise<T>,
     options?: WriteOptions,
@@ -216,11 +217,10 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
   }
 
   /**
-   * Writes entries with ascending keys directly into the tree, without the log, about as fast as
-   * the disk allows. Existing keys get the new value. The entries become visible slice by slice.
-   * When it resolves, with their number, all are durable; a crash before that leaves a first part
-   * of them. Other writes wait until it has ended.
-   * @throws {StorageError} `STORAGE_INVALID_KEY` where a key is not above the one before
+   * Writes entries with ascending keys directly into the tree, bypassing the log, at close to disk
+   * speed. Existing keys are overwritten. Entries become visible in slices, and a crash keeps a
+   * prefix of them. Resolves with their count once all are durable. Other writers wait until then.
+   * @throws {StorageError} `STORAGE_INVALID_KEY` if the keys are not strictly ascending
    */
   async bulkLoad(entries: Entries, { signal }: BulkLoadOptions = {}): Promise<number> {
     this.#health.checkWritable();
@@ -234,8 +234,9 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
   }
 
   /**
-   * Moves everything that was written into the tree, durably, and starts a new log. This happens by
-   * itself whenever the buffer is full. So you need it only before something like copying the file.
+   * Merges all buffered writes into the tree, commits it, and starts a new log segment. This
+   * happens automatically when the buffer is full, so it is needed only before tasks such as
+   * copying the file.
    */
   async checkpoint(): Promise<void> {
     this.#health.checkWritable();
@@ -243,11 +244,11 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
   }
 
   /**
-   * Creates a copy of this store, as it is now, in `directory`, which has to be empty or absent.
-   * Reads and writes go on meanwhile. Resolves when it is durable. Cost: a checkpoint, and a copy
-   * of the file.
-   * @throws {StorageError} `STORAGE_EXISTS` where there is a store, `STORAGE_CLOSED`,
-   *   `STORAGE_FAILED`, and what the file system throws; an unfinished copy does not open
+   * Copies the store's current state into `directory`, which must be empty or absent. Reads and
+   * writes continue. Resolves when the copy is durable; an incomplete copy cannot be opened. Cost:
+   * one checkpoint and one copy of the file.
+   * @throws {StorageError} `STORAGE_EXISTS` if the directory holds a store, `STORAGE_CLOSED`,
+   *   `STORAGE_FAILED` or a file system error
    */
   async backup(directory: string, options: BackupOptions = {}): Promise<void> {
     this.#health.checkWritable();
@@ -256,7 +257,8 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
     const { data } = this.#recovered;
     const target = await openTarget(fileSystem, directory);
     this.#health.checkWritable();
-    // Held from before the checkpoint on, so that none of its pages is written over.
+    // Registers as a reader before the checkpoint, so that none of its pages is reused during the
+    // copy.
     const { release } = this.#hold();
     try {
       await this.#checkpointer.request();
@@ -267,9 +269,9 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
   }
 
   /**
-   * Moves pages from the end of the file into free places before them, and cuts the end off, as far
-   * as readers allow. Writes and reads go on meanwhile; they wait for one slice at most. Cost:
-   * reads all branches for every 1024 pages moved, and four syncs.
+   * Shrinks the file by moving pages from its end into free pages and truncating it, as far as open
+   * readers allow. Reads and writes wait for at most one slice. Cost per 1024 pages moved: a read
+   * of all branches, and four syncs.
    */
   async compact({ signal }: { readonly signal?: AbortSignal } = {}): Promise<void> {
     this.#health.checkWritable();
@@ -287,9 +289,8 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
   }
 
   /**
-   * Reads every page of the file and checks what should hold among them. Reads and writes go on
-   * meanwhile.
-   * @throws {StorageError} `STORAGE_CORRUPT` at the first damage
+   * Reads every page and checks its checksum and the tree's invariants. Reads and writes continue.
+   * @throws {StorageError} `STORAGE_CORRUPT` at the first corruption
    */
   async verify(): Promise<TreeReport> {
     this.#health.checkReadable();
@@ -331,16 +332,16 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
       await this.#checkpointer.idle();
       if (!this.#health.failed) await this.#finish();
       if (!this.#health.failed) return;
-      // Rejected writes have been reported already. `close` also reports a failure during closing,
-      // and acknowledged writes that closing should have made durable.
+      // An earlier failure was already reported to the rejected writers. `close` rejects only for a
+      // new failure, or if acknowledged writes did not become durable.
       const isMissing = log.syncedSequence < this.#acknowledgedSequence;
       if (!hadFailed || isMissing) throw this.#health.failure();
     } finally {
-      // Not earlier: the last checkpoint may have taken it again.
+      // Closed this late because the final checkpoint may have reallocated the reserve.
       this.#room.reserve.close();
       log.close();
       data.pager.close();
-      // So that a reference to the closed store does not keep its data in memory.
+      // Frees the memtables, so that a reference to the closed store does not retain them.
       this.#buffer.close();
       this.#view = undefined;
       this.#lock.release();
@@ -356,16 +357,18 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
       await data.checkpoints.settle();
       data.checkpoints.cutEnd();
       await data.checkpoints.endLog();
-      // The log stays, empty: with it, a missing data file is noticed.
+      // One empty log segment is kept, so that a missing data file can be detected.
       log.removeSpare();
-      // Fails if somebody has removed the directory: then nothing is left of the store.
+      // Fails if the directory was removed while the store was open, which loses all data.
       await this.#options.fileSystem.syncDirectory(this.#options.directory);
     } catch (cause) {
       throw this.#health.fail(cause);
     }
   }
 
-  /** On a full disk the data may have to stay in the log, where the next opening finds it. */
+  /**
+   * Returns false on resource exhaustion. The writes then stay in the log for the next recovery.
+   */
   async #hasCheckpointed(): Promise<boolean> {
     try {
       await this.#checkpointer.request();
@@ -394,12 +397,11 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
   #append(batch: Batch, durable: boolean): void {
     const { bufferBytes } = this.#options;
     const buffer = this.#buffer;
-    // Without room in the log, this batch alone is refused.
+    // If the disk has no space for the log record, only this batch is rejected.
     this.#health.guard(() => buffer.append(batch, durable));
     if (buffer.active.bytes < bufferBytes) return;
     if (!this.#checkpointer.isRunning) this.#checkpointer.schedule();
-    // Callers that do not wait for their writes fill the buffer faster than a checkpoint can empty
-    // it.
+    // Bounds memory when callers do not await their writes and so outrun the checkpoint.
     else if (buffer.active.bytes >= 2 * bufferBytes) this.#checkpointer.applyAll();
   }
 
@@ -432,13 +434,15 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
     return this.#view;
   }
 
-  /** The present as a tree alone, unless the store has failed and writes nothing any more. */
+  /**
+   * Returns the current view after applying the memtables to the tree, unless the store has failed.
+   */
   #countable(): View {
     if (!this.#health.failed) this.#checkpointer.applyAll();
     return this.#present();
   }
 
-  /** The present, which no longer changes and keeps its pages until it is released. */
+  /** Freezes the current view and keeps its pages from being reused until `release`. */
   #hold(): { view: View; release(): void } {
     const { data, working } = this.#recovered;
     const sequence = this.#buffer.lastSequence;

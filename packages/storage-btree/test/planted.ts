@@ -11,7 +11,7 @@ import {
   type PlantedEngine,
 } from '@ds/sim/engines';
 import type { File, FileSystem } from '@ds/storage';
-import { SAFE_DECISIONS } from '../src/decisions.ts';
+import { SAFE_DECISIONS } from '../src/safety-rules.ts';
 import { btreeEngine, fileKind, type Plant } from './simulation/btree-engine.ts';
 
 export const PLANTS: Readonly<Record<string, Plant>> = {

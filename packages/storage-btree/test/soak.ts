@@ -10,7 +10,7 @@ import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { sweep } from '@ds/sim/engines';
 import { memoryInUse, soakWithKills } from '@ds/sim/kill-loop';
 import { nodeFileSystem } from '@ds/storage/node';
-import { longLife } from './long-life.ts';
+import { longLife } from './endurance.ts';
 import { killTrial } from './process/kill-trial.ts';
 import { btreeEngine } from './simulation/btree-engine.ts';
 

@@ -1,10 +1,10 @@
 /**
- * What a message costs: CPU time of both sides together, two nodes in one process over loopback.
+ * Measures CPU time per message, summed over two nodes in one process over loopback.
  *
- * `DS_SCALE=0.1` makes it shorter. 'echo' is the transport alone; 'Requests' adds deadlines,
+ * `DS_SCALE=0.1` shortens the run. 'echo' is the bare transport; 'Requests' adds deadlines,
  * cancellation and error reporting from `@ds/transport`.
  *
- * Prints one JSON document: for each row CPU us per operation, and operations per second.
+ * Prints one JSON document with CPU microseconds per operation and throughput for each row.
  */
 import { systemClock } from '@ds/clock';
 import { type Channel, Requests } from '@ds/transport';
@@ -49,7 +49,7 @@ async function connected(a: WebSocketTransport, b: WebSocketTransport): Promise<
   }
 }
 
-/** Questions and answers on a bare channel: what the transport itself costs. */
+/** Request and response on a bare channel, to measure the transport alone. */
 function echo(channel: Channel<unknown>, reply: Channel<unknown>, body: unknown, inFlight: number) {
   const waiting = new Map<number, () => void>();
   let sequence = 0;
@@ -77,7 +77,7 @@ async function together(ask: () => Promise<unknown>, inFlight: number, ops: numb
   await Promise.all(Array.from({ length: inFlight }, worker));
 }
 
-/** As many messages as the link takes, waiting for room whenever it is full. */
+/** Sends as fast as the link allows, pausing on backpressure. */
 function flood(channel: Channel<unknown>, receiver: Channel<unknown>, body: unknown) {
   let [expected, received] = [0, 0];
   let done = (): void => {};
@@ -87,7 +87,7 @@ function flood(channel: Channel<unknown>, receiver: Channel<unknown>, body: unkn
       [expected, received, done] = [ops, 0, resolve];
       let sent = 0;
       const push = (): void => {
-        // Bursts of 1,000 with input in between, as a program has that does other things too.
+        // Sends in bursts of 1,000 and yields to I/O in between, as a real application would.
         for (let i = 0; i < 1_000 && sent < ops; i += 1) {
           if (channel.send('b', body) !== 'queued') return;
           sent += 1;

@@ -1,4 +1,4 @@
-/** Two nodes in one process: ask, answer, and lose each other. */
+/** Two nodes in one process: one successful request, then one after the server has closed. */
 import { systemClock } from '@ds/clock';
 import { Requests, TransportError } from '@ds/transport';
 import { openWebSocketTransport } from '@ds/transport-ws';
@@ -23,7 +23,7 @@ const options = { clock: systemClock, name: 'shout', decodeRequest: text, decode
 const answers = new Requests({ transport: server, ...options });
 answers.serve((from, question) => `${question.toUpperCase()}, ${from}!`);
 const questions = new Requests({ transport: client, ...options });
-// `wait`: the two have only begun to connect.
+// `wait` is needed because the connection is still being established.
 console.log(await questions.request('server', 'hello', { timeoutMs: 5_000, wait: true }));
 
 await server.close();

@@ -1,13 +1,13 @@
 /**
- * Messages to bytes and back with what every browser has.
+ * Message codec built on standard browser APIs.
  *
- * Why not msgpackr here too: it would be two thirds of the bundle, and its reader makes functions
- * from text, which a page's Content-Security-Policy rightly forbids.
+ * msgpackr is not used here: it would be two thirds of the bundle, and its reader calls `new
+ * Function`, which a strict Content-Security-Policy forbids.
  */
 import type { Codec, Packed } from './codec.ts';
 import { PlainWriter } from './msgpack-writer.ts';
 
-// `ignoreBOM`: a byte order mark is a character like any other, and is kept.
+// `ignoreBOM` preserves a leading byte order mark instead of stripping it.
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const writer = new PlainWriter();
 

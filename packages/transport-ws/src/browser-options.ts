@@ -1,4 +1,4 @@
-/** The options of a client's transport: their defaults, and the checks on them. */
+/** Options of a client transport, with defaults and validation. */
 
 import { type Clock, systemClock } from '@ds/clock';
 import {
@@ -24,44 +24,46 @@ import {
 
 export interface BrowserTransportOptions {
   /**
-   * This client's name: its identity, or its identity, `/` and what tells this page from others of
-   * the same identity. The node refuses every other name.
+   * This client's name: its identity, optionally followed by `/` and a suffix that distinguishes
+   * its tabs. The node rejects any other name.
    */
   readonly self: NodeId;
-  /** The nodes to keep a connection with, by name and `wss://` address of their client door. */
+  /** The nodes to stay connected to: node id to the `wss://` URL of its client listener. */
   readonly nodes: Readonly<Record<NodeId, string>>;
   /**
-   * Shows the node whose client this is; up to 4,096 bytes. A function is called at every dial, so
-   * that it can renew an expired token; `signal` is aborted when the dial is given up. Leave it out
-   * if a cookie identifies the client. @default ''
+   * Bearer token of up to 4,096 bytes. A function is called on every dial, so it can refresh an
+   * expired token; `signal` aborts when the dial is abandoned. Omit it for cookie authentication.
+   * @default ''
    */
   readonly token?: string | ((signal: AbortSignal) => string | Promise<string>);
-  /** @default the page's own WebSocket */
+  /** The WebSocket implementation. @default globalThis.WebSocket */
   readonly WebSocket?: WebSocketConstructor;
   /** @default systemClock */
   readonly clock?: Clock;
-  /** A number in [0, 1), for the jitter of reconnecting. @default Math.random */
+  /** Returns a number in [0, 1) for reconnect jitter. @default Math.random */
   readonly random?: () => number;
-  /** The same as on the nodes. @default 5_000 */
+  /** Idle time after which a heartbeat is sent. Should match the listener's. @default 5_000 */
   readonly heartbeatMs?: number;
-  /** A connection on which nothing was heard for so long is down. @default 15_000 */
+  /** The connection is dropped after this long without incoming data. @default 15_000 */
   readonly deadAfterMs?: number;
-  /** From dialling to the end of the handshake, and for `token`. @default 10_000 */
+  /** Timeout from dialling to the end of the handshake, including `token`. @default 10_000 */
   readonly handshakeTimeoutMs?: number;
-  /** The largest message, as `measurePlain` counts; the same as on the nodes. @default 1 MiB */
+  /** Maximum message size by `measurePlain`. Should match the listener's. @default 1 MiB */
   readonly maxMessageBytes?: number;
-  /** The largest frame taken from a node. @default maxMessageBytes + 66, and at least 128 KiB */
+  /** Maximum incoming frame size. @default maxMessageBytes + 66, and at least 128 KiB */
   readonly maxFrameBytes?: number;
-  /** What may wait for one node before `send` says `saturated`. @default 2 MiB or more */
+  /**
+   * Send queue limit per node; beyond it `send` returns `saturated`.
+   * @default 2 MiB, or maxMessageBytes if larger
+   */
   readonly maxQueuedBytes?: number;
-  /** How long to wait before dialling again. @default 100 ms growing to 10_000 ms, full jitter */
+  /** Reconnect backoff. @default 100 ms growing to 10_000 ms, full jitter */
   readonly backoff?: Omit<BackoffOptions, 'random'>;
-  /** Called with what handlers and `token` throw. @default an unhandled rejection */
+  /** Receives errors thrown by handlers and `token`. @default an unhandled rejection */
   readonly onHandlerError?: HandlerErrorListener;
   /**
-   * Called with the reason why a node is not connected; again for the same reason only after the
-   * node was connected.
-   * @default a line on the console
+   * Receives connection errors, once per node and reason until that node has been connected again.
+   * @default console.warn
    */
   readonly onProblem?: ProblemListener;
 }
@@ -73,12 +75,12 @@ const FIELDS: Fields<BrowserTransportOptions> = {
   token: validator('a string, or a function that returns one', (value) =>
     ['string', 'function'].includes(typeof value),
   ),
-  WebSocket: validator('a class that has the interface of WebSocket', isClass),
+  WebSocket: validator('a WebSocket class', isClass),
   random: callable,
-  backoff: object('options for the waits between dials'),
+  backoff: object('an object of backoff options'),
 };
 
-/** The part of the WebSocket API that is used: https://websockets.spec.whatwg.org */
+/** The subset of the WebSocket API that this package uses: https://websockets.spec.whatwg.org */
 export interface WebSocketLike {
   binaryType: string;
   readonly bufferedAmount: number;
@@ -92,7 +94,7 @@ export interface WebSocketLike {
 
 export type WebSocketConstructor = new (url: string) => WebSocketLike;
 
-/** `Reflect.construct` looks at its third argument without calling it. */
+/** `Reflect.construct` checks that its third argument is a constructor without calling it. */
 function isClass(value: unknown): boolean {
   try {
     Reflect.construct(Object, [], value as WebSocketConstructor);
@@ -114,7 +116,7 @@ export interface ResolvedBrowserOptions extends FrameLimits {
   readonly onProblem: ProblemListener | undefined;
 }
 
-/** @throws {TypeError | RangeError} that names the wrong option. */
+/** @throws {TypeError | RangeError} naming the invalid option. */
 export function resolveBrowserOptions(options: BrowserTransportOptions): ResolvedBrowserOptions {
   return resolve(checkOptions('openBrowserTransport', options, FIELDS));
 }
@@ -141,7 +143,7 @@ function resolve({
   const newBackoff = (): Backoff => new Backoff({ ...backoff, random });
   newBackoff();
   for (const [id, url] of Object.entries(nodes)) checkPeer(id, url);
-  if (Object.hasOwn(nodes, self)) throw new RangeError(`'${self}' is one of the nodes`);
+  if (Object.hasOwn(nodes, self)) throw new RangeError(`self must not be one of the nodes, got '${self}'`);
   return {
     self,
     nodes: new Map(Object.entries(nodes)),

@@ -1,13 +1,14 @@
 /**
- * The browser's WebSocket as this package needs it: the one file of the browser entry that touches
- * the page's globals.
+ * Adapts the browser's WebSocket to `FrameSocket`. No other file of the browser entry uses DOM
+ * globals.
  *
- * What the API leaves out is made up for here. It does not tell when a frame has left, so
- * `bufferedAmount` is looked at while there is something in it; it has no way to end a connection
- * at once, so an ended one is closed and not listened to any more; it takes no close codes but
- * 1000 and those from 3000 on; and the size of a frame is known only once it is here.
+ * It works around four gaps in the browser API:
+ * - There is no send callback, so `bufferedAmount` is polled while it is non-zero.
+ * - A connection cannot be terminated immediately, so it is closed and its events are ignored.
+ * - Only close codes 1000 and 3000 or above are allowed.
+ * - A frame's size can be checked only after the frame has fully arrived.
  *
- * Invariants: `closed` is called once, and last.
+ * Invariant: `closed` is called exactly once, as the last event.
  */
 import type { Clock, Timer } from '@ds/clock';
 import type { WebSocketConstructor, WebSocketLike } from './browser-options.ts';
@@ -32,11 +33,11 @@ export function dial(options: DialOptions): FrameSocket {
   return new BrowserSocket(options);
 }
 
-/** @throws {TypeError} in a program that has none, such as Node 20. */
+/** @throws {TypeError} if the runtime has no global WebSocket, as in Node 20. */
 export function ownWebSocket(): WebSocketConstructor {
   if (globalThis.WebSocket) return globalThis.WebSocket;
   throw new TypeError(
-    'there is no WebSocket here: hand one in as an option, or take openClientTransport',
+    'no global WebSocket: pass the WebSocket option, or use openClientTransport',
   );
 }
 
@@ -45,21 +46,20 @@ export function randomBytes(length: number): Uint8Array {
 }
 
 /**
- * Runs `task` when the work at hand is done. Not a timer: those of a page in the background are
- * held back for up to a minute.
+ * Runs `task` as a microtask. Browsers throttle the timers of background tabs for up to a minute.
  */
 export function defer(task: () => void): void {
   queueMicrotask(task);
 }
 
-/** Tells whoever looks into the page's console. */
+/** Logs a warning to the browser console. */
 export function warn(message: string): void {
   console.warn(`@ds/transport-ws: ${message}`);
 }
 
-/** Calls `listener` when the page is back on a network, as far as the browser can tell. */
+/** Calls `listener` when the browser reports that it is online again. */
 export function onOnline(listener: () => void): () => void {
-  // Absent outside of browsers.
+  // `addEventListener` is undefined outside browsers.
   globalThis.addEventListener?.('online', listener);
   return () => globalThis.removeEventListener?.('online', listener);
 }
@@ -81,15 +81,15 @@ class BrowserSocket implements FrameSocket {
     ws.binaryType = 'arraybuffer';
     ws.onopen = () => this.#events?.opened();
     ws.onmessage = ({ data }: { data: unknown }) => {
-      if (!(data instanceof ArrayBuffer)) this.#break('bad-frame', 'sent text');
-      else if (data.byteLength > maxFrameBytes) this.#break('too-large', 'sent too large a frame');
+      if (!(data instanceof ArrayBuffer)) this.#break('bad-frame', 'received a text frame');
+      else if (data.byteLength > maxFrameBytes) this.#break('too-large', 'frame exceeds maxFrameBytes');
       else this.#events?.frame(new Uint8Array(data));
     };
     ws.onclose = ({ code, reason }: { code: number; reason: string }) => {
       const known = reason || REASONS.get(code) || why || `the connection was closed (${code})`;
       this.#ended(known.slice(0, 100));
     };
-    // Browsers tell pages nothing, programs hear the cause; 'close' always follows.
+    // Browsers hide the cause, but `ws` provides a message. A 'close' event always follows.
     ws.onerror = ({ message }: { message?: string }) => (why = message);
   }
 
@@ -112,12 +112,12 @@ class BrowserSocket implements FrameSocket {
 
   close(code: number, reason: string): void {
     this.#ws.close(code < 3_000 ? NORMAL : code, reason);
-    this.#closing ??= this.#clock.setTimer(CLOSE_TIMEOUT_MS, () => this.#ended('it did not close'));
+    this.#closing ??= this.#clock.setTimer(CLOSE_TIMEOUT_MS, () => this.#ended('close timed out'));
   }
 
   destroy(): void {
     this.#ws.close();
-    defer(() => this.#ended('it was ended here'));
+    defer(() => this.#ended('terminated locally'));
   }
 
   #break(refusal: RefusalReason, problem: string): void {

@@ -1,10 +1,9 @@
 /**
- * The transport port for a page in a browser, or any other program without the cluster's key: dials
- * the client doors of nodes and stays connected with them, or tries to.
+ * Client transport for browsers and other programs without the cluster key. It dials the client
+ * listeners of the given nodes and reconnects automatically.
  *
- * The bytes, the batching and the limits are those of the nodes among themselves, from the same
- * files. What differs is the handshake (client-handshake.ts) and the host (browser-socket.ts,
- * browser-codec.ts).
+ * Framing, batching and limits are shared with node-to-node connections. Only the handshake
+ * (client-handshake.ts) and the platform layer (browser-socket.ts, browser-codec.ts) differ.
  */
 import type {
   Channel,
@@ -27,24 +26,24 @@ import { LoopbackTable } from './loopback-table.ts';
 import { NodeConnection, type NodeEvents, type NodeLink } from './outbound-client.ts';
 
 export interface BrowserTransportStatus extends TransportStatus {
-  /** Connections ended here for what the node did, by reason. */
+  /** Connections that this client closed because of a node's behaviour, counted by reason. */
   readonly refused: Readonly<Record<RefusalReason, number>>;
-  /** Every node of `nodes`. */
+  /** Connection state for each entry of `nodes`. */
   readonly links: Readonly<Record<NodeId, NodeLink>>;
 }
 
-/** Its peers are the nodes it is connected with. */
+/** A client's transport. Its peers are the nodes that it is connected to. */
 export interface BrowserTransport extends Transport, AsyncDisposable {
   problemWith(peer: NodeId): Error | undefined;
   status(): BrowserTransportStatus;
-  /** Dials every node that is not connected, now and not when its backoff ends. */
+  /** Dials every disconnected node immediately, skipping the backoff. */
   reconnect(): void;
 }
 
 /**
- * Starts to dial `nodes` and returns without waiting for any: `onPeer` tells who is there, and a
- * page that is offline works all the same.
- * @throws {RangeError} for wrong options.
+ * Starts dialling `nodes` and returns synchronously, even when offline. `onPeer` reports each
+ * connection.
+ * @throws {TypeError | RangeError} for invalid options.
  */
 export function openBrowserTransport(options: BrowserTransportOptions): BrowserTransport {
   const client = new Client(resolveBrowserOptions(options));
@@ -115,7 +114,7 @@ class Client implements BrowserTransport {
 
   close(): Promise<void> {
     if (this.#closing === undefined) {
-      // Set before anything closes, because a listener for 'down' may call this again.
+      // Assigned before anything closes, because a 'down' listener may call `close` re-entrantly.
       let settle: (closed: Promise<void>) => void = () => {};
       this.#closing = new Promise((resolve) => (settle = resolve));
       settle(this.#close());

@@ -1,6 +1,6 @@
 /**
- * How a client, such as a page in a browser, gets in at a node's door. Pure, and the same code on
- * both sides: bytes in, bytes out.
+ * Token handshake between a client and a node's client listener. It does no I/O, and both sides use
+ * this file.
  *
  *     client                                             node
  *       | HELLO      version, instance, client's name      |
@@ -12,19 +12,19 @@
  *       |                                  WELCOME         |
  *       |<-------------------------------------------------|  up on both sides
  *
- * A client holds a token of its own, never the cluster's key, so the node has nothing to prove
- * itself with. TLS (`wss://`) has to make sure that the client talks to the right node and that
- * nobody listens. The token is not sent
- *  - in the URL, which proxies, histories and error reports keep;
- *  - in `Sec-WebSocket-Protocol`, a header, which proxies log too, and which forces an alphabet on
- *    it, and the node to answer with a subprotocol;
- *  - in the first frame, which a wrong address would receive: it is sent only after an answer in
- *    this protocol, in this version, under the name that was dialled.
+ * A client holds a bearer token and never the cluster key, so this handshake cannot authenticate
+ * the node. TLS (`wss://`) must provide server authentication and confidentiality. The token is not
+ * sent
+ * - in the URL, which is kept by proxies, browser history and error reports;
+ * - in `Sec-WebSocket-Protocol`, which proxies also log, which restricts the token's alphabet, and
+ *   which obliges the node to respond with a subprotocol;
+ * - in the first frame, which a misconfigured address would receive. It is sent only after a
+ *   response with the expected protocol, version and node id.
  *
- * The instance is drawn when a page opens its transport: it distinguishes a page that reconnects
- * while its old connection still seems alive from a second page with the same name.
+ * The instance id is generated when a client opens its transport. It distinguishes a client that
+ * reconnects while its old connection is half-open from a second client with the same name.
  *
- * Invariants: no token is sent before the CHALLENGE fits; no frame is longer than its kind allows.
+ * Invariants: no token is sent before a valid CHALLENGE; each frame type has a size limit.
  */
 import type { NodeId } from '@ds/transport';
 import { ProtocolError } from './close-reason.ts';
@@ -34,7 +34,7 @@ export const CLIENT_INSTANCE_BYTES = 16;
 export const MAX_TOKEN_BYTES = 4_096;
 const MAX_NAME_BYTES = 128;
 const HEAD_BYTES = 6;
-/** All that a client may send before it is authenticated: its two frames, and their headers. */
+/** The most that a client may send before authentication: two frames and their headers. */
 export const MAX_UNAUTHENTICATED_CLIENT_BYTES: number =
   2 * HEAD_BYTES + CLIENT_INSTANCE_BYTES + MAX_NAME_BYTES + MAX_TOKEN_BYTES + 2 * 14;
 
@@ -50,7 +50,7 @@ const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 export interface ClientHello {
   readonly name: NodeId;
-  /** Sixteen bytes, in hexadecimal. */
+  /** The client's instance id: 16 bytes in hexadecimal. */
   readonly instance: string;
 }
 
@@ -73,7 +73,7 @@ export function writeChallenge(node: NodeId): Uint8Array {
 }
 
 /**
- * Checks that it is `node` that answers.
+ * Checks that the CHALLENGE comes from `node`.
  * @throws {ProtocolError}
  */
 export function readChallenge(bytes: Uint8Array, node: NodeId): void {
@@ -81,11 +81,11 @@ export function readChallenge(bytes: Uint8Array, node: NodeId): void {
   if (answered !== node) throw new ProtocolError('wrong-node', `dialled ${node}, got ${answered}`);
 }
 
-/** @throws {RangeError} for a token that is too long. */
+/** @throws {RangeError} if the token exceeds `MAX_TOKEN_BYTES`. */
 export function writeToken(token: string): Uint8Array {
   const bytes = encoder.encode(token);
   if (bytes.length > MAX_TOKEN_BYTES) {
-    throw new RangeError(`a token is a string of up to ${MAX_TOKEN_BYTES} bytes`);
+    throw new RangeError(`token must be at most ${MAX_TOKEN_BYTES} bytes`);
   }
   return frame(TOKEN, bytes);
 }
@@ -106,8 +106,8 @@ export function readWelcome(bytes: Uint8Array): void {
 }
 
 /**
- * Whether a client of this identity may bear this name: the identity itself, or it, `/` and what
- * tells its pages apart. An identity has no `/`, so no name is open to two of them.
+ * Whether a client with `identity` may use `name`, which must be the identity, optionally followed
+ * by `/` and a suffix. Identities contain no `/`, so no two of them can claim the same name.
  */
 export function mayBear(name: NodeId, identity: string): boolean {
   return name === identity || name.startsWith(`${identity}/`);
@@ -120,24 +120,24 @@ function frame(kind: number, ...fields: readonly Uint8Array[]): Uint8Array {
 
 function bodyOf(bytes: Uint8Array, kind: number, maxBytes: number): Uint8Array {
   if (bytes.length < HEAD_BYTES || MAGIC.some((byte, at) => bytes[at] !== byte)) {
-    throw new ProtocolError('bad-hello', 'not a frame of this handshake');
+    throw new ProtocolError('bad-hello', 'not a handshake frame');
   }
   if (bytes[4] !== CLIENT_PROTOCOL_VERSION) {
-    throw new ProtocolError('wrong-version', `speaks version ${bytes[4]}`);
+    throw new ProtocolError('wrong-version', `unsupported protocol version ${bytes[4]}`);
   }
-  if (bytes[5] !== kind) throw new ProtocolError('bad-hello', 'a frame came out of turn');
+  if (bytes[5] !== kind) throw new ProtocolError('bad-hello', 'unexpected handshake frame');
   if (bytes.length - HEAD_BYTES > maxBytes)
-    throw new ProtocolError('bad-hello', 'a frame is too long');
+    throw new ProtocolError('bad-hello', 'handshake frame too long');
   return bytes.subarray(HEAD_BYTES);
 }
 
-/** @throws {ProtocolError} unless it is text, and not empty. */
+/** @throws {ProtocolError} unless the bytes are non-empty, valid UTF-8. */
 function readText(bytes: Uint8Array): string {
   try {
     const text = strict.decode(bytes);
     if (text !== '') return text;
   } catch {
-    // Not UTF-8: as bad as nothing.
+    // Invalid UTF-8 is rejected below, like an empty string.
   }
-  throw new ProtocolError('bad-hello', 'a name or a token is malformed');
+  throw new ProtocolError('bad-hello', 'malformed name or token');
 }

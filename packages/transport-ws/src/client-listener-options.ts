@@ -1,4 +1,4 @@
-/** The options of a node's door for clients: their defaults, and the checks on them. */
+/** Options of the client listener, with defaults and validation. */
 
 import { type Clock, systemClock } from '@ds/clock';
 import {
@@ -17,23 +17,23 @@ import { COMMON_FIELDS, checkFrameLimits, limit } from './limits.ts';
 import { type ListenOn, type ResolvedListenOn, resolveListenOn } from './listen-options.ts';
 import type { UpgradeRequest } from './upgrade-request.ts';
 
-/** Whom a token belongs to. */
+/** The result of a successful authentication. */
 export interface ClientIdentity {
   /**
-   * 1 to 100 bytes, no `/`. A client's name is its identity, or its identity, `/` and what the
-   * client adds to tell its pages apart: `alice`, `alice/3f9a`.
+   * The identity: 1 to 100 bytes without `/`. The client's name must be this identity, optionally
+   * followed by `/` and a suffix that distinguishes its tabs: `alice`, `alice/3f9a`.
    */
   readonly id: string;
   /**
-   * Ends the connection when it is aborted, as when the token is taken away or a session expires.
-   * The client dials again, and is judged again. @default what is up stays up
+   * Closes the connection when aborted, for example on token revocation or session expiry. The
+   * client then reconnects and is authenticated again. @default no expiry
    */
   readonly until?: AbortSignal | undefined;
 }
 
-/** What `authenticate` may look at besides the token. */
+/** The context passed to `authenticate` with the token. */
 export interface ClientHandshakeInfo extends UpgradeRequest {
-  /** Aborted when the client has left or has waited too long. */
+  /** Aborts when the client disconnects or the handshake times out. */
   readonly signal: AbortSignal;
 }
 
@@ -41,16 +41,16 @@ export interface ClientHandshakeInfo extends UpgradeRequest {
 export interface ClientHandshakeSignal extends ClientHandshakeInfo, AbortSignal {}
 
 export interface ClientListenerOptions {
-  /** This node's name; the same as in its cluster, where it is in one. */
+  /** This node's id. A cluster member uses its id in the cluster. */
   readonly self: NodeId;
   /**
-   * Where to listen: `{ server, path }` on the HTTP server that also serves the page, or
-   * `{ host, port }` on a port of its own.
+   * Where to listen: `{ server, path }` to share an HTTP server, or `{ host, port }` for a
+   * dedicated port.
    */
   readonly listen: ListenOn;
   /**
-   * Returns whose client this is, or undefined to refuse it. Compare secrets in constant time. The
-   * token is empty when the client has none. A client is refused if this takes longer than
+   * Returns the client's identity, or undefined to reject it. Compare secrets in constant time. The
+   * token is empty if the client sent none. The client is rejected if this outlasts
    * `handshakeTimeoutMs`.
    */
   readonly authenticate: (
@@ -58,38 +58,38 @@ export interface ClientListenerOptions {
     opening: ClientHandshakeSignal,
   ) => ClientIdentity | undefined | Promise<ClientIdentity | undefined>;
   /**
-   * Sites whose pages may use their visitors' cookies here, as in `https://notes.example`; for a
-   * page that another server serves, or behind a proxy that changes `Host`. @default the same host
+   * Other origins whose cookies `authenticate` may see, such as `https://notes.example`. Needed if
+   * another server serves the page, or a proxy rewrites `Host`. @default same origin only
    */
   readonly origins?: readonly string[];
   /** @default systemClock */
   readonly clock?: Clock;
-  /** A connection on which nothing was sent for so long gets an empty frame. @default 5_000 */
+  /** Idle time after which a heartbeat is sent. @default 5_000 */
   readonly heartbeatMs?: number;
-  /** A connection on which nothing was heard for so long is down. @default 15_000 */
+  /** A connection is dropped after this long without incoming data. @default 15_000 */
   readonly deadAfterMs?: number;
-  /** From the first byte to the end of the handshake. @default 5_000 */
+  /** Timeout for the HTTP upgrade, and again for the handshake. @default 5_000 */
   readonly handshakeTimeoutMs?: number;
-  /** The largest message, as `measurePlain` counts. @default 1 MiB */
+  /** Maximum message size by `measurePlain`. @default 1 MiB */
   readonly maxMessageBytes?: number;
-  /** The largest frame taken from a client. @default maxMessageBytes + 66, and at least 128 KiB */
+  /** Maximum incoming frame size. @default maxMessageBytes + 66, and at least 128 KiB */
   readonly maxFrameBytes?: number;
-  /** What may wait for one client before `send` says `saturated`. @default 2 MiB or more */
-  readonly maxQueuedBytes?: number;
-  /** Authenticated connections. @default 1_000 */
-  readonly maxClients?: number;
-  /** Authenticated connections with the same identity. @default 16 */
-  readonly maxPerIdentity?: number;
-  /** Connections that have not authenticated. @default 64 */
-  readonly maxHandshakes?: number;
-  /** Called with what handlers and `authenticate` throw. @default an unhandled rejection */
-  readonly onHandlerError?: HandlerErrorListener;
   /**
-   * Called with the reason why a client was refused, once for each reason. @default a line on the
-   * console
+   * Send queue limit per client; beyond it `send` returns `saturated`.
+   * @default 2 MiB, or maxMessageBytes if larger
    */
+  readonly maxQueuedBytes?: number;
+  /** Maximum number of authenticated connections. @default 1_000 */
+  readonly maxClients?: number;
+  /** Maximum number of authenticated connections per identity. @default 16 */
+  readonly maxPerIdentity?: number;
+  /** Maximum number of unauthenticated connections. @default 64 */
+  readonly maxHandshakes?: number;
+  /** Receives errors thrown by handlers and `authenticate`. @default an unhandled rejection */
+  readonly onHandlerError?: HandlerErrorListener;
+  /** Receives an error when a client is rejected, once per reason. @default console.warn */
   readonly onProblem?: ProblemListener;
-  /** Gives up opening: rejects with the signal's reason. */
+  /** Aborts opening, which then rejects with `signal.reason`. */
   readonly signal?: AbortSignal;
 }
 
@@ -115,7 +115,7 @@ export interface ResolvedClientListenerOptions
   readonly onProblem: ProblemListener | undefined;
 }
 
-/** @throws {TypeError | RangeError} that names the wrong option. */
+/** @throws {TypeError | RangeError} naming the invalid option. */
 export function resolveClientListenerOptions(
   options: ClientListenerOptions,
 ): ResolvedClientListenerOptions {

@@ -1,14 +1,14 @@
 /**
- * A node's door for those who are not of its cluster: pages in browsers, and other programs that
- * hold a token instead of the cluster's key.
+ * Accepts connections from clients: browsers and other programs that hold a token instead of the
+ * cluster key.
  *
- * It is a transport of its own, so the two kinds of peers cannot be taken for one another. Channels
- * that are opened here hear clients only, and those of the cluster's transport hear members only.
- * The names of clients have no meaning in the cluster. A client sees this node and nobody else.
+ * The listener is a separate transport, so a client cannot impersonate a cluster member. Its
+ * channels receive only from clients, and the cluster transport's channels only from members.
+ * Client names have no meaning in the cluster, and a client can reach only this node.
  *
- * Invariants: at most one connection per name, `maxPerIdentity` per identity, `maxClients` in all;
- * a connection is replaced only by one of the same instance, which has lost it; each `up` has a
- * larger incarnation than any before.
+ * Invariants: at most one connection per name, `maxPerIdentity` per identity and `maxClients` in
+ * total; a connection is replaced only by a reconnect of the same client instance; incarnations
+ * increase with every `up` event.
  */
 import type {
   Channel,
@@ -34,30 +34,30 @@ import { type Network, nodeNetwork } from './socket.ts';
 import { type RawRequest, readOpeningRequest } from './upgrade-request.ts';
 
 export interface ClientListenerStatus extends TransportStatus {
-  /** Connections refused, or closed for what the client did, by reason. */
+  /** Connections rejected or closed because of a client's behaviour, counted by reason. */
   readonly refused: Readonly<Record<RefusalReason, number>>;
 }
 
-/** Its peers are the clients; see the port's rules for everything else. */
+/** A transport whose peers are the authenticated clients. */
 export interface ClientListener extends Transport, AsyncDisposable {
-  /** On a server that is shared, 0 as long as that does not listen. */
+  /** The bound port. It is 0 while a shared server is not listening. */
   readonly port: number;
-  /** Whose token a connected client has shown; undefined for others. */
+  /** Returns the identity of a connected client, or undefined if it is not connected. */
   identityOf(client: NodeId): string | undefined;
   status(): ClientListenerStatus;
 }
 
 /**
- * Listens for clients. Close it before an HTTP server that it shares: that one waits for its
- * connections to end.
- * @throws {RangeError} for wrong options.
+ * Listens for clients. Close the listener before a shared HTTP server, whose `close` waits for open
+ * connections.
+ * @throws {TypeError | RangeError} for invalid options.
  * @throws {WebSocketTransportError} `WS_TRANSPORT_PORT_IN_USE`, `WS_TRANSPORT_CANNOT_LISTEN`.
  */
 export function openClientListener(options: ClientListenerOptions): Promise<ClientListener> {
   return openClientListenerOn(nodeNetwork, options);
 }
 
-/** The same on any network: for tests that play one. */
+/** {@link openClientListener} with an injected network, for tests. */
 export async function openClientListenerOn(
   network: Pick<Network, 'listen' | 'warn'>,
   options: ClientListenerOptions,
@@ -76,9 +76,9 @@ class Listener implements ClientListener, ClientHost {
   readonly #table: LoopbackTable;
   readonly #refused = new RefusalCounts();
   readonly #problems: ConnectionErrors;
-  /** Those that are up, by name. */
+  /** Established connections by client name. */
   readonly #clients = new Map<NodeId, ClientConnection>();
-  /** Every connection whose socket is not closed yet. */
+  /** All connections with an open socket, including those in the handshake. */
   readonly #connections = new Set<ClientConnection>();
   #allGone: (() => void) | undefined;
   #listening: Listening | undefined;
@@ -139,7 +139,7 @@ class Listener implements ClientListener, ClientHost {
 
   close(): Promise<void> {
     if (this.#closing === undefined) {
-      // Set before anything closes, because a listener for 'down' may call this again.
+      // Assigned before anything closes, because a 'down' listener may call `close` re-entrantly.
       let settle: (closed: Promise<void>) => void = () => {};
       this.#closing = new Promise((resolve) => (settle = resolve));
       settle(this.#close());
@@ -156,7 +156,7 @@ class Listener implements ClientListener, ClientHost {
     const older = this.#clients.get(connection.name);
     if (older !== undefined) {
       if (older.instance !== connection.instance) return 'duplicate-id';
-      older.destroy('the client dialled again');
+      older.destroy('the client reconnected');
       return undefined;
     }
     let alike = 0;
@@ -188,7 +188,7 @@ class Listener implements ClientListener, ClientHost {
 
   refused(reason: RefusalReason): void {
     this.#refused.add(reason);
-    // There are many clients: each reason is reported once, and not once for each client.
+    // No client name is passed, so each reason is reported once and not once per client.
     this.#problems.refused(reason, undefined);
   }
 

@@ -1,54 +1,53 @@
 /**
- * Why a connection was refused, or closed because of what the peer did: a closed list, so that each
- * reason can be counted, alerted on and tested. The number is what the WebSocket close frame
- * carries.
+ * Reasons for rejecting or closing a connection, with their WebSocket close codes. The list is
+ * closed so that each reason can be counted, alerted on and tested.
  */
 
-/** What `status().refused` counts. */
+/** The keys of `status().refused`. */
 export type RefusalReason = keyof typeof CLOSE_CODES;
 
 export const CLOSE_CODES = {
-  /** Not the hello of this protocol: wrong magic, malformed, too large, or out of turn. */
+  /** Invalid handshake frame: wrong magic, malformed, too large, or out of order. */
   'bad-hello': 4000,
-  /** Speaks another version of the protocol. */
+  /** The peer uses another protocol version. */
   'wrong-version': 4001,
-  /** Dialled us under a name that is not ours: a wrong address in somebody's `peers`. */
+  /** The dialer expected another node id: an address in its `peers` is wrong. */
   'wrong-node': 4002,
-  /** Bears our own name. */
+  /** The peer has this node's id. */
   self: 4003,
-  /** Does not hold the cluster's key. */
+  /** The peer does not hold the cluster key. */
   'wrong-key': 4004,
-  /** Holds the key, but `accept` does not want it. */
+  /** The peer holds the key, but `accept` returned false. */
   'not-accepted': 4005,
-  /** Another living process with the same id is connected. */
+  /** Another live process is connected with the same id. */
   'duplicate-id': 4006,
-  /** The two nodes dialled each other; the other connection stays. */
+  /** Both nodes dialled simultaneously, and the other connection is kept. */
   superseded: 4007,
-  /** No place left for authenticated connections. */
+  /** `maxConnections` is reached. */
   'too-many-connections': 4008,
-  /** No place left for connections that have not authenticated. */
+  /** `maxHandshakes` is reached. */
   'too-many-handshakes': 4009,
-  /** Did not finish the handshake in time. */
+  /** The handshake outlasted `handshakeTimeoutMs`. */
   'handshake-timeout': 4010,
-  /** Spoke HTTP, or broke the rules of WebSocket. */
+  /** A plain HTTP request, or a WebSocket protocol violation. */
   'not-a-websocket': 4011,
-  /** A frame that is not MessagePack, or not the part of it that plain data needs. */
+  /** The frame is not MessagePack, or uses a type that is not plain data. */
   'bad-frame': 4012,
-  /** Nesting beyond the port's 64 levels. */
+  /** The message is nested more than 64 levels deep. */
   'too-deep': 4013,
-  /** A frame or message beyond the limits. */
+  /** A frame or message exceeds its size limit. */
   'too-large': 4014,
-  /** A client's token that `authenticate` does not know. */
+  /** `authenticate` rejected the client's token. */
   'wrong-token': 4015,
-  /** A client under a name that its token does not give it. */
+  /** The client's name does not match its identity. */
   'wrong-name': 4016,
-  /** No place left for clients, or for more of the same identity. */
+  /** `maxClients` or `maxPerIdentity` is reached. */
   'too-many-clients': 4017,
-  /** Took nothing of what was sent to it for `deadAfterMs`. */
+  /** Slow consumer: the peer read nothing for `deadAfterMs`. */
   'too-slow': 4018,
 } as const;
 
-/** Thrown by whoever reads what a peer sent; caught where the connection is closed. */
+/** Thrown by the parsers for invalid input from a peer. `Session` catches it and disconnects. */
 export class ProtocolError extends Error {
   override readonly name = 'Refusal';
   readonly reason: RefusalReason;
@@ -59,7 +58,7 @@ export class ProtocolError extends Error {
   }
 }
 
-/** Counts by reason; every reason is there from the start, at 0. */
+/** One counter per reason, each initialized to 0. */
 export class RefusalCounts {
   readonly #counts: Record<RefusalReason, number>;
 

@@ -1,29 +1,29 @@
 /**
- * What a server and a browser do in different ways with the bytes of messages. Everything else
- * about frames is the same on both, and written once against this.
+ * The platform-specific part of message encoding. All other framing code is shared between Node and
+ * browsers.
  *
- * Node has msgpackr and `Buffer` (node-codec.ts); a page has `TextDecoder` and `DataView`, and no
- * room for more (browser-codec.ts). Both write the same bytes, which a test compares.
+ * node-codec.ts uses msgpackr and `Buffer`. browser-codec.ts uses `TextDecoder` and `DataView` to
+ * keep the bundle small. A test checks that both produce the same bytes.
  */
 
-/** A packed message: the bytes from `start` up to `end`, good until the next `pack`. */
+/** An encoded message in the range [`start`, `end`), valid until the next `pack`. */
 export interface Packed extends Uint8Array {
   readonly start: number;
   readonly end: number;
 }
 
 export interface Codec {
-  /** Room for frames; what is in it does not matter. */
+  /** Allocates a buffer for frames, which may be uninitialized. */
   allocate(length: number): Uint8Array;
-  /** MessagePack for a message that `measurePlain` has found plain. */
+  /** Encodes a message that `measurePlain` has validated as MessagePack. */
   pack(message: unknown): Packed;
-  /** Copies `packed` into `target` at `at`, where there is room for it; returns its length. */
+  /** Copies `packed` into `target` at `at` and returns its length. It must fit. */
   place(packed: Packed, target: Uint8Array, at: number): number;
-  /** The text of these bytes, or undefined when they are not valid UTF-8. */
+  /** Decodes UTF-8, or returns undefined if the bytes are invalid. */
   text(bytes: Uint8Array, start: number, end: number): string | undefined;
-  /** These bytes as a plain `Uint8Array` that does not keep `bytes` alive. */
+  /** Copies a range into a plain `Uint8Array` that does not retain `bytes`. */
   copy(bytes: Uint8Array, start: number, end: number): Uint8Array;
-  /** Eight bytes, most significant first. */
+  /** Reads eight bytes, big-endian. */
   float64(bytes: Uint8Array, at: number): number;
   int64(bytes: Uint8Array, at: number): bigint;
 }

@@ -1,83 +1,83 @@
 /**
- * Why there is no connection, in words for the people who have to mend it.
+ * Builds operator-facing errors for failed connections and deduplicates them.
  *
- * Each side knows half of it: whoever refuses knows why, whoever was refused hears the reason with
- * the end of the connection. Both tell, since people look at either.
+ * The rejecting side knows the reason, and the rejected side reads it from the close frame. Both
+ * report it, because an operator may be looking at either log.
  */
 import type { HandlerErrorListener, NodeId, Rejection } from '@ds/transport';
 import type { RefusalReason } from './close-reason.ts';
 import { WebSocketTransportError } from './errors.ts';
 
-/** Takes a problem with a connection; each once per peer and reason, until they are connected. */
+/** Receives connection errors, once per peer and reason until that peer is connected again. */
 export type ProblemListener = (problem: WebSocketTransportError) => void;
 
-/** They do not say which side refused, because both sides use them. */
+/** Both sides use these texts, so none of them states which side rejected the connection. */
 const WORDS: Readonly<Record<RefusalReason, string>> = {
-  'bad-hello': 'that is the wrong kind of door, or something else speaks there',
-  'wrong-version': 'the two speak different versions of the protocol',
-  'wrong-node': 'a node of another name listens at that address',
-  self: 'both have the same name',
-  'wrong-key': 'the two hold different keys',
-  'not-accepted': 'the option accept does not take that name',
-  'duplicate-id': 'another process is connected under the same name',
-  superseded: 'another connection came up first',
-  'too-many-connections': 'there is no room; see maxConnections',
-  'too-many-handshakes': 'too many connect at once; see maxHandshakes',
-  'handshake-timeout': 'the handshake took too long; see handshakeTimeoutMs',
-  'not-a-websocket': 'that is no WebSocket',
-  'bad-frame': 'a frame was damaged',
-  'too-deep': 'a message was nested too deeply',
-  'too-large': 'a message was too large; maxMessageBytes has to be the same everywhere',
-  'too-slow': 'what was sent was not read',
-  'wrong-token': 'nobody has that token',
-  'wrong-name': 'the token does not give that name',
-  'too-many-clients': 'there is no room; see maxClients and maxPerIdentity',
+  'bad-hello': 'invalid handshake: wrong endpoint type (peer or client), or another protocol',
+  'wrong-version': 'protocol versions differ',
+  'wrong-node': 'a node with another id listens at that address',
+  self: 'both sides have the same id',
+  'wrong-key': 'authentication failed: the two hold different keys',
+  'not-accepted': 'the accept option rejected the node id',
+  'duplicate-id': 'another process is connected with the same id',
+  superseded: 'superseded by another connection',
+  'too-many-connections': 'connection limit reached; see maxConnections',
+  'too-many-handshakes': 'too many concurrent handshakes; see maxHandshakes',
+  'handshake-timeout': 'handshake timed out; see handshakeTimeoutMs',
+  'not-a-websocket': 'not a WebSocket connection',
+  'bad-frame': 'malformed frame',
+  'too-deep': 'message nested too deeply',
+  'too-large': 'message too large; maxMessageBytes must be the same on both sides',
+  'too-slow': 'slow consumer: sent data is not being read',
+  'wrong-token': 'authentication failed: unknown token',
+  'wrong-name': "client name does not match the token's identity",
+  'too-many-clients': 'client limit reached; see maxClients and maxPerIdentity',
 };
 
-/** These come and go by themselves, as when nodes start one after the other. */
+/** Failures that usually clear without intervention, for example while nodes start in turn. */
 const TRANSIENT: ReadonlySet<RefusalReason | undefined> = new Set([
   undefined,
   'duplicate-id',
 ] as const);
 /**
- * The side that refuses does not report these. The last one because browsers open connections that
- * they may need later, and monitors open some only to see whether they can.
+ * Reasons that the rejecting side does not report. Handshake timeouts are routine because browsers
+ * preconnect and health checks open connections without using them.
  */
 const UNREMARKABLE: ReadonlySet<RefusalReason> = new Set([
   'superseded',
   'duplicate-id',
   'handshake-timeout',
 ] as const);
-/** The two will not trust each other by themselves. What has ended, or names another, is no such. */
+/** Matches untrusted-certificate errors, but not expiry or a host name mismatch. */
 const UNTRUSTED = /certificate(?! has expired|'s altnames)/;
 const MAX_SILENT_FAILURES = 8;
 const MAX_PEERS = 1_000;
 
-/** What is known of a connection that failed or ended. */
+/** Why a connection failed or ended. */
 export interface Ending {
-  /** For people and for `links`: a reason by its name, or what the operating system says. */
+  /** Shown in `status().links`: a reason's name or the operating system's error message. */
   readonly problem: string;
   readonly reason: RefusalReason | undefined;
 }
 
-/** The reason that the other side gave for the end, if it was one. */
+/** Parses the text of a close frame as a reason, if it is one. */
 export function reasonIn(problem: string): RefusalReason | undefined {
   return Object.hasOwn(WORDS, problem) ? (problem as RefusalReason) : undefined;
 }
 
-/** Why `peer`, which is dialled at `url`, is not connected. */
+/** Builds the error explaining why `peer`, dialled at `url`, is not connected. */
 export function notConnected(
   peer: NodeId,
   url: string | undefined,
   ending: Ending | undefined,
 ): WebSocketTransportError {
-  const why = ending?.reason ? WORDS[ending.reason] : (ending?.problem ?? 'no answer so far');
+  const why = ending?.reason ? WORDS[ending.reason] : (ending?.problem ?? 'no response yet');
   const isUntrusted = ending?.reason === undefined && UNTRUSTED.test(why);
   const hint = isUntrusted ? '; see the option ca' : '';
   const name = JSON.stringify(peer);
   const message =
     url === undefined && ending === undefined
-      ? `no address is known for ${name}, and it does not dial`
+      ? `no address is known for ${name}, and it has not connected`
       : `no connection with ${name}${url === undefined ? '' : ` at ${url}`}: ${why}${hint}`;
   const { reason } = ending ?? {};
   const code = isUntrusted ? 'WS_TRANSPORT_UNTRUSTED' : 'WS_TRANSPORT_NOT_CONNECTED';
@@ -94,7 +94,7 @@ export class ConnectionErrors {
     this.#onListenerError = onListenerError ?? ((error) => void Promise.reject(error));
   }
 
-  /** A dial has failed, or a connection ended, for the `failures`th time in a row. */
+  /** Records the `failures`th consecutive failed dial or lost connection. */
   failed(peer: NodeId, url: string | undefined, ending: Ending, failures: number): void {
     if (ending.reason === 'superseded') return;
     const problem = notConnected(peer, url, ending);
@@ -104,8 +104,8 @@ export class ConnectionErrors {
   }
 
   /**
-   * Somebody was refused here. `peer` is given only when it has proved its name: others could fill
-   * the console with as many names as they like.
+   * Records a connection that this side rejected. Pass `peer` only if it has authenticated;
+   * otherwise an attacker could flood the log with invented names.
    */
   refused(reason: RefusalReason, peer: NodeId | undefined): void {
     if (UNREMARKABLE.has(reason)) return;
@@ -130,7 +130,7 @@ export class ConnectionErrors {
     });
   }
 
-  /** It was connected for a while: what happens from here on is news. */
+  /** Resets deduplication for `peer` after a stable connection, so new failures are reported. */
   solved(peer: NodeId): void {
     this.#told.delete(peer);
   }
@@ -138,7 +138,7 @@ export class ConnectionErrors {
   #tell(peer: NodeId, kind: string, problem: () => WebSocketTransportError): void {
     const told = this.#told.get(peer) ?? new Set();
     if (told.has(kind)) return;
-    // Limits the memory: names come and go for as long as a node runs.
+    // Bounds memory, since a long-running node may see any number of peer ids.
     if (this.#told.size >= MAX_PEERS) this.#told.clear();
     this.#told.set(peer, told.add(kind));
     try {

@@ -2,7 +2,7 @@ import { CodedError } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
 import type { RefusalReason } from './close-reason.ts';
 
-/** What can go wrong, by code; the README has a heading for each. */
+/** Error codes, documented in docs/errors.md. */
 export type WebSocketTransportErrorCode =
   | 'WS_TRANSPORT_PORT_IN_USE'
   | 'WS_TRANSPORT_CANNOT_LISTEN'
@@ -16,13 +16,13 @@ export interface WebSocketTransportErrorOptions extends ErrorOptions {
   readonly reason?: RefusalReason | undefined;
 }
 
-/** The one error of this package; match on `code`. Sending throws `TransportError` instead. */
+/** The error class of this package; match on `code`. Sending throws `TransportError` instead. */
 export class WebSocketTransportError extends CodedError<WebSocketTransportErrorCode> {
   protected static override readonly codePrefix = 'WS_TRANSPORT_';
   override readonly name = 'WebSocketTransportError';
-  /** Whom the problem is with, where that is known. */
+  /** The affected peer, if known. */
   readonly peer: NodeId | undefined;
-  /** Why one side refused the other, if it did. */
+  /** Set if one side rejected the other. */
   readonly reason: RefusalReason | undefined;
 
   constructor(

@@ -1,11 +1,11 @@
 /**
- * Takes a frame apart into channels and messages; the other half of frame-writer.ts.
+ * Splits a frame into (channel, message) pairs. See frame-writer.ts for the format.
  *
- * Messages are handed on one by one as they are read, so that a large frame is never decoded as a
- * whole. A frame that turns bad half way has delivered its first half, as it would have in two
- * frames: frames carry no meaning of their own.
+ * Messages are delivered as they are decoded, so a large frame is never held in decoded form. If a
+ * frame is malformed partway, the earlier messages have already been delivered. That is safe
+ * because frame boundaries carry no meaning.
  *
- * Invariant: what is handed on is plain data of at most `maxMessageBytes`.
+ * Invariant: every delivered message is plain data of at most `maxMessageBytes`.
  */
 
 import { ProtocolError } from './close-reason.ts';
@@ -18,7 +18,7 @@ const MAX_NAME_BYTES = 64;
 export interface FrameReaderOptions {
   readonly codec: Codec;
   readonly maxMessageBytes: number;
-  /** Returns false when nothing more of this frame is wanted. */
+  /** Returns false to discard the rest of the frame. */
   readonly deliver: (channel: string, plain: unknown) => boolean;
 }
 
@@ -34,7 +34,7 @@ export class FrameReader {
     this.#deliver = deliver;
   }
 
-  /** @throws {ProtocolError} the reason to end the connection with the sender. */
+  /** @throws {ProtocolError} for an invalid frame. The caller must close the connection. */
   read(frame: Uint8Array): void {
     const plain = this.#plain;
     plain.load(frame);
@@ -65,6 +65,6 @@ export class FrameReader {
         return channel;
       }
     }
-    throw new ProtocolError('bad-frame', 'a frame names no channel');
+    throw new ProtocolError('bad-frame', 'invalid channel in frame');
   }
 }

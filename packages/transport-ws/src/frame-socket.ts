@@ -1,30 +1,30 @@
 /**
- * A connection that carries whole frames, whatever it is made of: `ws` in Node (socket.ts), the
- * browser's own (browser-socket.ts), or what a test plays.
+ * Interface of a frame-oriented connection, implemented over `ws` (node-socket.ts), the browser's
+ * WebSocket (browser-socket.ts) and test doubles.
  */
 import type { RefusalReason } from './close-reason.ts';
 
 export interface SocketEvents {
-  /** Only when dialled: frames may be sent from here on. */
+  /** An outbound connection is open and frames may be sent. Not called for inbound ones. */
   opened(): void;
-  /** Part of a frame has arrived. Not every host can tell this. */
+  /** Part of a frame has arrived. Browsers cannot report this. */
   heard(): void;
   frame(bytes: Uint8Array): void;
-  /** Told once, and last. `refusal`: it broke a rule that is kept by the socket. */
+  /** Called once, as the last event. `refusal` is set if the socket layer found a violation. */
   closed(ending: { readonly problem: string; readonly refusal: RefusalReason | undefined }): void;
 }
 
 export interface FrameSocket {
-  /** Handed to `send` and not yet to the operating system. */
+  /** Bytes passed to `send` and not yet written to the operating system. */
   readonly bufferedBytes: number;
-  /** Sets the listener. Has to be called at once. */
+  /** Sets the event listener. Must be called synchronously after the socket is created. */
   listen(events: SocketEvents): void;
-  /** Sends `frame`, which must not change any more; `sent` is called when it has left. */
+  /** Sends `frame`, which must not be modified afterwards. Calls `sent` once it is written. */
   send(frame: Uint8Array, sent?: () => void): void;
-  /** The other side has proved itself: the limits for strangers end. */
+  /** Lifts the limits on unauthenticated connections. */
   authenticated(): void;
-  /** Says why, and closes. */
+  /** Closes gracefully with a close code and reason. */
   close(code: number, reason: string): void;
-  /** Closes at once. */
+  /** Terminates the connection immediately. */
   destroy(): void;
 }

@@ -1,22 +1,21 @@
 /**
- * Gathers what one tick sends to one peer into one frame.
+ * Batches the messages sent to one peer during one tick into one frame.
  *
- * A frame is a sequence of pairs, channel then message, in MessagePack. A channel travels as its
- * name the first time in a connection, which gives it the next number, and as that number from
- * then on; after `MAX_NUMBERED_CHANNELS` names it always travels as its name. An empty frame says
- * "still here".
+ * A frame is a sequence of MessagePack (channel, message) pairs. The first use of a channel on a
+ * connection sends its name and assigns it the next number; later uses send the number. Channels
+ * beyond the first `MAX_NUMBERED_CHANNELS` are always sent by name. An empty frame is a heartbeat.
  *
- * The port demands that a message is encoded when `send` returns, so each one is packed at
- * once and copied into a slab of which frames are consecutive parts. Slabs are filled once
- * and never used again: a frame may stay with the socket for as long as it likes.
+ * A message must be encoded before `send` returns, so it is packed synchronously and copied into a
+ * slab. Frames are consecutive slices of the slab. Slabs are never reused, so the socket may retain
+ * a frame indefinitely.
  *
- * Invariant: frames, in order, hold each message once. Cost: one pack and one copy per message;
- * one allocation per `SLAB_BYTES`.
+ * Invariant: frames contain each message once, in order. Cost: one pack and one copy per message,
+ * and one allocation per `SLAB_BYTES`.
  */
 import type { Codec } from './codec.ts';
 
 export const MAX_NUMBERED_CHANNELS = 1_024;
-/** What a channel adds to a message at most: its name of 64 bytes and that name's header. */
+/** Maximum overhead per message: a channel name of 64 bytes and its header. */
 export const MAX_CHANNEL_BYTES = 66;
 const SLAB_BYTES = 65_536;
 
@@ -30,18 +29,18 @@ export class FrameWriter {
   #start = 0;
   #at = 0;
 
-  /** `emit` takes each finished frame and may keep it. */
+  /** `emit` receives each finished frame and may retain it. */
   constructor(codec: Codec, emit: (frame: Uint8Array) => void) {
     this.#codec = codec;
     this.#emit = emit;
   }
 
-  /** How much waits for the next `flush`. */
+  /** Bytes buffered until the next `flush`. */
   get pendingBytes(): number {
     return this.#at - this.#start;
   }
 
-  /** Adds a message that `measurePlain` has found plain; emits the frame so far if it is full. */
+  /** Adds a message validated by `measurePlain`. Emits the current frame first if it is full. */
   add(channel: string, message: unknown): void {
     const packed = this.#codec.pack(message);
     this.#reserve(MAX_CHANNEL_BYTES + packed.end - packed.start);
@@ -49,7 +48,7 @@ export class FrameWriter {
     this.#at += this.#codec.place(packed, this.#slab, this.#at);
   }
 
-  /** Emits what has been added since the last frame, if anything. */
+  /** Emits the buffered messages as one frame, if there are any. */
   flush(): void {
     if (this.#at === this.#start) return;
     const frame = this.#slab.subarray(this.#start, this.#at);

@@ -1,6 +1,6 @@
 /**
- * How two nodes find out that both hold the cluster's key, before either believes a byte of the
- * other. Pure: bytes in, bytes out.
+ * Mutual challenge-response authentication of two nodes with the shared cluster key. No message is
+ * accepted before it completes. This file does no I/O.
  *
  *     dialer                                             listener
  *       | HELLO      instance, nonce, from, to              |
@@ -14,15 +14,16 @@
  *       | READY      (an empty frame)                       |  up here, on both sides
  *       |-------------------------------------------------->|
  *
- * Each proof is an HMAC-SHA-256 under the shared key over a role, the version, both nonces, both
- * instances and both names. Invariants: the key is never sent; a node proves itself only to a peer
- * that has proved itself, or that the node has dialled; a proof fits one role, one pair of names
- * and one pair of nonces, so it can be neither reflected nor replayed; proofs are compared in
- * constant time.
+ * Each proof is an HMAC-SHA-256 under the key over the role, the version, and both sides' nonces,
+ * instance ids and node ids.
  *
- * An instance is drawn at each start of a process: it distinguishes a node that reconnects from a
- * second node with the same name. A session (the listener's proof) names one connection: the dialer
- * says which one it lost last, see peering.ts.
+ * Invariants: the key is never sent; a node sends its proof only to a peer that it dialled or that
+ * has already authenticated; a proof is bound to its role, node ids and nonces, which prevents
+ * reflection and replay; proofs are compared in constant time.
+ *
+ * The instance id is random per process start. It distinguishes a reconnect from a second process
+ * with the same node id. The session id (the listener's proof) identifies one connection. The
+ * dialer reports the last session that it lost; see peering.ts.
  *
  * Source: ISO/IEC 9798-4, three-pass mutual authentication with a keyed check function; RFC 2104.
  */
@@ -31,9 +32,9 @@ import type { NodeId } from '@ds/transport';
 import { ProtocolError } from './close-reason.ts';
 
 export const PROTOCOL_VERSION = 1;
-/** The largest frame of the handshake is a HELLO with two names of 128 bytes: 312. */
+/** The largest handshake frame is a HELLO with two 128-byte node ids: 312 bytes. */
 export const MAX_HANDSHAKE_FRAME_BYTES = 320;
-/** All that either side may send before it is authenticated: two frames, and their headers. */
+/** The most that either side may send before authentication: two frames and their headers. */
 export const MAX_UNAUTHENTICATED_BYTES = 1_024;
 export const NONCE_BYTES = 32;
 export const INSTANCE_BYTES = 16;
@@ -46,7 +47,7 @@ const CHALLENGE = 2;
 const PROOF = 3;
 const ACCEPT = 4;
 
-/** Nothing was lost before: all zeros. */
+/** The all-zero session id, sent when no earlier connection was lost. */
 export const NO_SESSION: string = '00'.repeat(MAC_BYTES);
 
 interface Transcript {
@@ -62,11 +63,11 @@ export interface HandshakeOptions {
   readonly self: NodeId;
   readonly key: Uint8Array;
   readonly instance: Buffer;
-  /** Fresh, from a cryptographic source. */
+  /** Must be fresh and cryptographically random. */
   readonly nonce: Buffer;
 }
 
-/** The dialer's part. Every method may throw a {@link ProtocolError}. */
+/** The dialer's side of the handshake. Every method may throw a {@link ProtocolError}. */
 export class DialerHandshake {
   readonly #options: HandshakeOptions & { readonly peer: NodeId };
   #transcript: Transcript | undefined;
@@ -90,7 +91,10 @@ export class DialerHandshake {
     return frame(HELLO, instance, nonce, prefixed(self), prefixed(peer));
   }
 
-  /** Takes the CHALLENGE; `lostSession` is the last connection with this peer that ended here. */
+  /**
+   * Handles the CHALLENGE and returns the PROOF. `lostSession` is the last session with this peer
+   * that ended locally.
+   */
   challenged(bytes: Uint8Array, lostSession: string): Buffer {
     if (this.#transcript !== undefined) throw outOfTurn();
     const fields = new Fields(bytes, CHALLENGE);
@@ -111,7 +115,7 @@ export class DialerHandshake {
     return frame(PROOF, lost, prove(key, 'dialer', this.#transcript, lost));
   }
 
-  /** Takes the ACCEPT. When it returns, the listener is who it should be. */
+  /** Verifies the ACCEPT. If this returns, the listener is authenticated. */
   accepted(bytes: Uint8Array): void {
     if (this.#transcript === undefined) throw outOfTurn();
     const fields = new Fields(bytes, ACCEPT);
@@ -122,18 +126,18 @@ export class DialerHandshake {
   }
 }
 
-/** What the listener knows once the dialer has proved itself. */
+/** The listener's result after the dialer has authenticated. */
 export interface Authenticated {
   readonly peer: NodeId;
   readonly peerInstance: string;
   readonly session: string;
-  /** The last connection with us that the dialer lost, by its session. */
+  /** Session id of the last connection to this node that the dialer lost. */
   readonly lostSession: string;
-  /** The frame that admits it. */
+  /** The ACCEPT frame to send if the dialer is admitted. */
   readonly accept: Buffer;
 }
 
-/** The listener's part. Every method may throw a {@link ProtocolError}. */
+/** The listener's side of the handshake. Every method may throw a {@link ProtocolError}. */
 export class ListenerHandshake {
   readonly #options: HandshakeOptions;
   #transcript: Transcript | undefined;
@@ -142,7 +146,7 @@ export class ListenerHandshake {
     this.#options = options;
   }
 
-  /** Takes the HELLO, whose claims are believed only after the proof. */
+  /** Handles the HELLO and returns the CHALLENGE. Its fields are untrusted until the PROOF. */
   greeted(bytes: Uint8Array): Buffer {
     if (this.#transcript !== undefined) throw outOfTurn();
     const { self, instance, nonce } = this.#options;
@@ -152,8 +156,8 @@ export class ListenerHandshake {
     const dialer = fields.id();
     const listener = fields.id();
     fields.end();
-    if (dialer === self) throw new ProtocolError('self', 'the hello bears our own name');
-    if (listener !== self) throw new ProtocolError('wrong-node', 'the hello is for another node');
+    if (dialer === self) throw new ProtocolError('self', 'HELLO carries the id of this node');
+    if (listener !== self) throw new ProtocolError('wrong-node', 'HELLO is addressed to another node');
     this.#transcript = {
       dialer,
       listener,
@@ -165,7 +169,7 @@ export class ListenerHandshake {
     return frame(CHALLENGE, instance, nonce);
   }
 
-  /** Takes the PROOF. */
+  /** Verifies the PROOF. */
   proved(bytes: Uint8Array): Authenticated {
     const transcript = this.#transcript;
     if (transcript === undefined) throw outOfTurn();
@@ -202,7 +206,7 @@ function prove(
 
 function check(claimed: Buffer, expected: Buffer): void {
   if (!timingSafeEqual(claimed, expected)) {
-    throw new ProtocolError('wrong-key', 'the proof does not fit the key');
+    throw new ProtocolError('wrong-key', 'the proof does not match the cluster key');
   }
 }
 
@@ -210,14 +214,14 @@ function frame(kind: number, ...fields: readonly Buffer[]): Buffer {
   return Buffer.concat([MAGIC, Buffer.of(PROTOCOL_VERSION, kind), ...fields]);
 }
 
-/** With its length in front, so that no two sequences of names have the same bytes. */
+/** Length-prefixes `text`, so that concatenated names are unambiguous. */
 function prefixed(text: string): Buffer {
   const bytes = Buffer.from(text);
   return Buffer.concat([Buffer.of(bytes.length), bytes]);
 }
 
 function outOfTurn(): ProtocolError {
-  return new ProtocolError('bad-hello', 'a frame of the handshake came out of turn');
+  return new ProtocolError('bad-hello', 'unexpected handshake frame');
 }
 
 /** Reads the fields of one handshake frame. */
@@ -228,10 +232,10 @@ class Fields {
   constructor(bytes: Uint8Array, kind: number) {
     const sized = bytes.length >= this.#at && bytes.length <= MAX_HANDSHAKE_FRAME_BYTES;
     if (!sized || !MAGIC.equals(bytes.subarray(0, MAGIC.length))) {
-      throw new ProtocolError('bad-hello', 'not a frame of this handshake');
+      throw new ProtocolError('bad-hello', 'not a handshake frame');
     }
     if (bytes[MAGIC.length] !== PROTOCOL_VERSION) {
-      throw new ProtocolError('wrong-version', `speaks version ${bytes[MAGIC.length]}`);
+      throw new ProtocolError('wrong-version', `unsupported protocol version ${bytes[MAGIC.length]}`);
     }
     if (bytes[MAGIC.length + 1] !== kind) throw outOfTurn();
     // Copied, because the fields outlive the frame.
@@ -240,7 +244,7 @@ class Fields {
 
   take(length: number): Buffer {
     const field = this.#bytes.subarray(this.#at, this.#at + length);
-    if (field.length !== length) throw new ProtocolError('bad-hello', 'a frame is cut short');
+    if (field.length !== length) throw new ProtocolError('bad-hello', 'truncated handshake frame');
     this.#at += length;
     return field;
   }
@@ -250,13 +254,13 @@ class Fields {
     const id = bytes.toString('utf8');
     const faithful = Buffer.from(id).equals(bytes);
     if (!faithful || bytes.length < 1 || bytes.length > MAX_ID_BYTES) {
-      throw new ProtocolError('bad-hello', 'a name is malformed');
+      throw new ProtocolError('bad-hello', 'malformed node id');
     }
     return id;
   }
 
   end(): void {
     if (this.#at !== this.#bytes.length)
-      throw new ProtocolError('bad-hello', 'a frame is too long');
+      throw new ProtocolError('bad-hello', 'handshake frame too long');
   }
 }

@@ -1,9 +1,9 @@
 /**
- * A client at a node's door: the node's side of client-handshake.ts over a session.
+ * The listener's side of one client connection: runs client-handshake.ts over a `Session`.
  *
- * Invariants: a token is judged once, and good for as long as `until` says; what `authenticate`
- * answers after the connection has ended changes nothing; a client says nothing between its token
- * and its welcome.
+ * Invariants: a token is authenticated once and stays valid until `until` aborts; a result of
+ * `authenticate` that arrives after the connection has ended is ignored; the client must send
+ * nothing between TOKEN and WELCOME.
  */
 import { offAbort, onAbort } from '@ds/internal';
 import type { NodeId, SendResult } from '@ds/transport';
@@ -23,21 +23,21 @@ const MAX_IDENTITY_BYTES = 100;
 
 export interface ClientHost {
   readonly options: ResolvedClientListenerOptions;
-  /** The client has authenticated. Returns the reason to refuse it, or undefined. */
+  /** Decides whether to admit an authenticated client. Returns a reason to reject, or undefined. */
   admit(connection: ClientConnection): RefusalReason | undefined;
   established(connection: ClientConnection): void;
   ended(connection: ClientConnection): void;
-  /** Its socket is closed. */
+  /** Called when the connection's socket has closed. */
   gone(connection: ClientConnection): void;
   refused(reason: RefusalReason): void;
-  /** `authenticate` has thrown. */
+  /** Called when `authenticate` throws. */
   failed(error: unknown): void;
   deliver(from: NodeId, channel: string, plain: unknown): void;
   drained(client: NodeId): void;
 }
 
 export class ClientConnection {
-  /** Given by the host when it comes up. */
+  /** Assigned by the listener when the connection is established. */
   incarnation = 0;
   readonly #host: ClientHost;
   readonly #session: Session;
@@ -50,8 +50,8 @@ export class ClientConnection {
 
   constructor(host: ClientHost, socket: FrameSocket, opening: UpgradeRequest) {
     this.#host = host;
-    // `authenticate` may use its argument as a signal. A signal that was its own `signal` field
-    // would be circular, and `JSON.stringify` would throw: hence two.
+    // `authenticate` may use its argument as a signal. A second controller is needed because a
+    // signal whose `signal` field is itself would be circular and break `JSON.stringify`.
     const itself = new AbortController();
     this.#opening = Object.assign(itself.signal, opening, { signal: this.#leaving.signal });
     this.#onFrame = (hello) => this.#greet(hello);
@@ -63,7 +63,7 @@ export class ClientConnection {
         deliver: (channel, plain) => host.deliver(this.#name, channel, plain),
         drained: () => host.drained(this.#name),
         ended: () => {
-          const reason = new Error('the client has left');
+          const reason = new Error('the client disconnected');
           this.#leaving.abort(reason);
           itself.abort(reason);
           host.ended(this);
@@ -101,7 +101,7 @@ export class ClientConnection {
   #greet(bytes: Uint8Array): void {
     const { self } = this.#host.options;
     const { name, instance } = readHello(bytes);
-    if (name === self) throw new ProtocolError('self', 'the hello bears our own name');
+    if (name === self) throw new ProtocolError('self', 'HELLO carries the id of this node');
     this.#name = name;
     this.#instance = instance;
     this.#session.send(writeChallenge(self));
@@ -121,14 +121,15 @@ export class ClientConnection {
       if (this.#ended()) return;
       refusal = identity === undefined ? 'wrong-token' : this.#claim(identity);
     } catch (error) {
-      // After an error nobody is let in. If we aborted it ourselves, it is not an error of the
-      // program.
+      // Fail closed. An error after the connection has ended is not reported, because our own abort
+      // probably caused it.
       if (this.#ended()) return;
       this.#host.failed(error);
       refusal = 'wrong-token';
     }
     if (refusal !== undefined) this.#session.refuse(refusal, refusal);
-    // Refused, or a listener that heard of the older connection's end has closed the door.
+    // The client was rejected, or a 'down' listener for the replaced connection closed the
+    // transport.
     if (this.#ended()) return;
     this.#session.authenticated();
     this.#session.send(writeWelcome());
@@ -140,23 +141,23 @@ export class ClientConnection {
     return this.#session.state === 'ended';
   }
 
-  /** @throws {RangeError | TypeError} for an invalid identity: a mistake in `authenticate`. */
+  /** @throws {RangeError | TypeError} if `authenticate` returned an invalid identity. */
   #claim({ id, until }: ClientIdentity): RefusalReason | undefined {
     const fits = typeof id === 'string' && id.isWellFormed() && !id.includes('/');
     const bytes = fits ? Buffer.byteLength(id) : 0;
     if (bytes < 1 || bytes > MAX_IDENTITY_BYTES) {
       throw new RangeError(
-        `an identity is a string of 1 to ${MAX_IDENTITY_BYTES} bytes without '/', got ${String(id)}`,
+        `an identity must be a string of 1 to ${MAX_IDENTITY_BYTES} bytes without '/', got ${String(id)}`,
       );
     }
     if (until !== undefined && !(until instanceof AbortSignal)) {
-      throw new TypeError(`until is an AbortSignal, got ${typeof until}`);
+      throw new TypeError(`until must be an AbortSignal, got ${typeof until}`);
     }
     if (until?.aborted) return 'wrong-token';
     if (!mayBear(this.#name, id)) return 'wrong-name';
     this.#identity = id;
     const refusal = this.#host.admit(this);
-    const expire = (): void => this.#session.refuse('wrong-token', 'its token is no longer good');
+    const expire = (): void => this.#session.refuse('wrong-token', 'the token expired or was revoked');
     onAbort(until, expire);
     onAbort(this.#leaving.signal, () => offAbort(until, expire));
     return refusal;

@@ -1,9 +1,9 @@
 /**
- * The keys of objects repeat from message to message: a small cache spares making each string anew,
- * which matters more than it seems, because a fresh string must be interned to become a key.
+ * Direct-mapped cache of decoded object keys. Keys repeat across messages, and a hit saves both
+ * decoding the string and interning it as a property name.
  *
- * Invariants: a hit has exactly the bytes asked for; the cache never holds more than `SLOTS` keys
- * of up to 31 bytes, whatever a peer sends. Cost: one comparison of the key's bytes.
+ * Invariants: a hit matches the bytes exactly; the cache holds at most `SLOTS` keys of up to 31
+ * bytes, regardless of input. Cost: one comparison of the key's bytes.
  */
 
 const SLOTS = 256;
@@ -16,7 +16,7 @@ interface Entry {
 export class KeyCache {
   readonly #slots: (Entry | undefined)[] = new Array<Entry | undefined>(SLOTS).fill(undefined);
 
-  /** The string of these bytes, if it is at hand. */
+  /** Returns the cached string for these bytes, if any. */
   find(source: Uint8Array, start: number, length: number): string | undefined {
     const entry = this.#slots[slotOf(source, start, length)];
     if (entry === undefined || entry.bytes.length !== length) return undefined;
@@ -25,7 +25,7 @@ export class KeyCache {
     return entry.key;
   }
 
-  /** Remembers that these bytes, already validated, are `key`. */
+  /** Caches `key` for these bytes, which must already be validated. */
   keep(source: Uint8Array, start: number, length: number, key: string): void {
     const bytes = Uint8Array.prototype.slice.call(source, start, start + length);
     this.#slots[slotOf(source, start, length)] = { bytes, key };

@@ -1,4 +1,4 @@
-/** The options that a node, a door for clients and a client have in common, and their checks. */
+/** Options shared by nodes, client listeners and clients, with their validation. */
 
 import type { Clock } from '@ds/clock';
 import {
@@ -17,7 +17,7 @@ import { MAX_CHANNEL_BYTES } from './frame-writer.ts';
 
 const MIN_FRAME_BYTES = 131_072;
 
-/** Every limit is finite, and fits a timer. */
+/** Limits must be finite and small enough to use as a timer delay. */
 export const limit: Validator<number> = validator(
   'a number above 0 and below 2^31',
   (value) => typeof value === 'number' && value > 0 && value < 2 ** 31,
@@ -53,7 +53,7 @@ export const pem: Validator<string | Uint8Array> = validator(
   (value) => typeof value === 'string' || value instanceof Uint8Array,
 );
 
-/** Nodes by name, each with its address; see {@link checkPeer}. */
+/** Maps node ids to URLs; see {@link checkPeer}. */
 export const addresses: Validator<Readonly<Record<string, string>>> = recordOf(text);
 
 export interface FrameLimits {
@@ -65,8 +65,8 @@ export interface FrameLimits {
 }
 
 /**
- * The same with `maxFrameBytes` filled in.
- * @throws {RangeError} that names the wrong limit.
+ * Checks that the limits are consistent and applies the default of `maxFrameBytes`.
+ * @throws {RangeError} naming the invalid limit.
  */
 export function checkFrameLimits({
   maxFrameBytes: given,
@@ -77,21 +77,21 @@ export function checkFrameLimits({
   const { heartbeatMs, deadAfterMs, maxMessageBytes, maxQueuedBytes } = others;
   const maxFrameBytes = given ?? Math.max(MIN_FRAME_BYTES, maxMessageBytes + MAX_CHANNEL_BYTES);
   const limits = { ...others, maxFrameBytes };
-  demand(deadAfterMs >= 2 * heartbeatMs, 'deadAfterMs is at least two heartbeats');
-  demand(maxQueuedBytes >= maxMessageBytes, 'maxQueuedBytes holds a message of maxMessageBytes');
+  demand(deadAfterMs >= 2 * heartbeatMs, 'deadAfterMs must be at least twice heartbeatIntervalMs');
+  demand(maxQueuedBytes >= maxMessageBytes, 'maxQueuedBytes must be at least maxMessageBytes');
   const slab = Math.max(MIN_FRAME_BYTES / 2, maxMessageBytes + MAX_CHANNEL_BYTES);
-  demand(maxFrameBytes >= slab, `maxFrameBytes is at least ${slab} with this maxMessageBytes`);
+  demand(maxFrameBytes >= slab, `maxFrameBytes must be at least ${slab} with this maxMessageBytes`);
   return limits;
 }
 
-/** @throws {TypeError | RangeError} unless it is a name with an address to dial. */
+/** @throws {TypeError | RangeError} unless `id` is a node id and `url` a WebSocket URL. */
 export function checkPeer(id: NodeId, url: string): void {
   checkNodeId(id);
   argument(`the address of '${id}'`, url, text);
   const parsed = URL.canParse(url) ? new URL(url) : undefined;
   if (!parsed || !['ws:', 'wss:'].includes(parsed.protocol) || parsed.hash !== '') {
     throw new RangeError(
-      `the address of '${id}' is like ws://10.0.0.1:7300 or wss://[::1]:7300/path, got ${url}`,
+      `the address of '${id}' must be like ws://10.0.0.1:7300 or wss://[::1]:7300/path, got ${url}`,
     );
   }
 }

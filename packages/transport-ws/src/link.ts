@@ -1,14 +1,14 @@
 /**
- * The traffic of one authenticated connection: frames out once per tick, frames in, heartbeats,
- * and the verdict that the other side is dead.
+ * Data path of one authenticated connection: batching, backpressure, heartbeats and failure
+ * detection.
  *
- * What one tick sends leaves together: the first message sets a timer of 0 ms, which fires when the
- * work at hand and the input at hand are done. A microtask would run sooner. Between two nodes it
- * costs the same CPU per message. But when several nodes send to one in the same tick, its answers
- * would be split into more frames. And a timer belongs to the Clock, so that tests decide when.
+ * Messages sent in one tick share a frame. The first message sets a 0 ms timer, which fires after
+ * pending work and I/O. A microtask would flush sooner at the same CPU cost between two nodes, but
+ * a node responding to several peers in one tick would emit more frames. A timer also goes through
+ * the Clock, so tests control it.
  *
- * Invariants: at most `maxQueuedBytes` of messages wait to be sent; a peer that accepts nothing for
- * too long is given up; after 'saturated', `drained` is called once half of the room is free.
+ * Invariants: at most `maxQueuedBytes` are queued; a peer that reads nothing for `deadAfterMs` is
+ * disconnected; after 'saturated', `drained` is called once the queue is half empty.
  */
 import type { Clock, Timer } from '@ds/clock';
 import type { SendResult } from '@ds/transport';
@@ -23,18 +23,18 @@ export interface LinkOptions {
   readonly codec: Codec;
   readonly socket: FrameSocket;
   readonly clock: Clock;
-  /** Runs `flush` when the work at hand is done. @default a timer of 0 ms */
+  /** Schedules `flush` to run after the current task. @default a timer of 0 ms */
   readonly defer?: ((flush: () => void) => void) | undefined;
   readonly heartbeatMs: number;
   readonly deadAfterMs: number;
   readonly maxMessageBytes: number;
   readonly maxQueuedBytes: number;
   readonly deliver: (channel: string, plain: unknown) => void;
-  /** There is room again. */
+  /** Called when a saturated queue has drained to half its limit. */
   readonly drained: () => void;
-  /** Nothing was heard for `deadAfterMs`. */
+  /** Called when nothing has been received for `deadAfterMs`. */
   readonly silent: () => void;
-  /** Something waits to be sent, and for `deadAfterMs` nothing has left. */
+  /** Called when data is queued but none has been written for `deadAfterMs`. */
   readonly stuck: () => void;
 }
 
@@ -57,7 +57,7 @@ export class Link {
   #deadTimer: Timer;
   #heardAt: number;
   #sentSinceHeartbeat = false;
-  /** When data was first seen waiting, since the last time that any left. */
+  /** When unsent data was first observed since the last completed write. */
   #stuckSince: number | undefined;
   #saturated = false;
   #stopped = false;
@@ -96,27 +96,27 @@ export class Link {
     return 'queued';
   }
 
-  /** Sends what waits, without waiting for the rest of the turn. */
+  /** Sends the buffered messages immediately instead of at the end of the tick. */
   flush(): void {
     if (!this.#flushing) return;
     this.#flushTimer?.cancel();
     this.#flush();
   }
 
-  /** Something arrived, if only part of a frame: a large one may take long on a slow line. */
+  /** Counts a partial frame as a sign of life, since a large frame may be slow to arrive. */
   heard(): void {
     this.#heardAt = this.#options.clock.monotonic();
   }
 
-  /** @throws {ProtocolError} the reason to end the connection with the sender. */
+  /** @throws {ProtocolError} for an invalid frame. The caller must close the connection. */
   receive(frame: Uint8Array): void {
     this.#heardAt = this.#options.clock.monotonic();
-    // A page in the background gets its timers late or not at all, but its input at once.
+    // Background tabs have throttled timers but receive input promptly, so send overdue heartbeats.
     if (this.#heardAt >= this.#heartbeatAt) this.#heartbeat();
     if (frame.length > 0) this.#reader.read(frame);
   }
 
-  /** Sends what waits, then nothing more. */
+  /** Flushes the buffered messages and stops all further traffic. */
   stop(): void {
     if (this.#stopped) return;
     this.#stopped = true;
@@ -146,15 +146,15 @@ export class Link {
     this.#heartbeatTimer.cancel();
     this.#heartbeatAt = clock.monotonic() + heartbeatMs;
     this.#heartbeatTimer = clock.setTimer(heartbeatMs, () => this.#heartbeat());
-    // Before the heartbeat, which a socket that encrypts has not let go of when `send` returns.
+    // Sampled before the heartbeat is sent, because a TLS socket still buffers it after `send`.
     const waitingBytes = socket.bufferedBytes;
-    // Data that is still leaving shows the peer that we are alive, too.
+    // No heartbeat is needed while data is being written, which also proves liveness.
     if (!this.#sentSinceHeartbeat && waitingBytes === 0) socket.send(HEARTBEAT);
     this.#sentSinceHeartbeat = false;
     this.#checkLeaving(waitingBytes);
   }
 
-  /** A peer that never reads would occupy up to `maxQueuedBytes` of our memory for ever. */
+  /** Detects a slow consumer, which would otherwise pin up to `maxQueuedBytes` indefinitely. */
   #checkLeaving(waitingBytes: number): void {
     const { clock, deadAfterMs, stuck } = this.#options;
     if (waitingBytes === 0) this.#stuckSince = undefined;
@@ -169,7 +169,7 @@ export class Link {
       this.#deadTimer = clock.setTimer(leftMs, () => this.#judge());
       return;
     }
-    // Maybe this process was busy: read what the socket holds before calling the peer dead.
+    // This process may have been blocked. Let pending input be read before declaring the peer dead.
     const heardAt = this.#heardAt;
     this.#deadTimer = clock.setTimer(0, () => {
       if (this.#heardAt === heardAt) silent();

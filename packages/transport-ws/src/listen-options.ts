@@ -1,4 +1,4 @@
-/** Where a node or a door listens: on a port of its own, or on somebody's HTTP server. */
+/** The `listen` option: a dedicated port or a shared HTTP server. */
 import {
   callable,
   checkOptions,
@@ -11,8 +11,8 @@ import {
 } from '@ds/internal';
 
 /**
- * An HTTP or HTTPS server: the part of Node's that is used. It is not closed with what listens
- * here; close it afterwards, since it waits for its connections to end.
+ * The subset of Node's HTTP or HTTPS server that this package uses. The transport does not close
+ * it. Close it after the transport, because it waits for open connections.
  */
 export interface UpgradingServer {
   on(event: 'upgrade', listener: (...args: unknown[]) => void): unknown;
@@ -21,33 +21,33 @@ export interface UpgradingServer {
   address(): unknown;
 }
 
-/** What a server shows to those that dial `wss://`, in PEM. */
+/** The server's certificate and private key for `wss://`, in PEM. */
 export interface ServerTls {
   readonly cert: string | Uint8Array;
   readonly key: string | Uint8Array;
 }
 
-/** A port of its own; 0 takes a free one. Host: @default '127.0.0.1' */
+/** A dedicated port; 0 picks a free one. `host` defaults to '127.0.0.1'. */
 export interface OwnPort {
   readonly host?: string;
   readonly port: number;
   /**
-   * Called at every connection: the certificate to show, and its private key. So certificates can
-   * be replaced while this node runs. @default no TLS: the others dial `ws://`
+   * Returns the certificate and private key. It is called for every connection, so certificates can
+   * be rotated at runtime. @default no TLS; peers dial `ws://`
    */
   readonly tls?: (() => ServerTls) | undefined;
 }
 
-/** The port of a server that is there already, which may speak TLS. */
+/** An existing HTTP or HTTPS server to share. */
 export interface SharedServer {
   readonly server: UpgradingServer;
-  /** Takes only requests for this path, such as `/door`. @default every path */
+  /** Accepts only upgrade requests for this path, such as `/clients`. @default every path */
   readonly path?: string | undefined;
 }
 
 export type ListenOn = OwnPort | SharedServer;
 
-/** With its host filled in. */
+/** {@link OwnPort} with the default host applied. */
 export type ResolvedPort = OwnPort & { readonly host: string };
 
 export type ResolvedListenOn = ResolvedPort | SharedServer;
@@ -63,7 +63,7 @@ function beginsWithSlash(path: unknown): boolean {
   return typeof path === 'string' && path.startsWith('/');
 }
 
-/** @throws {TypeError | RangeError} that names what is wrong. */
+/** @throws {TypeError | RangeError} naming the invalid option. */
 export function resolveListenOn(listen: ListenOn): ResolvedListenOn {
   if ('server' in listen) return checkOptions('listen', listen, SHARED);
   const { host = '127.0.0.1', ...others } = checkOptions('listen', listen, OWN);

@@ -1,6 +1,6 @@
 /**
- * The channels of a node that reaches others over sockets and itself over a {@link Loopback}.
- * Where a message to another node goes is the transport's to say.
+ * A channel table that routes a node's messages to itself through a {@link Loopback}, and all
+ * others through the transport's connections.
  */
 import {
   ChannelTable,
@@ -16,7 +16,7 @@ export interface LoopbackTableOptions
   readonly self: NodeId;
 }
 
-/** What takes messages to one node. */
+/** Accepts messages for one destination. */
 export interface Route {
   submit(channel: string, message: unknown, bytes: number): SendResult;
 }
@@ -24,7 +24,7 @@ export interface Route {
 export class LoopbackTable extends ChannelTable {
   readonly #loopback: Loopback;
 
-  /** `routeTo` answers `undefined` for a node that cannot be reached now. */
+  /** `routeTo` returns undefined for a node that is currently unreachable. */
   constructor(
     options: LoopbackTableOptions,
     routeTo: (node: NodeId) => Route | undefined,

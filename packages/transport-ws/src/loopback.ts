@@ -1,6 +1,6 @@
 /**
- * A node's messages to itself: copied, delivered in order when the work at hand is done, and
- * bounded like those to anybody else.
+ * Delivers a node's messages to itself. They are copied, delivered asynchronously in order, and
+ * subject to the same queue limit as messages to peers.
  */
 import type { Clock, Timer } from '@ds/clock';
 import { copyPlain, type SendResult } from '@ds/transport';

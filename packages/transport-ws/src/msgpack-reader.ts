@@ -1,22 +1,19 @@
 /**
- * Reads plain data from MessagePack bytes. The peer that sent them may be hostile.
+ * Validating MessagePack decoder for plain data from untrusted peers.
  *
- * Why not msgpackr's reader: even with `useRecords: false` it accepts record definitions and
- * extension types from the wire (its record reader is made with `new Function`), so each frame
- * would first need a walk that checks its structure, and then msgpackr's walk over the same bytes.
- * Building the values in the checking walk does it once, and leaves nothing to disagree about
- * between the checker and the reader. msgpackr writes; this reads what msgpackr writes of plain
- * data, and nothing else.
+ * msgpackr's reader is not used because it accepts record definitions (compiled with `new
+ * Function`) and extension types even with `useRecords: false`. Each frame would need a validation
+ * pass before decoding. Validating and decoding in one pass is cheaper, and rules out disagreement
+ * between two parsers.
  *
- * Accepted: nil, booleans, integers up to 32 bits, int 64 (as bigint), finite float 64, valid
- * UTF-8 strings, binary, arrays, and maps with string keys other than `__proto__`. Everything else
- * is a {@link ProtocolError}: extensions (record definitions among them), 0xc1, float 32 and uint 64,
- * which the writer never emits for plain data.
+ * Accepted: nil, booleans, integers up to 32 bits, int 64 (as bigint), finite float 64, valid UTF-8
+ * strings, binary, arrays, and maps with string keys other than `__proto__`. Anything else throws
+ * {@link ProtocolError}: extensions (including record definitions), 0xc1, float 32 and uint 64. The
+ * writers never emit those for plain data.
  *
- * Invariants: no read beyond the frame; no allocation larger than what the frame's own bytes pay
- * for (a declared length is compared with the bytes left before anything is made of it); at most
- * `MAX_PLAIN_DEPTH` levels; bytes are copied out, so that a small value kept for long keeps no
- * large frame alive.
+ * Invariants: no read goes beyond the frame; a declared length is checked against the remaining
+ * bytes before any allocation; nesting is at most `MAX_PLAIN_DEPTH`; binary values are copied, so
+ * that a long-lived value does not retain a large frame.
  *
  * Source: https://github.com/msgpack/msgpack/blob/master/spec.md
  */
@@ -26,7 +23,7 @@ import type { Codec } from './codec.ts';
 import { KeyCache } from './key-cache.ts';
 
 const EMPTY = new Uint8Array(0);
-// Up to this many bytes, joining characters is faster than a call of the host's decoder.
+// Up to this length, concatenating characters is faster than calling the platform's decoder.
 const SHORT_STRING_BYTES = 10;
 
 export class PlainReader {
@@ -40,7 +37,7 @@ export class PlainReader {
     this.#codec = codec;
   }
 
-  /** Where the next value begins. */
+  /** Offset of the next value. */
   get position(): number {
     return this.#at;
   }
@@ -49,21 +46,21 @@ export class PlainReader {
     return this.#at === this.#end;
   }
 
-  /** Starts over with `frame`, which the caller must not change until it has been read. */
+  /** Starts reading `frame`, which the caller must not modify until it has been read. */
   load(frame: Uint8Array): void {
     this.#bytes = frame;
     this.#end = frame.length;
     this.#at = 0;
   }
 
-  /** Lets go of the frame. */
+  /** Releases the reference to the frame. */
   unload(): void {
     this.load(EMPTY);
   }
 
   /**
-   * The next value.
-   * @throws {ProtocolError} `bad-frame` or `too-deep`; the rest of the frame is then worthless.
+   * Decodes the next value.
+   * @throws {ProtocolError} `bad-frame` or `too-deep`. The rest of the frame is then unreadable.
    */
   read(): unknown {
     return this.#value(0);
@@ -124,12 +121,12 @@ export class PlainReader {
       default:
         throw new ProtocolError(
           'bad-frame',
-          `a frame holds 0x${head.toString(16)}, not plain data`,
+          `MessagePack type 0x${head.toString(16)} is not plain data`,
         );
     }
   }
 
-  /** Steps over `length` bytes that the frame must have, and returns where they begin. */
+  /** Consumes `length` bytes and returns their offset. Throws if the frame is too short. */
   #take(length: number): number {
     const start = this.#at;
     if (length > this.#end - start) throw truncated();
@@ -149,7 +146,7 @@ export class PlainReader {
 
   #float64(): number {
     const value = this.#codec.float64(this.#bytes, this.#take(8));
-    if (!Number.isFinite(value)) throw new ProtocolError('bad-frame', `a frame holds ${value}`);
+    if (!Number.isFinite(value)) throw new ProtocolError('bad-frame', `non-finite number ${value}`);
     return value === 0 ? 0 : value;
   }
 
@@ -165,12 +162,12 @@ export class PlainReader {
     if (short !== undefined) return short;
     const text = this.#codec.text(this.#bytes, start, end);
     if (text === undefined) {
-      throw new ProtocolError('bad-frame', 'a frame holds a string that is not valid UTF-8');
+      throw new ProtocolError('bad-frame', 'string is not valid UTF-8');
     }
     return text;
   }
 
-  /** The text between two positions, unless it has anything but ASCII. Quick for a few bytes. */
+  /** Fast path for short strings. Returns undefined if any byte is not ASCII. */
   #ascii(start: number, end: number): string | undefined {
     const bytes = this.#bytes;
     let text = '';
@@ -192,7 +189,7 @@ export class PlainReader {
     const head = this.#bytes[this.#at] ?? 0;
     const short = head >= 0xa0 && head < 0xc0;
     if (!short && (head < 0xd9 || head > 0xdb)) {
-      throw new ProtocolError('bad-frame', 'a frame holds a map with a key that is not a string');
+      throw new ProtocolError('bad-frame', 'map key is not a string');
     }
     const start = this.#at + 1;
     const length = head & 0x1f;
@@ -205,7 +202,7 @@ export class PlainReader {
     }
     const key = this.#value(0) as string;
     if (key === '__proto__') {
-      throw new ProtocolError('bad-frame', 'a frame holds a map with the key __proto__');
+      throw new ProtocolError('bad-frame', 'forbidden map key __proto__');
     }
     if (short) this.#keys.keep(this.#bytes, start, length, key);
     return key;
@@ -228,13 +225,13 @@ export class PlainReader {
     return map;
   }
 
-  /** Every element takes a byte at least, so a frame cannot hold more elements than bytes. */
+  /** Checks the depth and declared size of a container. Each element needs at least one byte. */
   #enter(elements: number, depth: number): void {
-    if (depth >= MAX_PLAIN_DEPTH) throw new ProtocolError('too-deep', 'a frame nests too deep');
+    if (depth >= MAX_PLAIN_DEPTH) throw new ProtocolError('too-deep', 'message nested too deeply');
     if (elements > this.#end - this.#at) throw truncated();
   }
 }
 
 function truncated(): ProtocolError {
-  return new ProtocolError('bad-frame', 'a frame ends within a value');
+  return new ProtocolError('bad-frame', 'truncated frame');
 }

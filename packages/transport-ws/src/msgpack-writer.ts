@@ -1,11 +1,11 @@
 /**
- * Writes plain data as MessagePack, byte for byte what `measurePlain` counts and plain-reader.ts
- * reads. For hosts where msgpackr does not belong (browser-codec.ts).
+ * Small MessagePack encoder for browsers (browser-codec.ts). Its output has exactly the size that
+ * `measurePlain` reports, and msgpack-reader.ts decodes it.
  *
- * The message has been found plain, so nothing is checked again here.
+ * The message must already be validated as plain data; it is not checked again.
  *
- * Cost: one walk, O(size); the buffer is kept and doubles when a message does not fit, and one
- * larger than `KEPT_BYTES` is let go after use.
+ * Cost: one O(size) pass. The buffer is reused and doubles as needed. A buffer larger than
+ * `KEPT_BYTES` is released on the next call.
  *
  * Source: https://github.com/msgpack/msgpack/blob/master/spec.md
  */
@@ -19,7 +19,7 @@ export class PlainWriter {
   #bytes: Uint8Array<ArrayBuffer> = new Uint8Array(FIRST_BYTES);
   #at = 0;
 
-  /** The message's bytes; good until the next call. */
+  /** Encodes `message`. The result is valid until the next call. */
   write(message: unknown): Packed {
     if (this.#bytes.length > KEPT_BYTES) this.#bytes = new Uint8Array(FIRST_BYTES);
     this.#at = 0;
@@ -58,7 +58,7 @@ export class PlainWriter {
       for (const element of value) this.#value(element);
     } else {
       const fields: [string, unknown][] = [];
-      // As `measurePlain` walks it.
+      // `for...in` enumerates the same keys as `measurePlain`.
       for (const key in value) fields.push([key, (value as Record<string, unknown>)[key]]);
       this.#length(fields.length, { short: 0x80, inShort: 0x0f, one: 0, two: 0xde });
       for (const [key, field] of fields) {
@@ -69,10 +69,9 @@ export class PlainWriter {
   }
 
   #string(value: string): void {
-    // Three bytes per UTF-16 unit at most, and five for the header.
+    // At most three bytes per UTF-16 code unit, plus five for the header.
     this.#reserve(value.length * 3 + 5);
-    // Leaves room for the longest header that the text may need, and moves the text if it needs
-    // less.
+    // Encode after the longest possible header, then shift the text if the header is shorter.
     const guess = this.#at + 5;
     const { written } = this.#encoder.encodeInto(value, this.#bytes.subarray(guess));
     this.#length(written, { short: 0xa0, inShort: 0x1f, one: 0xd9, two: 0xda });
@@ -92,7 +91,10 @@ export class PlainWriter {
     }
   }
 
-  /** A header: in one byte up to `inShort`, else after `one` (0: there is none) or `two`. */
+  /**
+   * Writes a length header: the fix format up to `inShort`, otherwise type byte `one` (8-bit
+   * length; 0 if the type has none) or `two` (16-bit length).
+   */
   #length(
     length: number,
     { short, inShort, one, two }: { short: number; inShort: number; one: number; two: number },
@@ -113,7 +115,7 @@ export class PlainWriter {
     this.#at += 1;
   }
 
-  /** Writes `head` and steps over `length` bytes after it, which the caller fills from 1 on. */
+  /** Writes the type byte and reserves `length` more bytes, which start at offset 1 of the view. */
   #view(head: number, length: number): DataView {
     const at = this.#at;
     this.#head(head);

@@ -1,6 +1,6 @@
 /**
- * A client outside of browsers: the transport of the browser entry, on Node's sockets. Node has a
- * WebSocket of its own only from version 22 on; this one also leaves compression out.
+ * Client transport for Node: the browser transport over `ws`, with compression disabled. Node has a
+ * global WebSocket only from version 22.
  */
 import { argument } from '@ds/internal';
 import { WebSocket } from 'ws';
@@ -11,19 +11,19 @@ import { pemOf } from './tls-options.ts';
 
 export interface ClientTransportOptions extends Omit<BrowserTransportOptions, 'WebSocket'> {
   /**
-   * The certificates to trust when dialling `wss://`, in PEM, such as one you made yourself.
-   * @default those that Node trusts
+   * CA certificates in PEM to trust for `wss://`, such as a self-signed certificate.
+   * @default Node's trust store
    */
   readonly ca?: string | Uint8Array;
 }
 
-/** Its peers are the nodes it is connected with. */
+/** A client's transport. Its peers are the nodes that it is connected to. */
 export type ClientTransport = BrowserTransport;
 
 /**
- * Starts to dial the client doors of `nodes` and returns without waiting for any: `onPeer` tells
- * which is there.
- * @throws {TypeError | RangeError} for wrong options.
+ * Starts dialling the client listeners of `nodes` and returns synchronously. `onPeer` reports each
+ * connection.
+ * @throws {TypeError | RangeError} for invalid options.
  */
 export function openClientTransport(options: ClientTransportOptions): ClientTransport {
   const { ca, ...others } = options ?? {};
@@ -37,7 +37,7 @@ export function openClientTransport(options: ClientTransportOptions): ClientTran
       });
     }
   }
-  // `ws` has the part of the browsers' interface that is used here.
+  // `ws` implements the subset of the browser API that the transport uses.
   const socket = PlainWebSocket as unknown as WebSocketConstructor;
   return openBrowserTransport({ ...others, WebSocket: socket });
 }

@@ -1,15 +1,15 @@
 /**
- * Messages to bytes and back in Node.
+ * Message codec for Node.
  *
- * Every frame is a `Buffer` here: those that arrive come from `ws`, those that leave from
+ * The casts to `Buffer` are safe: incoming frames come from `ws`, and outgoing ones from
  * `allocate`.
  */
 import { isUtf8 } from 'node:buffer';
 import { Packr, RESET_BUFFER_MODE, REUSE_BUFFER_MODE } from 'msgpackr';
 import type { Codec, Packed } from './codec.ts';
 
-// Plain data as the port defines it needs no records, no references and no extensions; sizes are
-// then exactly what `measurePlain` counted.
+// Plain data needs no records, references or extensions. Without them, encoded sizes equal the
+// result of `measurePlain`.
 const packr = new Packr({
   useRecords: false,
   variableMapSize: true,
@@ -19,21 +19,21 @@ const packr = new Packr({
 } as ConstructorParameters<typeof Packr>[0]);
 
 export const nodeCodec: Codec = {
-  // Not from Node's shared pool: a slab of frames is a pool of its own.
+  // Bypasses Node's shared buffer pool, because a slab is already a pool of frames.
   allocate: (length) => Buffer.allocUnsafeSlow(length),
-  // In msgpackr's own buffer.
+  // The result points into msgpackr's reusable buffer.
   pack: (message) =>
     packr.pack(message, REUSE_BUFFER_MODE | RESET_BUFFER_MODE) as unknown as Packed,
   place: (packed, target, at) =>
     (packed as unknown as Buffer).copy(target, at, packed.start, packed.end),
   text(bytes, start, end) {
     const text = (bytes as Buffer).toString('utf8', start, end);
-    // The host's decoder replaces what is invalid; only then is a second look needed.
+    // `toString` substitutes U+FFFD for invalid bytes, so validate only if that character appears.
     return text.includes('\ufffd') && !isUtf8(bytes.subarray(start, end)) ? undefined : text;
   },
   /**
-   * Small values share Node's own pool of 8 KiB buffers: a buffer of its own would cost a value of
-   * 100 bytes more than all the rest of its decoding.
+   * Small values share Node's 8 KiB buffer pool. For a 100-byte value, a dedicated allocation would
+   * cost more than the rest of decoding.
    */
   copy(bytes, start, end) {
     const { buffer, byteOffset } = Buffer.allocUnsafe(end - start);

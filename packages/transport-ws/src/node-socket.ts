@@ -1,10 +1,10 @@
 /**
- * One WebSocket of `ws` as a {@link FrameSocket}.
+ * Adapts a `ws` WebSocket to {@link FrameSocket}.
  *
- * Compression is off (a small frame could unpack to a huge one), `maxPayload` is set, and pings are
- * not answered: heartbeats are frames like any other.
+ * Compression is disabled to prevent decompression bombs, and `maxPayload` is set. Pings get no
+ * pong, because heartbeats are ordinary frames.
  *
- * Invariants: `closed` is called once, and last; no 'error' event goes unheard.
+ * Invariants: `closed` is called exactly once, as the last event; every 'error' event is handled.
  */
 import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
@@ -46,7 +46,7 @@ export class NodeSocket implements FrameSocket {
     }
     this.#unauthenticatedBytes += chunk.length;
     if (this.#unauthenticatedBytes > this.#maxUnauthenticatedBytes) {
-      this.#break('too-large', 'sent too much before it authenticated');
+      this.#break('too-large', 'too much data before authentication');
     }
   };
 
@@ -60,7 +60,7 @@ export class NodeSocket implements FrameSocket {
     this.#maxUnauthenticatedBytes = maxUnauthenticatedBytes;
     this.#onAuthenticated = onAuthenticated;
     if (tcp) this.#limit(tcp);
-    // Under Bun there is no socket here for a connection that was dialled.
+    // Bun provides no socket here for outbound connections.
     ws.on('upgrade', ({ socket }: { socket?: Duplex | null }) => (this.#tcp = socket ?? undefined));
     ws.on('open', () => {
       if (this.#tcp) this.#limit(this.#tcp);
@@ -106,14 +106,14 @@ export class NodeSocket implements FrameSocket {
 
   #limit(tcp: Duplex): void {
     this.#tcp = tcp;
-    // Before ws sees the bytes, so that it never holds more than one read beyond the limit.
+    // Counts bytes before `ws` buffers them, so it exceeds the limit by at most one read.
     tcp.prependListener('data', this.#count);
   }
 
   #message(data: Buffer, isBinary: boolean): void {
     if (this.#refusal !== undefined) return;
     if (isBinary) this.#events?.frame(data);
-    else this.#break('bad-frame', 'sent text');
+    else this.#break('bad-frame', 'received a text frame');
   }
 
   #break(refusal: RefusalReason, problem: string): void {

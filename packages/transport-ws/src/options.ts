@@ -1,4 +1,4 @@
-/** The options of a WebSocket transport: their defaults, and the checks on them. */
+/** Options of the node-to-node transport, with defaults and validation. */
 
 import { type Clock, systemClock } from '@ds/clock';
 import {
@@ -20,67 +20,70 @@ import { type ListenOn, type ResolvedListenOn, resolveListenOn } from './listen-
 import type { DialTls } from './tls-options.ts';
 
 export interface WebSocketTransportOptions {
-  /** This node's name, under which the others dial it. */
+  /** This node's id, as other nodes list it in `peers`. */
   readonly self: NodeId;
   /**
-   * Where to listen: `{ host, port, tls }`, or `{ server, path }` to share an HTTP server, which
-   * may speak TLS. A node without it only dials.
+   * Where to listen: `{ host, port, tls }`, or `{ server, path }` to share an HTTP or HTTPS server.
+   * Without it the node only dials.
    */
   readonly listen?: ListenOn;
   /**
-   * The nodes to keep a connection with, by name and `ws://` address. An entry for `self` is
-   * ignored, so that all nodes may be given the same. `setPeer` and `removePeer` change them later.
+   * The nodes to stay connected to: node id to `ws://` or `wss://` URL. An entry for `self` is
+   * ignored, so all nodes can share one list. `setPeer` and `removePeer` change it at runtime.
    * @default none
    */
   readonly peers?: Readonly<Record<NodeId, string>>;
-  /** The secret that all nodes of the cluster share: 16 random bytes or more. */
+  /** The cluster's shared secret: at least 16 random bytes. */
   readonly key: Uint8Array;
   /**
-   * Which nodes that hold the key may connect. Whether they are in `peers` does not matter: a node
-   * that joins is known to nobody yet. @default all
+   * Decides which authenticated nodes may connect. They need not be in `peers`, because a joining
+   * node is not listed anywhere yet. @default all
    */
   readonly accept?: (id: NodeId) => boolean;
   /**
-   * The certificates to trust when dialling `wss://`, in PEM, such as one you made yourself.
-   * @default those that Node trusts
+   * CA certificates in PEM to trust for `wss://`, such as a self-signed certificate.
+   * @default Node's trust store
    */
   readonly ca?: string | Uint8Array;
   /**
-   * Called at every dial to `wss://`, instead of `ca`: what this node trusts, and the certificate
-   * that it shows. So certificates can be replaced while it runs. @default `ca` alone
+   * Alternative to `ca` for mutual TLS. Returns the trusted CAs and the client certificate. It is
+   * called on every dial, so certificates can be rotated at runtime. @default `ca` alone
    */
   readonly tls?: () => DialTls;
   /** @default systemClock */
   readonly clock?: Clock;
-  /** A number in [0, 1), for the jitter of reconnecting. @default Math.random */
+  /** Returns a number in [0, 1) for reconnect jitter. @default Math.random */
   readonly random?: () => number;
-  /** A connection on which nothing was sent for so long gets an empty frame. @default 500 */
+  /** Idle time after which a heartbeat is sent. @default 500 */
   readonly heartbeatMs?: number;
-  /** A connection on which nothing was heard for so long is down. @default 3_000 */
+  /** A connection is dropped after this long without incoming data. @default 3_000 */
   readonly deadAfterMs?: number;
-  /** From the first byte to the end of the handshake, on either side. @default 5_000 */
+  /** Timeout for the HTTP upgrade, and again for the handshake. @default 5_000 */
   readonly handshakeTimeoutMs?: number;
-  /** The largest message, as `measurePlain` counts. @default 1 MiB */
+  /** Maximum message size by `measurePlain`. @default 1 MiB */
   readonly maxMessageBytes?: number;
-  /** The largest frame taken from a peer. @default maxMessageBytes + 66, and at least 128 KiB */
+  /** Maximum incoming frame size. @default maxMessageBytes + 66, and at least 128 KiB */
   readonly maxFrameBytes?: number;
-  /** What may wait for one peer before `send` says `saturated`. @default 8 MiB or more */
+  /**
+   * Send queue limit per peer; beyond it `send` returns `saturated`.
+   * @default 8 MiB, or maxMessageBytes if larger
+   */
   readonly maxQueuedBytes?: number;
-  /** Authenticated connections that others opened. @default 256 */
+  /** Maximum number of authenticated inbound connections. @default 256 */
   readonly maxConnections?: number;
-  /** Connections that others opened and that have not authenticated. @default 64 */
+  /** Maximum number of unauthenticated inbound connections. @default 64 */
   readonly maxHandshakes?: number;
-  /** How long to wait before dialling again. @default 50 ms growing to 2_000 ms, full jitter */
+  /** Reconnect backoff. @default 50 ms growing to 2_000 ms, full jitter */
   readonly backoff?: Omit<BackoffOptions, 'random'>;
-  /** Called with what handlers throw. @default an unhandled rejection */
+  /** Receives errors thrown by handlers. @default an unhandled rejection */
   readonly onHandlerError?: HandlerErrorListener;
   /**
-   * Called with the reason why a peer is not connected or its messages cannot be decoded; again for
-   * the same reason only after the peer was connected.
-   * @default a line on the console
+   * Receives connection and decoding errors, once per peer and reason until that peer has been
+   * connected again.
+   * @default console.warn
    */
   readonly onProblem?: ProblemListener;
-  /** Gives up opening: rejects with the signal's reason. */
+  /** Aborts opening, which then rejects with `signal.reason`. */
   readonly signal?: AbortSignal;
 }
 
@@ -102,11 +105,11 @@ const FIELDS: Fields<WebSocketTransportOptions> = {
   random: callable,
   maxConnections: limit,
   maxHandshakes: limit,
-  backoff: object('options for the waits between dials'),
+  backoff: object('an object of backoff options'),
   signal,
 };
 
-/** The options with all defaults filled in. */
+/** Validated options with defaults applied. */
 export interface ResolvedOptions {
   readonly self: NodeId;
   readonly listen: ResolvedListenOn | undefined;
@@ -128,7 +131,7 @@ export interface ResolvedOptions {
   readonly onProblem: ProblemListener | undefined;
 }
 
-/** @throws {TypeError | RangeError} that names the wrong option. */
+/** @throws {TypeError | RangeError} naming the invalid option. */
 export function resolveOptions(options: WebSocketTransportOptions): ResolvedOptions {
   return resolve(checkOptions('openWebSocketTransport', options, FIELDS));
 }
@@ -156,7 +159,7 @@ function resolve({
   onProblem,
 }: WebSocketTransportOptions): ResolvedOptions {
   checkNodeId(self);
-  if (ca && tls) throw new TypeError('openWebSocketTransport: ca is part of what tls returns');
+  if (ca && tls) throw new TypeError('openWebSocketTransport: ca and tls are mutually exclusive; return ca from tls');
   const counts = { handshakeTimeoutMs, maxConnections, maxHandshakes };
   const frames = { heartbeatMs, deadAfterMs, maxMessageBytes, maxFrameBytes, maxQueuedBytes };
   const limits = checkFrameLimits(frames);

@@ -1,9 +1,8 @@
 /**
- * One node that a client keeps a connection with: dials it, shows the token, and dials again when
- * the connection is lost.
+ * A client's connection to one node: dials, sends the token, and reconnects with backoff.
  *
- * Invariants: at most one socket at a time; a `down` follows each `up` before the next; after
- * `close` no timer is left.
+ * Invariants: at most one socket at a time; `up` and `down` events alternate; `close` leaves no
+ * timer behind.
  */
 import type { Timer } from '@ds/clock';
 import type { Backoff } from '@ds/resilience';
@@ -16,11 +15,11 @@ import { ProtocolError, type RefusalReason } from './close-reason.ts';
 import { type ConnectionErrors, type Ending, notConnected } from './connection-errors.ts';
 import { Session } from './session.ts';
 
-/** What is known of one node, for people. */
+/** Diagnostic state of the connection to one node. */
 export interface NodeLink {
-  /** `waiting`: not connected; dials again later. */
+  /** `waiting` means disconnected, with a redial scheduled. */
   readonly state: 'up' | 'connecting' | 'waiting';
-  /** Dials that failed since it was last up for a while. */
+  /** Failed dials since the last stable connection. */
   readonly failures: number;
   /** Why the last attempt failed, or the last connection ended. */
   readonly problem: string | undefined;
@@ -32,7 +31,7 @@ export interface NodeEvents {
   deliver(channel: string, plain: unknown): void;
   drained(): void;
   refused(reason: RefusalReason): void;
-  /** `token` has thrown. */
+  /** Called when the `token` function throws. */
   failed(error: unknown): void;
 }
 
@@ -79,7 +78,7 @@ export class NodeConnection {
     };
   }
 
-  /** Why it is not connected; undefined when it is. */
+  /** Returns the reason for being disconnected, or undefined if connected. */
   problem(): Error | undefined {
     return this.#isUp ? undefined : notConnected(this.#node, this.#url, this.#ending);
   }
@@ -90,7 +89,7 @@ export class NodeConnection {
       : 'unreachable';
   }
 
-  /** Dials now, unless it is connected or about to be. */
+  /** Dials immediately, unless already connected or connecting. */
   dial(): void {
     if (this.#closed || this.#session) return;
     this.#redial?.cancel();
@@ -124,7 +123,7 @@ export class NodeConnection {
     this.#session = session;
   }
 
-  /** Resolves when the socket is closed, which takes up to a second if the node does not answer. */
+  /** Resolves when the socket has closed, within one second if the node does not respond. */
   close(): Promise<void> {
     this.#closed = true;
     this.#redial?.cancel();
@@ -166,7 +165,7 @@ export class NodeConnection {
     this.#session = undefined;
     this.#isUp = false;
     this.#ending = ending;
-    // A connection that ends right after it came up counts as a failure, too.
+    // Only a connection that lasted `deadAfterMs` resets the backoff, so flapping still backs off.
     if (wasUp && clock.monotonic() - this.#upSinceMs >= deadAfterMs) {
       this.#backoff.reset();
       this.#problems.solved(this.#node);
@@ -181,5 +180,5 @@ export class NodeConnection {
 }
 
 function outOfTurn(): never {
-  throw new ProtocolError('bad-hello', 'a frame came before the token was shown');
+  throw new ProtocolError('bad-hello', 'received a frame before the token was sent');
 }

@@ -1,10 +1,10 @@
 /**
- * A connection with another node of the cluster: the handshake of handshake.ts over a session.
+ * One node-to-node connection: runs handshake.ts over a `Session`.
  *
- * What it may become is for its {@link ConnectionHost} to decide (peering.ts): whether a peer is
- * admitted when it has proved itself, and what a connection that is up replaces.
+ * Its {@link ConnectionHost} (peering.ts) decides whether an authenticated peer is admitted, and
+ * which older connection it replaces.
  *
- * Invariant: `peer` is whom the other side has proved to be, or whom we dialled.
+ * Invariant: `peer` is either the authenticated remote id or the id that this node dialled.
  */
 import type { NodeId, SendResult } from '@ds/transport';
 import { ProtocolError, type RefusalReason } from './close-reason.ts';
@@ -22,24 +22,24 @@ import { Session } from './session.ts';
 
 export interface ConnectionHost {
   readonly options: ResolvedOptions;
-  /** The session of the last connection with `peer` that was lost here. */
+  /** Returns the session id of the last connection to `peer` that this node lost. */
   lostSession(peer: NodeId): string;
-  /** The dialer has authenticated. Returns the reason to refuse it, or undefined. */
+  /** Decides whether to admit an authenticated dialer. Returns a reason to reject, or undefined. */
   admit(connection: Connection, proof: Authenticated): RefusalReason | undefined;
   established(connection: Connection): void;
   ended(connection: Connection, ending: Ending): void;
-  /** Its socket is closed. */
+  /** Called when the connection's socket has closed. */
   gone(connection: Connection): void;
-  /** The connection was ended because of something that the other side did. */
+  /** Called when this node closes the connection because of the peer's behaviour. */
   refused(reason: RefusalReason, connection: Connection): void;
   deliver(from: NodeId, channel: string, plain: unknown): void;
   drained(peer: NodeId): void;
 }
 
 export class Connection {
-  /** Whether it was dialled here rather than there. */
+  /** True for an outbound connection. */
   readonly dialled: boolean;
-  /** Given by the host when it comes up. */
+  /** Assigned by the host when the connection is established. */
   incarnation = 0;
   upSinceMs = 0;
   readonly #host: ConnectionHost;
@@ -49,7 +49,7 @@ export class Connection {
   #peerInstance = '';
   #proof = '';
 
-  /** `peer`: whom we dialled; undefined for a connection that came in. */
+  /** `peer` is the dialled node, or undefined for an inbound connection. */
   constructor(
     host: ConnectionHost,
     socket: FrameSocket,
@@ -82,7 +82,7 @@ export class Connection {
     return this.#session.state;
   }
 
-  /** The other node; empty until an incoming one has authenticated. */
+  /** The remote node id. Empty until an inbound connection has authenticated. */
   get peer(): NodeId {
     return this.#peer;
   }
@@ -91,7 +91,7 @@ export class Connection {
     return this.#peerInstance;
   }
 
-  /** Names this connection on both sides: the listener's proof. */
+  /** The session id, which is the listener's proof and thus the same on both sides. */
   get session(): string {
     return this.#proof;
   }

@@ -1,27 +1,25 @@
 /**
- * Who is connected with whom: dials the peers, admits those who dial us, and sees to it that two
- * nodes have one connection, however they found each other.
+ * Dials peers, admits inbound connections, reconnects, and keeps one connection per pair of nodes.
  *
- * Two nodes that dial each other at once make two connections. The node with the smaller id
- * decides, on its own, which one stays; the other follows whatever it is told:
+ * A simultaneous open creates two connections. The node with the smaller id breaks the tie once the
+ * other node has authenticated on its inbound connection:
+ * - If its own outbound connection is up, it rejects the inbound one ('superseded'). The exception
+ *   is when the dialer reports that very session as lost, meaning that it is half-open.
+ * - If its own dial is still in progress, it abandons that dial and admits the inbound one.
  *
- *   the smaller id, when the other has proved itself on the connection it dialled:
- *     - our own dial is up: refuse ('superseded'), unless the other says that this very session
- *       is the one it lost; then ours is dead and only we had not noticed;
- *     - our own dial is still under way: give it up, admit the other.
- *   the larger id: admit, and keep dialling; what comes up first ends the other.
+ * The node with the larger id admits and keeps dialling. The first connection up closes the other.
  *
- * Only READY brings a connection up at the listener, and only then does it replace an older one,
- * so a dial that was given up half way replaces nothing.
+ * An inbound connection comes up and replaces an older one only on READY, so an abandoned dial
+ * replaces nothing.
  *
- * A dialer dials only when it has no connection. So a second connection from the same instance
- * (process) means that it lost the first: replace. One from another instance means a second node
- * with the same name, or a restart after a loss of power: refuse ('duplicate-id') until the first
- * is dead, which takes `deadAfterMs` at most. A process that was killed needs no such wait, because
- * its operating system closes its connections.
+ * A node dials only while disconnected. A second connection from the same instance (process)
+ * therefore means that it lost the first, which is replaced. A connection from another instance is
+ * either a duplicate node id or a restart after power loss. It is rejected ('duplicate-id') until
+ * the first times out, after at most `deadAfterMs`. A killed process need not wait, because its
+ * operating system closes its sockets.
  *
- * Invariants: at most one connection per peer is up; each `up` has a larger incarnation than any
- * before; a `down` follows each `up` before the next.
+ * Invariants: at most one connection per peer is up; incarnations increase with every `up`; `up`
+ * and `down` events alternate for each peer.
  */
 import type { Timer } from '@ds/clock';
 import type { Backoff } from '@ds/resilience';
@@ -34,13 +32,13 @@ import type { ResolvedOptions } from './options.ts';
 import { Connection, type ConnectionHost } from './peer-connection.ts';
 import type { Network } from './socket.ts';
 
-/** What is known of one peer, for people. */
+/** Diagnostic state of the connection to one peer. */
 export interface PeerLink {
-  /** Where it is dialled; undefined for a node that only dials us. */
+  /** The URL to dial, or undefined for an inbound-only peer. */
   readonly url: string | undefined;
-  /** `waiting`: not connected; dials again later, or waits to be dialled. */
+  /** `waiting` means disconnected, awaiting a redial or an inbound connection. */
   readonly state: 'up' | 'connecting' | 'waiting';
-  /** Dials that failed since it was last up for a while. */
+  /** Failed dials since the last stable connection. */
   readonly failures: number;
   /** Why the last attempt failed, or the last connection ended. */
   readonly problem: string | undefined;
@@ -54,7 +52,7 @@ export interface PeeringEvents {
 
 interface Peer {
   readonly id: NodeId;
-  /** Undefined for a node that only dials us. */
+  /** Undefined for an inbound-only peer. */
   url: string | undefined;
   readonly backoff: Backoff;
   up: Connection | undefined;
@@ -73,7 +71,7 @@ export class Peering implements ConnectionHost {
   readonly #refused = new RefusalCounts();
   readonly problems: ConnectionErrors;
   readonly #peers = new Map<NodeId, Peer>();
-  /** Every connection whose socket is not closed yet. */
+  /** All connections with an open socket, including those in the handshake. */
   readonly #connections = new Set<Connection>();
   #allGone: (() => void) | undefined;
   #incarnation = 0;
@@ -94,20 +92,20 @@ export class Peering implements ConnectionHost {
     for (const peer of this.#peers.values()) this.#dial(peer);
   }
 
-  /** Keeps a connection with `id`, which listens at `url`, from here on. */
+  /** Adds or updates the URL of `id` and keeps a connection to it. */
   setPeer(id: NodeId, url: string): void {
     const peer = this.#peer(id);
     if (peer.url === url) return;
     peer.url = url;
     peer.backoff.reset();
-    // Ends what was dialled at the former address. A connection that `id` opened itself stays.
+    // Closes outbound connections to the old URL. An inbound connection is kept.
     for (const old of [peer.dial, peer.up]) {
       if (old?.dialled) old.close('the address has changed');
     }
     this.#dial(peer);
   }
 
-  /** Dials `id` no more, and ends the connection with it. */
+  /** Stops dialling `id` and closes the connection to it. */
   removePeer(id: NodeId): void {
     const peer = this.#peers.get(id);
     if (peer === undefined) return;
@@ -118,7 +116,7 @@ export class Peering implements ConnectionHost {
     this.#forget(peer);
   }
 
-  /** The connection with `id` that is up. */
+  /** Returns the established connection to `id`, if any. */
   connected(id: NodeId): Connection | undefined {
     return this.#peers.get(id)?.up;
   }
@@ -137,7 +135,7 @@ export class Peering implements ConnectionHost {
     return Object.fromEntries([...this.#peers.values()].map((peer) => [peer.id, link(peer)]));
   }
 
-  /** Why `id` is not connected; undefined when it is. */
+  /** Returns the reason why `id` is disconnected, or undefined if it is connected. */
   problemWith(id: NodeId): Error | undefined {
     const peer = this.#peers.get(id);
     return peer?.up ? undefined : notConnected(id, peer?.url, peer?.ending);
@@ -151,13 +149,13 @@ export class Peering implements ConnectionHost {
     for (const { up } of this.#peers.values()) up?.flush();
   }
 
-  /** Somebody has dialled us. */
+  /** Starts the handshake on an inbound connection. */
   arrived(socket: FrameSocket): void {
     if (this.#closed) socket.destroy();
     else this.#connections.add(new Connection(this, socket, this.#handshake(), undefined));
   }
 
-  /** Resolves when every socket is closed, which takes up to a second if a peer does not answer. */
+  /** Resolves when all sockets have closed, within one second if a peer does not respond. */
   close(): Promise<void> {
     this.#closed = true;
     for (const peer of this.#peers.values()) peer.redial?.cancel();
@@ -184,11 +182,11 @@ export class Peering implements ConnectionHost {
     if (ours?.up?.dialled && proof.lostSession !== ours.up.session) return 'superseded';
     const admitting = this.#peer(proof.peer);
     const older = admitting.admitted;
-    // Set first, so that a connection that ends meanwhile does not cause another dial.
+    // Set first, so that closing the connections below does not trigger a redial.
     admitting.admitted = connection;
     admitting.redial?.cancel();
     admitting.redial = undefined;
-    older?.destroy('the peer dialled again');
+    older?.destroy('the peer reconnected');
     ours?.dial?.close('the peer dialled too');
     if (ours?.up?.dialled) ours.up.destroy('the peer lost this connection');
     return undefined;
@@ -196,12 +194,12 @@ export class Peering implements ConnectionHost {
 
   established(connection: Connection): void {
     const peer = this.#peer(connection.peer);
-    // Ends the old connection first, which reports 'down'. The new one still prevents another dial.
+    // Closes the old connection first, which emits 'down'. The new one still suppresses a redial.
     peer.up?.close('replaced by another connection');
     for (const other of [peer.dial, peer.admitted]) {
       if (other !== connection) other?.close('another connection came up first');
     }
-    // A listener for 'down' may have closed the node.
+    // A 'down' listener may have closed the transport.
     if (connection.state !== 'up') return;
     peer.dial = undefined;
     peer.admitted = undefined;
@@ -221,7 +219,7 @@ export class Peering implements ConnectionHost {
       this.#lost(peer, connection, ending);
     } else if (connection === peer.dial) {
       peer.dial = undefined;
-      // A dial that gives way to the peer's own has not failed.
+      // A dial that lost the tie-break to the peer's dial does not count as a failure.
       if (peer.up === undefined && peer.admitted === undefined)
         this.#failed(peer, ending, peer.backoff.attempt + 1);
     } else if (connection === peer.admitted) {
@@ -239,7 +237,7 @@ export class Peering implements ConnectionHost {
 
   refused(reason: RefusalReason, connection?: Connection): void {
     this.#refused.add(reason);
-    // A peer that we dialled is reported elsewhere, as a failed dial with its address.
+    // Outbound connections are reported separately, as failed dials with their URL.
     if (!connection?.dialled) this.problems.refused(reason, connection?.peer || undefined);
   }
 
@@ -256,7 +254,7 @@ export class Peering implements ConnectionHost {
     try {
       return accept(id);
     } catch (error) {
-      // A mistake in the user's `accept`, reported like one in a handler.
+      // An error in the user's `accept` is reported like a handler error.
       if (onHandlerError) onHandlerError(error);
       else void Promise.reject(error);
       return false;
@@ -271,7 +269,7 @@ export class Peering implements ConnectionHost {
   #lost(peer: Peer, connection: Connection, ending: Ending): void {
     peer.up = undefined;
     peer.lostSession = connection.session;
-    // A connection that ends right after it came up counts as a failure, too.
+    // Only a connection that lasted `deadAfterMs` resets the backoff, so flapping still backs off.
     const upMs = this.options.clock.monotonic() - connection.upSinceMs;
     if (upMs >= this.options.deadAfterMs) {
       peer.backoff.reset();
@@ -325,7 +323,7 @@ export class Peering implements ConnectionHost {
     return peer;
   }
 
-  /** Nodes that only dial us are remembered only while they are here. */
+  /** Drops the state of an inbound-only peer once it has no connection. */
   #forget(peer: Peer): void {
     if (peer.url === undefined && this.#idle(peer)) this.#peers.delete(peer.id);
   }

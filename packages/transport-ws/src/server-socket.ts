@@ -1,13 +1,12 @@
 /**
- * Takes connections, on a port of its own or as a guest on an HTTP server that is there already.
+ * Accepts WebSocket connections on a dedicated port or a shared HTTP server.
  *
- * Limits on strangers are kept here, close to the socket: how many connections there are that have
- * not authenticated, and how long they may take to become WebSockets. On a port of its own they
- * hold from the first byte on, or with TLS from the end of its handshake on, which may take as
- * long; on somebody else's server, from the request for a WebSocket on.
+ * It limits the number of unauthenticated connections and the time until their upgrade. On a
+ * dedicated port the limits apply from the first byte, or from the end of the TLS handshake, which
+ * has its own timeout of the same length. On a shared server they apply from the upgrade request.
  *
- * A server that has a listener for upgrades leaves every such request to its listeners. So a guest
- * must not answer what is not for it, unless there is nobody else who could.
+ * Node leaves every upgrade request to the server's 'upgrade' listeners. On a shared server this
+ * file therefore responds to a request for another path only if no other listener could.
  */
 import { createServer, type IncomingMessage, type RequestListener, type Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
@@ -37,20 +36,20 @@ export interface ListenOptions {
   readonly listen: ResolvedListenOn;
   readonly clock: Clock;
   readonly maxFrameBytes: number;
-  /** All that a connection may send before it has authenticated. */
+  /** Maximum bytes that a connection may send before authentication. */
   readonly maxUnauthenticatedBytes: number;
   readonly maxHandshakes: number;
   readonly handshakeTimeoutMs: number;
   readonly connected: (socket: FrameSocket, request: RawRequest) => void;
-  /** Somebody was turned away before it was a WebSocket. */
+  /** Called when a connection is rejected before its WebSocket upgrade. */
   readonly refused: (reason: RefusalReason) => void;
   readonly signal: AbortSignal | undefined;
-  /** Called with what `listen.tls` throws. @default an unhandled rejection */
+  /** Receives errors thrown by `listen.tls`. @default an unhandled rejection */
   readonly onHandlerError?: HandlerErrorListener | undefined;
 }
 
 export interface Listening {
-  /** 0 as long as a server that is shared does not listen itself. */
+  /** The bound port. It is 0 while a shared server is not listening. */
   readonly port: number;
   readonly server?: UpgradingServer;
   close(): Promise<void>;
@@ -61,11 +60,11 @@ export async function listen(options: ListenOptions): Promise<Listening> {
   return 'server' in at ? new Guest(options, at) : new Owner(options, at).open();
 }
 
-/** Connections that have not authenticated, and what turns some of them into WebSockets. */
+/** Tracks and limits unauthenticated connections, and upgrades them to WebSockets. */
 class Strangers {
   readonly #options: ListenOptions;
   readonly #wss: WebSocketServer;
-  /** The connections that are not WebSockets yet, each with the timer that ends it. */
+  /** Unauthenticated connections, each with its upgrade timeout. */
   readonly #waiting = new Map<Duplex, Timer>();
 
   constructor(options: ListenOptions) {
@@ -75,7 +74,7 @@ class Strangers {
     this.#wss.on('wsClientError', (_error: Error, tcp: Duplex) => this.turnAway(tcp));
   }
 
-  /** Counts a connection; false when there is no room for it. */
+  /** Registers a connection. Destroys it and returns false if `maxHandshakes` is reached. */
   arrived(tcp: Duplex): boolean {
     const { clock, maxHandshakes, handshakeTimeoutMs, refused } = this.#options;
     if (this.#waiting.size >= maxHandshakes) {
@@ -105,25 +104,25 @@ class Strangers {
     });
   }
 
-  /** It is somebody else's, who counts it. */
+  /** Stops tracking a connection that another listener on this server will handle. */
   passOn(tcp: Duplex): void {
     this.#waiting.get(tcp)?.cancel();
     this.#waiting.delete(tcp);
   }
 
   turnAway(tcp: Duplex): void {
-    // A connection that was reset reports an error too, but was not refused by us.
+    // A connection reset also raises an error, but does not count as a rejection.
     if (!tcp.destroyed) this.#options.refused('not-a-websocket');
     tcp.destroy();
   }
 
-  /** Connections that have authenticated are closed by their owners. */
+  /** Destroys unauthenticated connections. The transport closes authenticated ones. */
   close(): void {
     for (const tcp of this.#waiting.keys()) tcp.destroy();
   }
 }
 
-/** An HTTP server that does nothing but turn into WebSockets. */
+/** A dedicated HTTP server that accepts only WebSocket upgrades. */
 class Owner {
   readonly #options: ListenOptions;
   readonly #at: ResolvedPort;
@@ -161,8 +160,7 @@ class Owner {
       });
       this.#server.listen(port, host, () => {
         offAbort(signal, abort);
-        // From here on an error means that one connection could not be accepted. Its dialer notices
-        // it.
+        // After listening, an error means that one accept failed. Its dialer sees the failure.
         this.#server.on('error', () => refused('too-many-handshakes'));
         const { port: bound } = this.#server.address() as AddressInfo;
         resolve({ port: bound, server: this.#server, close: () => this.#close() });
@@ -178,7 +176,10 @@ class Owner {
   }
 }
 
-/** A server that asks `tls` at every connection what to show; while that fails, what it has shown. */
+/**
+ * Creates an HTTPS server that calls `tls` per connection, keeping the last certificate if it
+ * throws.
+ */
 function tlsServer(
   tls: () => ServerTls,
   { handshakeTimeoutMs, onHandlerError: tell = reject }: ListenOptions,
@@ -187,7 +188,7 @@ function tlsServer(
   let shown = tls();
   const limits = { ...LIMITS, handshakeTimeout: handshakeTimeoutMs };
   const server = createTlsServer({ ...limits, ...pemOf(shown) }, answer);
-  // Before the server's own listener, which begins the handshake.
+  // Must run before the server's own listener, which starts the TLS handshake.
   server.prependListener('connection', () => {
     try {
       const next = tls();
@@ -205,7 +206,7 @@ function reject(error: unknown): void {
   void Promise.reject(error);
 }
 
-/** Every listener for upgrades of this package, with the path it answers. */
+/** Maps each 'upgrade' listener of this package on a shared server to its path. */
 const guests = new WeakMap<object, string | undefined>();
 
 function isForGuest(server: UpgradingServer, path: string): boolean {
@@ -216,7 +217,7 @@ function pathOf({ url = '/' }: IncomingMessage): string {
   return url.split('?', 1)[0]!;
 }
 
-/** Takes the requests for WebSockets of a server that somebody else opened and will close. */
+/** Handles the upgrade requests of a server that the caller owns. */
 class Guest implements Listening {
   readonly #at: SharedServer;
   readonly #strangers: Strangers;
@@ -226,8 +227,7 @@ class Guest implements Listening {
     if (this.#at.path === undefined || this.#at.path === path) {
       if (this.#strangers.arrived(tcp)) this.#strangers.upgrade(request, tcp, head);
     } else if (this.#isNobodys(path) && this.#strangers.arrived(tcp)) {
-      // A client that never closes its end, or has vanished, would keep the connection open for
-      // ever.
+      // Destroy after responding, or a client that never closes its side would leak the socket.
       tcp.end('HTTP/1.1 404 Not Found\r\nConnection: close\r\n\r\n', () => tcp.destroy());
     }
   };
@@ -254,8 +254,8 @@ class Guest implements Listening {
   }
 
   /**
-   * Whether all listeners are of this package and none of them serves this path. The first of them
-   * then answers the request.
+   * Whether this listener must send the 404: every 'upgrade' listener belongs to this package, none
+   * serves `path`, and this one is the first.
    */
   #isNobodys(path: string): boolean {
     const listeners = this.#at.server.listeners('upgrade') as object[];
@@ -275,7 +275,7 @@ function cannotListen(
   return cause.code === 'EADDRINUSE'
     ? new WebSocketTransportError(
         'WS_TRANSPORT_PORT_IN_USE',
-        `port ${port} of ${host} is taken: stop what listens there, or choose another port`,
+        `port ${port} of ${host} is in use: stop the process that listens there, or choose another port`,
         { cause },
       )
     : new WebSocketTransportError(

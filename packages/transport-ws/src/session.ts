@@ -1,10 +1,10 @@
 /**
- * One socket from its first byte to its last, on either side of any connection: a handshake, then
- * traffic, then the end. Its owner decides what the handshake says: connection.ts between nodes,
- * client-connection.ts and node-connection.ts between a client and a node.
+ * Lifecycle of one socket on either side of a connection: handshake, traffic, close. The owner
+ * supplies the handshake: peer-connection.ts between nodes, inbound-client.ts and
+ * outbound-client.ts between a client and a node.
  *
- * Invariants: nothing is read as messages before {@link Session.up}; `ended` is told once, and
- * before `gone`; a refusal is counted once.
+ * Invariants: no frame is decoded as messages before {@link Session.up}; `ended` is called once,
+ * before `gone`; a rejection is counted once.
  */
 import type { Timer } from '@ds/clock';
 import type { SendResult } from '@ds/transport';
@@ -18,14 +18,14 @@ const GOING_AWAY = 1001;
 type LinkSettings = Omit<LinkOptions, 'socket' | 'deliver' | 'drained' | 'silent' | 'stuck'>;
 
 export interface SessionOptions extends LinkSettings {
-  /** From the first byte until {@link Session.up}. */
+  /** Timeout from construction until {@link Session.up}. */
   readonly handshakeTimeoutMs: number;
 }
 
 export interface SessionEvents {
-  /** A dialled socket is open: the handshake may begin. */
+  /** An outbound socket is open and the handshake may begin. */
   opened?(): void;
-  /** A frame of the handshake; may throw a {@link ProtocolError}. */
+  /** Handles a handshake frame. May throw a {@link ProtocolError}. */
   handshake(frame: Uint8Array): void;
   deliver(channel: string, plain: unknown): void;
   drained(): void;
@@ -69,17 +69,17 @@ export class Session {
     return this.#state;
   }
 
-  /** Sends a frame of the handshake. */
+  /** Sends a handshake frame. */
   send(frame: Uint8Array): void {
     this.#socket.send(frame);
   }
 
-  /** The other side has proved itself: the limits for strangers end. */
+  /** Lifts the limits on unauthenticated connections. */
   authenticated(): void {
     this.#socket.authenticated();
   }
 
-  /** The handshake is done: from here on frames are messages. */
+  /** Completes the handshake. Later frames carry messages. */
   up(): void {
     this.#timer.cancel();
     this.#state = 'up';
@@ -91,7 +91,7 @@ export class Session {
       deliver,
       drained,
       silent: () => this.destroy(`silent for ${deadAfterMs} ms`),
-      stuck: () => this.refuse('too-slow', `took nothing for ${deadAfterMs} ms`),
+      stuck: () => this.refuse('too-slow', `peer read nothing for ${deadAfterMs} ms`),
     });
   }
 
@@ -103,7 +103,7 @@ export class Session {
     this.#link?.flush();
   }
 
-  /** Counts `reason`, tells it to the other side, and ends. */
+  /** Counts `reason` and closes the connection with its close code. */
   refuse(reason: RefusalReason, problem: string): void {
     if (this.#state === 'ended') return;
     this.#events.refused(reason);
@@ -111,7 +111,7 @@ export class Session {
     this.#end(problem, reason);
   }
 
-  /** Sends what waits, and then closes. */
+  /** Flushes queued messages, then closes gracefully. */
   close(problem: string): void {
     if (this.#state === 'ended') return;
     this.#link?.stop();
@@ -119,7 +119,7 @@ export class Session {
     this.#end(problem);
   }
 
-  /** Ends at once. */
+  /** Terminates the connection immediately. */
   destroy(problem: string): void {
     this.#end(problem);
     this.#socket.destroy();

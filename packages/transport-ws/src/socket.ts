@@ -1,4 +1,6 @@
-/** What the rest of the package knows of the world outside: sockets, and a source of nonces. */
+/**
+ * The package's interface to the environment (sockets, random bytes, log), implemented for Node.
+ */
 import { randomBytes } from 'node:crypto';
 import { WebSocket } from 'ws';
 import type { FrameSocket } from './frame-socket.ts';
@@ -16,7 +18,7 @@ export interface Network {
   randomBytes(length: number): Buffer;
   dial(url: string, options: DialOptions): FrameSocket;
   listen(options: ListenOptions): Promise<Listening>;
-  /** Tells whoever runs the program. */
+  /** Logs a warning for the operator. */
   warn(message: string): void;
 }
 

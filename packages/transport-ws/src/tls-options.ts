@@ -1,10 +1,10 @@
-/** Certificates as they are given, and as Node takes them. */
+/** TLS options for outbound connections, and their conversion to the types that Node accepts. */
 
-/** What a node trusts and shows when it dials `wss://`, all in PEM. */
+/** TLS settings for dialling `wss://`, all in PEM. */
 export interface DialTls {
-  /** The certificates to trust. @default those that Node trusts */
+  /** CA certificates to trust. @default Node's trust store */
   readonly ca?: string | Uint8Array;
-  /** For a server that asks who dials: the certificate to show, and its private key. */
+  /** Client certificate for mutual TLS. `key` is its private key. */
   readonly cert?: string | Uint8Array;
   readonly key?: string | Uint8Array;
 }

@@ -1,33 +1,31 @@
 /**
- * What the HTTP request that opened a connection tells of a client, before the client has said
- * anything itself.
+ * Extracts the client's details from the HTTP upgrade request, for `authenticate`.
  *
- * A browser sends the visitor's cookies with every WebSocket, also when a page of another site
- * opened it. Such a page could act in the visitor's name, so its cookies are withheld: the request
- * looks like one of somebody who is not signed in.
+ * Browsers send cookies with cross-origin WebSocket requests too. To prevent cross-site WebSocket
+ * hijacking, cookies from an untrusted origin are withheld, so that the request appears anonymous.
  *
  * Source: RFC 6265, section 4.2; RFC 6455, section 10.2.
  */
 
 export interface UpgradeRequest {
-  /** The path and what follows `?`. */
+  /** The path and query string. */
   readonly url: string;
-  /** With names in lower case. `cookie` is among them under the same condition as `cookies`. */
+  /** Headers with lower-case names. `cookie` is removed if the origin is untrusted. */
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
-  /** By name, as they were sent. None when a page of a site that is not trusted opened it. */
+  /** Undecoded cookie values by name. Empty if the origin is untrusted. */
   readonly cookies: Readonly<Record<string, string>>;
-  /** Where it comes from; behind a proxy, the proxy. */
+  /** The remote IP address. Behind a proxy, this is the proxy's address. */
   readonly address: string | undefined;
 }
 
-/** What is read of Node's request. */
+/** The subset of Node's `IncomingMessage` that is read. */
 export interface RawRequest {
   readonly url?: string | undefined;
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
   readonly socket: { readonly remoteAddress?: string | undefined; readonly encrypted?: boolean };
 }
 
-/** `origins`: those besides the server's own whose pages are trusted with cookies. */
+/** `origins` lists the origins trusted with cookies in addition to the server's own. */
 export function readOpeningRequest(
   { url = '/', headers, socket }: RawRequest,
   origins: readonly string[],
@@ -49,11 +47,11 @@ function isTrusted(
   isSecure: boolean,
   origins: readonly string[],
 ): boolean {
-  // Only browsers send an origin, and always do.
+  // Browsers always send `Origin`, so a request without it is not from a web page.
   if (origin === undefined) return true;
   if (typeof origin !== 'string' || !URL.canParse(origin)) return false;
   const { protocol, host: own } = new URL(origin);
-  // Over plain http, anybody between the visitor and us can serve a page under our own host's name.
+  // A man in the middle can forge an http page on our host, so a TLS endpoint must not trust one.
   const isOwn = own === host && (protocol === 'https:' || !isSecure);
   return isOwn || origins.includes(origin);
 }
@@ -63,7 +61,7 @@ function readCookies(header: string): Readonly<Record<string, string>> {
   for (const pair of header.split(';')) {
     const at = pair.indexOf('=');
     const name = pair.slice(0, Math.max(0, at)).trim();
-    // The first is the one with the most specific path.
+    // The first occurrence wins, because it has the most specific path.
     if (name !== '') cookies[name] ??= pair.slice(at + 1).trim();
   }
   return cookies;

@@ -1,10 +1,9 @@
 /**
- * The transport port over WebSockets: connects channels (from `@ds/transport`) with the
- * connections to the peers.
+ * Node-to-node `Transport` over WebSockets. It joins the channels of `@ds/transport` to the peer
+ * connections.
  *
- * A message's way out: `Channel.send` -> ChannelTable (is it plain data, is it small enough) ->
- * Peering (which connection) -> Link -> FrameWriter -> FrameSocket. In: the same way back, with
- * FrameReader in place of FrameWriter.
+ * Send path: `Channel.send` -> ChannelTable (validation, size limit) -> Peering (routing) -> Link
+ * -> FrameWriter -> FrameSocket. The receive path is the reverse, with FrameReader.
  */
 import {
   type Channel,
@@ -26,30 +25,30 @@ import type { Listening } from './server-socket.ts';
 import { type Network, nodeNetwork } from './socket.ts';
 
 export interface WebSocketTransportStatus extends TransportStatus {
-  /** Connections refused, or closed for what the peer did, by reason. */
+  /** Connections rejected or closed because of a peer's behaviour, counted by reason. */
   readonly refused: Readonly<Record<RefusalReason, number>>;
-  /** Every node it was told of, and those that dialled it. */
+  /** Connection state for each configured peer and each connected inbound peer. */
   readonly links: Readonly<Record<NodeId, PeerLink>>;
 }
 
-/** A node on a network of WebSockets. */
+/** A cluster node's transport. */
 export interface WebSocketTransport extends Transport, AsyncDisposable {
-  /** Where it listens; undefined for a node that only dials. */
+  /** The bound port, or undefined for a node that only dials. */
   readonly port: number | undefined;
   /**
-   * What it listens on, for a client door on the same port: `listen: { server, path: '/clients' }`.
-   * Close the door first.
+   * The underlying HTTP server. A client listener can share it with `listen: { server, path:
+   * '/clients' }`, and must be closed before this transport.
    */
   readonly server: UpgradingServer | undefined;
   /**
-   * Keeps a connection with the node `id`, which listens at `url`, from here on. A changed address
-   * is dialled at once. Calls that change nothing cost nothing, so a whole list may be told again.
-   * @throws {RangeError} for what is no name or no `ws://` address.
+   * Adds or updates the URL of peer `id` and keeps a connection to it. A changed URL is dialled
+   * immediately. An unchanged one is a no-op, so the caller may reapply a whole member list.
+   * @throws {RangeError} for an invalid node id or WebSocket URL.
    */
   setPeer(id: NodeId, url: string): void;
   /**
-   * Dials the node `id` no more, and closes the connection with it after what waits to be sent. If
-   * it still dials this node, `accept` decides whether it gets in.
+   * Stops dialling `id`, flushes queued messages and closes the connection. If that node still
+   * dials this one, `accept` decides whether it is admitted.
    */
   removePeer(id: NodeId): void;
   problemWith(peer: NodeId): Error | undefined;
@@ -57,9 +56,9 @@ export interface WebSocketTransport extends Transport, AsyncDisposable {
 }
 
 /**
- * Listens (if asked to), starts to dial `peers`, and resolves without waiting for any of them:
- * `onPeer` tells who is there.
- * @throws {RangeError} for wrong options.
+ * Listens if `listen` is set, starts dialling `peers`, and resolves without waiting for them.
+ * `onPeer` reports each connection.
+ * @throws {TypeError | RangeError} for invalid options.
  * @throws {WebSocketTransportError} `WS_TRANSPORT_PORT_IN_USE`, `WS_TRANSPORT_CANNOT_LISTEN`.
  */
 export function openWebSocketTransport(
@@ -68,7 +67,7 @@ export function openWebSocketTransport(
   return openTransportOn(nodeNetwork, options);
 }
 
-/** The same on any network: for tests that play one. */
+/** {@link openWebSocketTransport} with an injected network, for tests. */
 export async function openTransportOn(
   network: Network,
   options: WebSocketTransportOptions,
@@ -172,7 +171,7 @@ class Node implements WebSocketTransport {
 
   close(): Promise<void> {
     if (this.#closing === undefined) {
-      // Set before anything closes, because a listener for 'down' may call this again.
+      // Assigned before anything closes, because a 'down' listener may call `close` re-entrantly.
       let settle: (closed: Promise<void>) => void = () => {};
       this.#closing = new Promise((resolve) => (settle = resolve));
       settle(this.#close());

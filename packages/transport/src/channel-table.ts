@@ -1,10 +1,9 @@
 /**
- * What every transport does the same way: open channels by name, check what is sent, decode and
- * deliver what arrives, count what is dropped, tell of peers. A transport keeps one table and adds
- * the wire.
+ * The logic common to all transports: named channels, message validation, decoding and dispatch,
+ * drop counters and peer events. A transport owns one table and adds the wire.
  *
- * Invariant: a handler that throws stops nothing. Its error is a bug in the program, so it becomes
- * an unhandled rejection, which nobody can miss, unless `onHandlerError` is set.
+ * Invariant: a throwing handler does not affect other handlers or messages. Its error is an
+ * application bug, so it becomes an unhandled rejection unless `onHandlerError` is set.
  */
 import {
   argument,
@@ -28,14 +27,14 @@ import type {
 } from './transport.ts';
 import { measurePlain } from './transport.ts';
 
-/** Takes what a handler threw; by default it becomes an unhandled rejection. */
+/** Receives errors thrown by handlers. Without one they become unhandled rejections. */
 export type HandlerErrorListener = (error: unknown) => void;
 
 export interface ChannelTableOptions {
   readonly maxMessageBytes: number;
   /**
-   * Hands a checked message of `bytes` bytes to the wire, which copies or encodes it before it
-   * returns. Called only for well-formed messages within `maxMessageBytes`.
+   * Sends a message of `bytes` bytes, and must copy or encode it before returning. It is called
+   * only for valid messages within `maxMessageBytes`.
    */
   readonly submit: (to: NodeId, channel: string, message: unknown, bytes: number) => SendResult;
   readonly onHandlerError?: HandlerErrorListener | undefined;
@@ -53,7 +52,7 @@ const FIELDS: Fields<ChannelTableOptions> = {
 const CHANNEL_NAME = nameOf(64);
 const NODE_ID = nameOf(128);
 
-/** A set of listeners that may change while it is being called. */
+/** A listener set that may be modified during `emit`. */
 export class Listeners<A extends readonly unknown[]> {
   #listeners: readonly ((...args: A) => void)[] = [];
   readonly #onError: HandlerErrorListener;
@@ -68,7 +67,7 @@ export class Listeners<A extends readonly unknown[]> {
 
   add(listener: (...args: A) => void): Unsubscribe {
     argument('a listener', listener, callable);
-    // Wrapped, so that one function subscribed twice is two subscriptions.
+    // Wrapped so that adding the same function twice creates two subscriptions.
     const entry = (...args: A): void => listener(...args);
     this.#listeners = [...this.#listeners, entry];
     return () => {
@@ -95,7 +94,7 @@ export class Listeners<A extends readonly unknown[]> {
 export class ChannelTable {
   readonly #channels = new Map<string, OpenChannel>();
   readonly #peerListeners: Listeners<[event: PeerEvent]>;
-  /** Peers for which a sender got `'saturated'`, and has not been told yet that there is room. */
+  /** Peers for which `send` returned `'saturated'` and no drain event has fired since. */
   readonly #saturated = new Set<NodeId>();
   readonly #options: ChannelTableOptions;
   readonly #onHandlerError: HandlerErrorListener;
@@ -130,17 +129,17 @@ export class ChannelTable {
     return this.#peerListeners.add(listener);
   }
 
-  /** Tells of a connection that came up or went down. */
+  /** Notifies listeners that a connection came up or went down. */
   peerChanged(event: PeerEvent): void {
     this.#peerListeners.emit(event);
-    // The messages that filled the old connection are gone with it: the new one has room.
+    // The old connection's queue was discarded, so blocked senders can resume.
     if (event.kind === 'up') this.drain(event.peer);
   }
 
   open<M>(name: string, decode: (plain: unknown) => M): Channel<M> {
     this.checkOpen();
     argument('channel: the name', name, CHANNEL_NAME);
-    argument(`channel '${name}': decode, which checks what arrives,`, decode, callable);
+    argument(`channel '${name}': decode`, decode, callable);
     if (this.#channels.has(name)) {
       throw new TransportError('TRANSPORT_CHANNEL_IN_USE', `channel '${name}' is open already`);
     }
@@ -162,7 +161,7 @@ export class ChannelTable {
     };
   }
 
-  /** Decodes and delivers what arrived from `from`, or counts why not. Never throws. */
+  /** Decodes and dispatches an incoming message, or counts it as dropped. Never throws. */
   deliver(from: NodeId, name: string, plain: unknown): void {
     if (this.#closed) return;
     const channel = this.#channels.get(name);
@@ -174,7 +173,7 @@ export class ChannelTable {
     try {
       message = channel.decode(plain);
     } catch (error) {
-      // Hostile or outdated peers are normal. People see them by the count and the last case.
+      // Hostile or outdated peers are expected, so this is reported in `status()` and not thrown.
       this.#rejected += 1;
       this.#lastRejection = { from, channel: name, error };
       this.#options.onRejected?.(this.#lastRejection);
@@ -210,7 +209,7 @@ export class ChannelTable {
     if (this.#channels.get(name) !== entry) {
       throw new TransportError('TRANSPORT_CLOSED', `channel '${name}' is closed`);
     }
-    if (typeof to !== 'string') argument('send: the node to send to', to, NODE_ID);
+    if (typeof to !== 'string') argument('send: the destination node', to, NODE_ID);
     const bytes = measurePlain(message);
     if (bytes > this.#options.maxMessageBytes) {
       throw new TransportError(
@@ -232,8 +231,8 @@ interface OpenChannel {
 }
 
 /**
- * Checks a node's name: a well-formed string of 1 to 128 bytes.
- * @throws {TypeError} unless it is a string, {RangeError} for one that is no name.
+ * Validates a node id: a well-formed string of 1 to 128 bytes.
+ * @throws {TypeError} for a non-string, {RangeError} for an invalid string.
  */
 export function checkNodeId(id: NodeId): void {
   argument('a node id', id, NODE_ID);

@@ -1,10 +1,10 @@
 /**
- * Does a transport keep the rules of the port? Run it on your own:
- * `transportConformance({ describe, it, expect, create })`.
+ * Conformance suite for the rules in transport.ts. Run it with `transportConformance({ describe,
+ * it, expect, create })`.
  *
- * Nothing here waits for a fixed time: `settle` is called until what a rule promises has happened,
- * so the same suite judges real sockets and a simulated network. To check that a message does not
- * arrive, the suite sends another one after it and waits for that.
+ * No test sleeps for a fixed time. Each calls `settle` until its condition holds, so the suite
+ * works on real sockets and simulated networks. To show that a message is not delivered, a test
+ * sends a second one and waits for that.
  */
 import type { TestRunner } from '@ds/clock/conformance';
 import type { TransportError } from './errors.ts';
@@ -13,19 +13,19 @@ import type { Channel, NodeId, PeerEvent, SendResult, Transport } from './transp
 
 export { sameMessage } from './plain-cases.ts';
 
-/** The network on which transports are judged. The suite names nodes 'a', 'b' and 'c'. */
+/** The network under test. The suite uses the node ids 'a', 'b' and 'c'. */
 export interface NetworkUnderTest {
-  /** Starts the node `id`, which gets connected with those that joined before. */
+  /** Starts node `id` and connects it to the nodes that joined earlier. */
   join(id: NodeId): Transport | Promise<Transport>;
-  /** Lets a little time pass: a few ms of real time, or a step of a simulation. */
+  /** Advances time slightly: a few real milliseconds, or one simulation step. */
   settle(): void | Promise<void>;
-  /** Takes the connection of two nodes down. */
+  /** Partitions two nodes. */
   cut(a: NodeId, b: NodeId): void | Promise<void>;
-  /** Lets two nodes connect again. */
+  /** Ends the partition between two nodes. */
   heal(a: NodeId, b: NodeId): void | Promise<void>;
-  /** What handlers have thrown so far. */
+  /** The errors thrown by handlers so far. */
   readonly handlerErrors: readonly unknown[];
-  /** Closes what is left open. */
+  /** Closes all remaining transports. */
   close(): void | Promise<void>;
 }
 
@@ -71,7 +71,7 @@ function sendRules(rule: Rule, { expect }: TransportConformance): void {
   });
 
   rule(
-    'rule 1: what is not plain data throws at the sender, and nothing is sent',
+    'rule 1: sending a value that is not plain data throws and sends nothing',
     async (scene) => {
       const { a, b } = await scene.pair();
       const received = scene.collect(b.channel('plain', asIs));
@@ -105,7 +105,7 @@ function sendRules(rule: Rule, { expect }: TransportConformance): void {
   });
 
   rule(
-    'rule 2: a flood saturates, nothing refused arrives, and room is announced',
+    'rule 2: a flood saturates, rejected messages are not delivered, and onDrain fires',
     async (scene) => {
       const { a, b } = await scene.pair();
       const received = scene.collect(
@@ -130,7 +130,7 @@ function sendRules(rule: Rule, { expect }: TransportConformance): void {
     },
   );
 
-  rule('rule 2: room that comes with a new connection is announced too', async (scene) => {
+  rule('rule 2: onDrain also fires after a reconnect', async (scene) => {
     const { a, b } = await scene.pair();
     const channel = a.channel('flood', asIs);
     const drained: NodeId[] = [];
@@ -153,7 +153,7 @@ function sendRules(rule: Rule, { expect }: TransportConformance): void {
     expect(channel.send('b', body)).toBe('queued');
   });
 
-  rule('rule 3: what is sent is copied when send returns', async (scene) => {
+  rule('rule 3: a message is copied before send returns', async (scene) => {
     const { a, b } = await scene.pair();
     for (const to of ['a', 'b'] as const) {
       const receiver = to === 'a' ? a : b;
@@ -174,7 +174,7 @@ function sendRules(rule: Rule, { expect }: TransportConformance): void {
 }
 
 function deliveryRules(rule: Rule, { expect }: TransportConformance): void {
-  rule('rule 4: delivery is never re-entrant, also not to oneself', async (scene) => {
+  rule('rule 4: delivery is never re-entrant, even to the sender itself', async (scene) => {
     const { a, b } = await scene.pair();
     for (const to of ['a', 'b'] as const) {
       let sending = false;
@@ -234,7 +234,7 @@ function deliveryRules(rule: Rule, { expect }: TransportConformance): void {
 
 function channelRules(rule: Rule, { expect }: TransportConformance): void {
   rule(
-    'rule 6: only what decode returns is delivered, what it rejects is counted',
+    'rule 6: decoded messages are delivered and rejected ones are counted',
     async (scene) => {
       const { a, b } = await scene.pair();
       const receiving = b.channel('numbers', (plain) => {
@@ -254,7 +254,7 @@ function channelRules(rule: Rule, { expect }: TransportConformance): void {
     },
   );
 
-  rule('rule 7: channels are apart, and a message for a closed one is counted', async (scene) => {
+  rule('rule 7: channels are isolated, and a message for a closed one is counted', async (scene) => {
     const { a, b } = await scene.pair();
     const one = scene.collect(b.channel('one', asIs));
     const closing = b.channel('two', asIs);
@@ -295,7 +295,7 @@ function channelRules(rule: Rule, { expect }: TransportConformance): void {
 }
 
 function argumentRules(rule: Rule, { expect }: TransportConformance): void {
-  rule('rule 11: an argument that is not understood is refused at once', async (scene) => {
+  rule('rule 11: an invalid argument throws synchronously', async (scene) => {
     const { a } = await scene.pair();
     const given = (value: unknown): never => value as never;
     for (const nothing of [undefined, null, 'x', {}, []]) {
@@ -305,7 +305,7 @@ function argumentRules(rule: Rule, { expect }: TransportConformance): void {
     for (const name of [undefined, 7, '', 'x'.repeat(65), '\ud800']) {
       expect(isRefused(() => a.channel(given(name), asIs))).toBe(true);
     }
-    // What was refused has left nothing behind.
+    // The failed calls must not have reserved the channel name.
     const channel = a.channel('no decode', asIs);
     expect(isRefused(() => channel.onMessage(given(undefined)))).toBe(true);
     expect(isRefused(() => channel.onDrain(given({})))).toBe(true);
@@ -316,7 +316,7 @@ function argumentRules(rule: Rule, { expect }: TransportConformance): void {
 }
 
 function connectionRules(rule: Rule, { expect }: TransportConformance): void {
-  rule('rule 8: a lost and renewed connection is told with a larger incarnation', async (scene) => {
+  rule('rule 8: a reconnect is reported with a larger incarnation', async (scene) => {
     const { a, b } = await scene.pair();
     const events: PeerEvent[] = [];
     a.onPeer((event) => events.push(event));
@@ -340,7 +340,7 @@ function connectionRules(rule: Rule, { expect }: TransportConformance): void {
   });
 
   rule(
-    'rule 9: close tells the peers, is idempotent, and ends delivery and sending',
+    'rule 9: close notifies the peers, is idempotent, and ends delivery and sending',
     async (scene) => {
       const { a, b } = await scene.pair();
       const c = await scene.network.join('c');
@@ -374,7 +374,7 @@ interface Received {
   readonly message: unknown;
 }
 
-/** One test's network. */
+/** The fixture of one test: its network and polling helpers. */
 class Scene {
   readonly network: NetworkUnderTest;
   readonly #expect: TransportConformance['expect'];
@@ -408,7 +408,7 @@ function asIs(plain: unknown): unknown {
 }
 
 /**
- * Compares names, because errors may come from another window or from the test runner's own realm.
+ * Compares error names, because an error may come from another realm, such as the test runner's.
  */
 function isRefused(action: () => unknown): boolean {
   try {

@@ -1,6 +1,6 @@
 import { CodedError } from '@ds/internal';
 
-/** What can go wrong, by code; the README has a heading for each. */
+/** Error codes, documented in docs/errors.md. */
 export type TransportErrorCode =
   | 'TRANSPORT_INVALID_MESSAGE'
   | 'TRANSPORT_MESSAGE_TOO_LARGE'
@@ -22,7 +22,7 @@ export interface TransportErrorOptions extends ErrorOptions {
   readonly remoteCode?: string | undefined;
 }
 
-/** The one error of this package; match on `code`. */
+/** The error class of this package; match on `code`. */
 export class TransportError extends CodedError<TransportErrorCode> {
   protected static override readonly codePrefix = 'TRANSPORT_';
   override readonly name = 'TransportError';

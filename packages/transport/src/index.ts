@@ -1,5 +1,5 @@
-export type { RequestContext, RequestHandler } from './answering.ts';
-export type { RequestOptions } from './asking.ts';
+export type { RequestContext, RequestHandler } from './rpc-server.ts';
+export type { RequestOptions } from './rpc-client.ts';
 export {
   ChannelTable,
   type ChannelTableOptions,

@@ -1,12 +1,12 @@
 /**
- * A network inside one process: for tests, for demos, and for nodes that share a process in
- * production. Links can be cut and healed, so that a test can see its protocol lose a peer.
+ * In-process network for tests, demos and co-located nodes. Links can be cut and healed to test
+ * partitions.
  *
- * Messages wait at their receiver and are delivered by one timer per burst, so the clock decides
- * when: the system clock at the end of the current work, a manual clock when it advances.
+ * Each batch of messages is delivered by one timer, so the clock controls delivery: the system
+ * clock after the current task, a manual clock when it advances.
  *
- * Invariants: a link never has more than `maxQueuedBytes` under way; a link that was cut delivers
- * nothing that was sent before the cut. Cost: one copy per message, O(size).
+ * Invariants: at most `maxQueuedBytes` are in flight on a link; a cut discards the link's in-flight
+ * messages. Cost: one O(size) copy per message.
  */
 
 import { type Clock, systemClock, type Timer } from '@ds/clock';
@@ -25,15 +25,17 @@ import type {
 import { copyPlain } from './transport.ts';
 
 export interface MemoryNetworkOptions {
-  /** Decides when messages are delivered. @default systemClock */
+  /** Schedules deliveries. @default systemClock */
   readonly clock?: Clock;
-  /** How long every message travels. @default 0 */
+  /** One-way latency of every message. @default 0 */
   readonly latencyMs?: number;
-  /** The largest message. @default 1 MiB */
+  /** Maximum message size. @default 1 MiB */
   readonly maxMessageBytes?: number;
-  /** What one direction of one link holds before it is saturated. @default 4 MiB */
+  /**
+   * In-flight limit per link and direction; beyond it `send` returns `saturated`. @default 4 MiB
+   */
   readonly maxQueuedBytes?: number;
-  /** Takes what handlers throw. @default an unhandled rejection */
+  /** Receives errors thrown by handlers. @default an unhandled rejection */
   readonly onHandlerError?: HandlerErrorListener;
 }
 
@@ -45,7 +47,7 @@ const FIELDS: Fields<MemoryNetworkOptions> = {
   onHandlerError: callable,
 };
 
-/** Nodes that join are connected with one another until a link is cut. */
+/** A full mesh of in-process nodes. */
 export class MemoryNetwork {
   readonly #nodes = new Map<NodeId, MemoryTransport>();
   readonly #cuts = new Set<string>();
@@ -58,7 +60,7 @@ export class MemoryNetwork {
     const { clock = systemClock, latencyMs = 0, onHandlerError } = options;
     const { maxMessageBytes = 2 ** 20, maxQueuedBytes = 4 * 2 ** 20 } = options;
     if (maxQueuedBytes < maxMessageBytes) {
-      throw new RangeError('MemoryNetwork: maxQueuedBytes has to hold one message at least');
+      throw new RangeError('MemoryNetwork: maxQueuedBytes must be at least maxMessageBytes');
     }
     this.#options = { clock, latencyMs, maxMessageBytes, maxQueuedBytes, onHandlerError };
     this.#inbox = new Inbox(clock, latencyMs);
@@ -82,7 +84,7 @@ export class MemoryNetwork {
     return node;
   }
 
-  /** Takes the connection between two nodes down, with everything under way on it. */
+  /** Partitions two nodes and discards the messages in flight between them. */
   cut(a: NodeId, b: NodeId): void {
     for (const id of [a, b]) checkNodeId(id);
     this.#cuts.add(linkName(a, b));
@@ -124,7 +126,7 @@ interface ResolvedOptions {
   readonly onHandlerError: HandlerErrorListener | undefined;
 }
 
-/** A message on its way. */
+/** A message in flight. */
 interface Parcel {
   readonly link: Link;
   readonly channel: string;
@@ -132,16 +134,16 @@ interface Parcel {
   readonly bytes: number;
 }
 
-/** What one timer delivers. */
+/** The messages delivered by one timer. */
 interface Burst {
   readonly parcels: Parcel[];
   timer: Timer | undefined;
 }
 
 /**
- * What is on its way, for all nodes of a network: one timer per burst, and not one per link. So a
- * message to many peers arrives in one turn, and so do their answers. Timers of one delay fire in
- * the order they were set, so each delivers the oldest burst.
+ * The in-flight messages of a whole network. It uses one timer per burst and not per link, so a
+ * broadcast arrives in one tick, and so do the responses. Timers with equal delays fire in FIFO
+ * order, so each delivers the oldest burst.
  */
 class Inbox {
   readonly #clock: Clock;
@@ -165,7 +167,7 @@ class Inbox {
     this.#gathering = undefined;
   }
 
-  /** Everything sent before the clock reads a later time travels together. */
+  /** Starts a burst that collects all messages sent before the clock advances. */
   #startBurst(): Burst {
     const burst: Burst = { parcels: [], timer: undefined };
     burst.timer = this.#clock.setTimer(this.#latencyMs, this.#deliver);
@@ -223,7 +225,7 @@ class Link {
     return 'queued';
   }
 
-  /** What is on its way is lost. */
+  /** Discards the messages in flight. */
   cut(): void {
     this.#cut = true;
   }

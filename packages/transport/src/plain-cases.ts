@@ -1,9 +1,9 @@
-/** What plain data is and is not, by example: the cases every transport is judged on. */
+/** Examples of valid and invalid plain data, used by the conformance suite. */
 import { MAX_PLAIN_DEPTH } from './transport.ts';
 
 export interface PlainCase {
   readonly message: unknown;
-  /** What the receiver gets. */
+  /** The value that the receiver must get. */
   readonly arrives: unknown;
 }
 
@@ -124,7 +124,7 @@ function cycle(): unknown {
   return self;
 }
 
-/** Deep equality that tells -0 from 0, and demands plain `Uint8Array`s rather than subclasses. */
+/** Deep equality that distinguishes -0 from 0, and `Uint8Array` from its subclasses. */
 export function sameMessage(a: unknown, b: PlainCase['arrives']): boolean {
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null)
     return Object.is(a, b);

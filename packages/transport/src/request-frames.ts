@@ -1,12 +1,12 @@
 /**
- * What {@link Requests} say to each other: small arrays, with their kind as a number in front.
+ * Wire format of {@link Requests}. Each frame is an array that starts with a numeric type.
  *
- *     [0, id, timeoutMs, body]   asks
- *     [1, id, body]              answers
+ *     [0, id, timeoutMs, body]   request
+ *     [1, id, body]              response
  *     [2, id, code, message]     the handler threw
- *     [3, id]                    the asker is no longer waiting
- *     [4, id, why]               refused: nothing was run
- *     [5, id]                    run, but the answer was dropped: the asker reads too slowly
+ *     [3, id]                    cancellation
+ *     [4, id, why]               rejected without being executed
+ *     [5, id]                    executed, but the response was dropped (slow consumer)
  */
 import { TransportError } from './errors.ts';
 import type { NodeId } from './transport.ts';
@@ -21,7 +21,7 @@ export const DROPPED = 5;
 const MAX_ID_LENGTH = 32;
 const MAX_ERROR_TEXT = 1_000;
 
-/** The reason for refusing a request that cannot be decoded. Peers match it: never reword it. */
+/** Rejection reason for an undecodable request. Peers match this string, so it must not change. */
 export const MALFORMED = 'the request is malformed';
 
 export type RequestFrame = readonly [typeof REQUEST, id: string, timeoutMs: number, body: unknown];
@@ -37,13 +37,13 @@ export type Frame =
   | readonly [typeof CANCEL, id: string]
   | FailureFrame;
 
-/** @throws {TypeError} for what is no frame. */
+/** @throws {TypeError} for an invalid frame. */
 export function decodeFrame(plain: unknown): Frame {
-  if (!Array.isArray(plain) || !isFrame(plain)) throw new TypeError('not a frame of requests');
+  if (!Array.isArray(plain) || !isFrame(plain)) throw new TypeError('malformed RPC frame');
   return plain as unknown as Frame;
 }
 
-/** The handlers check the bodies. */
+/** Checks the envelope only. `decodeRequest` and `decodeResponse` validate the bodies. */
 function isFrame(plain: readonly unknown[]): boolean {
   const kind = plain[0];
   const id = plain[1];
@@ -66,7 +66,7 @@ function isFrame(plain: readonly unknown[]): boolean {
   }
 }
 
-/** The frame that tells an asker what its handler threw. */
+/** Encodes a handler's error for the caller, with its code and message truncated. */
 export function errorFrame(id: string, error: unknown): Frame {
   const code = (error as { code?: unknown } | null)?.code;
   const message = error instanceof Error ? error.message : String(error);
@@ -78,7 +78,7 @@ export function errorFrame(id: string, error: unknown): Frame {
   ];
 }
 
-/** The error that the asker gets for a frame without an answer. */
+/** Converts a failure frame to the error that the caller receives. */
 export function failureOf(from: NodeId, frame: FailureFrame): TransportError {
   switch (frame[0]) {
     case REFUSED:
@@ -88,7 +88,7 @@ export function failureOf(from: NodeId, frame: FailureFrame): TransportError {
     case DROPPED:
       return new TransportError(
         'REQUEST_INTERRUPTED',
-        `'${from}' dropped its answer: this node does not read fast enough what it asks for`,
+        `'${from}' dropped its response because this node reads too slowly; send fewer concurrent requests`,
       );
     case ERROR: {
       const remoteCode = frame[2] === '' ? undefined : frame[2];

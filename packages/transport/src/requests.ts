@@ -1,19 +1,18 @@
 /**
- * Request and response on top of a channel, with deadlines and cancellation: built once, here, so
- * that no protocol has to match answers to questions itself.
+ * RPC over a channel: request-response correlation, deadlines and cancellation.
  *
- * A request is sent once and never retried, because only the caller knows whether that is safe. The
- * errors tell what can be known: `REQUEST_UNREACHABLE` and `REQUEST_SATURATED` mean the request was
- * not sent; `REQUEST_REFUSED` means the peer did not run it; after `REQUEST_TIMED_OUT`,
- * `REQUEST_INTERRUPTED` or an abort the peer may have run it. If the transport knows why there is
- * no connection, the reason is the error's `cause`.
+ * A request is sent once and never retried, because only the caller knows whether a retry is safe.
+ * `REQUEST_UNREACHABLE` and `REQUEST_SATURATED` mean that it was not sent, and `REQUEST_REFUSED`
+ * that the peer did not execute it. After `REQUEST_TIMED_OUT`, `REQUEST_INTERRUPTED` or an abort,
+ * the outcome is unknown. If the transport knows why a peer is disconnected, that error is the
+ * `cause`.
  *
- * Invariants: a response settles only the request that asked for it, also across a restart of
- * either side (ids start at a random session number) and however often the network doubles it.
- * At most `maxPending` requests wait here and at most `maxServing` run here.
+ * Invariants: a response settles only its own request, even if it is duplicated or either side
+ * restarts (ids start with a random session number). At most `maxPending` outgoing and `maxServing`
+ * incoming requests are in flight.
  *
- * Cost: one message each way, and one more for a request given up. All deadlines of one side share
- * a timer, which looks through what is waiting when it fires: at most once per deadline.
+ * Cost: one message each way, plus one for a cancellation. Client and server each use one timer,
+ * which scans their in-flight requests at most once per deadline.
  */
 
 import type { Clock } from '@ds/clock';
@@ -27,8 +26,8 @@ import {
   object,
   required,
 } from '@ds/internal';
-import { Answering, type RequestHandler } from './answering.ts';
-import { Asking, type RequestOptions } from './asking.ts';
+import { Answering, type RequestHandler } from './rpc-server.ts';
+import { Asking, type RequestOptions } from './rpc-client.ts';
 import { TransportError } from './errors.ts';
 import { CANCEL, decodeFrame, type Frame, REQUEST, RESPONSE } from './request-frames.ts';
 import type { Channel, NodeId, Transport, Unsubscribe } from './transport.ts';
@@ -36,19 +35,19 @@ import type { Channel, NodeId, Transport, Unsubscribe } from './transport.ts';
 export interface RequestsOptions<Request, Response> {
   readonly transport: Pick<Transport, 'channel' | 'onPeer' | 'problemWith'>;
   readonly clock: Clock;
-  /** The channel's name. Both sides use the same. */
+  /** The channel name, which must be the same on both sides. */
   readonly name: string;
-  /** Checks what a peer asks, field by field; throws for what is malformed. */
+  /** Validates an untrusted request body. Must throw if it is malformed. */
   readonly decodeRequest: (plain: unknown) => Request;
-  /** Checks what a peer answers, field by field; throws for what is malformed. */
+  /** Validates an untrusted response body. Must throw if it is malformed. */
   readonly decodeResponse: (plain: unknown) => Response;
-  /** A number in [0, 1). @default Math.random */
+  /** Returns a number in [0, 1) for the session prefix of request ids. @default Math.random */
   readonly random?: () => number;
-  /** Requests waiting for an answer at one time. @default 4096 */
+  /** Maximum outgoing requests in flight. @default 4096 */
   readonly maxPending?: number;
-  /** Requests of others being worked on at one time. @default 4096 */
+  /** Maximum incoming requests handled concurrently. @default 4096 */
   readonly maxServing?: number;
-  /** Answers kept for a peer that reads them slowly, in bytes. @default 4 MiB */
+  /** Maximum bytes of responses queued for each slow peer. @default 4 MiB */
   readonly maxHeldBytes?: number;
 }
 
@@ -67,13 +66,13 @@ const FIELDS: Fields<RequestsOptions<unknown, unknown>> = {
 export interface RequestsStatus {
   readonly pending: number;
   readonly serving: number;
-  /** Answers that wait until their askers have read those before, in bytes. */
+  /** Bytes of responses queued because of backpressure. */
   readonly heldBytes: number;
-  /** Answers whose askers were gone, or read too slowly. */
+  /** Responses dropped because the caller disconnected or read too slowly. */
   readonly lostResponses: number;
 }
 
-/** One protocol's questions and answers, in both directions. */
+/** RPC client and server for one protocol. */
 export class Requests<Request, Response> implements Disposable {
   readonly #channel: Channel<Frame>;
   readonly #asking: Asking;
@@ -107,18 +106,18 @@ export class Requests<Request, Response> implements Disposable {
   }
 
   /**
-   * Asks `to` and resolves with its answer.
+   * Sends a request to `to` and resolves with the response.
    * @throws {TransportError} `REQUEST_TIMED_OUT`, `REQUEST_UNREACHABLE`, `REQUEST_SATURATED`,
-   * `REQUEST_INTERRUPTED`, `REQUEST_REFUSED`, `REQUEST_FAILED` (the peer's handler threw; see
-   * `remoteCode`), or what `send` throws. An abort rejects with the signal's reason.
+   *   `REQUEST_INTERRUPTED`, `REQUEST_REFUSED`, `REQUEST_FAILED` (the peer's handler threw; see
+   *   `remoteCode`), or any error of `send`. An abort rejects with `signal.reason`.
    */
   request(to: NodeId, body: Request, options: RequestOptions): Promise<Response> {
     return this.#asking.ask(to, body, options, this.#decodeResponse);
   }
 
   /**
-   * Answers requests with `handle` until the result is called. What it throws reaches the asker as
-   * `REQUEST_FAILED`, with the error's `code` and message: so do not throw secrets.
+   * Serves requests with `handle` until the returned function is called. A thrown error reaches the
+   * caller as `REQUEST_FAILED` with its `code` and message, so it must not contain secrets.
    */
   serve(handle: RequestHandler<Request, Response>): Unsubscribe {
     argument('serve: the handler', handle, callable);
@@ -135,13 +134,13 @@ export class Requests<Request, Response> implements Disposable {
     };
   }
 
-  /** Whether it is closed, alone or with its transport. */
+  /** Whether this instance or its transport is closed. */
   isClosed(): boolean {
     // Channels of transports written for release 78e7923 lack the method.
     return this.#channel.isClosed?.() ?? false;
   }
 
-  /** Rejects what is waiting with `TRANSPORT_CLOSED`, aborts what is being served. Idempotent. */
+  /** Rejects pending requests with `TRANSPORT_CLOSED` and aborts running handlers. Idempotent. */
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
@@ -163,7 +162,7 @@ export class Requests<Request, Response> implements Disposable {
     else this.#asking.failed(from, frame);
   }
 
-  /** It is connected, or has room again. */
+  /** Sends queued responses and requests after `peer` has connected or drained. */
   #peerReady(peer: NodeId): void {
     this.#answering.answers.drained(peer);
     this.#asking.peerReady(peer);

@@ -1,12 +1,12 @@
-/** A transaction over the trees of a forest; see `Transaction`. */
+/** A transaction that spans the trees of a forest; see `Transaction`. */
 import type { DeleteRange, Operation, WriteOptions } from '@ds/storage';
-import { ForwardingReader } from '../reading/forwarding-reader.ts';
-import type { BtreeReader } from '../reading/view-reader.ts';
+import { ForwardingReader } from '../read/forwarding-reader.ts';
+import type { BtreeReader } from '../read/view-reader.ts';
 import type { BtreeStore } from '../store.ts';
 import type { Savepoint, Transaction } from '../transactions/transaction.ts';
 import { type NamedTree, treeOf } from './named-tree.ts';
 
-/** What a transaction may do with one tree; see `Transaction`. */
+/** A transaction's reads and writes on one tree; see `Transaction`. */
 export class TreeInTransaction extends ForwardingReader {
   protected readonly reader: BtreeReader;
   readonly #transaction: Transaction;
@@ -52,7 +52,7 @@ export class ForestTransaction implements Disposable {
     this.#store = store;
   }
 
-  /** The tree as the transaction sees it. */
+  /** Returns a handle for reading and writing `tree` within this transaction. */
   tree(tree: NamedTree): TreeInTransaction {
     return new TreeInTransaction(this.#transaction, treeOf(this.#store, tree));
   }

@@ -1,9 +1,9 @@
 /**
- * Many trees by name in one file, which batches and transactions can change together.
+ * Multiple named trees in one file, with atomic batches and transactions across them.
  *
- * They share one tree: each has a number, and its keys begin with that. Pages store what their keys
- * share only once, so a number costs next to nothing there; neighbouring trees may share a page.
- * Which name has which number is written under number 0, before anything is written to the tree.
+ * All of them share one B+tree. Each has a two-byte id that prefixes its keys, which prefix
+ * compression makes almost free. Adjacent trees may share a page. The catalog (name to id) is
+ * stored under id 0, and a tree's entry is written before any of its data.
  */
 import {
   isDurable,
@@ -12,7 +12,7 @@ import {
   StorageError,
   type WriteOptions,
 } from '@ds/storage';
-import { SAFE_DECISIONS } from '../decisions.ts';
+import { SAFE_DECISIONS } from '../safety-rules.ts';
 import { openWithDecisions } from '../open.ts';
 import type { BtreeStoreOptions } from '../options.ts';
 import type { BtreeStore } from '../store.ts';
@@ -29,20 +29,20 @@ const LONGEST_NAME_BYTES = 128;
 /** An operation on one of the forest's trees. */
 export type ForestOperation = Operation & { readonly tree: NamedTree };
 
-/** Opens the forest in `directory`, or begins one. @throws {StorageError} as `openBtreeStore` */
+/** Opens or creates the forest in `directory`. @throws {StorageError} as `openBtreeStore` */
 export async function openBtreeForest(options: BtreeStoreOptions): Promise<BtreeForest> {
   return new BtreeForest(await openWithDecisions(options, SAFE_DECISIONS, true));
 }
 
 export class BtreeForest implements AsyncDisposable {
   /**
-   * The file as a whole, for `backup`, `compact`, `checkpoint`, `verify`, `status` and `sync`. Its
-   * keys begin with the numbers of trees: leave them alone.
+   * The underlying store, for `backup`, `compact`, `checkpoint`, `verify`, `status` and `sync`. Its
+   * keys are prefixed with tree ids and must not be written directly.
    */
   readonly store: BtreeStore;
   readonly #limits: Limits;
   readonly #trees = new Map<string, Promise<NamedTree>>();
-  /** Settles when all trees that should be dropped are gone. */
+  /** Resolves when all pending drops have finished. */
   #dropped: Promise<void> = Promise.resolve();
 
   /** @internal Use `openBtreeForest`. */
@@ -52,7 +52,7 @@ export class BtreeForest implements AsyncDisposable {
     this.#limits = { maxKeyBytes: maxKeyBytes - NUMBER_BYTES, maxValueBytes };
   }
 
-  /** The names of all trees, in order. */
+  /** Returns the names of all trees, sorted. */
   names(): string[] {
     const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
     const entries = this.store.range({ gte: CATALOG.bytes, lt: CATALOG.end });
@@ -60,17 +60,16 @@ export class BtreeForest implements AsyncDisposable {
   }
 
   /**
-   * The tree called `name`, created if it does not exist. It works like a store of its own. Closing
-   * it closes the handle and keeps the tree. Creating a tree is a write, so it waits for a
-   * transaction that is under way.
-   * @throws {RangeError} for a name of no or more than 128 bytes
+   * Opens the tree `name`, creating it if needed. It behaves like a separate store. Closing it
+   * closes only the handle. Creating a tree is a write, so it waits for an open transaction.
+   * @throws {RangeError} unless the name is 1 to 128 bytes long
    */
   tree(name: string): Promise<NamedTree> {
     let tree = this.#trees.get(name);
     if (tree === undefined) {
       tree = this.#openTree(name);
       this.#trees.set(name, tree);
-      // After a failure, or after closing, the next call opens the tree again.
+      // Evict the handle on failure or close, so that the next call reopens the tree.
       const forget = (): void => {
         if (this.#trees.get(name) === tree) this.#trees.delete(name);
       };
@@ -80,8 +79,7 @@ export class BtreeForest implements AsyncDisposable {
   }
 
   /**
-   * Deletes the tree called `name` with all that is in it. Harmless when there is none. Handles of
-   * it take no writes from now on.
+   * Deletes the tree `name` and its contents, and closes its handle. No-op if it does not exist.
    */
   drop(name: string, options?: WriteOptions): Promise<void> {
     const handle = this.#trees.get(name);
@@ -108,7 +106,7 @@ export class BtreeForest implements AsyncDisposable {
     }, options);
   }
 
-  /** Writes to several trees as one batch; see `KeyValueStore.write`. */
+  /** Writes to several trees atomically; see `KeyValueStore.write`. */
   write(batch: readonly ForestOperation[], options?: WriteOptions): Promise<void> {
     try {
       const operations = batch.flatMap(({ tree, ...operation }) =>
@@ -120,7 +118,7 @@ export class BtreeForest implements AsyncDisposable {
     }
   }
 
-  /** See `BtreeStore.begin`: one transaction over all trees. */
+  /** Begins a transaction across all trees; see `BtreeStore.begin`. */
   async begin(options?: { readonly signal?: AbortSignal }): Promise<ForestTransaction> {
     return new ForestTransaction(await this.store.begin(options), this.store);
   }
@@ -136,7 +134,7 @@ export class BtreeForest implements AsyncDisposable {
   async #openTree(name: string): Promise<NamedTree> {
     const key = catalogKey(name);
     await this.#dropped;
-    // A number is chosen and written while nobody else can: two trees never get the same.
+    // The id is allocated in a transaction, so two trees never get the same one.
     const number =
       numberIn(this.store.get(key)) ??
       (await this.store.transact((transaction) => numberFor(key, transaction)));
@@ -144,7 +142,7 @@ export class BtreeForest implements AsyncDisposable {
   }
 }
 
-/** The number that the catalog has for a tree, or the lowest that no tree has, which it gets. */
+/** Looks up a tree's id in the catalog, or registers it under the lowest free id. */
 function numberFor(key: Uint8Array, transaction: Transaction): number {
   const own = numberIn(transaction.get(key));
   if (own !== undefined) return own;
@@ -153,7 +151,7 @@ function numberFor(key: Uint8Array, transaction: Transaction): number {
   let number = 1;
   while (taken.has(number)) number += 1;
   if (number > MOST_TREES) {
-    throw new StorageError('STORAGE_FULL', `a forest has at most ${MOST_TREES} trees`);
+    throw new StorageError('STORAGE_FULL', `a forest can hold at most ${MOST_TREES} trees; drop one first`);
   }
   transaction.put(key, prefixOf(number).bytes);
   return number;
@@ -170,7 +168,7 @@ function prefixOf(number: number): Prefix {
 function catalogKey(name: string): Uint8Array {
   const bytes = new TextEncoder().encode(name);
   if (bytes.length === 0 || bytes.length > LONGEST_NAME_BYTES) {
-    throw new RangeError(`a tree's name has 1 to ${LONGEST_NAME_BYTES} bytes, got ${bytes.length}`);
+    throw new RangeError(`a tree's name must be 1 to ${LONGEST_NAME_BYTES} bytes, got ${bytes.length}`);
   }
   return CATALOG.before(bytes);
 }

@@ -1,4 +1,4 @@
-/** One tree of a forest, as a store. */
+/** Presents one tree of a forest as a `KeyValueStore`. */
 import { show } from '@ds/internal';
 import {
   type Batch,
@@ -10,20 +10,20 @@ import {
   type StoreStatus,
   type WriteOptions,
 } from '@ds/storage';
-import { ForwardingReader } from '../reading/forwarding-reader.ts';
-import { type BtreeSnapshot, HeldReader } from '../reading/snapshot.ts';
-import type { BtreeReader } from '../reading/view-reader.ts';
+import { ForwardingReader } from '../read/forwarding-reader.ts';
+import { type BtreeSnapshot, HeldReader } from '../read/snapshot.ts';
+import type { BtreeReader } from '../read/view-reader.ts';
 import type { BtreeStore } from '../store.ts';
 import { type Prefix, PrefixedReader } from './prefixed.ts';
 
 /**
- * Checks that the tree belongs to the forest that keeps its trees in `store`. A tree of another
- * forest has a number that means a different tree here.
+ * Checks that `tree` belongs to the forest backed by `store`. A tree id from another forest would
+ * address the wrong tree.
  */
 export function treeOf(store: BtreeStore, tree: NamedTree): NamedTree {
   if (tree instanceof NamedTree && tree.isIn(store)) return tree;
   const found = tree instanceof NamedTree ? `'${tree.name}' of another forest` : show(tree);
-  const message = `a tree is what \`await forest.tree(name)\` gives, got ${found}`;
+  const message = `tree must be a result of \`await forest.tree(name)\`, got ${found}`;
   throw new StorageError('STORAGE_INVALID_ARGUMENT', message);
 }
 
@@ -61,14 +61,14 @@ export class NamedTree extends ForwardingReader implements KeyValueStore {
     return this.#store === store;
   }
 
-  /** @internal The batch as the forest's store takes it. */
+  /** @internal Validates `batch` and adds this tree's prefix to its keys. */
   prefixed(batch: Batch): Operation[] {
     this.#check();
     checkBatch(batch, this.#limits);
     return this.#prefix.batch(batch);
   }
 
-  /** @internal What `reader`, of the forest's store, knows of this tree. */
+  /** @internal Restricts a reader of the underlying store to this tree. */
   readerOf(reader: BtreeReader): PrefixedReader {
     this.#check();
     return new PrefixedReader(reader, this.#prefix, this.#limits, () => this.#check());
@@ -95,7 +95,7 @@ export class NamedTree extends ForwardingReader implements KeyValueStore {
     });
   }
 
-  /** `bytes` are those of the whole forest. */
+  /** `bytes` is the size of the whole forest. */
   status(): StoreStatus {
     const { state, bytes } = this.#store.status();
     const snapshots = this.#snapshots.size;

@@ -1,8 +1,7 @@
 /**
- * Shows the keys with one prefix as if there were no others. So several trees can share one.
+ * Restricts reads and writes to the keys with one prefix, so that named trees can share a B+tree.
  *
- * Cost: a copy of the key for what is asked, and none for what is found. Counting asks for two
- * ranks instead of one.
+ * Cost: one copy of each key passed in, and none for keys returned. A count needs two rank queries.
  */
 import {
   type Batch,
@@ -17,14 +16,14 @@ import {
   type Limits,
   type Operation,
 } from '@ds/storage';
-import type { BtreeReader } from '../reading/view-reader.ts';
+import type { BtreeReader } from '../read/view-reader.ts';
 
 export class Prefix {
   readonly bytes: Uint8Array;
-  /** The first key behind all keys with the prefix. */
+  /** The smallest key greater than all keys with the prefix. */
   readonly end: Uint8Array;
 
-  /** `bytes` has a byte below 255. */
+  /** `bytes` must contain a byte below 255. */
   constructor(bytes: Uint8Array) {
     this.bytes = bytes;
     let length = bytes.length;
@@ -33,7 +32,7 @@ export class Prefix {
     this.end[length - 1]! += 1;
   }
 
-  /** The key as it is in the tree that is shared. */
+  /** Prepends the prefix to `key`. */
   before(key: Uint8Array): Uint8Array {
     const { bytes } = this;
     const whole = new Uint8Array(bytes.length + key.length);
@@ -42,7 +41,7 @@ export class Prefix {
     return whole;
   }
 
-  /** The same keys as they are in the tree that is shared. */
+  /** Translates a range to half-open bounds in the shared tree. */
   range(range: KeyRange): { readonly gte: Uint8Array; readonly lt: Uint8Array } {
     const { lower, upper } = halfOpen(range);
     return {
@@ -71,11 +70,11 @@ export class Prefix {
 export class PrefixedReader implements BtreeReader {
   readonly #reader: BtreeReader;
   readonly #prefix: Prefix;
-  /** Of keys without the prefix. */
+  /** Limits for unprefixed keys. */
   readonly #limits: Limits;
   readonly #check: () => void;
 
-  /** `check` throws when reading is over; the reader itself knows when its store is closed. */
+  /** `check` throws if the handle is closed. `reader` itself checks whether the store is closed. */
   constructor(reader: BtreeReader, prefix: Prefix, limits: Limits, check: () => void) {
     this.#reader = reader;
     this.#prefix = prefix;

@@ -1,9 +1,9 @@
 /**
- * A position among the pages of one level of a tree, in key order: the path of branches above it.
+ * Cursor over the pages of one tree level in key order, represented as a path of branch pages.
  *
- * The page itself is not loaded: often its reference in the parent, and the limits of its keys, are
- * enough. The branches of its path are held. Cost: a step is O(1) amortised, a seek one search per
- * level above.
+ * The page under the cursor is not loaded, since its reference and key bounds are often enough. The
+ * branches on the path are pinned. Cost: amortised O(1) per step, and one search per level per
+ * seek.
  */
 import type { Page } from './page.ts';
 import type { Pager } from './pager.ts';
@@ -15,7 +15,7 @@ export class NodeCursor {
   readonly #pager: Pager;
   readonly #tree: TreeReference;
   readonly #level: number;
-  /** From the root down to the parent. */
+  /** Branch pages from the root down to the current page's parent. */
   readonly #path: Page[] = [];
   readonly #indexes: number[] = [];
 
@@ -45,7 +45,7 @@ export class NodeCursor {
       : this.#path[depth]!.childHasOutside(this.#indexes[depth]!);
   }
 
-  /** To the page that `key[start, end)` belongs to. */
+  /** Moves to the page whose range contains `key[start, end)`. */
   seek(key: Uint8Array, start = 0, end: number = key.length): void {
     this.#descend(0, (page) => page.childFor(key, start, end));
   }
@@ -58,7 +58,7 @@ export class NodeCursor {
     this.#descend(0, (page) => page.count - 1);
   }
 
-  /** To the page after; `false`, and no move, at the end. */
+  /** Moves to the next page. Returns `false` without moving at the last page. */
   next(): boolean {
     for (let depth = this.#path.length - 1; depth >= 0; depth -= 1) {
       if (this.#indexes[depth]! + 1 >= this.#path[depth]!.count) continue;
@@ -69,7 +69,7 @@ export class NodeCursor {
     return false;
   }
 
-  /** To the page before; `false`, and no move, at the beginning. */
+  /** Moves to the previous page. Returns `false` without moving at the first page. */
   previous(): boolean {
     for (let depth = this.#path.length - 1; depth >= 0; depth -= 1) {
       if (this.#indexes[depth]! === 0) continue;
@@ -80,13 +80,13 @@ export class NodeCursor {
     return false;
   }
 
-  /** No key of the page is below this one; empty for the first page. */
+  /** The page's inclusive lower key bound, which is empty for the first page. */
   lower(): Uint8Array {
     const depth = this.#path.length - 1;
     return depth < 0 ? NOTHING : this.#path[depth]!.key(this.#indexes[depth]!);
   }
 
-  /** All keys of the page are below this one; `undefined` for the last page. */
+  /** The page's exclusive upper key bound, or `undefined` for the last page. */
   upper(): Uint8Array | undefined {
     for (let depth = this.#path.length - 1; depth >= 0; depth -= 1) {
       const page = this.#path[depth]!;
@@ -96,7 +96,7 @@ export class NodeCursor {
     return undefined;
   }
 
-  /** Releases the path, when the cursor is not needed any more. */
+  /** Unpins the branch pages on the path. */
   release(): void {
     for (const page of this.#path.splice(0)) release(page);
     this.#indexes.length = 0;
@@ -119,14 +119,14 @@ export class NodeCursor {
 }
 
 /**
- * Loads a page, which has to be of `level` and not empty, and holds it until {@link release}. If it
- * is never released, the garbage collector frees it.
+ * Loads a page, checks that it is non-empty and at `level`, and pins it until {@link release}. A
+ * page that is never released is garbage-collected instead of recycled.
  */
 export function loadNode(pager: Pager, id: number, checksum: number, level: number): Page {
   return held(ofLevel(level, pager.load(id, checksum), pager));
 }
 
-/** The same for the page under child `index` of a branch. */
+/** Like {@link loadNode}, for child `index` of a branch. */
 export function loadChild(pager: Pager, branch: Page, index: number): Page {
   return held(ofLevel(branch.level - 1, pager.loadChild(branch, index), pager));
 }
@@ -136,14 +136,14 @@ function held(page: Page): Page {
   return page;
 }
 
-/** Once for each time that the page was loaded by one of the two. */
+/** Unpins a page. Call it once per {@link loadNode} or {@link loadChild}. */
 export function release(page: Page): void {
   page.holders -= 1;
 }
 
-/** The page, which has to be of `level`, and not empty. */
+/** Returns `page`, or throws `STORAGE_CORRUPT` if it is empty or not at `level`. */
 export function ofLevel(level: number, page: Page, pager: Pager): Page {
   if (page.level === level && page.count > 0) return page;
-  const what = `page ${page.id} is of level ${page.level} where ${level} belongs`;
+  const what = `page ${page.id} is at level ${page.level}, expected a non-empty page at level ${level}`;
   throw pager.damage(page.id, what);
 }

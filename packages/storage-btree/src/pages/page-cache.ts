@@ -1,11 +1,11 @@
 /**
- * Pages that were read, up to a number of them, by page id.
+ * Fixed-capacity page cache with CLOCK eviction.
  *
- * A clock decides which page is evicted: a hand goes round over the places and takes the first page
- * that was not used since it last came by. Code that keeps a page beyond one call counts itself in
- * `holders`; the memory of other pages is used again once they have left the cache.
+ * The hand sweeps the slots and evicts the first page not referenced since its last pass. Code that
+ * keeps a page beyond one call must pin it. A pinned page can be evicted, but only unpinned pages
+ * have their buffers recycled.
  *
- * Invariant: at most `capacity` pages. Cost: O(1), amortised. Source: Corbato, "A Paging Experiment
+ * Invariant: at most `capacity` pages. Cost: amortised O(1). Source: Corbato, "A Paging Experiment
  * with the Multics System" (1968).
  */
 import type { Page } from './page.ts';
@@ -30,7 +30,7 @@ export class PageCache {
     return place === undefined ? undefined : this.getAt(place, id);
   }
 
-  /** The same, if the page is probably at `place`: this saves a look-up. */
+  /** Like `get`, but checks only the given slot, which saves the map lookup. */
   getAt(place: number, id: number): Page | undefined {
     const page = this.#places[place];
     if (page === undefined || page.id !== id) return undefined;
@@ -38,7 +38,7 @@ export class PageCache {
     return page;
   }
 
-  /** Where the page is, as long as it stays; -1 when it is not here. */
+  /** Returns the slot of page `id`, valid until its eviction, or -1 if it is not cached. */
   placeOf(id: number): number {
     return this.#placeOf.get(id) ?? -1;
   }
@@ -53,7 +53,7 @@ export class PageCache {
     return old;
   }
 
-  /** Forgets a page; returns it if it was here. */
+  /** Removes page `id` and returns it if it was cached. */
   delete(id: number): Page | undefined {
     const place = this.#placeOf.get(id);
     if (place === undefined) return undefined;

@@ -1,4 +1,4 @@
-/** Writes segments as one page (see page.ts for its bytes). */
+/** Encodes a list of segments as one page. See page.ts for the layout. */
 import { getU48, setU16, setU48 } from './numbers.ts';
 import {
   CHILD_BYTES,
@@ -16,8 +16,8 @@ export interface EncodedPage {
 }
 
 /**
- * Writes the page into `bytes`, which is zero but for the page's id. The keys of all cells begin
- * with `prefix[0, prefixLength)`, and it fits.
+ * Encodes the page into `bytes`, which must be zeroed except for the page id. All keys must start
+ * with `prefix[0, prefixLength)`, and the cells must fit.
  */
 export function encodePage(
   bytes: Uint8Array,
@@ -62,7 +62,7 @@ export function encodePage(
   return { entries, hasOutside };
 }
 
-/** Twice the entries under child `i` of a segment, plus 1 with large values under it. */
+/** Returns twice the entry count under child `i`, plus 1 if it contains overflow values. */
 function ownCount({ page, from, valueBytes, valueStart }: Segment, i: number): number {
   if (page === undefined) return getU48(valueBytes, valueStart + 8);
   const index = from + i;
@@ -79,7 +79,7 @@ function setSlot(bytes: Uint8Array, index: number, start: number): void {
   setU16(bytes, bytes.length - SLOT_BYTES * (index + 1), start);
 }
 
-/** Cells with the same prefix are copied as one piece. */
+/** Copies a run of cells in one operation, for pages with equal prefix lengths. */
 function putRun(
   bytes: Uint8Array,
   at: number,
@@ -97,7 +97,7 @@ function putRun(
   return end + moved;
 }
 
-/** Cells whose keys become shorter or longer by the difference between the two prefixes. */
+/** Copies cells one by one, adjusting each key suffix to the new prefix length. */
 function putCells(
   bytes: Uint8Array,
   start: number,
@@ -143,10 +143,7 @@ function putTag(bytes: Uint8Array, at: number, tag: number): number {
   return at + 2;
 }
 
-/**
- * Copies `source[start, end)`; for short ranges a loop is faster than the native call and the view
- * that it needs.
- */
+/** Copies `source[start, end)`. For short ranges a loop is faster than `subarray` and `set`. */
 function put(
   bytes: Uint8Array,
   at: number,
@@ -160,7 +157,7 @@ function put(
   return at + length;
 }
 
-/** The key of a segment's last cell, into `target`; returns its length. */
+/** Copies the segment's last key into `target` and returns its length. */
 export function lastKey(segment: Segment, target: Uint8Array): number {
   return copyKey(segment, segment.to - 1, target);
 }

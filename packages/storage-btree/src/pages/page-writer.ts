@@ -1,14 +1,14 @@
 /**
- * Writes new pages to the file: neighbouring pages are gathered into one write call.
+ * Writes new pages to the file, coalescing adjacent pages into one write call.
  *
- * A page is built in place in the buffer, and given its checksum once it is whole. Nothing here is
- * durable: the checkpoint syncs it. Cost: one CRC per page, one write call per run of up to
+ * A page is built in place in the buffer and checksummed when complete. Nothing is durable until a
+ * checkpoint syncs the file. Cost: one CRC per page, and one write call per run of up to
  * `GATHERED_BYTES`.
  */
 
 import { crc32 } from '@ds/storage';
 import { setU32 } from '@ds/storage/engine';
-import type { SpaceMap } from '../durable/space-map.ts';
+import type { SpaceMap } from '../persistence/space-map.ts';
 import type { Pager } from './pager.ts';
 
 const GATHERED_BYTES = 256 * 1024;
@@ -31,12 +31,12 @@ export class PageWriter {
     this.#buffer = new Uint8Array(pages * this.pageBytes);
   }
 
-  /** Pages written since opening, those of large values among them. */
+  /** Pages written since opening, including overflow pages. */
   get written(): number {
     return this.#written + this.#others;
   }
 
-  /** A new page's place in the buffer, zeroed; `finish` it before the next one. */
+  /** Allocates a page and returns its zeroed buffer. Call `finish` before the next `begin`. */
   begin(): { id: number; bytes: Uint8Array } {
     const id = this.space.allocate();
     const { pageBytes } = this;
@@ -51,7 +51,7 @@ export class PageWriter {
     return { id, bytes };
   }
 
-  /** Seals the page; returns its checksum. With `keep`, a copy goes into the cache. */
+  /** Stores and returns the page's checksum. With `keep`, a copy is added to the cache. */
   finish(id: number, bytes: Uint8Array, keep: boolean): number {
     const checksum = crc32(bytes, 4, bytes.length, id);
     setU32(bytes, 0, checksum);
@@ -60,7 +60,7 @@ export class PageWriter {
     return checksum;
   }
 
-  /** Writes a whole page that is not of a tree; returns its checksum. */
+  /** Writes a space map page and returns its checksum. */
   writeSpace(id: number, bytes: Uint8Array): number {
     setU32(bytes, 4, id);
     const checksum = crc32(bytes, 4, bytes.length, id);
@@ -71,7 +71,7 @@ export class PageWriter {
     return checksum;
   }
 
-  /** Writes `bytes` to pages of their own, side by side; returns the first one's id. */
+  /** Writes `bytes` to contiguous overflow pages and returns the first page id. */
   writeOutside(bytes: Uint8Array): number {
     const pages = Math.ceil(bytes.length / this.pageBytes);
     const first = this.space.allocateRun(pages);
@@ -81,7 +81,7 @@ export class PageWriter {
     return first;
   }
 
-  /** Hands what is gathered to the file; needed before anything new is read. */
+  /** Writes the buffered pages to the file. Must be called before any of them is read. */
   flush(): void {
     if (this.#gathered === 0) return;
     const bytes = this.#buffer.subarray(0, this.#gathered * this.pageBytes);

@@ -1,30 +1,30 @@
 /**
- * One page of the tree: a leaf with entries or a branch with children, both as cells in key order.
+ * A slotted B+tree page: a leaf of entries or a branch of child references, as cells in key order.
  *
  * ```
- *  0  u32  CRC-32 of bytes 4 to the page's end, seeded with the page's id
+ *  0  u32  CRC-32 of bytes 4 to the page's end, seeded with the page id
  *  4  u32  page id                       12  u16  length of the shared prefix
- *  8  u8   kind (1 tree, 2 space map)    14  u16  where the cells end
- *  9  u8   level: 0 for a leaf           16  u48  entries under this page
- * 10  u16  cells                         22  u16  flags: 1 = large values under this page
- * 24  the prefix that all keys of the page share, then the cells, one after the other
- *     ... zeros ...                      from the end backwards: u16 start of each cell
+ *  8  u8   kind (1 tree, 2 space map)    14  u16  end offset of the cells
+ *  9  u8   level: 0 for a leaf           16  u48  entries in the subtree
+ * 10  u16  cell count                    22  u16  flags: 1 = subtree has overflow values
+ * 24  the prefix shared by all keys of the page, then the cells, contiguously
+ *     ... zeros ...                      from the end backwards: u16 offset of each cell
  * ```
- * A cell is a tag, the rest of the key, the value. The tag is the value's length, in one byte below
- * 128 and else in two (low 7 bits first, the upper bit of the first set); 16383 marks a value
- * outside the page. The rest of the key reaches from the tag to the value, which ends where the
- * next cell starts: so moving a cell to a page with another prefix changes its size by exactly the
- * difference, and neighbouring cells move together as one run of bytes.
+ * A cell is a tag, the key suffix and the value. The tag is the value's length: one byte below 128,
+ * otherwise two (low 7 bits first, with the high bit set). Tag 16383 marks an overflow value. The
+ * suffix has no length field, because the value ends where the next cell starts. Moving a cell to
+ * another page thus changes its size by exactly the difference in prefix length, and adjacent cells
+ * can be copied as one run of bytes.
  *
- * A branch's value is 14 bytes: u32 child page, u32 the child's CRC, u48 twice the entries before
- * this child in this page, plus 1 with large values under the child. The CRC makes a page that
- * another has overwritten, or a write that was lost, visible from above.
+ * A branch cell's value is 14 bytes: u32 child page, u32 child CRC, and a u48 holding twice the
+ * number of entries under earlier children, plus 1 if the child has overflow values. The CRC in the
+ * parent detects lost and misdirected writes.
  *
- * Invariants: keys ascend; a page is never changed once it is built, and its memory serves another
- * one only when nobody reads it; the first key of a branch is
- * the lower bound that its own parent has for it.
- * Cost: search O(log cells) without allocation. Source: prefix B-trees, Bayer and Unterauer (1977);
- * counted B-trees, Knuth vol. 3, 6.2.3.
+ * Invariants: keys ascend; a built page is immutable, and its buffer is recycled only when
+ * unpinned; a branch's first key equals the lower bound that its parent stores for it.
+ *
+ * Cost: O(log cells) per search, without allocation. Source: prefix B-trees, Bayer and Unterauer
+ * (1977); counted B-trees, Knuth vol. 3, 6.2.3.
  */
 import { getU32 } from '@ds/storage/engine';
 import { getU16, getU48 } from './numbers.ts';
@@ -34,12 +34,12 @@ export const PAGE_HEADER_BYTES = 24;
 export const TREE_PAGE = 1;
 export const SPACE_PAGE = 2;
 export const CHILD_BYTES = 14;
-/** The tag of a value that lies outside the page, and the bytes that say where. */
+/** The tag of a cell with an overflow value, and the size of its overflow reference. */
 export const OUTSIDE = 16_383;
 export const OUTSIDE_BYTES = 14;
 export const SLOT_BYTES = 2;
 
-/** How the size of a page limits what goes into it: two of the largest cells always fit. */
+/** Key and cell size limits for a page size, chosen so that two maximal cells always fit. */
 export function pageLimits(pageBytes: number): { maxKeyBytes: number; maxCellBytes: number } {
   const room = pageBytes - PAGE_HEADER_BYTES;
   return {
@@ -60,16 +60,16 @@ export class Page {
   entries = 0;
   hasOutside = false;
   checksum = 0;
-  /** Set at each use, for the cache's clock. */
+  /** The CLOCK reference bit, set on each use. */
   referenced = true;
-  /** How many read it beyond one call: with any, its memory is not used for another page. */
+  /** Pin count. While it is non-zero, the buffer is not recycled for another page. */
   holders = 0;
-  /** Per cell the word of its key behind the prefix: most comparisons of a search are of these. */
+  /** The first four suffix bytes of each key as an integer. These decide most comparisons. */
   readonly #words: number[] = [];
   #hasWords = false;
-  /** Per child where the cache had it last; -1 for unknown. */
+  /** The last known cache slot of each child, or -1. */
   #childPlaces: number[] | undefined;
-  /** Set by the last `readCell`, or a `search` that found. */
+  /** Describes the cell of the last `readCell` or successful `search`. */
   tag = 0;
   keyStart = 0;
   valueStart = 0;
@@ -80,7 +80,7 @@ export class Page {
     this.reset();
   }
 
-  /** Reads the header again after `bytes` were filled with another page. */
+  /** Re-reads the header after `bytes` has been filled with another page. */
   reset(): void {
     const { bytes } = this;
     this.referenced = true;
@@ -96,39 +96,38 @@ export class Page {
     this.hasOutside = (bytes[22]! & 1) === 1;
   }
 
-  /**
-   * What is wrong with the page's structure, although its checksum is right; `undefined` if
-   * nothing.
-   */
+  /** Validates the structure of a page whose checksum matched. Returns the defect, if any. */
   fault(): string | undefined {
     const { bytes, count, prefixLength, contentEnd } = this;
     const slotsStart = bytes.length - count * SLOT_BYTES;
-    if (bytes[8] !== TREE_PAGE) return 'it is not a page of a tree';
+    if (bytes[8] !== TREE_PAGE) return 'not a tree page';
     if (contentEnd > slotsStart || PAGE_HEADER_BYTES + prefixLength > contentEnd) {
-      return 'its parts overlap';
+      return 'prefix, cells and slots overlap';
     }
     const words = this.#words;
     let end = PAGE_HEADER_BYTES + prefixLength;
     for (let index = 0; index < count; index += 1) {
-      if (this.cellStart(index) < end) return `cell ${index} overlaps the one before`;
+      if (this.cellStart(index) < end) return `cell ${index} overlaps the previous cell`;
       end = this.cellStart(index) + 1;
       this.readCell(index);
-      if (this.valueStart < this.keyStart) return `cell ${index} is longer than its place`;
-      if (this.level > 0 && this.tag !== CHILD_BYTES) return `cell ${index} is no child`;
+      if (this.valueStart < this.keyStart) return `cell ${index} has a value longer than the cell`;
+      if (this.level > 0 && this.tag !== CHILD_BYTES) return `cell ${index} is not a child reference`;
       words[index] = wordOf(bytes, this.keyStart, this.valueStart);
     }
     this.#hasWords = true;
     return undefined;
   }
 
-  /** Where cell `index` starts; for `count`, where the last one ends. */
+  /** Returns the offset of cell `index`, or the end of the last cell for `index === count`. */
   cellStart(index: number): number {
     if (index === this.count) return this.contentEnd;
     const at = this.bytes.length - SLOT_BYTES * (index + 1);
     return this.bytes[at]! | (this.bytes[at + 1]! << 8);
   }
 
-  /** Sets `tag`, `keyStart` (the rest of the key ends at `valueStart`) and the value's range. */
+  /**
+   * Decodes cell `index` into `tag`, `keyStart`, `valueStart` (the suffix's end) and `valueEnd`.
+   */
   readCell(index: number): void {
     const { bytes } = this;
     const start = this.cellStart(index);
@@ -146,7 +145,7 @@ export class Page {
     this.valueStart = end - (tag === OUTSIDE ? OUTSIDE_BYTES : tag);
   }
 
-  /** The whole key of cell `index`, copied. */
+  /** Returns a copy of the full key of cell `index`. */
   key(index: number): Uint8Array {
     this.readCell(index);
     const { bytes, prefixLength, keyStart, valueStart } = this;
@@ -157,8 +156,8 @@ export class Page {
   }
 
   /**
-   * The index of the cell whose key is `key[start, end)`, and the cell read; or, when there is
-   * none, the bitwise complement of the index of the first greater one. Looks from `low` on.
+   * Binary search for `key[start, end)` from cell `low` on. On a hit, decodes the cell and returns
+   * its index. On a miss, returns the bitwise complement of the insertion point.
    */
   search(key: Uint8Array, start: number, end: number, low = 0): number {
     const { bytes, prefixLength, count } = this;
@@ -189,7 +188,7 @@ export class Page {
     return ~left;
   }
 
-  /** Orders the key of cell `index` and `key[start, end)`, both behind the shared prefix. */
+  /** Compares the key suffix of cell `index` with the suffix `key[start, end)`. */
   #compareRest(index: number, key: Uint8Array, start: number, end: number): number {
     this.readCell(index);
     const { bytes, keyStart, valueStart } = this;
@@ -211,7 +210,7 @@ export class Page {
     this.#hasWords = true;
   }
 
-  /** In a branch, the child under which `key[start, end)` belongs. */
+  /** Returns the index of the child whose range contains `key[start, end)`. */
   childFor(key: Uint8Array, start: number, end: number): number {
     const found = this.search(key, start, end);
     if (found >= 0) return found;
@@ -226,7 +225,7 @@ export class Page {
     return getU32(this.bytes, this.cellStart(index + 1) - CHILD_BYTES + 4);
   }
 
-  /** Entries under the children before child `index`; for `count`, under all. */
+  /** Counts the entries under children before `index`, or under all for `index === count`. */
   entriesBefore(index: number): number {
     if (index === this.count) return this.entries;
     const both = getU48(this.bytes, this.cellStart(index + 1) - CHILD_BYTES + 8);
@@ -254,7 +253,9 @@ export class Page {
   }
 }
 
-/** Four bytes of a key, zeros where it ends, ordered as signed integers. */
+/**
+ * Packs the first four key bytes, zero-padded, into a signed integer that preserves their order.
+ */
 function wordOf(bytes: Uint8Array, start: number, end: number): number {
   const left = end - start;
   const first = left > 0 ? bytes[start]! << 24 : 0;

@@ -1,19 +1,18 @@
 /**
- * Pages by id and checksum: from the cache, or from the file, verified as they come in.
+ * Loads pages from the cache or the file, and verifies their checksums.
  *
- * The caller says which checksum the page must have: the parent page stores it. So a page that was
- * overwritten by another, a write that never reached the file, and a flipped bit are all noticed.
- * Cost: a page that is not cached takes one read call and one CRC. It is read into the memory of a
- * page that has left the cache, because the garbage collector is slow to free thousands of arrays.
+ * The caller passes the expected checksum, which the parent page stores. This detects misdirected
+ * writes, lost writes and bit flips. Cost of a cache miss: one read call and one CRC. The buffers
+ * of evicted pages are recycled, because the garbage collector is slow to free thousands of arrays.
  */
 import { crc32 } from '@ds/storage';
 import { corrupt, getU32 } from '@ds/storage/engine';
-import type { SafetyDecisions } from '../decisions.ts';
+import type { SafetyDecisions } from '../safety-rules.ts';
 import { Page } from './page.ts';
 import { PageCache } from './page-cache.ts';
 import type { TreeFile } from './tree-file.ts';
 
-/** Pages' worth of memory that is kept to be used again. */
+/** Maximum number of page buffers kept for recycling. */
 const MAX_SPARE_PAGES = 64;
 
 export class Pager {
@@ -24,7 +23,7 @@ export class Pager {
   readonly #judge: (damage: Error) => Error;
   #reads = 0;
 
-  /** `judge` may know another reason for what looks like damage. */
+  /** `classify` may replace a corruption error, for example if a concurrent writer caused it. */
   constructor(
     file: TreeFile,
     cacheBytes: number,
@@ -46,7 +45,7 @@ export class Pager {
     return this.#reads;
   }
 
-  /** The page of the tree with this id and checksum. */
+  /** Returns tree page `id`, which must have `checksum`. */
   load(id: number, checksum: number): Page {
     const cached = this.#cache.get(id);
     if (cached !== undefined) return this.#expect(cached, checksum);
@@ -55,7 +54,7 @@ export class Pager {
     return page;
   }
 
-  /** The page under child `index` of a branch, which remembers where in the cache it was. */
+  /** Loads child `index` of a branch, using and updating the branch's cache slot hint. */
   loadChild(branch: Page, index: number): Page {
     const id = branch.childPage(index);
     const checksum = branch.childChecksum(index);
@@ -67,19 +66,19 @@ export class Pager {
     return page;
   }
 
-  /** Takes a page out of the cache in order to replace it. {@link giveBack} it afterwards. */
+  /** Loads a page that is about to be replaced, and evicts it. Pass it to {@link recycle} later. */
   take(id: number, checksum: number): { page: Page; wasCached: boolean } {
     const cached = this.#cache.delete(id);
     if (cached === undefined) return { page: this.#readPage(id, checksum), wasCached: false };
     return { page: this.#expect(cached, checksum), wasCached: true };
   }
 
-  /** Takes back a page that was taken, when it is not read any more. */
+  /** Keeps the buffer of an uncached page for reuse, unless the page is pinned. */
   giveBack(page: Page): void {
     if (page.holders === 0 && this.#spare.length < MAX_SPARE_PAGES) this.#spare.push(page);
   }
 
-  /** The bytes of a page of any kind, verified, past the cache. */
+  /** Reads and verifies a page of any kind, bypassing the cache. */
   read(id: number, checksum: number): Uint8Array {
     const bytes = new Uint8Array(this.file.pageBytes);
     this.#readInto(bytes, id, checksum);
@@ -89,18 +88,18 @@ export class Pager {
   #readInto(bytes: Uint8Array, id: number, checksum: number): void {
     const { pageBytes } = this.file;
     this.#reads += 1;
-    if (this.file.read(id, bytes) < pageBytes) throw this.damage(id, 'the file ends before it');
+    if (this.file.read(id, bytes) < pageBytes) throw this.damage(id, 'the file ends before this page');
     const stored = getU32(bytes, 0);
     const computed = crc32(bytes, 4, pageBytes, id);
     if (!this.#decisions.checksumMatches(stored, computed)) {
       throw this.damage(id, `page ${id} does not match its checksum`);
     }
     if (!this.#decisions.checksumMatches(checksum, stored)) {
-      throw this.damage(id, `page ${id} is not the page that was written there last`);
+      throw this.damage(id, `page ${id} does not match the checksum in its parent (lost or misdirected write)`);
     }
   }
 
-  /** Keeps a copy of a page just written, or forgets what the cache has under its id. */
+  /** Caches a copy of a newly written page, or without `bytes` invalidates its cache entry. */
   wrote(id: number, bytes: Uint8Array | undefined): void {
     if (bytes === undefined) {
       const old = this.#cache.delete(id);
@@ -113,14 +112,14 @@ export class Pager {
     this.#takeIn(page);
   }
 
-  /** Closes the file, and frees the memory even if somebody still has a reference to the store. */
+  /** Closes the file and empties the cache, so that a reference to the store retains no pages. */
   close(): void {
     this.file.file.close();
     this.#cache.clear();
     this.#spare.length = 0;
   }
 
-  /** The error for damage in page `id`. */
+  /** Builds the error for corruption in page `id`. */
   damage(id: number, reason: string): Error {
     return this.#judge(corrupt(this.file.path, this.file.offsetOf(id), reason));
   }
@@ -130,7 +129,7 @@ export class Pager {
     if (old !== undefined) this.giveBack(old);
   }
 
-  /** A page to be filled and then reset. */
+  /** Returns a recycled or new page. The caller must fill it and call `reset`. */
   #unused(): Page {
     return this.#spare.pop() ?? new Page(new Uint8Array(this.file.pageBytes));
   }
@@ -146,6 +145,6 @@ export class Pager {
 
   #expect(page: Page, checksum: number): Page {
     if (this.#decisions.checksumMatches(checksum, page.checksum)) return page;
-    throw this.damage(page.id, `page ${page.id} is not the page that was written there last`);
+    throw this.damage(page.id, `page ${page.id} does not match the checksum in its parent (lost or misdirected write)`);
   }
 }

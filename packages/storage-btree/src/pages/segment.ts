@@ -1,10 +1,10 @@
 /**
- * Cells that will form a new page. They come from old pages, as runs of neighbouring cells that are
- * mostly copied as they are, and from changes, as single cells.
+ * A segment is input for a new page: either a run of adjacent cells from an old page, which can
+ * usually be copied verbatim, or a single new cell.
  */
 import { OUTSIDE, PAGE_HEADER_BYTES, type Page, tagBytes } from './page.ts';
 
-/** Cells `from` to `to` of `page`; or, without a page, the one cell that the rest describes. */
+/** Cells [`from`, `to`) of `page`. Without a page, the other fields describe a single cell. */
 export interface Segment {
   readonly page: Page | undefined;
   readonly from: number;
@@ -61,7 +61,7 @@ export function single(
 
 export const cellsIn = ({ from, to }: Segment): number => to - from;
 
-/** What cells `from` to `to` take with whole keys, without their slots. */
+/** Returns the size of cells [`from`, `to`) with uncompressed keys, excluding their slots. */
 export function wholeBytes(segment: Segment, from: number, to: number): number {
   const { page } = segment;
   if (page === undefined) {
@@ -71,7 +71,7 @@ export function wholeBytes(segment: Segment, from: number, to: number): number {
   return page.cellStart(to) - page.cellStart(from) + (to - from) * page.prefixLength;
 }
 
-/** How many bytes cell `index`'s key shares with `key[0, length)`, at its beginning. */
+/** Returns the length of the common prefix of cell `index`'s key and `key[0, length)`. */
 export function sharedWith(
   key: Uint8Array,
   length: number,
@@ -91,7 +91,7 @@ export function sharedWith(
   return inPrefix + shared(key, inPrefix, length, bytes, page.keyStart, page.valueStart);
 }
 
-/** Copies cell `index`'s whole key to the start of `target`, if it fits; returns its length. */
+/** Copies the full key of cell `index` to the start of `target` and returns its length. */
 export function copyKey(segment: Segment, index: number, target: Uint8Array): number {
   const { page } = segment;
   if (page === undefined) {
@@ -107,7 +107,7 @@ export function copyKey(segment: Segment, index: number, target: Uint8Array): nu
   return prefixLength + valueStart - keyStart;
 }
 
-/** Whether a leaf's segment has a value outside its page. */
+/** Whether a leaf segment contains an overflow value. */
 export function holdsOutside({ page, from, to, tag }: Segment): boolean {
   if (page === undefined) return tag === OUTSIDE;
   if (!page.hasOutside) return false;

@@ -1,15 +1,15 @@
 /**
- * The data file as numbered pages behind two meta slots, grown by extents and cut at its end.
+ * The data file as numbered pages after two meta pages. It grows by extents and shrinks by
+ * truncation.
  *
- * Page `id` (from 1 on) lies at `HEAD_BYTES + (id - 1) * pageBytes`. Growing takes room on the
- * device ahead of the writes, so that a full disk is met before a page is half written. Pages for
- * which there is no room are kept in memory, where they are read too, until somebody who needs them
- * on the disk has them written.
+ * Page `id` (from 1) is at offset `HEAD_BYTES + (id - 1) * pageBytes`. Space is preallocated, so a
+ * full disk is detected before a page is partly written. Pages that do not fit on the disk stay in
+ * memory, and are read from there, until a checkpoint needs them written.
  */
 import { type File, inTakenRoom, isShortage } from '@ds/storage';
 import { isFull, type Reserve } from '@ds/storage/engine';
 
-/** Two meta slots of 4 KiB, each in sectors of its own. */
+/** Size of each of the two meta pages. They share no disk sector. */
 export const META_SLOT_BYTES = 4096;
 export const HEAD_BYTES: number = 2 * META_SLOT_BYTES;
 
@@ -19,9 +19,9 @@ export class TreeFile {
   readonly pageBytes: number;
   readonly #extentBytes: number;
   #size: number;
-  /** Given up when the disk is full. */
+  /** Released when the disk is full. */
   reserve: Reserve | undefined;
-  /** Pages that wait for room. */
+  /** Pages held in memory because the disk was full. */
   readonly #waiting = new Map<number, Uint8Array>();
 
   constructor(file: File, pageBytes: number, extentBytes: number) {
@@ -41,7 +41,7 @@ export class TreeFile {
     return HEAD_BYTES + (id - 1) * this.pageBytes;
   }
 
-  /** Writes `bytes`, whole pages but for the last, from page `id` on. */
+  /** Writes `bytes` starting at page `id`. Only the last page may be partial. */
   write(id: number, bytes: Uint8Array): void {
     const pages = Math.ceil(bytes.length / this.pageBytes);
     try {
@@ -58,7 +58,7 @@ export class TreeFile {
     for (let i = 0; i < pages; i += 1) this.#waiting.delete(id + i);
   }
 
-  /** Reads from page `id` on; returns the bytes read, fewer than asked only at the end. */
+  /** Reads starting at page `id` and returns the byte count, which is short only at end of file. */
   read(id: number, target: Uint8Array): number {
     if (this.#waiting.size === 0) return this.file.read(this.offsetOf(id), target);
     let read = 0;
@@ -79,12 +79,12 @@ export class TreeFile {
     return this.#waiting.has(id);
   }
 
-  /** The pages that wait for room and are needed. */
+  /** Lists the pages that are held in memory and satisfy `isNeeded`. */
   waitingPages(isNeeded: (id: number) => boolean): readonly number[] {
     return this.#waiting.size === 0 ? [] : [...this.#waiting.keys()].filter(isNeeded);
   }
 
-  /** Writes pages that wait for room. @throws {StorageError} where there still is none */
+  /** Writes pages that are held in memory. @throws {StorageError} if the disk is still full */
   writeWaiting(ids: readonly number[]): void {
     for (const id of ids) {
       const bytes = this.#waiting.get(id);
@@ -96,8 +96,8 @@ export class TreeFile {
   }
 
   /**
-   * Cuts off the file after page `lastId`, if that frees more than an extent, if the room is
-   * needed, or at the end.
+   * Truncates the file after page `lastId` if that frees more than an extent, the disk is full, or
+   * the store is closing.
    */
   cut(lastId: number, isFinal: boolean): void {
     const needed = this.offsetOf(lastId + 1);
@@ -113,7 +113,8 @@ export class TreeFile {
 
   #takeRoom(end: number): void {
     if (end <= this.#size) return;
-    // An eighth of the present size, so that a large file does not grow in tiny steps.
+    // Grow by up to an eighth of the current size, so that a large file does not grow in tiny
+    // steps.
     const most = this.reserve?.isMissing ? 0 : this.#extentBytes;
     const ahead = Math.min(most, Math.max(this.pageBytes, this.#size >> 3));
     try {

@@ -1,13 +1,13 @@
-/** A tree, or a part of one, by the page at its top. */
+/** A reference to a tree or subtree by its root page. */
 export interface TreeReference {
   /** 0 for the empty tree. */
   readonly page: number;
-  /** The checksum of the page, by which a page that was damaged or overwritten is noticed. */
+  /** The page's expected checksum, which detects corruption and overwrites. */
   readonly checksum: number;
   /** 0 when the page is a leaf. */
   readonly level: number;
   readonly entries: number;
-  /** Whether any value under it lies outside the pages of the tree. */
+  /** Whether the subtree contains overflow values. */
   readonly hasOutside: boolean;
 }
 

@@ -1,13 +1,12 @@
 /**
- * A transaction: only the transaction itself sees its writes until it commits; then everybody sees
- * all of them at once.
+ * A read-write transaction. Its writes are private until commit, and then become visible
+ * atomically.
  *
- * While one is under way nobody else writes, so it needs no locks and never has to be repeated.
- * Readers do not notice it. What it has written lies in a memtable over the view of the store, and
- * in a list, which becomes one batch when it commits.
+ * It holds the store's write lock, so it is serializable and never conflicts or retries. It does
+ * not block readers. Writes go to a private memtable layered over the store's view, and to a list
+ * that is committed as one batch.
  *
- * Cost: memory for what is written, twice; going back to a savepoint inserts the remaining writes
- * again.
+ * Cost: writes are held in memory twice. Rolling back to a savepoint reinserts the remaining ones.
  */
 import { argument, callable } from '@ds/internal';
 import {
@@ -27,15 +26,15 @@ import {
   type Pace,
   successor,
 } from '@ds/storage/engine';
-import { ForwardingReader } from '../reading/forwarding-reader.ts';
-import type { PageSource } from '../reading/tree-reader.ts';
-import type { View } from '../reading/view.ts';
-import { ViewReader } from '../reading/view-reader.ts';
+import { ForwardingReader } from '../read/forwarding-reader.ts';
+import type { PageSource } from '../read/tree-reader.ts';
+import type { View } from '../read/view.ts';
+import { ViewReader } from '../read/view-reader.ts';
 
-/** The start of a transaction's memtable, which grows as needed, in bytes. */
+/** Initial size of a transaction's memtable, which grows as needed. */
 const FIRST_BYTES = 16 * 1024;
 
-/** A place in a transaction to go back to. */
+/** A point in a transaction that `rollbackTo` can return to. */
 export interface Savepoint {
   readonly operations: number;
 }
@@ -45,19 +44,19 @@ export interface TransactionOptions {
   readonly pages: PageSource;
   readonly pace: Pace;
   readonly lastSequence: number;
-  /** @throws {StorageError} `STORAGE_CLOSED` when the store is. */
+  /** @throws {StorageError} `STORAGE_CLOSED` if the store is closed. */
   check(): void;
-  /** The store's view; for counting, with as few entries in memtables as possible. */
+  /** Returns the store's view. For counting, the store first applies its memtables to the tree. */
   view(isForCounting: boolean): View;
-  /** Holds what the store's view needs. */
+  /** Keeps the pages of the store's view from being reused until the result is called. */
   hold(): () => void;
   endOfKeys(): Uint8Array;
   commit(batch: readonly BoundedOperation[], durable: boolean): Promise<void>;
-  /** Lets others write. */
+  /** Releases the write lock. */
   end(): void;
 }
 
-/** Runs `work` in a transaction, which has ended in any case when this settles. */
+/** Runs `work` in a transaction, which is committed or rolled back before this settles. */
 export async function transact<T>(
   begin: () => Promise<Transaction>,
   work: (transaction: Transaction) => T | Promise<T>,
@@ -81,9 +80,9 @@ export class Transaction extends ForwardingReader implements Disposable {
   #operations: BoundedOperation[] = [];
   #memtable: Memtable;
   #state: 'open' | 'committed' | 'rolled back' = 'open';
-  /** How often it was used, for reading or for writing. */
+  /** Counts reads and writes, so that the write lock can detect an idle transaction. */
   uses = 0;
-  /** The view, and the store's that it is made from. */
+  /** The cached view, and the store's view on which it is layered. */
   #view: { readonly below: View; readonly view: View } | undefined;
 
   /** @internal Use `begin` of the store. */
@@ -106,7 +105,9 @@ export class Transaction extends ForwardingReader implements Disposable {
     });
   }
 
-  /** Copies what it is given. @throws {StorageError} `STORAGE_INVALID_KEY`, `_VALUE` */
+  /**
+   * Copies `key` and `value`. @throws {StorageError} `STORAGE_INVALID_KEY`, `STORAGE_INVALID_VALUE`
+   */
   put(key: Uint8Array, value: Uint8Array): void {
     this.#check();
     checkBatch([{ type: 'put', key, value }], this.#options.limits);
@@ -134,13 +135,13 @@ export class Transaction extends ForwardingReader implements Disposable {
   }
 
   /**
-   * Takes back all writes since the savepoint. @throws {RangeError} when the savepoint itself was
-   * taken back
+   * Undoes all writes made since the savepoint.
+   * @throws {RangeError} if the savepoint itself has been rolled back
    */
   rollbackTo({ operations }: Savepoint): void {
     this.#check();
     if (!(operations >= 0 && operations <= this.#operations.length)) {
-      throw new RangeError('the savepoint is behind one that was gone back to');
+      throw new RangeError('invalid savepoint: the transaction was rolled back to an earlier one');
     }
     const kept = this.#operations.slice(0, operations);
     this.#operations = [];
@@ -164,7 +165,7 @@ export class Transaction extends ForwardingReader implements Disposable {
     return committed;
   }
 
-  /** Takes everything back. Harmless when it has ended. */
+  /** Discards all writes. No-op if the transaction has already ended. */
   rollback(): void {
     if (this.#state !== 'open') return;
     this.#state = 'rolled back';
@@ -183,7 +184,7 @@ export class Transaction extends ForwardingReader implements Disposable {
     if (operation.type === 'put') memtable.insert(sequence, operation.key, operation.value);
     else if (operation.type === 'delete') memtable.insert(sequence, operation.key, undefined);
     else memtable.deleteRange(sequence, operation.gte, operation.lt, 0);
-    // A new view is needed after a count, and for the first write into an empty memtable.
+    // Invalidate the view if a count delta is cached for it, or if it omits the memtable as empty.
     if (wasEmpty || this.reader.hasCounted) this.#view = undefined;
   }
 

@@ -3,7 +3,7 @@ import { drawInteger, drawOne, type Random, seededRandom } from '@ds/sim';
 import type { Engine } from '@ds/sim/engines';
 import type { Batch, Entry, FileSystem } from '@ds/storage';
 import { numberIn } from '@ds/storage/engine';
-import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/decisions.ts';
+import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/safety-rules.ts';
 import { DATA_FORMAT, DATA_NAME, LOCK_NAME, LOG_FORMAT } from '../../src/file-names.ts';
 import {
   type BtreeReader,

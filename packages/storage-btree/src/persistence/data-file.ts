@@ -1,0 +1,244 @@
+/**
+ * Creates the data file, or opens it by reading its meta pages and space map.
+ *
+ * A new file is written under a temporary name and renamed once both meta pages are durable. A
+ * `tree.data` without a valid meta page is therefore corrupt. A leftover temporary file is an
+ * interrupted creation or, if it has pages, an incomplete backup.
+ *
+ * A cleanly closed store needs no other file, so a copy of `tree.data` is a complete store.
+ */
+import { type File, type FileSystem, StorageError } from '@ds/storage';
+import {
+  changed,
+  checkUnoccupied,
+  corrupt,
+  decodeFileHeader,
+  FILE_HEADER_BYTES,
+  fileName,
+  NO_BYTES,
+  numberIn,
+  readStart,
+} from '@ds/storage/engine';
+import { SAFE_DECISIONS, type SafetyDecisions } from '../safety-rules.ts';
+import { DATA_FORMAT, DATA_NAME, LOG_FORMAT, numbersOf } from '../file-names.ts';
+import { isPageSize, type ResolvedOptions } from '../options.ts';
+import { PAGE_HEADER_BYTES, SPACE_PAGE } from '../pages/page.ts';
+import { PageWriter } from '../pages/page-writer.ts';
+import { Pager } from '../pages/pager.ts';
+import { HEAD_BYTES, META_SLOT_BYTES, TreeFile } from '../pages/tree-file.ts';
+import { EMPTY_TREE } from '../pages/tree-reference.ts';
+import { Readers } from '../read/readers.ts';
+import { Checkpoints } from './checkpoint.ts';
+import { encodeMeta, type Meta, readMeta } from './meta.ts';
+import { SpaceMap } from './space-map.ts';
+
+export interface OpenedData {
+  readonly meta: Meta;
+  readonly pager: Pager;
+  readonly writer: PageWriter;
+  readonly readers: Readers;
+  readonly checkpoints: Checkpoints;
+}
+
+/** The options needed to check a directory. */
+type Place = Pick<ResolvedOptions, 'fileSystem' | 'directory' | 'decisions' | 'isForest'>;
+
+/** Opens the data file, or creates it with id `newStoreId`. The caller must hold the lock. */
+export async function openDataFile(
+  options: ResolvedOptions,
+  newStoreId: number,
+): Promise<OpenedData> {
+  const { fileSystem, directory } = options;
+  checkDirectory(options);
+  if (!fileSystem.list(directory).includes(DATA_NAME)) await makeDataFile(options, newStoreId);
+  const file = fileSystem.open(`${directory}/${DATA_NAME}`, { mode: 'write' });
+  try {
+    return await readDataFile(file, options);
+  } catch (error) {
+    file.close();
+    throw error;
+  }
+}
+
+/**
+ * Checks, without modifying anything, that the directory holds a store or can take a new one.
+ * @throws {StorageError} `STORAGE_FORMAT` if it holds another program's data; `STORAGE_CORRUPT`
+ */
+export function checkDirectory({ fileSystem, directory, decisions, isForest }: Place): void {
+  const path = `${directory}/${DATA_NAME}`;
+  if (fileSystem.list(directory).includes(DATA_NAME)) {
+    const file = fileSystem.open(path, { mode: 'read' });
+    try {
+      checkKind(readHeads(file, decisions).meta, path, isForest);
+    } finally {
+      file.close();
+    }
+    return;
+  }
+  const isOwn = (name: string): boolean =>
+    numberIn(name, LOG_FORMAT) !== undefined || numberIn(name, DATA_FORMAT) !== undefined;
+  checkUnoccupied(fileSystem, directory, 'STORAGE_FORMAT', isOwn);
+  // A log is created only after `tree.data`, so a log without it means that the file was lost.
+  const log = numbersOf(LOG_FORMAT, fileSystem, directory).find(isLog);
+  if (log !== undefined) throw corrupt(path, 0, 'the file is missing, but its log exists');
+  for (const draft of draftsIn(fileSystem, directory)) {
+    if (draft.hasPages) throw corrupt(path, 0, 'the file is missing: this is an incomplete backup');
+  }
+
+  function isLog(number: number): boolean {
+    const log = `${directory}/${fileName(LOG_FORMAT, number)}`;
+    const start = readStart(fileSystem, log, FILE_HEADER_BYTES) ?? NO_BYTES;
+    try {
+      decodeFileHeader(start, { format: LOG_FORMAT, path: log }, decisions);
+      return true;
+    } catch (error) {
+      if (error instanceof StorageError) return false;
+      throw error;
+    }
+  }
+}
+
+/** Rejects a forest opened as a store and vice versa, since each would misread the other's keys. */
+function checkKind(meta: Meta, path: string, isForest: boolean): void {
+  if (meta.isForest === isForest) return;
+  const message = meta.isForest
+    ? `${path} holds a forest: open it with openBtreeForest`
+    : `${path} holds a single store: open it with openBtreeStore`;
+  throw new StorageError('STORAGE_FORMAT', message, { path });
+}
+
+/** Lists temporary data files, recognized by a zeroed or valid meta page. */
+function draftsIn(
+  fileSystem: FileSystem,
+  directory: string,
+): { readonly path: string; readonly hasPages: boolean }[] {
+  return numbersOf(DATA_FORMAT, fileSystem, directory).flatMap((number) => {
+    const path = `${directory}/${fileName(DATA_FORMAT, number)}`;
+    const start = readStart(fileSystem, path, HEAD_BYTES + 1);
+    if (start === undefined) return [];
+    const isBlank = start.subarray(0, HEAD_BYTES).every((byte) => byte === 0);
+    const isWhole = start.length >= HEAD_BYTES && hasHead(start, path);
+    return isBlank || isWhole ? [{ path, hasPages: start.length > HEAD_BYTES }] : [];
+  });
+}
+
+function hasHead(start: Uint8Array, path: string): boolean {
+  const head = start.subarray(0, META_SLOT_BYTES);
+  try {
+    readMeta([head, head], path, SAFE_DECISIONS);
+    return true;
+  } catch (error) {
+    if (error instanceof StorageError) return false;
+    throw error;
+  }
+}
+
+async function makeDataFile(options: ResolvedOptions, storeId: number): Promise<void> {
+  const { fileSystem, directory, pageBytes, isForest } = options;
+  for (const { path } of draftsIn(fileSystem, directory)) fileSystem.remove(path);
+  const log = { logNumber: 0, appliedSequence: 0, syncedSequence: 0 };
+  const place = { version: 1, end: 1, root: EMPTY_TREE, pieces: [] };
+  const meta = { storeId, isForest, pageBytes, ...place, log };
+  const draft = newDraft(fileSystem, directory);
+  await publish(fileSystem, directory, draft, encodeMeta(meta));
+}
+
+/** Creates a temporary file that {@link publish} later renames to `tree.data`. */
+export function newDraft(fileSystem: FileSystem, directory: string): File {
+  const number = (numbersOf(DATA_FORMAT, fileSystem, directory).at(-1) ?? 0) + 1;
+  return fileSystem.open(`${directory}/${fileName(DATA_FORMAT, number)}`, { mode: 'create' });
+}
+
+/**
+ * Writes both meta pages to a temporary file, syncs and closes it, and renames it to `tree.data`.
+ */
+export async function publish(
+  fileSystem: FileSystem,
+  directory: string,
+  draft: File,
+  head: Uint8Array,
+): Promise<void> {
+  try {
+    draft.write(0, head);
+    draft.write(META_SLOT_BYTES, head);
+    await draft.datasync();
+  } finally {
+    draft.close();
+  }
+  fileSystem.rename(draft.path, `${directory}/${DATA_NAME}`);
+  await fileSystem.syncDirectory(directory);
+}
+
+/**
+ * Opens the data file read-only. On a checksum error, the meta pages are re-read to tell a
+ * concurrent writer's page reuse (`STORAGE_CHANGED`) from corruption.
+ * @throws {StorageError} `STORAGE_NOT_FOUND`
+ */
+export function openDataFileToRead(options: ResolvedOptions): OpenedData {
+  const { fileSystem, directory, decisions } = options;
+  const file = fileSystem.open(`${directory}/${DATA_NAME}`, { mode: 'read' });
+  try {
+    const { meta } = readHeads(file, decisions);
+    const judge = (damage: Error): Error =>
+      readHeads(file, decisions).meta.version === meta.version
+        ? damage
+        : changed(directory, damage);
+    return readPages(file, meta, options, judge);
+  } catch (error) {
+    file.close();
+    throw error;
+  }
+}
+
+async function readDataFile(file: File, options: ResolvedOptions): Promise<OpenedData> {
+  const { meta, slot, bytes, isSettled } = readHeads(file, options.decisions);
+  if (!isSettled) {
+    // The newer meta page may exist only in the OS page cache. It must be durable before the older
+    // one is overwritten.
+    await file.datasync();
+    file.write(slot === 0 ? META_SLOT_BYTES : 0, bytes);
+    await file.datasync();
+  }
+  return readPages(file, meta, options);
+}
+
+function readHeads(
+  file: File,
+  decisions: SafetyDecisions,
+): { meta: Meta; slot: 0 | 1; bytes: Uint8Array; isSettled: boolean } {
+  const slots = [readSlot(file, 0), readSlot(file, META_SLOT_BYTES)] as const;
+  const { meta, slot, isSettled } = readMeta(slots, file.path, decisions);
+  if (!isPageSize(meta.pageBytes)) throw corrupt(file.path, 12, 'invalid page size');
+  return { meta, slot, bytes: slots[slot], isSettled };
+}
+
+/** Sets up page access for the tree of `meta` and loads its space map. */
+function readPages(
+  file: File,
+  meta: Meta,
+  options: ResolvedOptions,
+  judge?: (damage: Error) => Error,
+): OpenedData {
+  const { decisions, cacheBytes, extentBytes } = options;
+  const treeFile = new TreeFile(file, meta.pageBytes, extentBytes);
+  const pager = new Pager(treeFile, cacheBytes, decisions, judge);
+  const space = new SpaceMap((meta.pageBytes - PAGE_HEADER_BYTES) * 8);
+  meta.pieces.forEach(({ page, checksum }, index) => {
+    if (page === 0 || !decisions.readsSpaceMap) return;
+    const bytes = pager.read(page, checksum);
+    if (bytes[8] !== SPACE_PAGE) throw pager.damage(page, `page ${page} is not a space map page`);
+    space.decodePiece(index, bytes.subarray(PAGE_HEADER_BYTES));
+  });
+  space.loaded(meta.end);
+  const writer = new PageWriter(pager, space);
+  const readers = new Readers();
+  const checkpoints = new Checkpoints(writer, readers, decisions, meta);
+  return { meta, pager, writer, readers, checkpoints };
+}
+
+/** A short read leaves zeros, which do not form a valid meta page. */
+function readSlot(file: File, position: number): Uint8Array {
+  const bytes = new Uint8Array(META_SLOT_BYTES);
+  file.read(position, bytes);
+  return bytes;
+}

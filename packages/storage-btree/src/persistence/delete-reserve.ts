@@ -1,0 +1,122 @@
+/**
+ * Reserves disk space so that deletions still succeed after the store has filled the disk.
+ *
+ * A deletion needs space before it frees any: for its log record and for copy-on-write pages. The
+ * store therefore keeps a reserve, and rejects puts when it cannot restore that reserve. To reclaim
+ * space it applies pending deletions to the tree and truncates the file.
+ *
+ * Invariant: puts never exhaust the reserve. Each put may split a page, so after a full disk only
+ * as many puts are accepted as the reserve has pages. Then the reserve must be restored again.
+ *
+ * Cost: two checkpoints and a compaction. If nothing was written since the last attempt, it only
+ * checks whether space has been freed externally.
+ */
+import { type Batch, unlessShortage } from '@ds/storage';
+import { fileName, isDeletion, isFull, Reserve } from '@ds/storage/engine';
+import { DATA_FORMAT } from '../file-names.ts';
+import type { ResolvedOptions } from '../options.ts';
+import type { WriterTurns } from '../transactions/write-lock.ts';
+import type { Meta } from './meta.ts';
+
+const MOST_FOR_LOG_BYTES = 128 * 1024;
+/** Temporary pages needed by a checkpoint that commits after every slice. */
+const PAGES_ON_THE_WAY = 48;
+/** Puts are no longer rationed once the reserve has been restored this many times in a row. */
+const ROUNDS_AFTER_SHORTAGE = 16;
+
+/** Sizes the reserve for one checkpoint of the buffered writes and the following log segment. */
+function reserveFor(options: ResolvedOptions, pageBytes: number): Reserve {
+  const { fileSystem, directory, bufferBytes, logPreallocateBytes } = options;
+  const forLog = Math.min(2 * logPreallocateBytes, MOST_FOR_LOG_BYTES);
+  const bytes = 2 * bufferBytes + forLog + PAGES_ON_THE_WAY * pageBytes;
+  const newName = (): string => fileName(DATA_FORMAT, 0);
+  return new Reserve({ fileSystem, directory, bytes, newName }, false);
+}
+
+export interface RoomContext {
+  /** The meta page at the time of opening. */
+  readonly meta: Pick<Meta, 'pageBytes' | 'end'>;
+  lastSequence(): number;
+  checkpoint(): Promise<void>;
+  compact(): Promise<void>;
+}
+
+export class Room {
+  readonly reserve: Reserve;
+  readonly #turns: WriterTurns;
+  readonly #context: RoomContext;
+  readonly #mostPuts: number;
+  #triedSequence = -1;
+  /** Puts allowed before the reserve must be restored again. */
+  #putsLeft = Number.POSITIVE_INFINITY;
+  /** True for a large store until the first attempt to allocate the reserve after opening. */
+  #isUntried: boolean;
+  #wholeRounds = 0;
+
+  constructor(options: ResolvedOptions, turns: WriterTurns, context: RoomContext) {
+    const { pageBytes, end } = context.meta;
+    this.reserve = reserveFor(options, pageBytes);
+    this.#turns = turns;
+    this.#context = context;
+    this.#mostPuts = Math.ceil(options.bufferBytes / pageBytes);
+    this.#isUntried = end * pageBytes >= options.bufferBytes;
+  }
+
+  /** Whether `batch` must wait for the reserve to be restored. */
+  isNeededFor(batch: Batch): boolean {
+    const { isMissing } = this.reserve;
+    const isPlain = !isMissing && this.#putsLeft === Number.POSITIVE_INFINITY;
+    if ((isPlain && !this.#isUntried) || isDeletion(batch)) return false;
+    if (this.#isUntried) this.#tryReserve();
+    this.#putsLeft -= batch.length;
+    return isMissing || this.#putsLeft < 0;
+  }
+
+  /** Allocates the reserve in the background. */
+  #tryReserve(): void {
+    this.#isUntried = false;
+    // `isMissing` records a full disk. Any other error recurs in the next checkpoint, which reports
+    // it.
+    this.reserve.take().catch(() => {});
+  }
+
+  /** Reclaims space and then writes, holding the write lock throughout. */
+  async write(batch: Batch, apply: () => Promise<void>): Promise<void> {
+    const end = await this.#turns.take({ cancel: () => {} });
+    try {
+      await this.#make().catch((error) => {
+        // A deletion may succeed without a full reserve.
+        if (!isDeletion(batch) || !isFull(error)) throw error;
+      });
+      await apply();
+    } finally {
+      end();
+    }
+  }
+
+  /** Restores the reserve. @throws {StorageError} `STORAGE_FULL` if that is impossible */
+  async #make(): Promise<void> {
+    const rounds = this.#wholeRounds;
+    this.#wholeRounds = 0;
+    await this.#makeWhole();
+    this.#wholeRounds = rounds + 1;
+    const isOver = this.#wholeRounds > ROUNDS_AFTER_SHORTAGE;
+    this.#putsLeft = isOver ? Number.POSITIVE_INFINITY : this.#mostPuts;
+  }
+
+  async #makeWhole(): Promise<void> {
+    const { reserve } = this;
+    const { lastSequence, checkpoint, compact } = this.#context;
+    reserve.give();
+    const sequence = lastSequence();
+    if (sequence !== this.#triedSequence) {
+      // The second checkpoint makes the pages freed by the first one reusable.
+      await checkpoint();
+      await checkpoint();
+      await reserve.take().catch(unlessShortage);
+      if (reserve.isMissing) await compact();
+    }
+    this.#triedSequence = sequence;
+    await reserve.take();
+  }
+}

@@ -1,0 +1,146 @@
+/**
+ * Crash recovery, which runs on every open.
+ *
+ * 1. Read the meta page, which references the tree and the log position.
+ * 2. Replay the log into the tree, writing only to free pages.
+ * 3. Start a new log segment and commit the tree, which then needs none of the old segments.
+ * 4. Remove the old segments.
+ *
+ * Nothing that the old meta page needs is modified before step 3 is durable, so a crash during
+ * recovery is harmless.
+ *
+ * On a full disk, steps 3 and 4 are postponed. The store appends to the newest old segment, so
+ * reads and deletions remain possible.
+ */
+import { clearAway, isShortage } from '@ds/storage';
+import {
+  corrupt,
+  fileName,
+  isKnownToBeMadeByStore,
+  type LogEnd,
+  type LogReplay,
+  type Memtable,
+  replayLogs,
+  WriteAheadLog,
+} from '@ds/storage/engine';
+import { changesOf } from '../write/memtable-changes.ts';
+import { WorkingTree } from '../write/working-tree.ts';
+import { LOG_FORMAT, numbersOf } from '../file-names.ts';
+import type { ResolvedOptions } from '../options.ts';
+import { type OpenedData, openDataFile } from './data-file.ts';
+import type { Meta } from './meta.ts';
+
+export interface Recovered {
+  readonly data: OpenedData;
+  readonly working: WorkingTree;
+  readonly log: WriteAheadLog;
+  readonly logNumber: number;
+  readonly lastSequence: number;
+  /** Whether the current log segment already contains records from before this open. */
+  readonly isResumed: boolean;
+}
+
+/** Recovers the store, or creates it with id `newStoreId`. The caller must hold the lock. */
+export async function recover(options: ResolvedOptions, newStoreId: number): Promise<Recovered> {
+  const data = await openDataFile(options, newStoreId);
+  try {
+    return await recoverFrom(data, options);
+  } catch (error) {
+    data.pager.close();
+    throw error;
+  }
+}
+
+async function recoverFrom(data: OpenedData, options: ResolvedOptions): Promise<Recovered> {
+  const { fileSystem, directory, decisions } = options;
+  const working = new WorkingTree(data, decisions);
+  const take = (memtable: Memtable): void => working.apply(changesOf(memtable));
+  const { memtables, lastSequence, ends } = replay(data.meta, options, take);
+  memtables.forEach(take);
+  const taken = numbersOf(LOG_FORMAT, fileSystem, directory);
+  const logNumber = Math.max(data.meta.log.logNumber, ...taken) + 1;
+  const tree = { data, working, logNumber, lastSequence };
+  try {
+    return await inNewLog(tree, options);
+  } catch (error) {
+    if (!isShortage(error)) throw error;
+    if (ends.length > 0) return inOldLogs(tree, ends, options);
+    // A cleanly closed store needs no log. Removing the old one frees enough space for a new one.
+    removeLogs(options, data.meta.storeId, () => true);
+    return await inNewLog(tree, options);
+  }
+}
+
+/** The tree after replay, and the log position at which writing continues. */
+type Whole = Pick<Recovered, 'data' | 'working' | 'logNumber' | 'lastSequence'>;
+
+async function inNewLog(tree: Whole, options: ResolvedOptions): Promise<Recovered> {
+  const { data, working, logNumber, lastSequence } = tree;
+  const { storeId } = data.meta;
+  const log = new WriteAheadLog({ ...options, format: LOG_FORMAT, storeId }, lastSequence);
+  try {
+    const segment = log.rotate(logNumber, lastSequence + 1);
+    const position = {
+      logNumber,
+      appliedSequence: lastSequence,
+      syncedSequence: lastSequence,
+    };
+    const logIsReady = (): Promise<void> => log.syncHeader(segment);
+    await data.checkpoints.write(working.tree, working.nextVersion(), position, logIsReady);
+    clearAway(() => removeLogs(options, storeId, (number) => number < logNumber));
+  } catch (error) {
+    log.close();
+    throw error;
+  }
+  return { ...tree, log, isResumed: false };
+}
+
+/** On a full disk, keeps the replayed segments and appends to the last one. */
+function inOldLogs(tree: Whole, ends: readonly LogEnd[], options: ResolvedOptions): Recovered {
+  const { storeId, log: position } = tree.data.meta;
+  // Removes segments without valid records, so that a later replay does not read them as
+  // successors.
+  const kept = new Set(ends.map(({ number }) => number));
+  removeLogs(options, storeId, (number) => !kept.has(number));
+  const place = { ...options, format: LOG_FORMAT, storeId };
+  const log = new WriteAheadLog(place, position.syncedSequence);
+  log.resume(ends);
+  return { ...tree, log, isResumed: true };
+}
+
+/** Replays the log records that follow the meta page's tree. @throws {StorageError} */
+export function replay(
+  { storeId, log }: Meta,
+  options: ResolvedOptions,
+  take?: (memtable: Memtable) => void,
+): LogReplay {
+  const { logNumber, appliedSequence, syncedSequence } = log;
+  if (logNumber === 0) return { memtables: [], lastSequence: appliedSequence, ends: [] };
+  const { fileSystem, directory, decisions, bufferBytes } = options;
+  const logs = numbersOf(LOG_FORMAT, fileSystem, directory);
+  const needed = logs.filter((number) => number >= logNumber);
+  const place = { fileSystem, directory, format: LOG_FORMAT, storeId };
+  if (needed[0] !== logNumber) {
+    const reason = 'the log is missing; tree.data is self-contained only after a clean close';
+    throw corrupt(`${directory}/${fileName(LOG_FORMAT, logNumber)}`, 0, reason);
+  }
+  return replayLogs(
+    needed,
+    { flushedSequence: appliedSequence, syncedSequence },
+    { ...place, decisions, memtableBytes: bufferBytes, ...(take && { take }) },
+  );
+}
+
+/** Removes the obsolete log segments that carry this store's id. */
+function removeLogs(
+  { fileSystem, directory }: ResolvedOptions,
+  storeId: number,
+  isObsolete: (number: number) => boolean,
+): void {
+  for (const number of numbersOf(LOG_FORMAT, fileSystem, directory)) {
+    const path = `${directory}/${fileName(LOG_FORMAT, number)}`;
+    if (!isObsolete(number) || !isKnownToBeMadeByStore(fileSystem, path, LOG_FORMAT, storeId))
+      continue;
+    fileSystem.remove(path);
+  }
+}

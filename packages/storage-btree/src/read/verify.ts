@@ -1,0 +1,155 @@
+/**
+ * Integrity check of the whole file: each page matches its parent's reference, keys ascend within
+ * their bounds, counts add up, no page is referenced twice, and the space map marks exactly the
+ * reachable pages.
+ *
+ * Cost: reads every page once, bypassing the cache, and keeps all page ids in memory. It yields to
+ * the event loop, and checks one fixed tree version.
+ */
+import { compareBytes } from '@ds/storage';
+import type { Pace } from '@ds/storage/engine';
+import type { Checkpoints } from '../persistence/checkpoint.ts';
+import type { SpaceMap } from '../persistence/space-map.ts';
+import { outsidePages, readOutside } from '../pages/overflow.ts';
+import { OUTSIDE, Page } from '../pages/page.ts';
+import type { TreeReference } from '../pages/tree-reference.ts';
+import type { PageSource } from './tree-reader.ts';
+
+/** Statistics of a verified tree. */
+export interface TreeReport {
+  readonly entries: number;
+  readonly leaves: number;
+  readonly branches: number;
+  /** The number of overflow pages, which hold values too large for a leaf. */
+  readonly outsidePages: number;
+  /** The average leaf fill factor, from 0 to 1. */
+  readonly leafFill: number;
+}
+
+/** The caller must keep the pages of `tree` from being reused until this settles. */
+export async function verifyTree(
+  tree: TreeReference,
+  source: PageSource,
+  space: SpaceMap,
+  checkpoints: Checkpoints,
+  pace: Pace,
+): Promise<TreeReport> {
+  const walk = new Walk(source);
+  const used = Array.from({ length: space.end }, (_, id) => space.isUsed(id));
+  for (const page of checkpoints.spacePages()) {
+    walk.use(page.page);
+    source.pager.read(page.page, page.checksum);
+  }
+  if (tree.page !== 0) {
+    for (const pages of walk.visit(tree, undefined, undefined)) await pace.due(pages);
+  }
+  for (let id = 1; id < used.length; id += 1) {
+    if (used[id] === walk.isSeen(id)) continue;
+    const what = walk.isSeen(id) ? 'in use but marked as free' : 'marked as used but unreachable';
+    throw source.pager.damage(id, `page ${id} is ${what}`);
+  }
+  return walk.report();
+}
+
+class Walk {
+  readonly #source: PageSource;
+  readonly #seen = new Set<number>();
+  #entries = 0;
+  #leaves = 0;
+  #branches = 0;
+  #outsidePages = 0;
+  #leafBytes = 0;
+
+  constructor(source: PageSource) {
+    this.#source = source;
+  }
+
+  isSeen(id: number): boolean {
+    return this.#seen.has(id);
+  }
+
+  report(): TreeReport {
+    const room = this.#leaves * this.#source.pager.file.pageBytes;
+    return {
+      entries: this.#entries,
+      leaves: this.#leaves,
+      branches: this.#branches,
+      outsidePages: this.#outsidePages,
+      leafFill: room === 0 ? 0 : this.#leafBytes / room,
+    };
+  }
+
+  use(id: number): void {
+    if (this.#seen.has(id)) throw this.#source.pager.damage(id, `page ${id} is used twice`);
+    this.#seen.add(id);
+  }
+
+  /**
+   * Checks a subtree whose keys must be in [`lower`, `upper`). Yields the work done since the last
+   * yield, in units of one lookup.
+   */
+  *visit(
+    tree: TreeReference,
+    lower: Uint8Array | undefined,
+    upper: Uint8Array | undefined,
+  ): Generator<number, void> {
+    const { pager } = this.#source;
+    this.use(tree.page);
+    const page = new Page(pager.read(tree.page, tree.checksum));
+    this.#check(page, page.fault() === undefined, page.fault() ?? '');
+    this.#check(page, page.level === tree.level, `unexpected level ${page.level}`);
+    this.#check(page, page.entries === tree.entries, 'the entry count differs from that in its parent');
+    this.#check(page, page.hasOutside === tree.hasOutside, 'the overflow flag differs from that in its parent');
+    this.#check(page, page.count > 0, 'the page is empty');
+    for (let index = 0; index < page.count; index += 1) {
+      const key = page.key(index);
+      const isAbove = lower === undefined || compareBytes(key, lower) >= 0;
+      const isAfter = index === 0 || compareBytes(page.key(index - 1), key) < 0;
+      const isBelow = upper === undefined || compareBytes(key, upper) < 0;
+      this.#check(page, isAbove && isAfter && isBelow, `key ${index} is out of order`);
+    }
+    yield page.count;
+    if (page.level === 0) this.#leaf(page);
+    else yield* this.#branch(page, lower, upper);
+  }
+
+  *#branch(
+    page: Page,
+    lower: Uint8Array | undefined,
+    upper: Uint8Array | undefined,
+  ): Generator<number, void> {
+    this.#branches += 1;
+    const first = page.key(0);
+    const isBound = lower === undefined ? first.length === 0 : compareBytes(first, lower) === 0;
+    this.#check(page, isBound, 'the first key differs from the lower bound in its parent');
+    for (let index = 0; index < page.count; index += 1) {
+      const from = index === 0 ? lower : page.key(index);
+      const to = index + 1 < page.count ? page.key(index + 1) : upper;
+      yield* this.visit(page.child(index), from, to);
+    }
+  }
+
+  #leaf(page: Page): void {
+    const { pager, decisions } = this.#source;
+    this.#leaves += 1;
+    this.#entries += page.count;
+    this.#check(page, page.entries === page.count, 'the entry count differs from the cell count');
+    this.#leafBytes += page.contentEnd + page.count * 2;
+    let hasOutside = false;
+    for (let index = 0; index < page.count; index += 1) {
+      page.readCell(index);
+      if (page.tag !== OUTSIDE) continue;
+      hasOutside = true;
+      const { valueStart } = page;
+      const { first, count } = outsidePages(page.bytes, valueStart, page.bytes.length);
+      for (let id = first; id < first + count; id += 1) this.use(id);
+      this.#outsidePages += count;
+      readOutside(page.bytes, valueStart, pager, decisions);
+    }
+    this.#check(page, page.hasOutside === hasOutside, 'the overflow flag does not match the cells');
+  }
+
+  #check(page: Page, isRight: boolean, reason: string): void {
+    if (!isRight) throw this.#source.pager.damage(page.id, `page ${page.id}: ${reason}`);
+  }
+}

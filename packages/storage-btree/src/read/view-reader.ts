@@ -1,0 +1,133 @@
+/** Implements the public read methods over a view, including argument validation. */
+import {
+  type Bounds,
+  checkBounds,
+  checkKey,
+  checkKeys,
+  type Entry,
+  type EntryRange,
+  type Limits,
+  type Reader,
+} from '@ds/storage';
+import type { Pace } from '@ds/storage/engine';
+import { Difference } from './count-delta.ts';
+import { endsOf, Range } from './range.ts';
+import { entryAt, type PageSource, rankOf } from './tree-reader.ts';
+import { isIn, type View, valueIn } from './view.ts';
+
+/** Order-statistic queries. Each reads one page per level. */
+export interface Counting {
+  /** Counts the keys within `bounds`, ignoring `reverse` and `limit`. */
+  countRange(bounds?: Bounds): number;
+  /** Counts the keys less than `key`. */
+  rank(key: Uint8Array): number;
+  /** Returns the entry at zero-based `position` in key order, or `undefined` if out of range. */
+  at(position: number): Entry | undefined;
+}
+
+export interface BtreeReader extends Reader, Counting {
+  range(bounds?: Bounds): EntryRange;
+  /** Whether `key` exists. Unlike `get`, it does not copy the value. */
+  has(key: Uint8Array): boolean;
+  /**
+   * Returns the values of `keys` in the same order, all from one consistent state.
+   * @throws {StorageError} `STORAGE_INVALID_KEY`, before anything is read
+   */
+  getMany(keys: readonly Uint8Array[]): (Uint8Array | undefined)[];
+}
+
+export interface ViewSource {
+  readonly limits: Limits;
+  readonly pages: PageSource;
+  /** Lets long asynchronous scans yield to the event loop. */
+  readonly pace: Pace;
+  /** @throws {StorageError} `STORAGE_CLOSED` if the reader is closed. */
+  check(): void;
+  /** Returns the current view. */
+  view(): View;
+  /** Returns the current view with as much of the memtables applied to the tree as possible. */
+  countableView(): View;
+  /** Returns the current view, whose pages are not reused until `release`. */
+  open(): { readonly view: View; release(): void };
+}
+
+export class ViewReader implements BtreeReader {
+  readonly #source: ViewSource;
+  /** The count delta of the last counted view, cached until the view changes. */
+  #difference: { readonly view: View; readonly difference: Difference } | undefined;
+
+  constructor(source: ViewSource) {
+    this.#source = source;
+  }
+
+  /** Whether a count delta has been cached. */
+  get hasCounted(): boolean {
+    return this.#difference !== undefined;
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    const source = this.#source;
+    source.check();
+    checkKey(key, source.limits);
+    return valueIn(source.view(), key, source.pages);
+  }
+
+  has(key: Uint8Array): boolean {
+    const source = this.#source;
+    source.check();
+    checkKey(key, source.limits);
+    return isIn(source.view(), key, source.pages);
+  }
+
+  getMany(keys: readonly Uint8Array[]): (Uint8Array | undefined)[] {
+    const source = this.#source;
+    source.check();
+    checkKeys(keys, source.limits);
+    const view = source.view();
+    return keys.map((key) => valueIn(view, key, source.pages));
+  }
+
+  range(bounds: Bounds = {}): EntryRange {
+    return new Range(this.#source, bounds);
+  }
+
+  countRange(bounds: Bounds = {}): number {
+    this.#source.check();
+    checkBounds(bounds);
+    const { from, to } = endsOf(bounds);
+    const view = this.#source.countableView();
+    const end = to === undefined ? this.#entries(view) : this.#rank(view, to);
+    return end - (from === undefined ? 0 : this.#rank(view, from));
+  }
+
+  rank(key: Uint8Array): number {
+    this.#source.check();
+    checkKey(key, this.#source.limits);
+    return this.#rank(this.#source.countableView(), key);
+  }
+
+  at(position: number): Entry | undefined {
+    this.#source.check();
+    const view = this.#source.countableView();
+    const difference = this.#differenceOf(view);
+    if (difference !== undefined) return difference.at(position);
+    return entryAt(view.tree, position, this.#source.pages);
+  }
+
+  #entries(view: View): number {
+    return this.#differenceOf(view)?.entries ?? view.tree.entries;
+  }
+
+  #rank(view: View, key: Uint8Array): number {
+    return this.#differenceOf(view)?.rank(key) ?? rankOf(view.tree, key, this.#source.pages);
+  }
+
+  /** Returns `undefined` for a view without memtables, which needs no correction. */
+  #differenceOf(view: View): Difference | undefined {
+    if (view.memtables.length === 0) return undefined;
+    if (this.#difference?.view !== view) {
+      this.#difference = { view, difference: new Difference(view, this.#source.pages) };
+    }
+    return this.#difference?.difference;
+  }
+}

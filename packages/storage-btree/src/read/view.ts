@@ -1,0 +1,51 @@
+/**
+ * A reader's view: one tree version, overlaid with the memtables of later writes.
+ *
+ * Invariant: a memtable entry is never older than the tree's entry for the same key. The view is
+ * therefore the same whether or not a memtable has been partly applied to the tree.
+ */
+import {
+  ABSENT,
+  FragmentProbe,
+  type Gaps,
+  type Memtable,
+  type TombstoneProbe,
+} from '@ds/storage/engine';
+import type { TreeReference } from '../pages/tree-reference.ts';
+import { getValue, hasKey, type PageSource } from './tree-reader.ts';
+
+export interface View {
+  readonly tree: TreeReference;
+  /** The non-empty memtables, newest first. */
+  readonly memtables: readonly Memtable[];
+  /** Memtable operations up to this sequence number are visible. */
+  readonly sequence: number;
+  /** Cache of key ranges known to be fully deleted, which scans can skip. */
+  readonly gaps: Gaps;
+}
+
+/** Returns a copy of the value of `key`. Cost: a search per memtable, then one page per level. */
+export function valueIn(view: View, key: Uint8Array, pages: PageSource): Uint8Array | undefined {
+  for (const memtable of view.memtables) {
+    const node = memtable.find(key, view.sequence);
+    if (node === ABSENT) continue;
+    return memtable.isTombstone(node) ? undefined : memtable.valueOf(node);
+  }
+  return getValue(view.tree, key, pages);
+}
+
+/** Whether `key` exists, without reading its value. */
+export function isIn(view: View, key: Uint8Array, pages: PageSource): boolean {
+  for (const memtable of view.memtables) {
+    const node = memtable.find(key, view.sequence);
+    if (node !== ABSENT) return !memtable.isTombstone(node);
+  }
+  return hasKey(view.tree, key, pages);
+}
+
+/** Returns one probe per memtable with range tombstones, to test whether they cover a key. */
+export function probesOf({ memtables }: View): TombstoneProbe[] {
+  return memtables
+    .filter(({ tombstones }) => !tombstones.isEmpty)
+    .map(({ tombstones }) => new FragmentProbe(tombstones.view()));
+}

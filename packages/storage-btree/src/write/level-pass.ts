@@ -1,0 +1,121 @@
+/**
+ * One left-to-right pass that applies sorted changes to a tree level, visiting each page at most
+ * once. It returns the page replacements for the level above.
+ *
+ * Cost: the modified pages, plus a few siblings used for rebalancing.
+ */
+
+import { NodeCursor } from '../pages/node-cursor.ts';
+import type { Page } from '../pages/page.ts';
+import type { PageWriter } from '../pages/page-writer.ts';
+import type { TreeReference } from '../pages/tree-reference.ts';
+import { Assembly, type NewChild } from './rebalance.ts';
+
+/** A run of adjacent old pages, and the new pages that replace it. */
+export interface Replacement {
+  /** The lower key bound of the first old page. */
+  readonly lower: Uint8Array;
+  readonly replaced: number;
+  readonly children: readonly NewChild[];
+}
+
+/** A page below this fill factor is merged with its right sibling. */
+const LEAST_FILL = 0.5;
+/** Average fill factor at which no more siblings are added. It drops with each page included. */
+const WANTED_FILL = 0.92;
+const FILL_GIVEN_UP_PER_PAGE = 0.06;
+
+export abstract class LevelPass {
+  protected readonly cursor: NodeCursor;
+  protected readonly assembly: Assembly;
+  protected readonly writer: PageWriter;
+  /** Set when the current page's remaining changes are left for the next pass. */
+  protected isInterrupted = false;
+  readonly #isAnnounced: boolean;
+  /** Old pages whose cells the rebalancer still references. */
+  readonly #taken: Page[] = [];
+
+  constructor(writer: PageWriter, tree: TreeReference, level: number, isAnnounced: boolean) {
+    this.writer = writer;
+    this.cursor = new NodeCursor(writer.pager, tree, level);
+    this.assembly = new Assembly(writer, level);
+    this.#isAnnounced = isAnnounced;
+  }
+
+  /** Runs until no changes remain, `maxPages` have been touched, or the pass is interrupted. */
+  run(maxPages: number): Replacement[] {
+    const result: Replacement[] = [];
+    let touched = 0;
+    while (!this.isInterrupted && this.hasWork() && touched < maxPages) {
+      this.seekWork();
+      const replacement = this.#replaceSome(maxPages - touched);
+      for (const page of this.#taken.splice(0)) this.writer.pager.giveBack(page);
+      touched += replacement.replaced + replacement.children.length;
+      result.push(this.#isAnnounced ? replacement : withoutSplit(replacement));
+    }
+    this.cursor.release();
+    return result;
+  }
+
+  protected abstract hasWork(): boolean;
+  /** Whether the next change has a key below `upper`. */
+  protected abstract hasWorkBefore(upper: Uint8Array | undefined): boolean;
+  /** Moves the cursor to the page of the next change. */
+  protected abstract seekWork(): void;
+  /**
+   * Feeds the current page and its changes to the rebalancer. Returns `true` if the next page must
+   * be included too.
+   */
+  protected abstract takePage(upper: Uint8Array | undefined): boolean;
+
+  /** Loads the current page and frees it for replacement. */
+  protected takeOld(): Page {
+    const { page: id, checksum } = this.cursor;
+    const { page, wasCached } = this.writer.pager.take(id, checksum);
+    if (wasCached) this.assembly.keep = true;
+    this.writer.space.giveUp(id);
+    this.#taken.push(page);
+    return page;
+  }
+
+  /**
+   * Replaces the current page, and following siblings while they have changes or improve the fill.
+   */
+  #replaceSome(maxPages: number): Replacement {
+    const { cursor, assembly } = this;
+    const lower = cursor.lower();
+    assembly.begin(lower);
+    let replaced = 0;
+    for (;;) {
+      const upper = cursor.upper();
+      const needsNext = this.takePage(upper);
+      replaced += 1;
+      const isAtEnd = upper === undefined;
+      if (!isAtEnd) cursor.next();
+      const goesOn =
+        needsNext ||
+        (!this.isInterrupted &&
+          (!this.#isSettled(replaced) ||
+            (replaced + assembly.written < maxPages &&
+              !isAtEnd &&
+              this.hasWorkBefore(cursor.upper()))));
+      if (isAtEnd || !goesOn) {
+        return { lower, replaced, children: assembly.finish(isAtEnd) };
+      }
+      assembly.spill(false);
+    }
+  }
+
+  #isSettled(replaced: number): boolean {
+    const { pages } = this.assembly;
+    if (pages === 0) return true;
+    const fill = pages / Math.ceil(pages);
+    if (pages <= 1 && fill >= LEAST_FILL) return true;
+    return fill >= WANTED_FILL - FILL_GIVEN_UP_PER_PAGE * replaced;
+  }
+}
+
+/** A mutant for tests: the split is not propagated to the parent. */
+function withoutSplit({ lower, replaced, children }: Replacement): Replacement {
+  return { lower, replaced, children: children.slice(0, 1) };
+}

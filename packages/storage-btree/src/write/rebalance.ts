@@ -1,0 +1,247 @@
+/**
+ * Page splitting and merging: redistributes the cells of adjacent old pages, with their changes,
+ * over new pages.
+ *
+ * A page that still fits and is full enough is rewritten alone. Otherwise siblings are added until
+ * the cells fill the new pages well and evenly. Splitting one page into two leaves both half full,
+ * whereas splitting three into four leaves them three quarters full. Pages at the right edge are
+ * packed full, because an append is usually followed by more appends.
+ *
+ * Invariants: cells arrive in key order; every written page fits and has at least one cell.
+ * Cost: linear in the cells moved. Runs with an unchanged prefix are copied in one operation.
+ * Source: B*-trees, Knuth vol. 3, 6.2.4.
+ */
+
+import { setU32 } from '@ds/storage/engine';
+import { setU48 } from '../pages/numbers.ts';
+import { CHILD_BYTES, PAGE_HEADER_BYTES, type Page, SLOT_BYTES } from '../pages/page.ts';
+import { encodePage } from '../pages/page-encoder.ts';
+import type { PageWriter } from '../pages/page-writer.ts';
+import { copyKey, run, type Segment, sharedWith, single, wholeBytes } from '../pages/segment.ts';
+import type { TreeReference } from '../pages/tree-reference.ts';
+
+/** A new page and the lower bound of its keys. */
+export interface NewChild {
+  readonly key: Uint8Array;
+  readonly tree: TreeReference;
+}
+
+/** Fill factor for pages that may receive inserts later, that is, all but the right edge. */
+const LOOSE_FILL = 0.9;
+/** Buffered cells, in pages, above which `spill` starts writing. */
+const MAX_PAGES_HELD = 8;
+
+export class Assembly {
+  readonly #writer: PageWriter;
+  readonly #level: number;
+  readonly #capacity: number;
+  #segments: Segment[] = [];
+  #count = 0;
+  #wholeBytes = 0;
+  #firstKey = new Uint8Array(64);
+  #firstLength = 0;
+  #lower: Uint8Array = new Uint8Array(0);
+  #children: NewChild[] = [];
+  /** The last key of the previous new page, used to compute the next separator. */
+  #lastKey = new Uint8Array(64);
+  #lastLength = 0;
+  /** Whether to cache the new pages: true for branches, and if a replaced page was cached. */
+  keep = false;
+
+  constructor(writer: PageWriter, level: number) {
+    this.#writer = writer;
+    this.#level = level;
+    this.#capacity = writer.pageBytes - PAGE_HEADER_BYTES;
+  }
+
+  begin(lower: Uint8Array): void {
+    this.#lower = lower;
+    this.#children = [];
+    this.keep = this.#level > 0;
+  }
+
+  get isEmpty(): boolean {
+    return this.#count === 0;
+  }
+
+  /** Pages written since `begin`. */
+  get written(): number {
+    return this.#children.length;
+  }
+
+  /** The fractional number of pages that the buffered cells need, given their common prefix. */
+  get pages(): number {
+    if (this.#count === 0) return 0;
+    const prefix = this.#sharedPrefix();
+    return this.#bytesWith(prefix) / (this.#capacity - prefix);
+  }
+
+  addRun(page: Page, from: number, to: number): void {
+    if (from >= to) return;
+    let first = from;
+    if (this.#count === 0) {
+      const segment = run(page, from, from + 1);
+      this.#setFirst(segment);
+      if (this.#level > 0 && this.#children.length === 0) {
+        // The first child inherits the lower bound, and thus the key range of removed left
+        // siblings.
+        const child = page.child(from);
+        this.#add(childSegment(this.#lower, child));
+        this.#setFirst(this.#segments[0]!);
+        first += 1;
+        if (first === to) return;
+      }
+    }
+    this.#add(run(page, first, to));
+  }
+
+  addCell(cell: Segment): void {
+    this.#add(cell);
+    if (this.#count === 1) this.#setFirst(cell);
+  }
+
+  addChild({ key, tree }: NewChild): void {
+    const isFirst = this.#count === 0 && this.#children.length === 0;
+    this.addCell(childSegment(isFirst ? this.#lower : key, tree));
+  }
+
+  /** Writes pages early if the buffered cells exceed `MAX_PAGES_HELD`. */
+  spill(isAtEnd: boolean): void {
+    if (this.#wholeBytes < MAX_PAGES_HELD * this.#capacity) return;
+    const fill = isAtEnd ? 1 : LOOSE_FILL;
+    while (this.pages > MAX_PAGES_HELD / 2) this.#writePage(this.#capacity * fill);
+  }
+
+  /** Writes all buffered cells and returns the pages created since `begin`. */
+  finish(isAtEnd: boolean): NewChild[] {
+    while (this.#count > 0) {
+      const { pages } = this;
+      const share = isAtEnd || pages <= 1 ? 1 : pages / Math.ceil(pages);
+      this.#writePage(this.#capacity * share);
+    }
+    return this.#children;
+  }
+
+  #add(segment: Segment): void {
+    this.#segments.push(segment);
+    this.#count += segment.to - segment.from;
+    this.#wholeBytes += wholeBytes(segment, segment.from, segment.to);
+  }
+
+  #setFirst(segment: Segment): void {
+    this.#firstKey = roomFor(this.#firstKey, segment);
+    this.#firstLength = copyKey(segment, segment.from, this.#firstKey);
+  }
+
+  #sharedPrefix(): number {
+    const last = this.#segments[this.#segments.length - 1]!;
+    return sharedWith(this.#firstKey, this.#firstLength, last, last.to - 1);
+  }
+
+  #bytesWith(prefix: number): number {
+    return this.#wholeBytes + this.#count * (SLOT_BYTES - prefix);
+  }
+
+  /** Writes one page from the first buffered cells, filling it to about `target` bytes. */
+  #writePage(target: number): void {
+    const { taken, prefix } = this.#takeFirst(target);
+    const last = taken[taken.length - 1]!;
+    const key = this.#separator();
+    const { id, bytes } = this.#writer.begin();
+    const { entries, hasOutside } = encodePage(bytes, this.#level, taken, this.#firstKey, prefix);
+    const checksum = this.#writer.finish(id, bytes, this.keep);
+    const level = this.#level;
+    this.#children.push({ key, tree: { page: id, checksum, level, entries, hasOutside } });
+    this.#lastKey = roomFor(this.#lastKey, last);
+    this.#lastLength = copyKey(last, last.to - 1, this.#lastKey);
+    if (this.#count > 0) this.#setFirst(this.#segments[0]!);
+  }
+
+  /** Returns the next page's lower bound. For leaves it is the shortest distinguishing prefix. */
+  #separator(): Uint8Array {
+    if (this.#children.length === 0) return this.#lower;
+    const length = this.#level === 0 ? this.#sharedWithLast() + 1 : this.#firstLength;
+    return this.#firstKey.slice(0, length);
+  }
+
+  #sharedWithLast(): number {
+    const limit = Math.min(this.#firstLength, this.#lastLength);
+    let shared = 0;
+    while (shared < limit && this.#firstKey[shared] === this.#lastKey[shared]) shared += 1;
+    return shared;
+  }
+
+  #takeFirst(target: number): { taken: Segment[]; prefix: number } {
+    const all = this.#sharedPrefix();
+    if (this.#bytesWith(all) <= Math.min(target, this.#capacity - all)) {
+      const taken = this.#segments;
+      this.#segments = [];
+      this.#count = 0;
+      this.#wholeBytes = 0;
+      return { taken, prefix: all };
+    }
+    return this.#takePart(target);
+  }
+
+  #takePart(target: number): { taken: Segment[]; prefix: number } {
+    const taken: Segment[] = [];
+    let prefix = this.#firstLength;
+    let count = 0;
+    let whole = 0;
+    let used = 0;
+    /**
+     * Adds cells [`from`, `to`) to the running totals if the page then stays within `limit` bytes.
+     */
+    const fits = (segment: Segment, from: number, to: number, limit: number): boolean => {
+      const shared = Math.min(
+        prefix,
+        sharedWith(this.#firstKey, this.#firstLength, segment, to - 1),
+      );
+      const wholeThen = whole + wholeBytes(segment, from, to);
+      const countThen = count + to - from;
+      if (wholeThen + countThen * (SLOT_BYTES - shared) + shared > limit) return false;
+      prefix = shared;
+      whole = wholeThen;
+      count = countThen;
+      return true;
+    };
+    const full = (): boolean => whole + count * (SLOT_BYTES - prefix) + prefix >= target;
+    for (const segment of this.#segments) {
+      const { page, from, to } = segment;
+      if (count > 0 && full()) break;
+      if (fits(segment, from, to, page === undefined ? this.#capacity : target)) {
+        taken.push(segment);
+        used += 1;
+        continue;
+      }
+      if (page === undefined) break;
+      let end = from;
+      while (end < to && (count === 0 || !full()) && fits(segment, end, end + 1, this.#capacity)) {
+        end += 1;
+      }
+      if (end > from) taken.push(run(page, from, end));
+      if (end === to) used += 1;
+      else this.#segments[used] = run(page, end, to);
+      if (end < to) break;
+    }
+    this.#segments.splice(0, used);
+    this.#count -= count;
+    this.#wholeBytes -= whole;
+    return { taken, prefix };
+  }
+}
+
+function roomFor(buffer: Uint8Array, { page, keyStart, keyEnd }: Segment): Uint8Array<ArrayBuffer> {
+  // A page-sized buffer fits any key.
+  const needed = page === undefined ? keyEnd - keyStart : page.bytes.length;
+  const current = buffer as Uint8Array<ArrayBuffer>;
+  return needed <= current.length ? current : new Uint8Array(needed);
+}
+
+function childSegment(key: Uint8Array, tree: TreeReference): Segment {
+  const value = new Uint8Array(CHILD_BYTES);
+  setU32(value, 0, tree.page);
+  setU32(value, 4, tree.checksum);
+  setU48(value, 8, tree.entries * 2 + (tree.hasOutside ? 1 : 0));
+  return single(key, 0, key.length, CHILD_BYTES, value, 0, CHILD_BYTES);
+}

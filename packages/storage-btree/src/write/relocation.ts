@@ -1,0 +1,102 @@
+/**
+ * Moves tree pages to lower page ids, so that compaction can truncate the file.
+ *
+ * Pages are copied without repacking. Only the fixed-size page id and checksum in each parent
+ * change.
+ * Cost: reads all branches, and the leaves that are above the limit or have overflow values. Writes
+ * the moved pages and their ancestors.
+ */
+
+import { setU32 } from '@ds/storage/engine';
+import { loadNode } from '../pages/node-cursor.ts';
+import { outsidePages, readOutside, writeOutside } from '../pages/overflow.ts';
+import { CHILD_BYTES, OUTSIDE, type Page } from '../pages/page.ts';
+import type { PageWriter } from '../pages/page-writer.ts';
+import type { TreeReference } from '../pages/tree-reference.ts';
+import type { PageSource } from '../read/tree-reader.ts';
+
+/**
+ * Moves up to about `maxPages` pages from above `limit` to free pages, and returns the new tree.
+ */
+export function relocate(
+  tree: TreeReference,
+  limit: number,
+  maxPages: number,
+  source: PageSource,
+  writer: PageWriter,
+): TreeReference {
+  const moved = new Relocation(limit, maxPages, source, writer).move(tree);
+  writer.flush();
+  return moved;
+}
+
+class Relocation {
+  readonly #limit: number;
+  readonly #source: PageSource;
+  readonly #writer: PageWriter;
+  #left: number;
+
+  constructor(limit: number, maxPages: number, source: PageSource, writer: PageWriter) {
+    this.#limit = limit;
+    this.#left = maxPages;
+    this.#source = source;
+    this.#writer = writer;
+  }
+
+  move(tree: TreeReference): TreeReference {
+    const isHigh = tree.page > this.#limit;
+    if (tree.page === 0 || !this.#mayMove()) return tree;
+    if (tree.level === 0 && !tree.hasOutside && !isHigh) return tree;
+    const page = loadNode(this.#source.pager, tree.page, tree.checksum, tree.level);
+    const changed = tree.level > 0 ? this.#moveChildren(page) : this.#moveValues(page);
+    if (changed === undefined && !isHigh) return tree;
+    const { space } = this.#writer;
+    space.giveUp(tree.page);
+    const { id, bytes } = this.#writer.begin();
+    bytes.set(changed ?? page.bytes);
+    setU32(bytes, 4, id);
+    this.#left -= 1;
+    return { ...tree, page: id, checksum: this.#writer.finish(id, bytes, tree.level > 0) };
+  }
+
+  /** Relocates a branch's children. Returns its updated bytes, or `undefined` if none moved. */
+  #moveChildren(page: Page): Uint8Array | undefined {
+    let bytes: Uint8Array | undefined;
+    for (let index = 0; index < page.count && this.#mayMove(); index += 1) {
+      const child = page.child(index);
+      const moved = this.move(child);
+      if (moved === child) continue;
+      bytes ??= page.bytes.slice();
+      const at = page.cellStart(index + 1) - CHILD_BYTES;
+      setU32(bytes, at, moved.page);
+      setU32(bytes, at + 4, moved.checksum);
+    }
+    return bytes;
+  }
+
+  /**
+   * Relocates a leaf's overflow values. Returns its updated bytes, or `undefined` if none moved.
+   */
+  #moveValues(page: Page): Uint8Array | undefined {
+    let bytes: Uint8Array | undefined;
+    const { pager, decisions } = this.#source;
+    const { space, pageBytes } = this.#writer;
+    for (let index = 0; page.hasOutside && index < page.count && this.#mayMove(); index += 1) {
+      page.readCell(index);
+      if (page.tag !== OUTSIDE) continue;
+      const { valueStart } = page;
+      const { first, count } = outsidePages(page.bytes, valueStart, pageBytes);
+      if (first + count - 1 <= this.#limit || !space.hasRunBelow(first, count)) continue;
+      const value = readOutside(page.bytes, valueStart, pager, decisions);
+      bytes ??= page.bytes.slice();
+      bytes.set(writeOutside(value, this.#writer), valueStart);
+      space.giveUp(first, count);
+      this.#left -= count;
+    }
+    return bytes;
+  }
+
+  #mayMove(): boolean {
+    return this.#left > 0 && this.#writer.space.hasRunBelow(this.#limit + 1, 1);
+  }
+}

@@ -1,0 +1,281 @@
+/**
+ * Client half of {@link Requests}: tracks requests that await a connection or a response.
+ *
+ * Invariants: each request settles once, and accepts a response only from its destination; an
+ * unsent body is copied, so the caller may modify the original.
+ */
+
+import type { Clock } from '@ds/clock';
+import {
+  checkOptions,
+  DeadlineTimer,
+  type Fields,
+  flag,
+  offAbort,
+  onAbort,
+  positive,
+  required,
+  signal as signalKind,
+  unknownKey,
+} from '@ds/internal';
+import { TransportError } from './errors.ts';
+import { CANCEL, type FailureFrame, type Frame, failureOf, REQUEST } from './request-frames.ts';
+import type { NodeId, SendResult } from './transport.ts';
+import { copyPlain } from './transport.ts';
+
+export interface RequestOptions {
+  /** Timeout for the response. It is sent to the peer, which aborts its handler at the deadline. */
+  readonly timeoutMs: number;
+  /** Cancels the request: the promise rejects with `signal.reason` and the peer is notified. */
+  readonly signal?: AbortSignal | undefined;
+  /**
+   * Queues the request while the peer is disconnected or saturated, for up to `timeoutMs`, instead
+   * of failing immediately. Queued requests are sent in FIFO order.
+   * @default false
+   */
+  readonly wait?: boolean | undefined;
+}
+
+const FIELDS: Fields<RequestOptions> = {
+  timeoutMs: required(positive),
+  signal: signalKind,
+  wait: flag,
+};
+const KEYS = { timeoutMs: true, signal: true, wait: true } as const;
+
+export interface AskingOptions {
+  /** The channel name, for error messages. */
+  readonly name: string;
+  readonly clock: Clock;
+  readonly maxPending: number;
+  /** Prefix of every request id. It differs after each restart. */
+  readonly session: string;
+  readonly send: (to: NodeId, frame: Frame) => SendResult;
+  readonly problemWith: (peer: NodeId) => Error | undefined;
+}
+
+type NotSent = Exclude<SendResult, 'queued'>;
+
+interface Pending {
+  readonly to: NodeId;
+  /** The body and the reason why it is still queued. Undefined once sent. */
+  unsent: { readonly body: unknown; readonly because: NotSent } | undefined;
+  readonly deadline: number;
+  readonly timeoutMs: number;
+  readonly resolve: (body: unknown) => void;
+  readonly reject: (reason: unknown) => void;
+}
+
+export class Asking {
+  readonly #options: AskingOptions;
+  readonly #pending = new Map<string, Pending>();
+  /** Ids in `#pending` that have not been sent, in FIFO order. */
+  readonly #unsent = new Set<string>();
+  /** Connected peers that have responded at least once. */
+  readonly #heard = new Set<NodeId>();
+  readonly #timer: DeadlineTimer;
+  #sequence = 0;
+
+  constructor(options: AskingOptions) {
+    this.#options = options;
+    this.#timer = new DeadlineTimer(options.clock, (now) => this.#expire(now));
+  }
+
+  get size(): number {
+    return this.#pending.size;
+  }
+
+  /** Resolves with the decoded response; see {@link Requests.request}. */
+  ask<T>(
+    to: NodeId,
+    body: unknown,
+    options: RequestOptions,
+    decode: (plain: unknown) => T,
+  ): Promise<T> {
+    return new Promise((resolve, reject) => {
+      if (!isPlainlyRight(options)) checkOptions('request', options, FIELDS);
+      const { timeoutMs, signal, wait = false } = options;
+      signal?.throwIfAborted();
+      const { maxPending, session, send, clock } = this.#options;
+      if (this.#pending.size >= maxPending) {
+        throw new TransportError('REQUEST_SATURATED', `${maxPending} requests are already pending (maxPending); retry later`);
+      }
+      const id = `${session}.${(this.#sequence++).toString(36)}`;
+      // Queue behind earlier requests, or a small request could overtake a large one.
+      const before = wait ? this.#waitingFor(to) : undefined;
+      const sent = before ?? send(to, [REQUEST, id, timeoutMs, body]);
+      if (sent !== 'queued' && !wait) throw this.#notSent(to, sent);
+      const giveUp = (): void => {
+        const unsent = this.#unsent.has(id);
+        this.#forget(id);
+        if (!unsent) this.#sendQuietly(to, [CANCEL, id]);
+        reject(explained(signal?.reason, this.#options.problemWith(to)));
+      };
+      onAbort(signal, giveUp);
+      const settled = (): void => offAbort(signal, giveUp);
+      const deadline = clock.monotonic() + timeoutMs;
+      this.#pending.set(id, {
+        to,
+        unsent: sent === 'queued' ? undefined : { body: copyPlain(body), because: sent },
+        deadline,
+        timeoutMs,
+        resolve: (answer) => {
+          settled();
+          resolve(decode(answer));
+        },
+        reject: (reason) => {
+          settled();
+          reject(reason);
+        },
+      });
+      if (sent !== 'queued') this.#unsent.add(id);
+      this.#timer.set(deadline);
+    });
+  }
+
+  answered(from: NodeId, id: string, body: unknown): void {
+    const pending = this.#take(from, id);
+    try {
+      pending?.resolve(body);
+    } catch (cause) {
+      const text = `the response of '${from}' is malformed`;
+      pending?.reject(new TransportError('REQUEST_FAILED', text, { cause }));
+    }
+  }
+
+  failed(from: NodeId, frame: FailureFrame): void {
+    this.#take(from, frame[1])?.reject(failureOf(from, frame));
+  }
+
+  /** Sends the requests queued for `peer` until its connection saturates. */
+  peerReady(peer: NodeId): void {
+    for (const id of this.#unsent) {
+      const pending = this.#pending.get(id);
+      if (pending?.unsent === undefined || pending.to !== peer) continue;
+      const { body } = pending.unsent;
+      const leftMs = Math.max(1, pending.deadline - this.#options.clock.monotonic());
+      let sent: SendResult;
+      try {
+        sent = this.#sendQuietly(peer, [REQUEST, id, leftMs, body]);
+      } catch (error) {
+        // The request is too large. It was queued behind others without passing through `send`.
+        this.#forget(id);
+        pending.reject(error);
+        continue;
+      }
+      pending.unsent = sent === 'queued' ? undefined : { body, because: sent };
+      if (sent !== 'queued') return;
+      this.#unsent.delete(id);
+    }
+  }
+
+  /** Returns why the oldest queued request for `peer` is unsent, or undefined if none is queued. */
+  #waitingFor(peer: NodeId): NotSent | undefined {
+    for (const id of this.#unsent) {
+      const pending = this.#pending.get(id);
+      if (pending?.to === peer) return pending.unsent?.because;
+    }
+    return undefined;
+  }
+
+  peerDown(peer: NodeId): void {
+    this.#heard.delete(peer);
+    const cause = this.#options.problemWith(peer);
+    for (const [id, { to, unsent, reject }] of this.#pending) {
+      if (to !== peer || unsent !== undefined) continue;
+      this.#forget(id);
+      const text = `the connection to '${peer}' was lost before it answered`;
+      reject(new TransportError('REQUEST_INTERRUPTED', text, { cause }));
+    }
+  }
+
+  close(reason: TransportError): void {
+    this.#timer.cancel();
+    for (const pending of this.#pending.values()) pending.reject(reason);
+    this.#pending.clear();
+    this.#unsent.clear();
+  }
+
+  /** Removes the pending request if `from` is its destination. Late or duplicate responses miss. */
+  #take(from: NodeId, id: string): Pending | undefined {
+    const pending = this.#pending.get(id);
+    if (pending?.to !== from) return undefined;
+    this.#heard.add(from);
+    this.#forget(id);
+    return pending;
+  }
+
+  #forget(id: string): void {
+    this.#pending.delete(id);
+    this.#unsent.delete(id);
+    if (this.#pending.size === 0) this.#timer.cancel();
+  }
+
+  #expire(now: number): number {
+    let next = Number.POSITIVE_INFINITY;
+    for (const [id, { to, deadline, timeoutMs, unsent, reject }] of this.#pending) {
+      if (deadline > now) {
+        next = Math.min(next, deadline);
+        continue;
+      }
+      this.#forget(id);
+      reject(unsent ? this.#notSent(to, unsent.because) : this.#unanswered(to, timeoutMs));
+    }
+    return next;
+  }
+
+  /** Like `send`, but returns 'unreachable' instead of throwing if the transport is closed. */
+  #sendQuietly(to: NodeId, frame: Frame): SendResult {
+    try {
+      return this.#options.send(to, frame);
+    } catch (error) {
+      if (error instanceof TransportError && error.code === 'TRANSPORT_CLOSED') {
+        return 'unreachable';
+      }
+      throw error;
+    }
+  }
+
+  #notSent(to: NodeId, result: NotSent): TransportError {
+    if (result === 'saturated') {
+      const text = `the send queue to '${to}' is full; retry later`;
+      return new TransportError('REQUEST_SATURATED', text);
+    }
+    const cause = this.#options.problemWith(to);
+    const text = cause?.message ?? `'${to}' is not connected`;
+    return new TransportError('REQUEST_UNREACHABLE', text, { cause });
+  }
+
+  #unanswered(to: NodeId, timeoutMs: number): TransportError {
+    const { name } = this.#options;
+    // A peer without this channel drops requests silently, so hint at that common mistake.
+    const hint = this.#heard.has(to) ? '' : `, nor ever before: does it have Requests '${name}'?`;
+    const text = `'${to}' did not answer within ${timeoutMs} ms${hint}`;
+    return new TransportError('REQUEST_TIMED_OUT', text);
+  }
+}
+
+/** Fast path that accepts the most common valid options without the full validator. */
+function isPlainlyRight(options: RequestOptions | undefined): boolean {
+  if (typeof options !== 'object' || options === null) return false;
+  const { timeoutMs, signal, wait } = options;
+  return (
+    typeof timeoutMs === 'number' &&
+    timeoutMs > 0 &&
+    timeoutMs < Number.POSITIVE_INFINITY &&
+    signal === undefined &&
+    wait === undefined &&
+    unknownKey(options, KEYS) === undefined
+  );
+}
+
+/**
+ * Returns an abort reason. The built-in `TimeoutError` and `AbortError` explain nothing, so they
+ * get the connection error as their `cause`.
+ */
+function explained(reason: unknown, problem: Error | undefined): unknown {
+  if (problem && reason instanceof DOMException && reason.cause === undefined) {
+    Object.defineProperty(reason, 'cause', { value: problem, configurable: true });
+  }
+  return reason;
+}

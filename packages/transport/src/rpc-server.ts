@@ -1,0 +1,165 @@
+/**
+ * Server half of {@link Requests}: runs the handler for incoming requests.
+ *
+ * Invariant: duplicates of a request are ignored while its handler is running.
+ */
+
+import type { Clock } from '@ds/clock';
+import { DeadlineTimer } from '@ds/internal';
+import { Answers } from './response-queue.ts';
+import {
+  errorFrame,
+  type Frame,
+  MALFORMED,
+  REFUSED,
+  RESPONSE,
+  type RequestFrame,
+} from './request-frames.ts';
+import type { NodeId, SendResult, Unsubscribe } from './transport.ts';
+
+/** Per-request context passed to the handler. */
+export interface RequestContext {
+  /** Aborts when the caller cancels or disconnects, or the request's `timeoutMs` elapses. */
+  readonly signal: AbortSignal;
+}
+
+/** Handles one request and returns the response. */
+export type RequestHandler<Request, Response> = (
+  from: NodeId,
+  request: Request,
+  context: RequestContext,
+) => Response | Promise<Response>;
+
+export interface AnsweringOptions<Request> {
+  readonly clock: Clock;
+  readonly decodeRequest: (plain: unknown) => Request;
+  readonly maxServing: number;
+  readonly maxHeldBytes: number;
+  readonly send: (to: NodeId, frame: Frame) => SendResult;
+}
+
+/** An incoming request in progress. The signal is created lazily, as most handlers ignore it. */
+class Serving implements RequestContext {
+  readonly from: NodeId;
+  readonly deadline: number;
+  #controller: AbortController | undefined;
+  #reason: unknown;
+
+  constructor(from: NodeId, deadline: number) {
+    this.from = from;
+    this.deadline = deadline;
+  }
+
+  get signal(): AbortSignal {
+    if (this.#controller === undefined) {
+      this.#controller = new AbortController();
+      if (this.#reason !== undefined) this.#controller.abort(this.#reason);
+    }
+    return this.#controller.signal;
+  }
+
+  abort(reason: unknown): void {
+    this.#reason = reason;
+    this.#controller?.abort(reason);
+  }
+}
+
+export class Answering<Request, Response> {
+  readonly answers: Answers;
+  readonly #options: AnsweringOptions<Request>;
+  readonly #serving = new Map<string, Serving>();
+  readonly #timer: DeadlineTimer;
+  #handler: RequestHandler<Request, Response> | undefined;
+
+  constructor(options: AnsweringOptions<Request>) {
+    this.#options = options;
+    this.answers = new Answers(options.send, options.maxHeldBytes);
+    this.#timer = new DeadlineTimer(options.clock, (now) => this.#expire(now));
+  }
+
+  get size(): number {
+    return this.#serving.size;
+  }
+
+  handle(handler: RequestHandler<Request, Response>): Unsubscribe {
+    if (this.#handler !== undefined) throw new Error('these requests are served already; unsubscribe the existing handler first');
+    this.#handler = handler;
+    return () => {
+      if (this.#handler === handler) this.#handler = undefined;
+    };
+  }
+
+  asked(from: NodeId, [, id, timeoutMs, body]: RequestFrame): void {
+    const key = keyOf(from, id);
+    if (this.#serving.has(key)) return;
+    const handler = this.#handler;
+    if (handler === undefined || this.#serving.size >= this.#options.maxServing) {
+      const why = handler === undefined ? 'nobody serves these requests' : 'too many requests';
+      this.answers.send(from, [REFUSED, id, why]);
+      return;
+    }
+    let request: Request;
+    try {
+      request = this.#options.decodeRequest(body);
+    } catch {
+      this.answers.send(from, [REFUSED, id, MALFORMED]);
+      return;
+    }
+    const serving = new Serving(from, this.#options.clock.monotonic() + timeoutMs);
+    this.#serving.set(key, serving);
+    this.#timer.set(serving.deadline);
+    // The executor calls the handler synchronously and turns a throw into a rejection.
+    new Promise<Response>((resolve) => {
+      resolve(handler(from, request, serving));
+    }).then(
+      (response) => this.#finish(key, from, [RESPONSE, id, response]),
+      (error) => this.#finish(key, from, errorFrame(id, error)),
+    );
+  }
+
+  cancelled(from: NodeId, id: string): void {
+    this.#abort(keyOf(from, id));
+  }
+
+  peerDown(peer: NodeId): void {
+    this.answers.forget(peer);
+    for (const [key, serving] of this.#serving) if (serving.from === peer) this.#abort(key);
+  }
+
+  close(reason: unknown): void {
+    this.#timer.cancel();
+    for (const serving of this.#serving.values()) serving.abort(reason);
+    this.#serving.clear();
+  }
+
+  #finish(key: string, from: NodeId, frame: Frame): void {
+    // No response is sent for a request that was cancelled or has expired.
+    if (this.#forget(key)) this.answers.send(from, frame);
+  }
+
+  #abort(key: string): void {
+    const serving = this.#serving.get(key);
+    if (serving === undefined) return;
+    this.#forget(key);
+    serving.abort(new DOMException('the caller is no longer waiting', 'AbortError'));
+  }
+
+  #forget(key: string): boolean {
+    const known = this.#serving.delete(key);
+    if (this.#serving.size === 0) this.#timer.cancel();
+    return known;
+  }
+
+  #expire(now: number): number {
+    let next = Number.POSITIVE_INFINITY;
+    for (const [key, { deadline }] of this.#serving) {
+      if (deadline > now) next = Math.min(next, deadline);
+      else this.#abort(key);
+    }
+    return next;
+  }
+}
+
+function keyOf(from: NodeId, id: string): string {
+  return `${id} ${from}`;
+}
