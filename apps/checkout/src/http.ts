@@ -2,7 +2,7 @@
 import { createServer, type IncomingMessage, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { Refusal } from '@ds/saga';
+import { NonRetryableError } from '@ds/saga';
 
 export interface Reach {
   readonly signal: AbortSignal;
@@ -14,22 +14,22 @@ export class Refused extends Error {}
 /** The service has answered, and not with a result. */
 export class ServiceError extends Error {
   /** Whether it only cannot do it at the moment. */
-  readonly isPassing: boolean;
+  readonly isTransient: boolean;
 
   constructor(message: string, status: number) {
     super(message);
-    this.isPassing = status === 503;
+    this.isTransient = status === 503;
   }
 }
 
-/** @throws {Refusal} when the service refuses; any other error may hide that it was done */
+/** @throws {NonRetryableError} when the service refuses; any other error may hide that it was done */
 export async function ask(url: string, body: unknown, signal?: AbortSignal): Promise<unknown> {
   const request = { method: 'POST', body: JSON.stringify(body) };
   const response = await fetch(url, signal ? { ...request, signal } : request);
   const answer = await response.text();
   const isJson = response.headers.get('content-type') === 'application/json';
   const { result, error = 'refused' } = isJson ? JSON.parse(answer) : { error: answer };
-  if (response.status === 409) throw new Refusal(error);
+  if (response.status === 409) throw new NonRetryableError(error);
   if (!response.ok) throw new ServiceError(`${url}: ${response.status} ${error}`, response.status);
   return result;
 }

@@ -4,7 +4,7 @@ import { BuiltDemo, type RunningDemo, requireChromium } from '@ds/demo/built';
 import { chromium } from 'playwright-core';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { PROGRAMS } from '../programs.ts';
-import type { Result } from '../src/demo/rehearsal.ts';
+import type { Result } from '../src/demo/scenario.ts';
 
 const executablePath = requireChromium();
 let built: BuiltDemo;

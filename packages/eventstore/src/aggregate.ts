@@ -21,13 +21,8 @@ import {
   validator,
   word,
 } from '@ds/internal';
-import type { Recorded } from '@ds/journal';
-import { readEvent, type Upcaster, type Upcasters } from './stored-event.ts';
-
-/** What has happened: a type, and whatever else JSON can hold. */
-export interface DomainEvent {
-  readonly type: string;
-}
+import type { JournalRecord } from '@ds/journal';
+import { type DomainEvent, readEvent, type Upcaster, type Upcasters } from './stored-event.ts';
 
 type OneOrMore = DomainEvent | readonly DomainEvent[];
 
@@ -70,7 +65,7 @@ export interface AggregateOptions<State, Command, Decided extends OneOrMore> {
 export interface Source<Event extends DomainEvent = DomainEvent> {
   readonly name: string;
   /** An event as the program knows it today, whatever shape it was stored in. */
-  readonly read: (record: Recorded) => Event;
+  readonly read: (record: JournalRecord) => Event;
 }
 
 /** Made by {@link aggregate}. */
@@ -145,7 +140,7 @@ export function aggregate<State, Command, const Decided extends OneOrMore>(
   const { decide, evolve } = given as unknown as Aggregate<State, Command, Event>;
   const initialState = frozenCopy('aggregate: initialState', given.initialState);
   const upcasters = new Map(Object.entries(upcast));
-  const read = (record: Recorded): Event => readEvent(record, upcasters) as Event;
+  const read = (record: JournalRecord): Event => readEvent(record, upcasters) as Event;
   return { name, initialState, decide, evolve, read, upcasters, snapshotEvery, revision };
 }
 

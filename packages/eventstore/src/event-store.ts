@@ -16,17 +16,18 @@ import {
 } from '@ds/internal';
 import type { Journal } from '@ds/journal';
 import type { KeyValueStore } from '@ds/storage';
-import { type Aggregate, aggregateKind, type DomainEvent } from './aggregate.ts';
-import { followerOf } from './bookmark.ts';
+import { type Aggregate, aggregateKind } from './aggregate.ts';
+import type { AggregateLoader, AsOf } from './aggregate-loader.ts';
 import { copyOfCommand } from './command-copy.ts';
-import { Commands, type Executed, type ExecuteOptions } from './commands.ts';
-import { clearProjection, type ReadModel } from './edition.ts';
+import { CommandExecutor, type Executed, type ExecuteOptions } from './command-executor.ts';
 import { closed } from './errors.ts';
-import type { Histories, Past } from './histories.ts';
 import { type Projection, projectionKind } from './projection.ts';
 import type { Projector, RebuildOptions } from './projector.ts';
-import type { Standing } from './rules.ts';
+import { clearProjection, type ReadModel } from './read-model.ts';
+import { consumerNameOf } from './retention-checkpoint.ts';
+import type { VersionedState } from './safety-rules.ts';
 import { clearSnapshot } from './snapshot.ts';
+import type { DomainEvent } from './stored-event.ts';
 import { SHAPE } from './stored-event.ts';
 
 export interface ModelOptions {
@@ -54,7 +55,7 @@ const facts: Validator<Readonly<Record<string, unknown>>> = validator(
 );
 
 const EXECUTE: Fields<ExecuteOptions> = { id: anyId, metadata: facts, signal };
-const PAST: Fields<Past> = { version: integer(0), atMs: number(0) };
+const PAST: Fields<AsOf> = { version: integer(0), atMs: number(0) };
 const MODEL: Fields<ModelOptions> = { after: integer(0), signal };
 const REBUILD: Fields<RebuildOptions> = { onProgress: callable, signal };
 
@@ -62,7 +63,7 @@ const REBUILD: Fields<RebuildOptions> = { onProgress: callable, signal };
 export interface Parts {
   readonly journal: Journal;
   readonly store: KeyValueStore;
-  readonly histories: Histories;
+  readonly loader: AggregateLoader;
   readonly projectors: readonly Projector<unknown>[];
   /** Called at the very end. */
   readonly onClose: () => Promise<void>;
@@ -71,15 +72,15 @@ export interface Parts {
 /** Made by `openEventStore`. */
 export class EventStore implements AsyncDisposable {
   readonly #parts: Parts;
-  readonly #commands: Commands;
+  readonly #commands: CommandExecutor;
   readonly #aggregates = new Map<string, unknown>();
   #closing: Promise<void> | undefined;
 
   constructor(parts: Parts) {
-    const { journal, histories, projectors } = parts;
+    const { journal, loader: histories, projectors } = parts;
     const inline = projectors.filter(({ projection }) => projection.isInline);
     this.#parts = parts;
-    this.#commands = new Commands(journal, histories, inline);
+    this.#commands = new CommandExecutor(journal, histories, inline);
   }
 
   /**
@@ -105,11 +106,11 @@ export class EventStore implements AsyncDisposable {
   async load<State, Event extends DomainEvent>(
     aggregate: Aggregate<State, never, Event>,
     id: string,
-    past?: Past,
-  ): Promise<Standing<State>> {
+    past?: AsOf,
+  ): Promise<VersionedState<State>> {
     const given = checkOptions('load', past, PAST);
     const stream = this.#streamOf('load', aggregate, id);
-    const { histories } = this.#parts;
+    const { loader: histories } = this.#parts;
     const isPast = given.version !== undefined || given.atMs !== undefined;
     const { state, version, position } = isPast
       ? await histories.past(aggregate, stream, given)
@@ -123,7 +124,7 @@ export class EventStore implements AsyncDisposable {
     id: string,
   ): Promise<void> {
     const stream = this.#streamOf('snapshot', aggregate, id);
-    await this.#parts.histories.snapshot(aggregate, stream);
+    await this.#parts.loader.snapshot(aggregate, stream);
   }
 
   /** Removes an aggregate for good, with all its events; projections are told by `forget`. */
@@ -134,7 +135,7 @@ export class EventStore implements AsyncDisposable {
     const stream = this.#streamOf('delete', aggregate, id);
     const { journal, store, projectors } = this.#parts;
     const inline = projectors.filter(({ projection }) => projection.isInline);
-    await this.#commands.alone(async () => {
+    await this.#commands.exclusively(async () => {
       for (const projector of inline) await projector.fallBehind();
       // Before, in case a crash comes after it, and behind, in case somebody has just loaded it.
       await clearSnapshot(store, stream);
@@ -155,8 +156,8 @@ export class EventStore implements AsyncDisposable {
     await this.#commands.catchUp([projector as Projector<unknown>]);
     await projector.seen(after, signal);
     return {
-      get: (key) => projector.edition.get(key),
-      entries: (which) => projector.edition.entries(which),
+      get: (key) => projector.generation.get(key),
+      entries: (which) => projector.generation.entries(which),
     };
   }
 
@@ -168,7 +169,7 @@ export class EventStore implements AsyncDisposable {
     const given = checkOptions('rebuild', options, REBUILD);
     const projector = this.#projectorOf('rebuild', projection);
     given.signal?.throwIfAborted();
-    await projector.rebuild((run) => this.#commands.alone(run), given);
+    await projector.rebuild((run) => this.#commands.exclusively(run), given);
   }
 
   /**
@@ -182,18 +183,20 @@ export class EventStore implements AsyncDisposable {
     if (projectors.some(({ projection }) => projection.name === name)) {
       throw new TypeError(`drop: '${name}' is in use; open the event store without it first`);
     }
-    await this.#commands.alone(async () => {
+    await this.#commands.exclusively(async () => {
       await clearProjection(store, name);
-      const follower = followerOf(name);
+      const follower = consumerNameOf(name);
       const from = await journal.checkpoint(follower);
       if (from > 0) await journal.moveCheckpoint(follower, { from, to: 0 });
     });
   }
 
   status(): { readonly projections: readonly ProjectionStatus[] } {
-    const projections = this.#parts.projectors.map(({ projection, edition, problem }) => {
-      return { name: projection.name, position: edition.position, problem };
-    });
+    const projections = this.#parts.projectors.map(
+      ({ projection, generation: edition, problem }) => {
+        return { name: projection.name, position: edition.position, problem };
+      },
+    );
     return { projections };
   }
 

@@ -35,7 +35,7 @@ export interface Change {
   readonly value: Uint8Array | undefined;
 }
 
-export class Changes<Value> implements Model<Value> {
+export class WriteSet<Value> implements Model<Value> {
   readonly #initialValue: Value;
   readonly #read: (key: string) => Uint8Array | undefined;
   /** What was read or changed, by key. */

@@ -10,13 +10,13 @@ import {
 } from '@ds/internal';
 import { type Journal, openJournal } from '@ds/journal';
 import type { KeyValueStore } from '@ds/storage';
-import { clearUnpublished } from './edition.ts';
+import { AggregateLoader } from './aggregate-loader.ts';
 import { messageOf } from './errors.ts';
 import { EventStore } from './event-store.ts';
-import { Histories } from './histories.ts';
 import { type Projection, projectionKind } from './projection.ts';
 import { Projector } from './projector.ts';
-import { type EventRules, eventRules } from './rules.ts';
+import { clearUnpublished } from './read-model.ts';
+import { type EventRules, eventRules } from './safety-rules.ts';
 
 export interface EventStoreOptions {
   /**
@@ -65,7 +65,7 @@ export function openEventStore(options: EventStoreOptions): Promise<EventStore> 
 export async function openWith(options: EventStoreOptions, rules: EventRules): Promise<EventStore> {
   const given = checkOptions('openEventStore', options, FIELDS);
   const { store, projections = [], cachedStates = 1_000, clock = systemClock } = given;
-  const onProblem = harmless(given.onProblem ?? warn);
+  const onProblem = guarded(given.onProblem ?? warn);
   checkNames(projections);
   checkJournal(given);
   if (inUse.has(store)) {
@@ -87,8 +87,8 @@ export async function openWith(options: EventStoreOptions, rules: EventRules): P
       await projector.open();
     }
     await clearUnpublished(store);
-    const histories = new Histories({ ...shared, cachedStates });
-    return new EventStore({ journal, store, histories, projectors, onClose });
+    const loader = new AggregateLoader({ ...shared, cachedStates });
+    return new EventStore({ journal, store, loader, projectors, onClose });
   } catch (error) {
     for (const projector of projectors) await projector.close();
     await onClose();
@@ -122,17 +122,17 @@ function warn(problem: unknown): void {
  * Nothing that the user's function does ends a projection, a command or the process. Where it
  * throws, the problem goes to the console, with what was thrown.
  */
-function harmless(onProblem: (problem: unknown) => unknown): (problem: unknown) => void {
+function guarded(onProblem: (problem: unknown) => unknown): (problem: unknown) => void {
   return (problem) => {
-    const complain = (thrown: unknown): void => {
+    const report = (thrown: unknown): void => {
       warn(`${messageOf(problem)} (onProblem threw: ${messageOf(thrown)})`);
     };
     try {
       const told = onProblem(problem);
       // An asynchronous one can fail too, as when it cannot reach its server.
-      if (told instanceof Promise) told.catch(complain);
+      if (told instanceof Promise) told.catch(report);
     } catch (thrown) {
-      complain(thrown);
+      report(thrown);
     }
   };
 }

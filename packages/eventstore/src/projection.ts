@@ -14,11 +14,12 @@ import {
   type Validator,
   validator,
 } from '@ds/internal';
-import { type DomainEvent, type EventOf, type Source, sourceName } from './aggregate.ts';
+import { type EventOf, type Source, sourceName } from './aggregate.ts';
 import type { Model } from './model.ts';
+import type { DomainEvent } from './stored-event.ts';
 
 /** Where an event comes from. */
-export interface Origin {
+export interface EventContext {
   /** The name of the aggregate, as in `'order'`. */
   readonly aggregate: string;
   /** Which one, as in `'17'`. */
@@ -37,10 +38,10 @@ export interface ProjectionOptions<Value, Of extends Sources> {
   /** What `update` finds where there is no entry yet. */
   readonly initialValue: Value;
   /** Changes the read model by one event. It neither waits nor asks for time or chance. */
-  readonly project: (model: Model<Value>, event: EventOf<Of>, origin: Origin) => void;
+  readonly project: (model: Model<Value>, event: EventOf<Of>, origin: EventContext) => void;
   /** Called when an aggregate was deleted with all its events. @default the read model stays */
   readonly forget?:
-    | ((model: Model<Value>, origin: Pick<Origin, 'aggregate' | 'id'>) => void)
+    | ((model: Model<Value>, origin: Pick<EventContext, 'aggregate' | 'id'>) => void)
     | undefined;
   /**
    * Changes the read model in the same commit as the events. A command then takes as much longer,
@@ -57,8 +58,8 @@ export interface Projection<Value> {
   readonly initialValue: Value;
   readonly isInline: boolean;
   // As methods, so that projections of different values fit into one list.
-  project(model: Model<Value>, event: never, origin: Origin): void;
-  forget?(model: Model<Value>, origin: Pick<Origin, 'aggregate' | 'id'>): void;
+  project(model: Model<Value>, event: never, origin: EventContext): void;
+  forget?(model: Model<Value>, origin: Pick<EventContext, 'aggregate' | 'id'>): void;
 }
 
 const something: Validator = validator('what JSON can hold', (value) => value !== undefined);

@@ -9,14 +9,19 @@
  *    has seen all that the running one has.
  */
 import { type Clock, sleep } from '@ds/clock';
-import type { Journal, JournalError, Recorded } from '@ds/journal';
+import type { Journal, JournalError, JournalRecord } from '@ds/journal';
 import type { KeyValueStore } from '@ds/storage';
-import { Bookmark } from './bookmark.ts';
-import { clearEdition, type Edition, newEdition, openEdition } from './edition.ts';
 import { closed } from './errors.ts';
+import { PositionWaiters } from './position-waiters.ts';
 import type { Projection } from './projection.ts';
-import type { EventRules } from './rules.ts';
-import { Waiters } from './waiters.ts';
+import {
+  clearGeneration,
+  newGeneration,
+  openGeneration,
+  type ReadModelGeneration,
+} from './read-model.ts';
+import { RetentionCheckpoint } from './retention-checkpoint.ts';
+import type { EventRules } from './safety-rules.ts';
 
 export interface ProjectorOptions {
   readonly journal: Journal;
@@ -55,9 +60,9 @@ export class Projector<Value> {
   readonly #options: ProjectorOptions;
   /** Without one, it reads everything. */
   readonly #category: string | undefined;
-  readonly #waiters = new Waiters();
-  readonly #bookmark: Bookmark;
-  #edition: Edition<Value> | undefined;
+  readonly #waiters = new PositionWaiters();
+  readonly #retentionCheckpoint: RetentionCheckpoint;
+  #generation: ReadModelGeneration<Value> | undefined;
   #problem: unknown;
   #following: Following | undefined;
   #rebuilding: Promise<void> | undefined;
@@ -69,12 +74,12 @@ export class Projector<Value> {
     this.projection = projection;
     this.#options = options;
     this.#category = others.length === 0 ? category : undefined;
-    this.#bookmark = new Bookmark(projection.name, this.#category, options);
+    this.#retentionCheckpoint = new RetentionCheckpoint(projection.name, this.#category, options);
   }
 
   /** The one that is read. */
-  get edition(): Edition<Value> {
-    return this.#edition!;
+  get generation(): ReadModelGeneration<Value> {
+    return this.#generation!;
   }
 
   /** Why it does not go on, if it does not. */
@@ -84,7 +89,7 @@ export class Projector<Value> {
 
   async open(): Promise<void> {
     const { store, journal } = this.#options;
-    this.#edition = await openEdition(store, journal, this.projection);
+    this.#generation = await openGeneration(store, journal, this.projection);
     if (this.projection.isInline) await this.catchUp();
     else this.#start();
   }
@@ -97,30 +102,30 @@ export class Projector<Value> {
   /** For an inline one, before something is written to the journal that it is not told of. */
   async fallBehind(): Promise<void> {
     // The last event that it knows of may be about to go.
-    await this.edition.settle();
+    await this.generation.saveCheckpoint();
     this.#isBehind = true;
   }
 
   /** For an inline one, while nothing is being committed: reads what it was not told of. */
   async catchUp(): Promise<void> {
-    await this.#readOn(this.edition, this.edition.position || undefined);
-    await this.edition.settle();
+    await this.#readOn(this.generation, this.generation.position || undefined);
+    await this.generation.saveCheckpoint();
     this.#isBehind = false;
   }
 
   /** For an inline one: the events that it was told of within their commit end at `position`. */
   committed(position: number): void {
-    this.edition.position = Math.max(this.edition.position, position);
+    this.generation.position = Math.max(this.generation.position, position);
   }
 
   /** Resolves when all events up to `position` are in the read model. */
   async seen(position: number, signal: AbortSignal | undefined): Promise<void> {
-    if (this.projection.isInline || position <= this.edition.position) return;
+    if (this.projection.isInline || position <= this.generation.position) return;
     const end = await this.#lastPosition({});
     if (position > end) throw new RangeError(`the journal ends at ${end}, got ${position}`);
     // What lies between may be none of its events.
     const last = await this.#lastPosition({ category: this.#category, before: position + 1 });
-    if (last <= this.edition.position) return;
+    if (last <= this.generation.position) return;
     if (this.#isClosed) throw closed();
     if (this.#problem !== undefined) throw this.#problem;
     await this.#waiters.wait(last, signal);
@@ -128,15 +133,15 @@ export class Projector<Value> {
 
   /**
    * Makes the read model anew beside the running one, which then gives way.
-   * @param alone calls a function while no event is being committed
+   * @param exclusively calls a function while no event is being committed
    */
   async rebuild(
-    alone: <T>(run: () => Promise<T>) => Promise<T>,
+    exclusively: <T>(run: () => Promise<T>) => Promise<T>,
     options: RebuildOptions,
   ): Promise<void> {
     const { name } = this.projection;
     if (this.#rebuilding) throw new TypeError(`rebuild: '${name}' is being rebuilt already`);
-    const rebuilding = this.#rebuild(alone, options);
+    const rebuilding = this.#rebuild(exclusively, options);
     this.#rebuilding = rebuilding
       .catch(() => {})
       .finally(() => {
@@ -152,36 +157,37 @@ export class Projector<Value> {
     await this.#stop();
     this.#waiters.fail(closed());
     // There is no edition when it could not be opened.
-    if (this.projection.isInline) await this.#edition?.settle().catch(this.#options.onProblem);
-    else await this.#bookmark.flush();
+    if (this.projection.isInline)
+      await this.#generation?.saveCheckpoint().catch(this.#options.onProblem);
+    else await this.#retentionCheckpoint.flush();
   }
 
   async #rebuild(
-    alone: <T>(run: () => Promise<T>) => Promise<T>,
+    exclusively: <T>(run: () => Promise<T>) => Promise<T>,
     { onProgress, signal }: RebuildOptions,
   ): Promise<void> {
     const { store, rules } = this.#options;
     const end = await this.#lastPosition({ category: this.#category });
     // Another projection that is rebuilt at the same time must not get the same number.
-    const rebuilt = await alone(() => newEdition(store, this.projection));
+    const rebuilt = await exclusively(() => newGeneration(store, this.projection));
     let old = rebuilt;
     let records = 0;
-    const onPage = (page: readonly Recorded[]): void => {
+    const onPage = (page: readonly JournalRecord[]): void => {
       records += page.length;
       onProgress?.({ records, position: rebuilt.position, end });
     };
     try {
       // From 0 on, so that it is refused when the first events were removed: they would be lost.
       await this.#readOn(rebuilt, 0, onPage, signal);
-      await alone(async () => {
+      await exclusively(async () => {
         await this.#stop();
         try {
-          if (!rules.mayTakeOver(rebuilt.position, this.edition.position)) {
+          if (!rules.mayTakeOver(rebuilt.position, this.generation.position)) {
             await this.#readOn(rebuilt, rebuilt.position, onPage, signal);
           }
           await rebuilt.publish();
-          old = this.edition;
-          this.#edition = rebuilt;
+          old = this.generation;
+          this.#generation = rebuilt;
           this.#problem = undefined;
           this.#waiters.advance(rebuilt.position);
         } finally {
@@ -189,7 +195,7 @@ export class Projector<Value> {
         }
       });
     } finally {
-      await clearEdition(store, old.number);
+      await clearGeneration(store, old.number);
     }
   }
 
@@ -208,10 +214,10 @@ export class Projector<Value> {
     const { journal, clock } = this.#options;
     for (let retryMs = FIRST_RETRY_MS; !signal.aborted; ) {
       try {
-        const after = this.edition.position || undefined;
+        const after = this.generation.position || undefined;
         const reading = { category: this.#category, after, follow: true, signal };
         for await (const page of journal.read(reading)) {
-          await this.edition.take(page);
+          await this.generation.applyPage(page);
           this.#advance();
           this.#problem = undefined;
           retryMs = FIRST_RETRY_MS;
@@ -228,9 +234,9 @@ export class Projector<Value> {
   }
 
   #advance(): void {
-    const { position } = this.edition;
+    const { position } = this.generation;
     this.#waiters.advance(position);
-    this.#bookmark.move(position);
+    this.#retentionCheckpoint.move(position);
   }
 
   #fail(error: unknown): void {
@@ -241,14 +247,14 @@ export class Projector<Value> {
 
   /** Reads what there is now. */
   async #readOn(
-    edition: Edition<Value>,
+    generation: ReadModelGeneration<Value>,
     after: number | undefined,
-    onPage?: (page: readonly Recorded[]) => void,
+    onPage?: (page: readonly JournalRecord[]) => void,
     signal?: AbortSignal,
   ): Promise<void> {
     const { journal } = this.#options;
     for await (const page of journal.read({ category: this.#category, after, signal })) {
-      await edition.take(page);
+      await generation.applyPage(page);
       if (this.#isClosed) throw closed();
       onPage?.(page);
     }

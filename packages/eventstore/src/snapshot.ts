@@ -7,10 +7,10 @@
  */
 import { crc32, type KeyValueStore, type Reader } from '@ds/storage';
 import { decodeJson, encodeJson, nameKey, SPACE } from './keys.ts';
-import type { EventRules, Standing } from './rules.ts';
+import type { EventRules, VersionedState } from './safety-rules.ts';
 import type { Upcasters } from './stored-event.ts';
 
-export interface Snapshot<State> extends Standing<State> {
+export interface Snapshot<State> extends VersionedState<State> {
   /** The functions by which it was made. */
   readonly by: string;
 }
@@ -42,7 +42,7 @@ export async function writeSnapshot(
   store: KeyValueStore,
   aggregate: Functions,
   stream: string,
-  { state, version, position }: Standing<unknown>,
+  { state, version, position }: VersionedState<unknown>,
 ): Promise<void> {
   const snapshot: Snapshot<unknown> = { state, version, position, by: functionsOf(aggregate) };
   const key = nameKey(SPACE.snapshot, stream);

@@ -6,9 +6,13 @@
  * were when it was written. What was written stays as it is for ever.
  */
 import { frozenCopy, requireSync, show } from '@ds/internal';
-import type { NewRecord, Recorded } from '@ds/journal';
-import type { DomainEvent } from './aggregate.ts';
+import type { JournalRecord, NewRecord } from '@ds/journal';
 import { EventStoreError, messageOf } from './errors.ts';
+
+/** An event: a `type` and any other JSON fields. */
+export interface DomainEvent {
+  readonly type: string;
+}
 
 /**
  * Takes an event of an older shape, and returns the next one. (A method's type, so that it may say
@@ -37,14 +41,14 @@ export function recordOf(
 }
 
 /** What the command was executed with. */
-export function metadataOf({ metadata }: Recorded): Recorded['metadata'] {
+export function metadataOf({ metadata }: JournalRecord): JournalRecord['metadata'] {
   if (metadata?.[SHAPE] === undefined) return metadata;
   const { [SHAPE]: _, ...own } = metadata;
   return Object.keys(own).length === 0 ? undefined : own;
 }
 
 /** @throws {EventStoreError} `EVENTSTORE_UNREADABLE_EVENT`, also when an upcaster throws */
-export function readEvent(record: Recorded, upcasters: Upcasters): DomainEvent {
+export function readEvent(record: JournalRecord, upcasters: Upcasters): DomainEvent {
   const { type, data, metadata } = record;
   if (data !== null && (typeof data !== 'object' || data instanceof Uint8Array)) {
     throw unreadable(record, new TypeError(`its data are ${show(data)}, and no fields`));
@@ -81,7 +85,7 @@ function upcast(stored: DomainEvent, storedShape: number, upcasters: Upcasters):
   throw new TypeError('its upcasters rename it in a circle');
 }
 
-export function unreadable(record: Recorded, cause: unknown): EventStoreError {
+export function unreadable(record: JournalRecord, cause: unknown): EventStoreError {
   const { stream, version, type } = record;
   const message = `event ${version} of '${stream}', '${type}', cannot be read: ${messageOf(cause)}`;
   return new EventStoreError('EVENTSTORE_UNREADABLE_EVENT', message, { cause, stream, version });

@@ -9,13 +9,13 @@ import {
   type Aggregate,
   aggregateKind,
   type Decision,
-  type DomainEvent,
   decideOn,
   evolveBy,
   frozenState,
 } from './aggregate.ts';
 import { copyOfCommand } from './command-copy.ts';
 import { messageOf } from './errors.ts';
+import type { DomainEvent } from './stored-event.ts';
 
 /** After what has happened. */
 export interface Given<State, Command, Event> {

@@ -40,7 +40,11 @@ export function conflict(
   return new JournalError('JOURNAL_CONFLICT', message, { stream, version });
 }
 
-export function displaced(follower: string, from: number, checkpoint: number): JournalError {
+export function checkpointConflict(
+  follower: string,
+  from: number,
+  checkpoint: number,
+): JournalError {
   const message =
     `the follower '${follower}' stands at ${checkpoint}, not at ${from}: ` +
     'somebody else works under its name';

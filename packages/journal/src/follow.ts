@@ -6,8 +6,8 @@
  * `update` is in one commit with the checkpoint, and so there exactly once.
  */
 import { argument, callable, checkOptions, object, required, signal } from '@ds/internal';
-import { categoryName, shortWord } from './input.ts';
-import type { Journal, Recorded } from './journal.ts';
+import type { Journal, JournalRecord } from './journal.ts';
+import { categoryName, shortWord } from './validate.ts';
 
 export interface FollowOptions<Tx> {
   /** Names the checkpoint. One follower works under a name at a time. */
@@ -15,9 +15,9 @@ export interface FollowOptions<Tx> {
   /** @default all records */
   readonly category?: string | undefined;
   /** Handles one record: sends a mail, calls a service. Records come one after the other. */
-  readonly handle?: ((record: Recorded) => unknown) | undefined;
+  readonly handle?: ((record: JournalRecord) => unknown) | undefined;
   /** Brings own data up to date with a page of records; as `with` of `append`. */
-  readonly update?: ((own: Tx, records: readonly Recorded[]) => void) | undefined;
+  readonly update?: ((own: Tx, records: readonly JournalRecord[]) => void) | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -57,8 +57,8 @@ export async function follow<Tx>(journal: Journal<Tx>, options: FollowOptions<Tx
  * come again. On the way out it moves to the last record that was handled.
  */
 async function handleAll(
-  page: readonly Recorded[],
-  handle: (record: Recorded) => unknown,
+  page: readonly JournalRecord[],
+  handle: (record: JournalRecord) => unknown,
   move: (to: number) => Promise<void>,
   ending: AbortSignal | undefined,
 ): Promise<void> {

@@ -1,16 +1,17 @@
-export { eachRecord } from './each-record.ts';
+export * from './deprecated.ts';
 export { type JournalOptions, openJournal } from './embedded/open-journal.ts';
 export { JournalError, type JournalErrorCode, type JournalErrorOptions } from './errors.ts';
 export { type FollowOptions, follow } from './follow.ts';
 export {
   type Appended,
   type AppendOptions,
+  type CheckpointUpdate,
   DELETED,
   type Journal,
+  type JournalRecord,
   type NewRecord,
-  type Progress,
   type ReadOptions,
-  type Recorded,
   type Retention,
   type StreamWrite,
 } from './journal.ts';
+export { eachRecord } from './pages.ts';

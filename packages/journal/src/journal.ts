@@ -88,7 +88,7 @@ export interface Appended {
 }
 
 /** A record as it is read. */
-export interface Recorded {
+export interface JournalRecord {
   readonly position: number;
   readonly stream: string;
   readonly version: number;
@@ -110,7 +110,7 @@ export interface Retention {
 }
 
 /** A follower has handled what lies between two positions. */
-export interface Progress {
+export interface CheckpointUpdate {
   /** Its checkpoint so far, 0 for a new one. */
   readonly from: number;
   /** Its next one; 0 forgets the follower. */
@@ -151,7 +151,7 @@ export interface Journal<Tx = Transaction> extends AsyncDisposable {
   /** See rules 1 to 6. */
   append(writes: readonly StreamWrite[], options?: AppendOptions<Tx>): Promise<Appended>;
   /** Pages of records, none of them empty. Leave the loop by `break`, which frees what it holds. */
-  read(options?: ReadOptions): AsyncIterable<readonly Recorded[]>;
+  read(options?: ReadOptions): AsyncIterable<readonly JournalRecord[]>;
   /** The version of a stream; 0 where there is none. */
   head(stream: string): Promise<number>;
   /** Removes a stream for good, if there is one. Its name may begin again, at version 1. */
@@ -167,6 +167,10 @@ export interface Journal<Tx = Transaction> extends AsyncDisposable {
    * Moves a checkpoint; with `with`, in one commit with the caller's own data. It is refused with
    * `JOURNAL_CONFLICT` unless the checkpoint is `from`: of two that work under one name, one stops.
    */
-  moveCheckpoint(follower: string, progress: Progress, options?: AppendOptions<Tx>): Promise<void>;
+  moveCheckpoint(
+    follower: string,
+    progress: CheckpointUpdate,
+    options?: AppendOptions<Tx>,
+  ): Promise<void>;
   close(): Promise<void>;
 }

@@ -18,17 +18,17 @@
  * const journal = connectReplicatedJournal({ propose: client.propose, query: client.query });
  * ```
  */
-export { applyJournal } from './machine/apply-journal.ts';
-export type { JournalMachine } from './machine/machine-reads.ts';
+export { applyJournal } from './replicated/apply-journal.ts';
+export type { JournalMachine } from './replicated/machine-reads.ts';
 export {
   type ConnectReplicatedJournalOptions,
   connectReplicatedJournal,
   openReplicatedJournal,
   type ReplicatedJournal,
   type ReplicatedJournalOptions,
-} from './machine/replicated-journal.ts';
+} from './replicated/replicated-journal.ts';
 export {
   type ServedReads,
   type ServeReadsOptions,
   serveReplicatedJournal,
-} from './machine/serve-reads.ts';
+} from './replicated/serve-reads.ts';

@@ -2,10 +2,10 @@
  * Pages that come from another process. A generator would not do: its `return` waits until the page
  * that was asked for has come, and a follower may wait for that for ever.
  */
-import { offAbort, onAbort, orAborted } from '@ds/internal';
-import type { Recorded } from './journal.ts';
+import { assertArgument, offAbort, onAbort, orAborted } from '@ds/internal';
+import type { JournalRecord } from './journal.ts';
 
-export type Page = readonly Recorded[];
+export type Page = readonly JournalRecord[];
 
 /** Gives the next page, `undefined` at the end; gives up waiting when `ending` is aborted. */
 export type NextPage = (ending: AbortSignal) => Promise<Page | undefined>;
@@ -70,4 +70,15 @@ export class Pages implements AsyncIterableIterator<Page> {
     this.end(RETURNED);
     return { done: true, value: undefined };
   }
+}
+
+/**
+ * Single records from the pages that `read` gives. Costs half a microsecond for each, since every
+ * step of a `for await` does: where that counts, loop over the pages.
+ */
+export async function* eachRecord(
+  pages: AsyncIterable<readonly JournalRecord[]>,
+): AsyncGenerator<JournalRecord, void, undefined> {
+  assertArgument(pages?.[Symbol.asyncIterator], 'eachRecord takes what journal.read gives');
+  for await (const page of pages) yield* page;
 }

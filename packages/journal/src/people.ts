@@ -1,5 +1,13 @@
-/**
- * Erasing one person while the streams stay: fields about a person are sealed with a key of that
- * person's own, and erasing the person throws the key away.
- */
-export { openPeople, type People, type PeopleOptions, type Sealed } from './people/open-people.ts';
+/** Deprecated entry point. Use `@ds/journal/crypto-shredding`. */
+import { type KeyVault, type KeyVaultOptions, openKeyVault } from './crypto-shredding/key-vault.ts';
+
+export type { Sealed } from './crypto-shredding/key-vault.ts';
+
+/** @deprecated Use `openKeyVault` from `@ds/journal/crypto-shredding`. */
+export const openPeople: typeof openKeyVault = openKeyVault;
+
+/** @deprecated Use {@link KeyVault}. */
+export type People = KeyVault;
+
+/** @deprecated Use {@link KeyVaultOptions}. */
+export type PeopleOptions = KeyVaultOptions;

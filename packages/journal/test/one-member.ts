@@ -1,7 +1,7 @@
 /** A group of one without a log: what a replicated journal asks of the machine of a member. */
 import type { Bounds } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
-import { StagedData } from '../src/embedded/staged-data.ts';
+import { WriteSet } from '../src/embedded/write-set.ts';
 import {
   applyJournal,
   type ConnectReplicatedJournalOptions,
@@ -45,7 +45,7 @@ export class OneMember implements JournalMachine {
 
   /** Whole or not at all, as in a replicated machine. */
   async apply(command: Uint8Array): Promise<Uint8Array> {
-    const changes = new StagedData(this.store);
+    const changes = new WriteSet(this.store);
     const answer = applyJournal(changes, command);
     await this.store.write(changes.operations());
     for (const listener of [...this.#listeners]) listener();

@@ -4,8 +4,8 @@
  */
 import { type CaughtBug, hunt, type SoakOptions } from '@ds/sim';
 import type { Batch, KeyValueStore, Operation } from '@ds/storage';
-import { type JournalEnd, readEnd } from '../src/embedded/appending.ts';
-import { isOwnKey, SPACE, type Space } from '../src/embedded/keys.ts';
+import { type JournalEnd, readEnd } from '../src/embedded/appender.ts';
+import { isReservedKey, SPACE, type Space } from '../src/embedded/keys.ts';
 import { EmbeddedJournal } from '../src/embedded/open-journal.ts';
 import { openJournal } from '../src/index.ts';
 import { ChecksVersionsApartFromAppending } from './conformance/broken-journals.ts';
@@ -30,7 +30,7 @@ function writing(write: (sound: KeyValueStore) => Write): Pick<Plant, 'wrapStore
 /** Leaves out what is written to one space of the journal's keys. */
 function without(space: Space): Pick<Plant, 'wrapStore'> {
   const isKept = (operation: Operation): boolean =>
-    operation.type !== 'put' || !isOwnKey(operation.key) || operation.key[2] !== space;
+    operation.type !== 'put' || !isReservedKey(operation.key) || operation.key[2] !== space;
   return writing((sound) => (batch, options) => sound.write(batch.filter(isKept), options));
 }
 
@@ -68,17 +68,19 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   }),
   'own data is committed after the records': inTwo((batch) => {
     const isOwn = (operation: Operation): boolean =>
-      operation.type !== 'deleteRange' && !isOwnKey(operation.key);
+      operation.type !== 'deleteRange' && !isReservedKey(operation.key);
     return [batch.filter((each) => !isOwn(each)), batch.filter(isOwn)];
   }),
   'own data is committed before the records': inTwo((batch) => {
     const isOwn = (operation: Operation): boolean =>
-      operation.type !== 'deleteRange' && !isOwnKey(operation.key);
+      operation.type !== 'deleteRange' && !isReservedKey(operation.key);
     return [batch.filter(isOwn), batch.filter((each) => !isOwn(each))];
   }),
   'a checkpoint is ahead of the read model': inTwo((batch) => {
     const isCheckpoint = (operation: Operation): boolean =>
-      operation.type === 'put' && isOwnKey(operation.key) && operation.key[2] === SPACE.follower;
+      operation.type === 'put' &&
+      isReservedKey(operation.key) &&
+      operation.key[2] === SPACE.follower;
     return [batch.filter(isCheckpoint), batch.filter((each) => !isCheckpoint(each))];
   }),
   'the version is checked apart from the append': {

@@ -68,7 +68,7 @@ async function run(args: readonly string[]): Promise<void> {
     for (const event of result as HistoryEntry[]) console.log(JSON.stringify(event));
   } else if (values.json) console.log(JSON.stringify(result));
   else if (name === 'list') console.log(listOf(result as Entry[]));
-  else if (name === 'show') console.log(told(result as RunStatus));
+  else if (name === 'show') console.log(formatStatus(result as RunStatus));
   else console.log('done');
 }
 
@@ -97,7 +97,7 @@ function listOf(entries: readonly Entry[]): string {
   return entries.map(({ id, atMs }) => `${timeOf(atMs)}  ${id}`).join('\n') || 'none';
 }
 
-function told(status: RunStatus): string {
+function formatStatus(status: RunStatus): string {
   const { id, saga, version, round, state, ending, cause, startedAtMs, steps, parked } = status;
   const problems = parked.map(
     ({ step, error }) => `needs help: ${step || 'all of it'}: ${error.message}`,

@@ -1,14 +1,14 @@
 export {
   type Choreography,
   type ChoreographyOptions,
-  type Cue,
   choreography,
   type Reaction,
+  type Trigger,
 } from './choreography/choreography.ts';
 export type { Ending, RecordedError, SagaEvent } from './core/history.ts';
 export type { State } from './core/index-entry.ts';
 export { type SagaOptions, saga } from './definition/builder.ts';
-export { type Progressed, type StepProgress, toMermaid } from './definition/mermaid.ts';
+export { type SagaProgress, type StepProgress, toMermaid } from './definition/mermaid.ts';
 export type {
   DecidedSaga,
   ReversibleStepOptions,
@@ -26,6 +26,7 @@ export type {
   StepContext,
   TransactionContext,
 } from './definition/steps.ts';
+export * from './deprecated.ts';
 export { openSagas, type SagasOptions } from './driver/open-sagas.ts';
 export type { Entry, RunIndex } from './driver/run-index.ts';
 export { type RunStatus, replay } from './driver/run-status.ts';
@@ -40,4 +41,4 @@ export type {
 } from './driver/sagas.ts';
 export type { NextTime } from './driver/schedule.ts';
 export { SagaError, type SagaErrorCode, type SagaErrorOptions } from './errors.ts';
-export { Refusal } from './refusal.ts';
+export { NonRetryableError } from './non-retryable-error.ts';

@@ -1,6 +1,6 @@
 /** Sagas whose histories are kept: `golden/histories-1.json` was written by `play`. */
-import { type Definition, type HistoryEntry, Refusal, saga } from '../src/index.ts';
-import { Workplace } from './unit/workplace.ts';
+import { type Definition, type HistoryEntry, NonRetryableError, saga } from '../src/index.ts';
+import { Workplace } from './unit/fixture.ts';
 
 const step = { run: (): string => 'done', compensate: (): void => {} };
 const inner = saga<number>('inner').step('reserve', step).sleep('pause', 5);
@@ -22,7 +22,7 @@ export const golden: Readonly<Record<'completed' | 'compensated' | 'parked', Def
     .transaction('count', { run: () => 7, compensate: () => {} })
     .step('refused', {
       run: () => {
-        throw new Refusal('no');
+        throw new NonRetryableError('no');
       },
       compensate: null,
     }),

@@ -14,11 +14,11 @@ import { SagaExecutor } from '../src/driver/executor.ts';
 import { Membership } from '../src/driver/membership.ts';
 import type { RunIndex } from '../src/driver/run-index.ts';
 import type { SagasOptions } from '../src/index.ts';
+import { runEnsemble } from './simulation/choreography.ts';
 import { runCrashes } from './simulation/crashes.ts';
-import { runEnsemble } from './simulation/ensemble.ts';
-import { runHandOver, runTogether } from './simulation/hand-over.ts';
+import { runHandOver, runTogether } from './simulation/failover.ts';
+import type { Outcome, Planted } from './simulation/harness.ts';
 import { runRounds } from './simulation/rounds.ts';
-import type { Outcome, Planted } from './simulation/stage.ts';
 
 interface Plant extends Planted {
   /** Replaces a method for as long as the hunt takes; returns what puts it back. */

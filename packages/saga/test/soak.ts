@@ -4,9 +4,9 @@
  * moments; and two programs that share a journal.
  */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
+import { runEnsemble } from './simulation/choreography.ts';
 import { runCrashes } from './simulation/crashes.ts';
-import { runEnsemble } from './simulation/ensemble.ts';
-import { runHandOver, runTogether } from './simulation/hand-over.ts';
+import { runHandOver, runTogether } from './simulation/failover.ts';
 import { runRounds } from './simulation/rounds.ts';
 
 export function run(options: SoakOptions): Promise<SoakResult> {

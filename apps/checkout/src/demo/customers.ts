@@ -21,7 +21,7 @@ export function openings(
   };
 }
 
-export function drawOrder(number: number): Order {
+export function randomOrder(number: number): Order {
   const item = ITEMS[Math.floor(Math.random() * ITEMS.length)]!;
   const quantity = 1 + Math.floor(Math.random() * 3);
   const customer = `customer-${Math.floor(Math.random() * CUSTOMERS)}`;

@@ -6,7 +6,7 @@
 import { fileURLToPath } from 'node:url';
 import { type DemoOptions, play, type Terminal } from '@ds/demo';
 import { openPage } from './page.ts';
-import { Rehearsal, type Result } from './rehearsal.ts';
+import { type Result, Scenario } from './scenario.ts';
 import { Shop } from './shop.ts';
 
 const HELP = `Runs a shop of five processes, kills them at random, and checks every book.
@@ -37,22 +37,22 @@ async function run(options: DemoOptions<typeof OPTIONS>, terminal: Terminal): Pr
   impatience.addEventListener('abort', () => void shop.close());
   try {
     await shop.open();
-    const rehearsal = new Rehearsal(shop, plan);
-    const page = await openPage({ shop, rehearsal, directory, port });
+    const scenario = new Scenario(shop, plan);
+    const page = await openPage({ shop, scenario, directory, port });
     say(`The shop is open: ${page.url}`);
     if (!headless) say('Kill one of its processes there. Ctrl-C closes it, and checks its books.');
-    const telling = setInterval(
+    const progress = setInterval(
       () => {
-        const { orders, unfinished } = rehearsal;
+        const { orders, unfinished } = scenario;
         say(`${orders.length} orders, ${unfinished} under way, ${shop.deaths} processes killed`);
       },
       headless ? 5_000 : 30_000,
     );
-    const result = await rehearsal.play(signal).finally(() => {
-      clearInterval(telling);
+    const result = await scenario.run(signal).finally(() => {
+      clearInterval(progress);
       return page.close();
     });
-    for (const line of told(result)) say(line);
+    for (const line of summaryOf(result)) say(line);
     if (json) process.stdout.write(`${JSON.stringify(result)}\n`);
     return result.faults.length === 0 ? 0 : 1;
   } finally {
@@ -60,7 +60,7 @@ async function run(options: DemoOptions<typeof OPTIONS>, terminal: Terminal): Pr
   }
 }
 
-function told(result: Result): string[] {
+function summaryOf(result: Result): string[] {
   const { orders, completed, cancelled, deaths, helped, seconds, faults } = result;
   return [
     '',

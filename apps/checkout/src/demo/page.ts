@@ -1,13 +1,13 @@
 /** The page: the picture of the shop that it draws, and the processes that people kill there. */
 import { PageServer } from '@ds/demo';
 import type { Books } from '../audit.ts';
-import type { Picture } from './picture.ts';
-import type { Rehearsal } from './rehearsal.ts';
+import type { Scenario } from './scenario.ts';
 import { NAMES, type Shop } from './shop.ts';
+import type { ViewModel } from './view-model.ts';
 
 export interface PageOptions {
   readonly shop: Shop;
-  readonly rehearsal: Rehearsal;
+  readonly scenario: Scenario;
   /** The built page. */
   readonly directory: string;
   /** 0 for a free one. */
@@ -15,7 +15,7 @@ export interface PageOptions {
 }
 
 export async function openPage(options: PageOptions): Promise<PageServer> {
-  const { shop, rehearsal, directory, port } = options;
+  const { shop, scenario: rehearsal, directory, port } = options;
   let books = await shop.books();
   let isReading = false;
   // Nobody waits for it: while one of the services is dead, the page shows what was known before.
@@ -35,7 +35,7 @@ export async function openPage(options: PageOptions): Promise<PageServer> {
     reads: {
       '/picture': () => {
         void read();
-        return pictureOf(shop, rehearsal, books);
+        return viewModelOf(shop, rehearsal, books);
       },
     },
     obey: (path) => {
@@ -45,7 +45,7 @@ export async function openPage(options: PageOptions): Promise<PageServer> {
   });
 }
 
-function pictureOf(shop: Shop, { orders, unfinished }: Rehearsal, books: Books): Picture {
+function viewModelOf(shop: Shop, { orders, unfinished }: Scenario, books: Books): ViewModel {
   const { sales, goods, money } = books;
   const sum = (accounts: Readonly<Record<string, number>>): number =>
     Object.values(accounts).reduce((total, amount) => total + amount, 0);

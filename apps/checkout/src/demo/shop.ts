@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Refusal } from '@ds/saga';
+import { NonRetryableError } from '@ds/saga';
 import type { Books } from '../audit.ts';
 import type { Addresses } from '../checkout.ts';
 import { ask, ServiceError } from '../http.ts';
@@ -126,8 +126,8 @@ export class Shop {
       try {
         return await ask(`${this.url(name)}/${what}`, body ?? null, AbortSignal.timeout(30_000));
       } catch (error) {
-        const isAnswer = error instanceof ServiceError && !error.isPassing;
-        if (this.#isClosed || isAnswer || error instanceof Refusal) throw error;
+        const isAnswer = error instanceof ServiceError && !error.isTransient;
+        if (this.#isClosed || isAnswer || error instanceof NonRetryableError) throw error;
         await new Promise((resolve) => setTimeout(resolve, 50));
       }
     }

@@ -1,6 +1,6 @@
 /** The picture of the shop, drawn anew twice a second. */
 import './page.css';
-import type { Picture } from '../../src/demo/picture.ts';
+import type { ViewModel } from '../../src/demo/view-model.ts';
 
 const EVERY_MS = 500;
 
@@ -19,7 +19,7 @@ function make<Name extends keyof HTMLElementTagNameMap>(
 const euros = (cents: number): string =>
   `${(cents / 100).toLocaleString('en', { maximumFractionDigits: 0 })} €`;
 
-function show(picture: Picture): void {
+function show(picture: ViewModel): void {
   const { orders, unfinished, money, isBalanced, sagas } = picture;
   at('title').textContent = headline(picture);
   showProcesses(picture);
@@ -32,14 +32,14 @@ function show(picture: Picture): void {
   (at('sagas') as HTMLAnchorElement).href = sagas;
 }
 
-function headline({ processes, orders }: Picture): string {
+function headline({ processes, orders }: ViewModel): string {
   const dead = processes.filter(({ isRunning }) => !isRunning).map(({ name }) => name);
   if (dead.length === 0) return `${orders} orders, and every cent is there`;
   return `${dead.join(' and ')} ${dead.length > 1 ? 'are' : 'is'} dead, and no order is lost`;
 }
 
 /** The buttons stay the same ones, so that a click is not lost between two pictures. */
-function showProcesses({ processes }: Picture): void {
+function showProcesses({ processes }: ViewModel): void {
   processes.forEach(({ name, isRunning, deaths }, index) => {
     const kill = (): void => void fetch(`kill/${name}`, { method: 'POST' });
     const button =
@@ -52,7 +52,7 @@ function showProcesses({ processes }: Picture): void {
   });
 }
 
-function showSales({ sales }: Picture): void {
+function showSales({ sales }: ViewModel): void {
   const most = Math.max(1, ...sales.map(({ value }) => value));
   const bars = sales.map(({ key, value }) => {
     const bar = make('div', { title: `${key}: ${euros(value)}` });
@@ -62,7 +62,7 @@ function showSales({ sales }: Picture): void {
   at('sales').replaceChildren(...bars);
 }
 
-function showShelves({ shelves }: Picture): void {
+function showShelves({ shelves }: ViewModel): void {
   const { sold: _, ...left } = shelves;
   const full = Math.max(1, ...Object.values(left));
   const rows = Object.entries(left).map(([item, pieces]) => {
@@ -75,7 +75,7 @@ function showShelves({ shelves }: Picture): void {
 
 for (;;) {
   try {
-    show((await (await fetch('picture')).json()) as Picture);
+    show((await (await fetch('picture')).json()) as ViewModel);
   } catch {
     at('title').textContent = 'The shop is closed';
   }

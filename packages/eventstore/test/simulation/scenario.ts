@@ -25,9 +25,9 @@ import {
 } from '../../../journal/test/simulation/machine.ts';
 import { type EventStore, openEventStore } from '../../src/index.ts';
 import { openWith } from '../../src/open-event-store.ts';
-import { type EventRules, eventRules } from '../../src/rules.ts';
+import { type EventRules, eventRules } from '../../src/safety-rules.ts';
 import { type AccountKind, accountOf, entriesOf } from './bank.ts';
-import { judge } from './judge.ts';
+import { judge } from './oracle.ts';
 import { type Branch, isFailure, Teller } from './teller.ts';
 
 /** What is planted: a port that does not do as it is told, or another decision. */

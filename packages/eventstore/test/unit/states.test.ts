@@ -11,7 +11,7 @@ import {
   projection,
 } from '../../src/index.ts';
 import { openWith } from '../../src/open-event-store.ts';
-import { eventRules } from '../../src/rules.ts';
+import { eventRules } from '../../src/safety-rules.ts';
 import { payment } from './shop.ts';
 
 type Counted = { readonly type: 'counted' };

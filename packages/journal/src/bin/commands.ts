@@ -1,9 +1,9 @@
 /** What the program does with a journal, wherever that is. */
+import type { JournalRecord, NewRecord } from '../journal.ts';
 import { DELETED, type Journal, type ReadOptions, type StreamWrite } from '../journal.ts';
-import { fromLine, toLine } from './json-lines.ts';
 
 /** Records, and characters of them, that are imported at once: any transport takes as much. */
-const IMPORTED_AT_ONCE = { records: 1_000, length: 2 ** 18 };
+const IMPORT_BATCH = { records: 1_000, length: 2 ** 18 };
 
 export async function* streams(
   journal: Journal<never>,
@@ -48,8 +48,8 @@ export async function importLines(
   };
   for await (const line of lines) {
     if (line.trim() === '') continue;
-    const isFull = count - done === IMPORTED_AT_ONCE.records;
-    if (isFull || length + line.length > IMPORTED_AT_ONCE.length) await flush();
+    const isFull = count - done === IMPORT_BATCH.records;
+    if (isFull || length + line.length > IMPORT_BATCH.length) await flush();
     count += 1;
     length += line.length;
     const { stream, record } = await naming(`line ${count}`, done, () => fromLine(line));
@@ -76,4 +76,30 @@ async function naming<T>(where: string, done: number, run: () => T | Promise<T>)
       done === 0 ? '' : `. The first ${done} lines are in the journal: import all into a new one`;
     throw new Error(`${where}: ${reason}${next}`, { cause: error });
   }
+}
+
+/** Records as lines of JSON, and back. Bytes stand under `bytes`, in base64. */
+
+interface Line extends Partial<Omit<JournalRecord, 'data'>> {
+  readonly data?: unknown;
+  readonly bytes?: string;
+}
+
+function toLine({ data, ...record }: JournalRecord): string {
+  const isBytes = data instanceof Uint8Array;
+  const line: Line = isBytes
+    ? { ...record, bytes: Buffer.from(data).toString('base64') }
+    : { ...record, data };
+  return JSON.stringify(line);
+}
+
+/** @throws {SyntaxError} @throws {TypeError} for what no export has written */
+function fromLine(text: string): { readonly stream: string; readonly record: NewRecord } {
+  const line = JSON.parse(text) as Line | null;
+  const { stream, type, data, bytes, metadata, id } = line ?? {};
+  if (typeof stream !== 'string' || typeof type !== 'string') {
+    throw new TypeError('a line needs at least a stream and a type');
+  }
+  const content = bytes === undefined ? data : new Uint8Array(Buffer.from(bytes, 'base64'));
+  return { stream, record: { type, data: content, metadata, id } };
 }

@@ -1,5 +1,5 @@
 /** Random steps on a journal and on a plain model of it: they have to agree on everything. */
-import type { Journal, NewRecord, Recorded, StreamWrite } from '../journal.ts';
+import type { Journal, JournalRecord, NewRecord, StreamWrite } from '../journal.ts';
 import { type Context, type RuleTest, readAll, rejection } from './rule-test.ts';
 
 interface Kept {
@@ -100,7 +100,7 @@ async function compare(
 ): Promise<void> {
   const [category = stream] = stream.split('/');
   const inCategory = ({ stream: name }: Kept): boolean => name.startsWith(`${category}/`);
-  const kept = (records: readonly Recorded[]): Kept[] =>
+  const kept = (records: readonly JournalRecord[]): Kept[] =>
     records
       .filter(({ type }) => type === 'noted')
       .map(({ stream, version, id, data }) => ({ stream, version, id, data }));

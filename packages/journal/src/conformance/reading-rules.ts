@@ -1,11 +1,11 @@
 /** What a journal owes its readers: rules 3, 7 and 8 of the port. */
-import { DELETED, type Journal, type Recorded } from '../journal.ts';
+import { DELETED, type Journal, type JournalRecord } from '../journal.ts';
 import { count, type RuleTest, readAll, rejection } from './rule-test.ts';
 
 const STREAMS = ['a/1', 'a/2', 'b/1', 'a', 'ab/1'];
 
 /** 150 records over five streams, the data of each being its place in the order. */
-async function fill(journal: Journal<unknown>): Promise<Recorded[]> {
+async function fill(journal: Journal<unknown>): Promise<JournalRecord[]> {
   for (let i = 0; i < 150; i += 6) {
     // Reading gives way to others, so that whoever reads beside this sees each step.
     await readAll(journal, { limit: 1 });
@@ -20,7 +20,8 @@ async function fill(journal: Journal<unknown>): Promise<Recorded[]> {
   return readAll(journal);
 }
 
-const places = (records: readonly Recorded[]): number[] => records.map(({ position }) => position);
+const places = (records: readonly JournalRecord[]): number[] =>
+  records.map(({ position }) => position);
 
 export const readingRules: readonly RuleTest[] = [
   {
@@ -56,7 +57,7 @@ export const readingRules: readonly RuleTest[] = [
       const write = (stream: string) => ({ stream, records: [{ type: 'noted' }] });
       const slow = journal.append([write('slow')], { with: () => wait(released) });
       const quick = journal.append([write('quick')]);
-      const seen: Recorded[] = [];
+      const seen: JournalRecord[] = [];
       const look = async (): Promise<void> => {
         seen.push(...(await readAll(journal, { after: seen.at(-1)?.position ?? 0 })));
       };
@@ -102,13 +103,13 @@ export const readingRules: readonly RuleTest[] = [
     async run({ journal, expect }) {
       const all = await fill(journal);
       expect(all.map(({ data }) => data)).toEqual(count(150));
-      const of = (name: string): Recorded[] => all.filter(({ stream }) => stream === name);
+      const of = (name: string): JournalRecord[] => all.filter(({ stream }) => stream === name);
       const category = all.filter(({ stream }) => stream.startsWith('a/'));
       expect(await readAll(journal, { stream: 'a/1' })).toEqual(of('a/1'));
       expect(await readAll(journal, { stream: 'none' })).toEqual([]);
       expect(await readAll(journal, { category: 'a' })).toEqual(category);
       expect(await readAll(journal, { category: 'none' })).toEqual([]);
-      const ranges: [options: object, from: Recorded[], after: number, before: number][] = [];
+      const ranges: [options: object, from: JournalRecord[], after: number, before: number][] = [];
       for (const at of [0, 1, 2, 15, 16, 17, 29, 30]) {
         const end = Math.min(at + 8, 31);
         ranges.push([{ stream: 'b/1', after: at, before: end }, of('b/1'), at, end - 1]);
@@ -180,8 +181,8 @@ export const readingRules: readonly RuleTest[] = [
         const [last] = await readAll(journal, { ...options, reverse: true, limit: 1 });
         const after = 'stream' in options ? last!.version : last!.position;
         const wanted = 'stream' in options || 'category' in options ? 20 : 30;
-        const follow = async (): Promise<Recorded[]> => {
-          const found: Recorded[] = [];
+        const follow = async (): Promise<JournalRecord[]> => {
+          const found: JournalRecord[] = [];
           for await (const page of journal.read({ ...options, after, follow: true })) {
             found.push(...page);
             if (found.length >= wanted) break;

@@ -2,7 +2,7 @@
 
 import type { Expectation } from '@ds/clock/conformance';
 import type { RuleTest as SharedRuleTest } from '@ds/internal';
-import type { Journal, ReadOptions, Recorded } from '../journal.ts';
+import type { Journal, JournalRecord, ReadOptions } from '../journal.ts';
 
 export interface Context {
   readonly journal: Journal<unknown>;
@@ -27,8 +27,8 @@ export type RuleTest = SharedRuleTest<Context>;
 export async function readAll(
   journal: Journal<unknown>,
   options?: ReadOptions,
-): Promise<Recorded[]> {
-  const found: Recorded[] = [];
+): Promise<JournalRecord[]> {
+  const found: JournalRecord[] = [];
   for await (const page of journal.read(options)) found.push(...page);
   return found;
 }

@@ -5,11 +5,11 @@ import type { TestRunner } from '@ds/clock/conformance';
 import { type Coverage, checkFunctions, registerRules } from '@ds/internal';
 import type { Journal } from '../journal.ts';
 import { appendingRules } from './appending-rules.ts';
-import { borderRules } from './border-rules.ts';
-import { followerRules } from './follower-rules.ts';
+import { consumerRules } from './consumer-rules.ts';
 import { modelRules } from './model-rules.ts';
 import { readingRules } from './reading-rules.ts';
 import type { Context } from './rule-test.ts';
+import { validationRules } from './validation-rules.ts';
 
 export interface JournalUnderTest<Tx> {
   /** Open and empty. */
@@ -45,6 +45,8 @@ export interface JournalConformance<Subject extends JournalUnderTest<Tx>, Tx>
   /** Steps of each random test. @default 500 */
   readonly steps?: number;
   /** How long a reader that has to be woken may take. @default 10000 */
+  readonly timeoutMs?: number;
+  /** @deprecated Use `timeoutMs`. */
   readonly patienceMs?: number;
 }
 
@@ -56,8 +58,8 @@ export function journalConformance<Subject extends JournalUnderTest<Tx>, Tx>(
   const rules = [
     ...appendingRules,
     ...readingRules,
-    ...followerRules,
-    ...borderRules,
+    ...consumerRules,
+    ...validationRules,
     ...modelRules(seed, steps),
   ];
   const capabilities = { reopen, crash, add: ownNumbers, wait: awaitsWith === true || undefined };
@@ -71,7 +73,8 @@ function contextOf<Subject extends JournalUnderTest<Tx>, Tx>(
   subject: Subject,
   options: JournalConformance<Subject, Tx>,
 ): Context {
-  const { expect, reopen, crash, ownNumbers, patienceMs = 10_000 } = options;
+  const { expect, reopen, crash, ownNumbers } = options;
+  const timeoutMs = options.timeoutMs ?? options.patienceMs ?? 10_000;
   return {
     expect,
     journal: subject.journal as Journal<unknown>,
@@ -80,14 +83,14 @@ function contextOf<Subject extends JournalUnderTest<Tx>, Tx>(
     add: (tx, name, amount) => ownNumbers!.add(tx as Tx, name, amount),
     number: async (name) => ownNumbers!.read(subject, name),
     wait: (until) => until as unknown as void,
-    soon: (promise) => soon(promise, patienceMs, systemClock),
+    soon: (promise) => soon(promise, timeoutMs, systemClock),
   };
 }
 
-function soon<T>(promise: Promise<T>, patienceMs: number, clock: Clock): Promise<T> {
+function soon<T>(promise: Promise<T>, timeoutMs: number, clock: Clock): Promise<T> {
   return new Promise((resolve, reject) => {
-    const timer = clock.setTimer(patienceMs, () => {
-      reject(new Error(`nothing came within ${patienceMs} ms`));
+    const timer = clock.setTimer(timeoutMs, () => {
+      reject(new Error(`nothing came within ${timeoutMs} ms`));
     });
     promise.then(resolve, reject).finally(() => timer.cancel());
   });

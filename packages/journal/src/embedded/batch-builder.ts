@@ -17,7 +17,7 @@
  * one before shares them.
  */
 import { setU32 } from '@ds/storage/engine';
-import type { EncodedRecord } from './record-text.ts';
+import type { EncodedRecord } from './encode-record.ts';
 
 export const HEAD_BYTES = 11;
 export const ENTRY_BYTES = 17;

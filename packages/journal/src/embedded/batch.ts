@@ -7,26 +7,26 @@
 import type { Reader } from '@ds/storage';
 import { getU32 } from '@ds/storage/engine';
 import { JournalError } from '../errors.ts';
-import type { Recorded } from '../journal.ts';
+import type { JournalRecord } from '../journal.ts';
 import { ENTRY_BYTES, encodeBatch, HEAD_BYTES, MAX_OFFSET } from './batch-builder.ts';
+import { encodeRecord, KIND } from './encode-record.ts';
 import { lastNumber, numberKey, SPACE } from './keys.ts';
-import { encodeRecord, KIND } from './record-text.ts';
 
 const TWO_TO_32 = 0x1_0000_0000;
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
-export function placeOf(position: number, first: number): number {
+export function addressOf(position: number, first: number): number {
   return position * (MAX_OFFSET + 1) + position - first;
 }
 
-export function positionOf(place: number): number {
-  return Math.floor(place / (MAX_OFFSET + 1));
+export function positionOf(address: number): number {
+  return Math.floor(address / (MAX_OFFSET + 1));
 }
 
 /** The position of the batch that a place lies in. */
-function batchOf(place: number): number {
-  return positionOf(place) - (place % (MAX_OFFSET + 1));
+function batchOf(address: number): number {
+  return positionOf(address) - (address % (MAX_OFFSET + 1));
 }
 
 /** A batch as it was read. Its value may be a view that lives for a moment. */
@@ -73,7 +73,7 @@ export class Batch {
   }
 
   /** The records from one index to another, in order. */
-  read(from: number, to: number): Recorded[] {
+  read(from: number, to: number): JournalRecord[] {
     const value = this.#value;
     const { recordedAt } = this;
     const names = this.#parse(this.#names, this.#texts - 1);
@@ -81,7 +81,7 @@ export class Batch {
       this.#texts + this.#textStart(from),
       this.#texts + this.#textEnd(to),
     );
-    const records: Recorded[] = [];
+    const records: JournalRecord[] = [];
     let field = 0;
     for (let index = from; index <= to; index += 1) {
       const at = HEAD_BYTES + index * ENTRY_BYTES;
@@ -96,7 +96,9 @@ export class Batch {
         data: (kind & KIND.isBytes) === 0 ? data : this.#bytesAt(index),
         id: (kind & KIND.hasId) === 0 ? undefined : (fields[field++] as string),
         metadata:
-          (kind & KIND.hasMetadata) === 0 ? undefined : (fields[field++] as Recorded['metadata']),
+          (kind & KIND.hasMetadata) === 0
+            ? undefined
+            : (fields[field++] as JournalRecord['metadata']),
         recordedAt,
       });
     }
@@ -163,15 +165,15 @@ export interface Run {
 
 /**
  * The records at some places, each batch read once; `undefined` for one that is gone.
- * @param places growing, or falling
+ * @param addresses growing, or falling
  */
 export function* runsAt(
   store: Pick<Reader, 'get'>,
-  places: Iterable<number>,
+  addresses: Iterable<number>,
 ): Iterable<Run | undefined> {
   let run: { readonly batch: Batch; from: number; to: number } | undefined;
-  for (const place of places) {
-    const first = batchOf(place);
+  for (const address of addresses) {
+    const first = batchOf(address);
     let batch = run?.batch;
     if (batch?.first !== first) {
       if (run !== undefined) yield run;
@@ -179,7 +181,7 @@ export function* runsAt(
       const value = store.get(numberKey(SPACE.records, first));
       batch = value && new Batch(first, value);
     }
-    const position = positionOf(place);
+    const position = positionOf(address);
     const index = batch?.indexFrom(position) ?? 0;
     const isThere = batch !== undefined && index < batch.count;
     if (!isThere || batch!.positionAt(index) !== position) {

@@ -1,7 +1,7 @@
 /** Up to where followers have handled the journal: each has a position and a category. */
 import type { Reader } from '@ds/storage';
 import { getU64, setU64 } from '@ds/storage/engine';
-import type { Progress } from '../journal.ts';
+import type { CheckpointUpdate } from '../journal.ts';
 import { nameKey, SPACE } from './keys.ts';
 
 const POSITION_BYTES = 8;
@@ -13,7 +13,7 @@ export function readCheckpoint(store: Pick<Reader, 'get'>, follower: string): nu
   return value === undefined ? 0 : getU64(value, 0);
 }
 
-export function encodeCheckpoint({ to, category = '' }: Progress): Uint8Array {
+export function encodeCheckpoint({ to, category = '' }: CheckpointUpdate): Uint8Array {
   const text = new TextEncoder().encode(category);
   const value = new Uint8Array(POSITION_BYTES + text.length);
   setU64(value, 0, to);

@@ -22,7 +22,7 @@
 import { compareBytes } from '@ds/storage';
 
 /** Own keys begin with the first, and all end before the second. */
-export const OWN_KEYS: { readonly first: Uint8Array; readonly behind: Uint8Array } = {
+export const RESERVED_KEYS: { readonly first: Uint8Array; readonly behind: Uint8Array } = {
   first: Uint8Array.of(0x00, 0x6a),
   behind: Uint8Array.of(0x00, 0x6b),
 };
@@ -101,8 +101,8 @@ export function lastNumber(key: Uint8Array): number {
 }
 
 /** Whether a key is one of the journal's. */
-export function isOwnKey(key: Uint8Array): boolean {
-  return compareBytes(key, OWN_KEYS.first) >= 0 && compareBytes(key, OWN_KEYS.behind) < 0;
+export function isReservedKey(key: Uint8Array): boolean {
+  return compareBytes(key, RESERVED_KEYS.first) >= 0 && compareBytes(key, RESERVED_KEYS.behind) < 0;
 }
 
 function begin(key: Uint8Array, space: Space): void {

@@ -4,37 +4,37 @@ import { type Clock, systemClock } from '@ds/clock';
 import { argument, checkOptions, object, orAborted, required } from '@ds/internal';
 import type { KeyValueStore } from '@ds/storage';
 import { Pace } from '@ds/storage/engine';
-import { closed, displaced } from '../errors.ts';
+import { checkpointConflict, closed } from '../errors.ts';
+import type {
+  Appended,
+  AppendOptions,
+  CheckpointUpdate,
+  Journal,
+  JournalRecord,
+  ReadOptions,
+  Retention,
+  StreamWrite,
+} from '../journal.ts';
 import {
   checkAppendOptions,
-  checkProgress,
+  checkCheckpointUpdate,
   checkReadOptions,
   checkRetention,
   checkWrites,
   shortWord,
   streamName,
-} from '../input.ts';
-import type {
-  Appended,
-  AppendOptions,
-  Journal,
-  Progress,
-  ReadOptions,
-  Recorded,
-  Retention,
-  StreamWrite,
-} from '../journal.ts';
-import type { Changed, JournalEnd } from './appending.ts';
-import { Arrivals } from './arrivals.ts';
+} from '../validate.ts';
+import { AppendNotifier } from './append-notifier.ts';
+import type { Changed, JournalEnd } from './appender.ts';
 import { encodeCheckpoint, readCheckpoint } from './checkpoints.ts';
-import { clearDeleted, forgetDeletions } from './deletion.ts';
-import { GroupWriter } from './group-writer.ts';
+import { clearDeleted, expireTombstones } from './delete-stream.ts';
+import { GroupCommit } from './group-commit.ts';
 import { MAX_KEY_BYTES, nameKey, SPACE } from './keys.ts';
-import { withOwnData } from './own-data.ts';
 import { PageReader, type Source } from './page-reader.ts';
-import { lastPosition, readList, STREAM } from './position-list.ts';
 import { prepare } from './prepared-write.ts';
 import { removeOldest } from './retention.ts';
+import { lastPosition, readList, STREAM } from './stream-index.ts';
+import { withUserTransaction } from './user-transaction.ts';
 
 export interface JournalOptions {
   /**
@@ -77,13 +77,13 @@ export async function openJournal(options: JournalOptions): Promise<Journal> {
 export class EmbeddedJournal implements Journal {
   readonly store: KeyValueStore;
   readonly #clock: Clock;
-  readonly #arrivals = new Arrivals();
-  readonly #writer: GroupWriter;
+  readonly #notifier = new AppendNotifier();
+  readonly #writer: GroupCommit;
   readonly #source: Source;
   /** Deleted streams whose records are being cleared away, with the position of the deletion. */
   readonly #deleted = new Map<string, number>();
   /** From which deletion on to look for those that need not be told of any more. */
-  #nextToForget = 0;
+  #tombstoneCursor = 0;
   #closed = false;
 
   constructor({ store, clock = systemClock }: JournalOptions) {
@@ -103,12 +103,12 @@ export class EmbeddedJournal implements Journal {
     this.#clock = clock;
     const announce = (changed: Changed): void => {
       for (const { stream, position } of changed.deletions) this.#deleted.set(stream, position);
-      this.#arrivals.announce(changed);
+      this.#notifier.announce(changed);
     };
-    this.#writer = new GroupWriter(store, announce, (failure) => this.#arrivals.end(failure));
+    this.#writer = new GroupCommit(store, announce, (failure) => this.#notifier.end(failure));
     this.#source = {
       store,
-      arrivals: this.#arrivals,
+      notifier: this.#notifier,
       // A clock that is moved by hand would never let a reader go on.
       pace: new Pace(clock === systemClock ? clock : undefined),
       end: () => this.readableEnd(),
@@ -127,11 +127,11 @@ export class EmbeddedJournal implements Journal {
       signal?.throwIfAborted();
       const prepared = writes.map((write) => prepare(write, this.store.maxValueBytes));
       const appended = this.#writer.commit((group) => {
-        const { appending } = group;
+        const { appender: appending } = group;
         if (run === undefined) return appending.append(prepared, this.#clock.now());
         const { data } = group;
         return appending.append(prepared, this.#clock.now(), () => {
-          data.step(() => withOwnData(data, this.store, run));
+          data.step(() => withUserTransaction(data, this.store, run));
         });
       });
       return orAborted(appended, signal);
@@ -140,7 +140,7 @@ export class EmbeddedJournal implements Journal {
     }
   }
 
-  read(options?: ReadOptions): AsyncIterable<readonly Recorded[]> {
+  read(options?: ReadOptions): AsyncIterable<readonly JournalRecord[]> {
     const checked = checkReadOptions(options);
     this.#checkOpen();
     return { [Symbol.asyncIterator]: () => new PageReader(this.#source, checked) };
@@ -153,13 +153,13 @@ export class EmbeddedJournal implements Journal {
     // What is being written is in the store and not yet durable.
     if (list === undefined) return 0;
     if (lastPosition(list) <= this.#writer.end.position) return list.length;
-    return this.#writer.commit(({ appending }) => appending.versionOf(stream));
+    return this.#writer.commit(({ appender: appending }) => appending.versionOf(stream));
   }
 
   async deleteStream(stream: string): Promise<void> {
     argument('deleteStream: the stream', stream, streamName);
     this.#checkOpen();
-    await this.#writer.commit(({ appending }) => {
+    await this.#writer.commit(({ appender: appending }) => {
       appending.deleteStream(stream, this.#clock.now());
     });
     await this.clearDeleted();
@@ -180,18 +180,18 @@ export class EmbeddedJournal implements Journal {
     readonly isThorough?: boolean;
   } = {}): Promise<void> {
     const step = (): Promise<number> =>
-      this.#writer.commit(({ appending, operations }) => {
+      this.#writer.commit(({ appender: appending, operations }) => {
         const count = operations.push(...clearDeleted(this.store));
         if (count > 0) return count;
         this.#deleted.clear();
-        const step = forgetDeletions(this.store, this.#clock.now(), this.#nextToForget);
-        this.#nextToForget = step.next;
+        const step = expireTombstones(this.store, this.#clock.now(), this.#tombstoneCursor);
+        this.#tombstoneCursor = step.next;
         if (step.operations.length > 0) appending.remove(step);
         return operations.push(...step.operations);
       }, true);
     while (!this.#closed) {
       const count = await step();
-      if (count === 0 && !(isThorough && this.#nextToForget > 0)) return;
+      if (count === 0 && !(isThorough && this.#tombstoneCursor > 0)) return;
       await this.#source.pace.due(64);
     }
   }
@@ -201,7 +201,7 @@ export class EmbeddedJournal implements Journal {
     const limits = checkRetention(retention);
     this.#checkOpen();
     const step = (): Promise<number> =>
-      this.#writer.commit(({ appending, operations }) => {
+      this.#writer.commit(({ appender: appending, operations }) => {
         const removal = removeOldest(this.store, stream, limits, this.#clock.now());
         operations.push(...removal.operations);
         const { length } = removal.positions;
@@ -224,11 +224,11 @@ export class EmbeddedJournal implements Journal {
 
   async moveCheckpoint(
     follower: string,
-    progress: Progress,
+    progress: CheckpointUpdate,
     options?: AppendOptions,
   ): Promise<void> {
     argument('moveCheckpoint: the follower', follower, shortWord);
-    const checked = checkProgress(progress);
+    const checked = checkCheckpointUpdate(progress);
     const { from, to } = checked;
     const { with: run, signal } = checkAppendOptions(options);
     this.#checkOpen();
@@ -237,9 +237,9 @@ export class EmbeddedJournal implements Journal {
     signal?.throwIfAborted();
     const moved = this.#writer.commit(({ data }) => {
       const checkpoint = readCheckpoint(data, follower);
-      if (checkpoint !== from) throw displaced(follower, from, checkpoint);
+      if (checkpoint !== from) throw checkpointConflict(follower, from, checkpoint);
       data.step(() => {
-        if (run !== undefined) withOwnData(data, this.store, run);
+        if (run !== undefined) withUserTransaction(data, this.store, run);
         const key = nameKey(SPACE.follower, follower);
         if (to === 0) data.delete(key);
         else data.put(key, encodeCheckpoint(checked));
@@ -251,7 +251,7 @@ export class EmbeddedJournal implements Journal {
   async close(): Promise<void> {
     if (!this.#closed) {
       this.#closed = true;
-      this.#arrivals.end(closed());
+      this.#notifier.end(closed());
     }
     await this.#writer.idle();
     inUse.delete(this.store);

@@ -8,20 +8,19 @@ import { offAbort, onAbort } from '@ds/internal';
 import type { Reader } from '@ds/storage';
 import type { Pace } from '@ds/storage/engine';
 import { ahead, closed, removed, retained } from '../errors.ts';
-import { DELETED, type ReadOptions, type Recorded } from '../journal.ts';
-import type { JournalEnd } from './appending.ts';
-import type { Arrivals, Topic, Waiter } from './arrivals.ts';
+import { DELETED, type JournalRecord, type ReadOptions } from '../journal.ts';
+import type { AppendNotifier, Topic, Waiter } from './append-notifier.ts';
+import type { JournalEnd } from './appender.ts';
 import { batchesFrom, positionOf, type Run, runsAt } from './batch.ts';
-import { forgottenIn } from './deletion.ts';
+import { forgottenIn } from './delete-stream.ts';
 import {
+  addressesIn,
   CATEGORY,
   type Gaps,
   type PositionList,
-  placesIn,
   readList,
   STREAM,
-} from './position-list.ts';
-import { firstSince } from './time-search.ts';
+} from './stream-index.ts';
 
 const MAX_PAGE_RECORDS = 1_000;
 const MAX_PAGE_BYTES = 2 ** 20;
@@ -29,7 +28,7 @@ const MAX_PAGE_BYTES = 2 ** 20;
 /** What readers share. */
 export interface Source {
   readonly store: Reader;
-  readonly arrivals: Arrivals;
+  readonly notifier: AppendNotifier;
   readonly pace: Pace;
   /** The last record that may be read. */
   end(): JournalEnd;
@@ -40,10 +39,10 @@ export interface Source {
   isClosed(): boolean;
 }
 
-type Page = readonly Recorded[];
+type Page = readonly JournalRecord[];
 
 /** Where a reader is, as plain data: another one can go on from there. */
-export interface ReadingPlace {
+export interface ReadCursor {
   /** What is still wanted lies between these two, a version or a position each. */
   readonly after: number | undefined;
   readonly before: number;
@@ -59,7 +58,7 @@ export class PageReader implements AsyncIterableIterator<Page> {
   readonly #source: Source;
   readonly #options: ReadOptions;
   readonly #topic: Topic;
-  /** See {@link ReadingPlace}. */
+  /** See {@link ReadCursor}. */
   #after: number | undefined;
   #before: number;
   #known: Gaps | undefined;
@@ -70,7 +69,7 @@ export class PageReader implements AsyncIterableIterator<Page> {
   #ended = false;
 
   /** @param place where a reader of the same options was */
-  constructor(source: Source, options: ReadOptions, place?: ReadingPlace) {
+  constructor(source: Source, options: ReadOptions, place?: ReadCursor) {
     const { stream, category, limit } = options;
     const { after, before = Number.MAX_SAFE_INTEGER } = place ?? options;
     this.#source = source;
@@ -90,7 +89,7 @@ export class PageReader implements AsyncIterableIterator<Page> {
   }
 
   /** @param last the last record that counts as read. @default the last one that was given */
-  place(last?: Recorded): ReadingPlace {
+  place(last?: JournalRecord): ReadCursor {
     if (last !== undefined) this.#pass(last);
     const [after, before, known] = [this.#after, this.#before, this.#known];
     return { after, before, known, until: this.#until, list: this.#list };
@@ -107,7 +106,7 @@ export class PageReader implements AsyncIterableIterator<Page> {
         if (page.length > 0) return { done: false, value: page };
         if (!isEnd) continue;
         if (!this.#options.follow || this.#left === 0) break;
-        await this.#arrival();
+        await this.#waitForAppend();
       }
     } catch (error) {
       this.#ended = true;
@@ -130,7 +129,7 @@ export class PageReader implements AsyncIterableIterator<Page> {
     const end = this.#source.end();
     if (!this.#options.follow) this.#until ??= end.position;
     const { maxPageBytes: maxBytes = MAX_PAGE_BYTES } = this.#source;
-    const page: Recorded[] = [];
+    const page: JournalRecord[] = [];
     let bytes = 0;
     let left = Math.min(this.#left, MAX_PAGE_RECORDS);
     if (left === 0) return { page, isEnd: true };
@@ -148,7 +147,7 @@ export class PageReader implements AsyncIterableIterator<Page> {
     return { page: this.#withoutDeleted(page), isEnd };
   }
 
-  #pass({ version, position }: Recorded): void {
+  #pass({ version, position }: JournalRecord): void {
     const number = this.#options.stream === undefined ? position : version;
     if (this.#options.reverse) this.#before = number;
     else this.#after = number;
@@ -212,7 +211,7 @@ export class PageReader implements AsyncIterableIterator<Page> {
     if (list === undefined) return;
     const before = Math.min(this.#before, until + 1);
     const part = { after: this.#after ?? 0, before, reverse: this.#options.reverse ?? false };
-    for (const run of runsAt(store, placesIn(store, CATEGORY, list, part))) {
+    for (const run of runsAt(store, addressesIn(store, CATEGORY, list, part))) {
       // Absent while a deleted stream is being cleared away.
       if (run !== undefined) yield run;
     }
@@ -231,7 +230,7 @@ export class PageReader implements AsyncIterableIterator<Page> {
     if (this.#after < list.removed) throw removed(stream);
     const { reverse = false } = this.#options;
     const part = { after: this.#after, before: this.#before, reverse };
-    for (const run of runsAt(store, upTo(until, placesIn(store, STREAM, list, part), reverse))) {
+    for (const run of runsAt(store, upTo(until, addressesIn(store, STREAM, list, part), reverse))) {
       if (run === undefined) throw removed(stream);
       yield run;
     }
@@ -243,14 +242,14 @@ export class PageReader implements AsyncIterableIterator<Page> {
     const { store } = this.#source;
     return firstSince(sinceMs, { from: list.removed + 1, to: list.length + 1 }, (number) => {
       const part = { after: number - 1, before: number + 1, reverse: false };
-      const [run] = runsAt(store, placesIn(store, STREAM, list, part));
+      const [run] = runsAt(store, addressesIn(store, STREAM, list, part));
       return run && { number, recordedAt: run.batch.recordedAt };
     });
   }
 
   /** Resolves when there may be more, when the caller has enough, or rejects. */
-  async #arrival(): Promise<void> {
-    const { arrivals } = this.#source;
+  async #waitForAppend(): Promise<void> {
+    const { notifier: arrivals } = this.#source;
     const { signal } = this.#options;
     let abort = (): void => {};
     try {
@@ -279,4 +278,30 @@ function* upTo(until: number, places: Iterable<number>, reverse: boolean): Itera
 function firstOf({ batch, from, to }: Run, most: number, reverse = false): Run {
   if (to - from < most) return { batch, from, to };
   return reverse ? { batch, from: to - most + 1, to } : { batch, from, to: from + most - 1 };
+}
+
+/** Finds where a time begins: the times of records grow with their numbers, so halving finds it. */
+
+interface TimedNumber {
+  readonly number: number;
+  readonly recordedAt: number;
+}
+
+/**
+ * The first number of [from, to) whose record is not older than `sinceMs`; `to` when all are.
+ * @param next the first record at a number or behind it, if there is one
+ */
+function firstSince(
+  sinceMs: number,
+  { from, to }: { readonly from: number; readonly to: number },
+  next: (number: number) => TimedNumber | undefined,
+): number {
+  let [low, high] = [from, to];
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    const found = next(middle);
+    if (found === undefined || found.recordedAt >= sinceMs) high = middle;
+    else low = found.number + 1;
+  }
+  return low;
 }

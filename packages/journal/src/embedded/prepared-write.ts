@@ -1,6 +1,6 @@
 import type { StreamWrite } from '../journal.ts';
 import { sizeIfLong } from './batch-builder.ts';
-import { type EncodedRecord, encodeRecord } from './record-text.ts';
+import { type EncodedRecord, encodeRecord } from './encode-record.ts';
 
 /** A write as it waits for its commit: nothing of it is the caller's any more. */
 export interface PreparedWrite {

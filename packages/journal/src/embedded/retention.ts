@@ -3,13 +3,13 @@
  * still to read. The newest one always stays, so that the stream keeps its version.
  */
 import type { Operation, Reader } from '@ds/storage';
-import { categoryOf } from '../input.ts';
-import type { Recorded, Retention } from '../journal.ts';
-import { placeOf, runsAt } from './batch.ts';
+import type { JournalRecord, Retention } from '../journal.ts';
+import { categoryOf } from '../validate.ts';
+import { addressOf, runsAt } from './batch.ts';
 import { leastCheckpoint } from './checkpoints.ts';
 import { idKey, nameKey, numberKey, SPACE } from './keys.ts';
-import { encodeList, firstOfBlock, placesIn, readList, STREAM } from './position-list.ts';
-import { type Removal, removeFromCategory, removeRecords } from './removal.ts';
+import { type Removal, removeFromCategory, removeRecords } from './remove-records.ts';
+import { addressesIn, encodeList, firstOfBlock, readList, STREAM } from './stream-index.ts';
 
 /** Records that go in one commit. */
 const RECORDS_PER_STEP = 1_000;
@@ -25,11 +25,11 @@ export function removeOldest(
   const positions: number[] = [];
   const operations: Operation[] = [];
   if (list === undefined) return { operations, positions };
-  const places: number[] = [];
+  const addresses: number[] = [];
   const category = categoryOf(stream);
   const readByAll = leastCheckpoint(store, category);
   const part = { after: list.removed, before: list.length, reverse: false };
-  search: for (const run of runsAt(store, placesIn(store, STREAM, list, part))) {
+  search: for (const run of runsAt(store, addressesIn(store, STREAM, list, part))) {
     const { batch, from, to } = run!;
     for (let index = from; index <= to; index += 1) {
       const position = batch.positionAt(index);
@@ -38,21 +38,21 @@ export function removeOldest(
         list.bytes <= maxBytes &&
         list.removed + 1 >= fromVersion &&
         now - batch.recordedAt <= maxAgeMs;
-      if (isWithinLimits || position > readByAll || places.length === RECORDS_PER_STEP) {
+      if (isWithinLimits || position > readByAll || addresses.length === RECORDS_PER_STEP) {
         break search;
       }
       positions.push(position);
-      places.push(placeOf(position, batch.first));
+      addresses.push(addressOf(position, batch.first));
       list.removed += 1;
       list.bytes -= batch.sizeAt(index);
-      const [{ id }] = batch.read(index, index) as [Recorded];
+      const [{ id }] = batch.read(index, index) as [JournalRecord];
       if (id !== undefined) operations.push({ type: 'delete', key: idKey(list.id, id) });
     }
   }
   if (positions.length === 0) return { operations, positions };
   operations.push(
-    ...removeRecords(store, places),
-    ...removeFromCategory(store, category, places, { removed: positions.at(-1)! }),
+    ...removeRecords(store, addresses),
+    ...removeFromCategory(store, category, addresses, { removed: positions.at(-1)! }),
     { type: 'put', key: nameKey(SPACE.stream, stream), value: encodeList(STREAM, list) },
     {
       type: 'deleteRange',

@@ -1,6 +1,6 @@
 /** Up to where followers have handled the journal. */
-import { displaced } from '../errors.ts';
-import type { Progress } from '../journal.ts';
+import { checkpointConflict } from '../errors.ts';
+import type { CheckpointUpdate } from '../journal.ts';
 import type { PostgresClient } from './client.ts';
 
 /** Moves a checkpoint in a transaction that is open; the row stays locked until its end. */
@@ -8,7 +8,7 @@ export async function moveCheckpoint(
   client: PostgresClient,
   schema: string,
   follower: string,
-  { from, to, category }: Progress,
+  { from, to, category }: CheckpointUpdate,
 ): Promise<void> {
   const state = await client.query(`SELECT position FROM ${schema}.state`);
   const end = Number((state.rows[0] as { position: string }).position);
@@ -19,7 +19,7 @@ export async function moveCheckpoint(
   );
   const [found] = rows as readonly { readonly position: string }[];
   const checkpoint = Number(found?.position ?? 0);
-  if (checkpoint !== from) throw displaced(follower, from, checkpoint);
+  if (checkpoint !== from) throw checkpointConflict(follower, from, checkpoint);
   if (to === 0) {
     await client.query(`DELETE FROM ${schema}.followers WHERE name = $1`, [follower]);
     return;
@@ -31,5 +31,5 @@ export async function moveCheckpoint(
     [follower, to, category ?? null],
   );
   // Somebody else has begun under its name at the same moment.
-  if (moved.rows.length === 0) throw displaced(follower, from, to);
+  if (moved.rows.length === 0) throw checkpointConflict(follower, from, to);
 }

@@ -29,7 +29,7 @@ const BEGIN = `
   WHERE current_setting('synchronous_commit') = 'off'`;
 
 /** What `run` throws to end a transaction without a trace, and its caller gets as a result. */
-export class Undone<T> {
+export class RolledBack<T> {
   readonly result: T;
 
   constructor(result: T) {
@@ -38,7 +38,7 @@ export class Undone<T> {
 }
 
 /** An error that is the caller's own: it passes as it is. */
-export class Refusal {
+export class CallerError {
   readonly error: unknown;
 
   constructor(error: unknown) {
@@ -59,7 +59,7 @@ export async function transact<Client extends PostgresClient, T>(
   let isUncertain = false;
   let isBroken = true;
   try {
-    client = await borrow(pool);
+    client = await acquire(pool);
     await client.query(BEGIN);
     const result = await run(client);
     isUncertain = true;
@@ -78,12 +78,12 @@ export async function transact<Client extends PostgresClient, T>(
         () => true,
       );
     }
-    if (error instanceof Undone) return error.result as T;
-    if (error instanceof Refusal) throw error.error;
+    if (error instanceof RolledBack) return error.result as T;
+    if (error instanceof CallerError) throw error.error;
     if (error instanceof JournalError) throw error;
     throw failed(error, isUncertain);
   } finally {
-    if (client !== undefined) giveBack(client, isBroken);
+    if (client !== undefined) release(client, isBroken);
   }
 }
 
@@ -91,7 +91,7 @@ export async function transact<Client extends PostgresClient, T>(
 const ignore = (): void => {};
 
 /** Takes a client from the pool. While nobody listens to its errors, one would end the process. */
-export async function borrow<Client extends PostgresClient>(
+export async function acquire<Client extends PostgresClient>(
   pool: PostgresPool<Client>,
 ): Promise<Client> {
   const client = await pool.connect();
@@ -99,7 +99,7 @@ export async function borrow<Client extends PostgresClient>(
   return client;
 }
 
-export function giveBack(client: PostgresClient, isBroken: boolean): void {
+export function release(client: PostgresClient, isBroken: boolean): void {
   client.removeListener('error', ignore);
   client.release(isBroken);
 }
@@ -114,11 +114,11 @@ function reasonOf(cause: unknown): string {
  * Classes of errors for which what was to be written is to blame: a constraint, a trigger, a
  * character that the database's encoding does not have, a limit.
  */
-const REFUSALS = /^(22|23|54|P0)/;
+const REJECTION_CLASSES = /^(22|23|54|P0)/;
 
 export function failed(cause: unknown, isUncertain = false): JournalError {
   const { code = '', severity } = cause as { code?: string; severity?: string };
-  if (severity === 'ERROR' && REFUSALS.test(code)) {
+  if (severity === 'ERROR' && REJECTION_CLASSES.test(code)) {
     const message = `PostgreSQL refuses it, and nothing has changed: ${reasonOf(cause)}`;
     return new JournalError('JOURNAL_REFUSED', message, { cause });
   }

@@ -5,22 +5,22 @@
  */
 import type { Clock } from '@ds/clock';
 import type { PostgresClient, PostgresPool } from './client.ts';
-import type { Turns } from './turns.ts';
+import type { PoolSemaphore } from './pool-semaphore.ts';
 
-const LOOK_AGAIN_MS = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 
 export interface NotificationsOptions {
   readonly pool: PostgresPool;
   readonly schema: string;
   readonly clock: Clock;
-  readonly turns: Turns;
+  readonly semaphore: PoolSemaphore;
 }
 
 export class Notifications {
   readonly #options: NotificationsOptions;
   readonly #waiting = new Set<() => void>();
   #client: PostgresClient | undefined;
-  #endTurn: (() => void) | undefined;
+  #releasePermit: (() => void) | undefined;
   #connecting: Promise<void> | undefined;
   #isClosed = false;
   #count = 0;
@@ -40,7 +40,7 @@ export class Notifications {
     this.#connecting ??= this.#listen();
     if (this.#count > count) return;
     await new Promise<void>((resolve) => {
-      const timer = this.#options.clock.setTimer(LOOK_AGAIN_MS, () => wake());
+      const timer = this.#options.clock.setTimer(POLL_INTERVAL_MS, () => wake());
       const wake = (): void => {
         timer.cancel();
         this.#waiting.delete(wake);
@@ -57,7 +57,7 @@ export class Notifications {
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#connecting;
-    this.#letGo();
+    this.#disconnect();
   }
 
   readonly #wake = (): void => {
@@ -66,11 +66,11 @@ export class Notifications {
   };
 
   /** The next reader that waits tries again. */
-  readonly #letGo = (): void => {
+  readonly #disconnect = (): void => {
     const client = this.#client;
     this.#client = undefined;
-    this.#endTurn?.();
-    this.#endTurn = undefined;
+    this.#releasePermit?.();
+    this.#releasePermit = undefined;
     if (client === undefined) return;
     this.#connecting = undefined;
     client.removeListener('notification', this.#wake);
@@ -78,19 +78,19 @@ export class Notifications {
   };
 
   async #listen(): Promise<void> {
-    const { pool, schema, turns } = this.#options;
+    const { pool, schema, semaphore: turns } = this.#options;
     try {
-      this.#endTurn = await turns.take();
+      this.#releasePermit = await turns.acquire();
       const client = await pool.connect();
       this.#client = client;
-      client.on('error', this.#letGo);
+      client.on('error', this.#disconnect);
       client.on('notification', this.#wake);
       await client.query(`LISTEN ${schema}`);
       // For what was appended before.
       this.#wake();
     } catch {
       // Readers go on looking, and are told by their own queries what is wrong.
-      this.#letGo();
+      this.#disconnect();
       if (!this.#isClosed) this.#connecting = undefined;
     }
   }

@@ -11,37 +11,43 @@ import {
   validator,
 } from '@ds/internal';
 import { closed } from '../errors.ts';
+import type {
+  Appended,
+  AppendOptions,
+  CheckpointUpdate,
+  Journal,
+  JournalRecord,
+  ReadOptions,
+  Retention,
+  StreamWrite,
+} from '../journal.ts';
+import { Pages } from '../pages.ts';
 import {
   checkAppendOptions,
-  checkProgress,
+  checkCheckpointUpdate,
   checkReadOptions,
   checkRetention,
   checkWrites,
   shortWord,
   streamName,
-} from '../input.ts';
-import type {
-  Appended,
-  AppendOptions,
-  Journal,
-  Progress,
-  ReadOptions,
-  Recorded,
-  Retention,
-  StreamWrite,
-} from '../journal.ts';
-import { Pages } from '../pages.ts';
-import { appendAll, readStreams } from './appending.ts';
+} from '../validate.ts';
+import { appendAll, readStreams } from './append.ts';
+import { AppendPlanner } from './append-planner.ts';
 import { moveCheckpoint } from './checkpoints.ts';
-import { type PostgresClient, type PostgresPool, Refusal, transact, Undone } from './client.ts';
-import { Commits } from './commits.ts';
-import { Decisions } from './decisions.ts';
+import {
+  CallerError,
+  type PostgresClient,
+  type PostgresPool,
+  RolledBack,
+  transact,
+} from './client.ts';
+import { deleteStream, retain } from './delete-and-retain.ts';
+import { GroupCommit } from './group-commit.ts';
 import { Notifications } from './notifications.ts';
+import { type PoolSemaphore, semaphoreOf } from './pool-semaphore.ts';
 import { type PreparedRows, prepareRows } from './prepared-rows.ts';
-import { ask, Reading } from './reading.ts';
-import { deleteStream, retain } from './removing.ts';
+import { PageReader, query } from './reader.ts';
 import { createTables } from './tables.ts';
-import { type Turns, turnsOf } from './turns.ts';
 
 export interface PostgresJournalOptions<Client extends PostgresClient = PostgresClient> {
   /** A `Pool` of `pg` for at least 3 connections. It stays open when the journal closes. */
@@ -98,21 +104,21 @@ export async function openPostgresJournal<Client extends PostgresClient>(
 class PostgresJournal<Client extends PostgresClient> implements Journal<Client> {
   readonly store: PostgresPool<Client>;
   readonly #schema: string;
-  readonly #commits: Commits;
+  readonly #commits: GroupCommit;
   readonly #notifications: Notifications;
-  readonly #turns: Turns;
+  readonly #semaphore: PoolSemaphore;
   readonly #clock: Clock;
   readonly #readers = new Set<Pages>();
   /** Transactions that are not those of a group. */
-  readonly #underWay = new Set<Promise<unknown>>();
+  readonly #inFlight = new Set<Promise<unknown>>();
   #closed = false;
 
   constructor(pool: PostgresPool<Client>, schema: string, clock: Clock) {
     this.store = pool;
     this.#schema = schema;
-    this.#commits = new Commits(pool, schema);
-    this.#turns = turnsOf(pool, clock);
-    this.#notifications = new Notifications({ pool, schema, clock, turns: this.#turns });
+    this.#commits = new GroupCommit(pool, schema);
+    this.#semaphore = semaphoreOf(pool, clock);
+    this.#notifications = new Notifications({ pool, schema, clock, semaphore: this.#semaphore });
     this.#clock = clock;
   }
 
@@ -129,7 +135,7 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
     return orAborted(appended, signal);
   }
 
-  read(options?: ReadOptions): AsyncIterable<readonly Recorded[]> {
+  read(options?: ReadOptions): AsyncIterable<readonly JournalRecord[]> {
     const checked = checkReadOptions(options);
     this.#checkOpen();
     const source = {
@@ -140,7 +146,7 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
     };
     return {
       [Symbol.asyncIterator]: () => {
-        const reading = new Reading(source, checked);
+        const reading = new PageReader(source, checked);
         const pages = new Pages(
           (ending) => reading.next(ending),
           checked.signal,
@@ -156,7 +162,7 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
   async head(stream: string): Promise<number> {
     argument('head: the stream', stream, streamName);
     this.#checkOpen();
-    const rows = await ask<{ version: string }>(
+    const rows = await query<{ version: string }>(
       this.store,
       `SELECT version FROM ${this.#schema}.streams WHERE stream = $1`,
       [stream],
@@ -180,7 +186,7 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
   async checkpoint(follower: string): Promise<number> {
     argument('checkpoint: the follower', follower, shortWord);
     this.#checkOpen();
-    const rows = await ask<{ position: string }>(
+    const rows = await query<{ position: string }>(
       this.store,
       `SELECT position FROM ${this.#schema}.followers WHERE name = $1`,
       [follower],
@@ -190,11 +196,11 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
 
   async moveCheckpoint(
     follower: string,
-    progress: Progress,
+    progress: CheckpointUpdate,
     options?: AppendOptions<Client>,
   ): Promise<void> {
     argument('moveCheckpoint: the follower', follower, shortWord);
-    const checked = checkProgress(progress);
+    const checked = checkCheckpointUpdate(progress);
     const { with: run, signal } = checkAppendOptions(options);
     this.#checkOpen();
     signal?.throwIfAborted();
@@ -210,7 +216,7 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
       this.#closed = true;
       for (const reader of this.#readers) reader.end(closed());
     }
-    await Promise.allSettled([...this.#underWay, this.#commits.idle()]);
+    await Promise.allSettled([...this.#inFlight, this.#commits.idle()]);
     await this.#notifications.close();
   }
 
@@ -228,29 +234,29 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
     run: (client: Client) => unknown,
   ): Promise<Appended> {
     const streams = await readStreams(client, this.#schema, writes);
-    const expected = new Decisions(streams, 0).append(writes);
+    const expected = new AppendPlanner(streams, 0).append(writes);
     if (expected.added === 0) return expected;
     await callWith(run, client);
     const [appended] = await appendAll(client, this.#schema, [writes]);
     if ('refused' in appended!) throw appended.refused;
-    if (appended!.added === 0) throw new Undone(appended);
+    if (appended!.added === 0) throw new RolledBack(appended);
     return appended!;
   }
 
   #transact<T>(run: (client: Client) => Promise<T>): Promise<T> {
-    const transaction = this.#inTurn(() => transact(this.store, run));
-    this.#underWay.add(transaction);
-    const ended = (): void => void this.#underWay.delete(transaction);
+    const transaction = this.#withPermit(() => transact(this.store, run));
+    this.#inFlight.add(transaction);
+    const ended = (): void => void this.#inFlight.delete(transaction);
     transaction.then(ended, ended);
     return transaction;
   }
 
-  async #inTurn<T>(run: () => Promise<T>): Promise<T> {
-    const endTurn = await this.#turns.take();
+  async #withPermit<T>(run: () => Promise<T>): Promise<T> {
+    const releasePermit = await this.#semaphore.acquire();
     try {
       return await run();
     } finally {
-      endTurn();
+      releasePermit();
     }
   }
 
@@ -275,14 +281,14 @@ async function callWith<Client extends PostgresClient>(
   try {
     await run(client);
   } catch (error) {
-    throw new Refusal(error);
+    throw new CallerError(error);
   } finally {
     client.release = release;
   }
   await client.query('RELEASE SAVEPOINT journal_with').catch((error: { code?: string }) => {
     if (!ENDED.has(error.code)) throw error;
     const advice = 'with: the journal ends the transaction itself; leave out COMMIT and ROLLBACK';
-    throw new Refusal(new TypeError(advice, { cause: error }));
+    throw new CallerError(new TypeError(advice, { cause: error }));
   });
 }
 
@@ -291,5 +297,5 @@ const ENDED = new Set<string | undefined>(['25P01', '3B001']);
 
 /** A mistake of the caller is not PostgreSQL's. */
 function refuse(error: unknown): never {
-  throw error instanceof RangeError ? new Refusal(error) : error;
+  throw error instanceof RangeError ? new CallerError(error) : error;
 }

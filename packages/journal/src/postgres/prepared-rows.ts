@@ -1,6 +1,7 @@
 /** A write as it waits for its commit: nothing of it is the caller's any more. */
-import { categoryOf } from '../input.ts';
+
 import type { NewRecord, StreamWrite } from '../journal.ts';
+import { categoryOf } from '../validate.ts';
 
 /** PostgreSQL takes values of up to 1 GB, and a client has to hold them several times. */
 const MAX_RECORD_BYTES = 64 * 2 ** 20;

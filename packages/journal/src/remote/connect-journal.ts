@@ -4,28 +4,28 @@ import { type Clock, systemClock } from '@ds/clock';
 import { argument, checkOptions, name, object, orAborted, positive, required } from '@ds/internal';
 import { type NodeId, Requests, type Transport, TransportError } from '@ds/transport';
 import { closed, JournalError } from '../errors.ts';
-import {
-  checkAppendOptions,
-  checkProgress,
-  checkReadOptions,
-  checkRetention,
-  checkWrites,
-  shortWord,
-  streamName,
-} from '../input.ts';
 import type {
   Appended,
   AppendOptions,
+  CheckpointUpdate,
   Journal,
-  Progress,
   ReadOptions,
   Retention,
   StreamWrite,
 } from '../journal.ts';
 import { type Page, Pages } from '../pages.ts';
 import {
+  checkAppendOptions,
+  checkCheckpointUpdate,
+  checkReadOptions,
+  checkRetention,
+  checkWrites,
+  shortWord,
+  streamName,
+} from '../validate.ts';
+import {
   decodeError,
-  decodeRecorded,
+  decodeJournalRecord,
   decodeRequest,
   decodeResponse,
   encodeWrites,
@@ -56,16 +56,16 @@ export function connectJournal(options: ConnectJournalOptions): Journal<never> {
     timeoutMs: positive,
     clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
   });
-  return new FarJournal(given);
+  return new RemoteJournal(given);
 }
 
-class FarJournal implements Journal<never> {
+class RemoteJournal implements Journal<never> {
   readonly store = null;
   readonly #to: NodeId;
   readonly #timeoutMs: number;
   readonly #requests: Requests<Request, Response>;
   readonly #readers = new Set<Pages>();
-  readonly #underWay = new Set<Promise<unknown>>();
+  readonly #inFlight = new Set<Promise<unknown>>();
   #lastReader = 0;
   #closed = false;
 
@@ -79,7 +79,7 @@ class FarJournal implements Journal<never> {
   async append(writes: readonly StreamWrite[], options?: AppendOptions<never>): Promise<Appended> {
     const signal = withoutFunction(options);
     checkWrites(writes);
-    const answer = this.#ask(['append', encodeWrites(writes)]);
+    const answer = this.#call(['append', encodeWrites(writes)]);
     const [position, versions, added] = (await orAborted(answer, signal)) as [
       number,
       readonly number[],
@@ -96,33 +96,33 @@ class FarJournal implements Journal<never> {
 
   async head(stream: string): Promise<number> {
     argument('head: the stream', stream, streamName);
-    return (await this.#ask(['head', stream])) as number;
+    return (await this.#call(['head', stream])) as number;
   }
 
   async deleteStream(stream: string): Promise<void> {
     argument('deleteStream: the stream', stream, streamName);
-    await this.#ask(['deleteStream', stream]);
+    await this.#call(['deleteStream', stream]);
   }
 
   async retain(stream: string, retention: Retention): Promise<number> {
     argument('retain: the stream', stream, streamName);
-    return (await this.#ask(['retain', stream, checkRetention(retention)])) as number;
+    return (await this.#call(['retain', stream, checkRetention(retention)])) as number;
   }
 
   async checkpoint(follower: string): Promise<number> {
     argument('checkpoint: the follower', follower, shortWord);
-    return (await this.#ask(['checkpoint', follower])) as number;
+    return (await this.#call(['checkpoint', follower])) as number;
   }
 
   async moveCheckpoint(
     follower: string,
-    progress: Progress,
+    progress: CheckpointUpdate,
     options?: AppendOptions<never>,
   ): Promise<void> {
     argument('moveCheckpoint: the follower', follower, shortWord);
-    const checked = checkProgress(progress);
+    const checked = checkCheckpointUpdate(progress);
     const signal = withoutFunction(options);
-    await orAborted(this.#ask(['moveCheckpoint', follower, checked]), signal);
+    await orAborted(this.#call(['moveCheckpoint', follower, checked]), signal);
   }
 
   /** The journal itself stays open where it is. */
@@ -131,7 +131,7 @@ class FarJournal implements Journal<never> {
       this.#closed = true;
       for (const reader of this.#readers) reader.end(closed());
     }
-    await Promise.allSettled(this.#underWay);
+    await Promise.allSettled(this.#inFlight);
     this.#requests.close();
   }
 
@@ -150,7 +150,7 @@ class FarJournal implements Journal<never> {
         isOpen = true;
         const message = (await this.#request(request, ending)) as PageMessage;
         if (message === 'end') return undefined;
-        if (message !== 'later') return message.map(decodeRecorded);
+        if (message !== 'later') return message.map(decodeJournalRecord);
       }
     };
     const pages: Pages = new Pages(next, signal, () => {
@@ -163,15 +163,15 @@ class FarJournal implements Journal<never> {
     return pages;
   }
 
-  async #ask(request: Request): Promise<unknown> {
+  async #call(request: Request): Promise<unknown> {
     this.#checkOpen();
     return this.#track(this.#request(request));
   }
 
   /** Closing waits for it. */
   #track<T>(promise: Promise<T>): Promise<T> {
-    this.#underWay.add(promise);
-    const ended = (): void => void this.#underWay.delete(promise);
+    this.#inFlight.add(promise);
+    const ended = (): void => void this.#inFlight.delete(promise);
     promise.then(ended, ended);
     return promise;
   }

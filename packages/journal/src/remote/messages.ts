@@ -7,7 +7,7 @@
  */
 import { assertArgument } from '@ds/internal';
 import { JournalError, type JournalErrorCode } from '../errors.ts';
-import type { NewRecord, Recorded, StreamWrite } from '../journal.ts';
+import type { JournalRecord, NewRecord, StreamWrite } from '../journal.ts';
 
 export const REQUESTS = 'journal';
 
@@ -74,13 +74,13 @@ export function decodeWrites(plain: unknown): StreamWrite[] {
   });
 }
 
-export function encodeRecorded(record: Recorded): unknown {
+export function encodeJournalRecord(record: JournalRecord): unknown {
   const { position, stream, version, type, data, metadata, id = null, recordedAt } = record;
   const facts = metadata === undefined ? null : JSON.stringify(metadata);
   return [position, stream, version, type, encodeData(data), facts, id, recordedAt];
 }
 
-export function decodeRecorded(plain: unknown): Recorded {
+export function decodeJournalRecord(plain: unknown): JournalRecord {
   const [position, stream, version, type, data, metadata, id, recordedAt] = listOf(plain);
   return {
     position: position as number,
@@ -88,7 +88,7 @@ export function decodeRecorded(plain: unknown): Recorded {
     version: version as number,
     type: type as string,
     data: decodeData(data),
-    metadata: (metadata === null ? undefined : decodeData(metadata)) as Recorded['metadata'],
+    metadata: (metadata === null ? undefined : decodeData(metadata)) as JournalRecord['metadata'],
     id: (id ?? undefined) as string | undefined,
     recordedAt: recordedAt as number,
   };

@@ -4,13 +4,19 @@ import { type Clock, systemClock } from '@ds/clock';
 import { assertArgument, checkOptions, object, required } from '@ds/internal';
 import { measurePlain, type NodeId, Requests, type Transport } from '@ds/transport';
 import { JournalError } from '../errors.ts';
-import type { Journal, Progress, ReadOptions, Recorded, Retention } from '../journal.ts';
+import type {
+  CheckpointUpdate,
+  Journal,
+  JournalRecord,
+  ReadOptions,
+  Retention,
+} from '../journal.ts';
 import {
   decodeRequest,
   decodeResponse,
   decodeWrites,
   encodeError,
-  encodeRecorded,
+  encodeJournalRecord,
   type PageMessage,
   REQUESTS,
   type Request,
@@ -39,13 +45,13 @@ const ENVELOPE_BYTES = 1_024;
 
 /** What a peer reads, as far as it has not been sent. */
 interface Reader {
-  readonly pages: AsyncIterator<readonly Recorded[]>;
+  readonly pages: AsyncIterator<readonly JournalRecord[]>;
   /** The next page, while it is waited for. */
-  coming: Promise<IteratorResult<readonly Recorded[]>> | undefined;
+  coming: Promise<IteratorResult<readonly JournalRecord[]>> | undefined;
   hasCome: boolean;
   /** Ends the waiting of the answer that is to bring it. */
   wake?: () => void;
-  left: readonly Recorded[];
+  left: readonly JournalRecord[];
 }
 
 /** Serves a journal to the peers of a transport; they call `connectJournal`. */
@@ -55,10 +61,10 @@ export function serveJournal(options: ServeJournalOptions): ServedJournal {
     transport: required(object<Transport>('a Transport', 'channel', 'onPeer')),
     clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
   });
-  return new Serving(given);
+  return new JournalServer(given);
 }
 
-class Serving implements ServedJournal {
+class JournalServer implements ServedJournal {
   readonly #journal: Journal<never>;
   readonly #clock: Clock;
   readonly #requests: Requests<Request, Response>;
@@ -112,7 +118,7 @@ class Serving implements ServedJournal {
       case 'checkpoint':
         return journal.checkpoint(first as string);
       case 'moveCheckpoint':
-        return journal.moveCheckpoint(first as string, second as Progress);
+        return journal.moveCheckpoint(first as string, second as CheckpointUpdate);
       case 'read':
         return this.#open(from, first, second as ReadOptions, third);
       case 'next':
@@ -162,7 +168,7 @@ class Serving implements ServedJournal {
     const part: unknown[] = [];
     let bytes = 0;
     for (const record of reader.left) {
-      const encoded = encodeRecorded(record);
+      const encoded = encodeJournalRecord(record);
       const size = measurePlain(encoded);
       bytes += size;
       if (bytes > this.#maxPageBytes && part.length > 0) break;
@@ -184,7 +190,7 @@ class Serving implements ServedJournal {
     for (const id of this.#readers.get(peer)?.keys() ?? []) this.#end(peer, id);
   }
 
-  #ask(reader: Reader): Promise<IteratorResult<readonly Recorded[]>> {
+  #ask(reader: Reader): Promise<IteratorResult<readonly JournalRecord[]>> {
     reader.hasCome = false;
     const coming = reader.pages.next();
     const come = (): void => {
@@ -206,7 +212,7 @@ class Serving implements ServedJournal {
   }
 }
 
-function tooLong({ position }: Recorded, bytes: number, maxBytes: number): JournalError {
+function tooLong({ position }: JournalRecord, bytes: number, maxBytes: number): JournalError {
   const message =
     `the record at position ${position} takes ${bytes} bytes, and a message of the transport ` +
     `holds ${maxBytes}; raise its maxMessageBytes`;

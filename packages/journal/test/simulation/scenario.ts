@@ -21,9 +21,9 @@ import {
   openJournal,
 } from '../../src/index.ts';
 import { AppendClient, addToCount, COUNTER } from './append-client.ts';
-import { Follower } from './follower.ts';
-import { judge } from './judge.ts';
+import { Follower } from './consumer.ts';
 import { complete, drawStore, drawWorld, type Faults, weather } from './machine.ts';
+import { judge } from './oracle.ts';
 
 /** What is planted: a store that does not do as it is told, or a journal with a mistake. */
 export interface Plant {

@@ -2,8 +2,8 @@
 import { ByteWriter } from '@ds/storage/engine';
 import { describe, expect, it } from 'vitest';
 import type { Recorded } from '../../src/index.ts';
-import { encodeAppend, encodeOperation } from '../../src/machine/commands.ts';
 import { openReplicatedJournal } from '../../src/machine.ts';
+import { encodeAppend, encodeOperation } from '../../src/replicated/commands.ts';
 import { OneMember } from '../one-member.ts';
 
 const noted = (count: number) =>

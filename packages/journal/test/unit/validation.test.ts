@@ -3,9 +3,9 @@ import { MemoryStore } from '@ds/storage/memory';
 import type { Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import * as conformance from '../../src/conformance.ts';
+import * as cryptoShredding from '../../src/crypto-shredding.ts';
 import * as journal from '../../src/index.ts';
 import * as machine from '../../src/machine.ts';
-import * as people from '../../src/people.ts';
 import * as postgres from '../../src/postgres.ts';
 import * as remote from '../../src/remote.ts';
 import { OneMember } from '../one-member.ts';
@@ -90,8 +90,8 @@ sweepValidation(machine, {
   },
 });
 
-sweepValidation(people, {
-  openPeople: {
+sweepValidation(cryptoShredding, {
+  openKeyVault: {
     args: () => [
       { store: new MemoryStore(), randomBytes: (length: number) => new Uint8Array(length) },
     ],

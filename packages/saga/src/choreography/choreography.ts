@@ -26,7 +26,7 @@ import {
 } from '../definition/builder.ts';
 import type { ReversibleStepOptions, Typed, With } from '../definition/saga.ts';
 import type { Definition, Sequence } from '../definition/steps.ts';
-import { Refusal } from '../refusal.ts';
+import { NonRetryableError } from '../non-retryable-error.ts';
 import { type Events, heardBy, STARTED } from './events.ts';
 
 export interface ChoreographyOptions extends SagaOptions {
@@ -38,7 +38,7 @@ export interface ChoreographyOptions extends SagaOptions {
 export interface Reaction<Input, Result> extends ReversibleStepOptions<Input, object, Result> {}
 
 /** When a service acts. */
-export interface Cue<On, Emits> {
+export interface Trigger<On, Emits> {
   /** The event on which it acts; `'started'` is the first one. */
   readonly on: On;
   /** The event that tells what it has returned. No other service emits it. */
@@ -52,23 +52,23 @@ export interface Choreography<Input, Heard>
   /** A service that this program runs. */
   service<On extends keyof Heard & string, Emits extends string, Result>(
     name: string,
-    options: Cue<On, Emits> & Reaction<Heard[On], Result>,
+    options: Trigger<On, Emits> & Reaction<Heard[On], Result>,
   ): Choreography<Input, With<Heard, Emits, Result>>;
   /** One that another program runs. */
   service<Result = unknown, Emits extends string = string>(
     name: string,
-    options: Cue<keyof Heard & string, Emits>,
+    options: Trigger<keyof Heard & string, Emits>,
   ): Choreography<Input, With<Heard, Emits, Result>>;
 }
 
-export interface Service extends Cue<string, string> {
+export interface Service extends Trigger<string, string> {
   readonly name: string;
   /** Undefined where another program runs it. */
   readonly reaction: Reaction<unknown, unknown> | undefined;
 }
 
 /** How long the sagas of services hold out while the journal does not answer: some forty minutes. */
-const PATIENT = { attempts: 20 };
+const JOURNAL_RETRY = { attempts: 20 };
 /** The step of a service's saga that is its own. */
 export const ACT = 'act';
 /** Of the id of a choreography: that of a service's saga has the service's name behind it. */
@@ -90,12 +90,12 @@ export function choreography<Input = void>(
   return new Builder(name, version, timeoutMs, []) as never;
 }
 
-export function isChoreography(saga: Definition): saga is Ensemble {
+export function isChoreography(saga: Definition): saga is ChoreographyDefinition {
   return 'services' in saga;
 }
 
 /** A choreography as the rest of the package sees it. */
-export interface Ensemble extends Definition {
+export interface ChoreographyDefinition extends Definition {
   readonly services: readonly Service[];
   /** The saga that hears of all events, and ends when each has come. */
   whole(events: Events): Definition;
@@ -103,7 +103,7 @@ export interface Ensemble extends Definition {
   part(service: Service, events: Events): Definition;
 }
 
-class Builder implements Ensemble {
+class Builder implements ChoreographyDefinition {
   readonly name: string;
   readonly version: number;
   readonly timeoutMs: number;
@@ -125,7 +125,7 @@ class Builder implements Ensemble {
 
   service(
     name: string,
-    options: Cue<string, string> & Partial<Reaction<unknown, unknown>>,
+    options: Trigger<string, string> & Partial<Reaction<unknown, unknown>>,
   ): Builder {
     const who = `service '${argument("a service's name", name, stepName)}'`;
     const heard = [STARTED, ...this.services.map(({ emits }) => emits)];
@@ -138,7 +138,7 @@ class Builder implements Ensemble {
       ),
       emits: required(stepName),
       ...(isElsewhere ? {} : REACTION),
-    } as Fields<Cue<string, string> & Reaction<unknown, unknown>>);
+    } as Fields<Trigger<string, string> & Reaction<unknown, unknown>>);
     const names = this.services.map((service) => service.name);
     if (names.includes(name) || heard.includes(emits)) {
       throw new TypeError(`${who}: its name and the event '${emits}' have to be new`);
@@ -160,14 +160,16 @@ class Builder implements Ensemble {
         run: ({ idempotencyKey, attempt, input }) => {
           const id = idempotencyKey.slice(0, idempotencyKey.lastIndexOf('/'));
           if (new TextEncoder().encode(id).length > MAX_ID_BYTES) {
-            throw new Refusal(`the id of a choreography has at most ${MAX_ID_BYTES} bytes`);
+            throw new NonRetryableError(
+              `the id of a choreography has at most ${MAX_ID_BYTES} bytes`,
+            );
           }
           return events.begin(id, attempt, input);
         },
         compensate: ({ idempotencyKey }) => {
           return events.undo(idempotencyKey.slice(0, idempotencyKey.lastIndexOf('/started/')), '');
         },
-        retry: PATIENT,
+        retry: JOURNAL_RETRY,
       })
       .parallel(Object.fromEntries(heard))
       .pivot('completed', {
@@ -175,7 +177,7 @@ class Builder implements Ensemble {
           const missing = services.filter(({ emits }) => !Object.hasOwn(results, emits));
           if (missing.length > 0) {
             const which = missing.map(({ emits, name }) => `'${emits}' from ${name}`).join(', ');
-            throw new Refusal(`after ${timeoutMs} ms there is no ${which}`);
+            throw new NonRetryableError(`after ${timeoutMs} ms there is no ${which}`);
           }
           await events.complete(idempotencyKey.slice(0, idempotencyKey.lastIndexOf('/')));
         },
@@ -191,13 +193,13 @@ class Builder implements Ensemble {
       .step('hear', {
         run: ({ idempotencyKey }) => events.add(idOf(idempotencyKey), heardBy(name)),
         compensate: ({ idempotencyKey }) => events.undo(idOf(idempotencyKey), name),
-        retry: PATIENT,
+        retry: JOURNAL_RETRY,
       })
       .step(ACT, reaction!)
       .step('emit', {
         run: ({ idempotencyKey, results }) => events.add(idOf(idempotencyKey), emits, results.act),
         compensate: null,
-        retry: PATIENT,
+        retry: JOURNAL_RETRY,
       })
       .signal('completed');
     const wholeOf = (id: string): string => idOf(`${id}/`);

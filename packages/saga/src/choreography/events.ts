@@ -11,7 +11,7 @@
 import type { Journal, StreamWrite } from '@ds/journal';
 import type { Definition } from '../definition/steps.ts';
 import { isConflict } from '../driver/history-store.ts';
-import { Refusal } from '../refusal.ts';
+import { NonRetryableError } from '../non-retryable-error.ts';
 
 export const EVENTS = 'saga-event';
 export const STARTED = 'started';
@@ -27,7 +27,7 @@ export function heardBy(service: string): string {
 }
 
 /** What has happened so far. */
-export interface Course {
+export interface ChoreographyState {
   readonly version: number;
   readonly events: ReadonlySet<string>;
   readonly outcome: string | undefined;
@@ -48,16 +48,18 @@ export class Events<Tx = unknown> {
   /**
    * The first event. On the first attempt there can be none: what is there belongs to another
    * choreography, which had this id before, and of which a service still has its part.
-   * @throws {Refusal} then
+   * @throws {NonRetryableError} then
    */
   async begin(id: string, attempt: number, input: unknown): Promise<void> {
     if (attempt === 1 && (await this.#journal().head(streamOf(id))) > 0) {
-      throw new Refusal(`services still know another choreography '${id}'; take a new id`);
+      throw new NonRetryableError(
+        `services still know another choreography '${id}'; take a new id`,
+      );
     }
     await this.add(id, STARTED, input);
   }
 
-  /** @throws {Refusal} when it is known how all ends */
+  /** @throws {NonRetryableError} when it is known how all ends */
   async add(id: string, type: string, data: unknown = null): Promise<void> {
     for (;;) {
       const { version, outcome, events } = await this.course(id);
@@ -66,7 +68,7 @@ export class Events<Tx = unknown> {
       // Also when all is completed: whoever begins now did its part before, and has forgotten it.
       // And when all is forgotten: nothing may begin again from an event that came that late.
       if (outcome !== undefined || (type !== STARTED && !events.has(STARTED))) {
-        throw new Refusal('all is over, or the others are undoing it');
+        throw new NonRetryableError('all is over, or the others are undoing it');
       }
       const write = { stream: streamOf(id), expectedVersion: version };
       try {
@@ -80,11 +82,11 @@ export class Events<Tx = unknown> {
     }
   }
 
-  /** @throws {Refusal} when a service was quicker to undo it */
+  /** @throws {NonRetryableError} when a service was quicker to undo it */
   async complete(id: string): Promise<void> {
     await this.#journal().append([this.completion(id)]);
     const { outcome } = await this.course(id);
-    if (outcome === UNDONE) throw new Refusal('a service has failed');
+    if (outcome === UNDONE) throw new NonRetryableError('a service has failed');
   }
 
   /** The service `by` has nothing left to undo, and the others are to undo what they did. */
@@ -106,7 +108,7 @@ export class Events<Tx = unknown> {
     return { stream: streamOf(id), records };
   }
 
-  async course(id: string): Promise<Course> {
+  async course(id: string): Promise<ChoreographyState> {
     const [events, undoneBy] = [new Set<string>(), new Set<string>()];
     let version = 0;
     let outcome: string | undefined;

@@ -6,7 +6,7 @@
 
 import type { Clock, Timer } from '@ds/clock';
 import { offAbort, onAbort } from '@ds/internal';
-import { follow, type Journal, type Recorded } from '@ds/journal';
+import { follow, type Journal, type JournalRecord } from '@ds/journal';
 import type { SagaEvent } from '../core/history.ts';
 import type { Typed } from '../definition/saga.ts';
 import type { Definition } from '../definition/steps.ts';
@@ -14,17 +14,17 @@ import { RETRY_MS } from '../driver/constants.ts';
 import { isConflict } from '../driver/history-store.ts';
 import type { Sagas } from '../driver/sagas.ts';
 import { SagaError, type SagaErrorCode } from '../errors.ts';
-import type { Ensemble, Service } from './choreography.ts';
+import type { ChoreographyDefinition, Service } from './choreography.ts';
 import { COMPLETED, EVENTS, Events, heardBy, UNDONE } from './events.ts';
 
 export interface ListenersOptions<Tx> {
-  readonly ensembles: readonly Ensemble[];
+  readonly choreographies: readonly ChoreographyDefinition[];
   readonly journal: Journal<Tx>;
   readonly clock: Clock;
   readonly sagas: Sagas<Tx>;
   /** Has a service undo its part, which only the choreography may ask for. */
-  readonly tell: (id: string, event: () => SagaEvent) => Promise<void>;
-  readonly onTrouble: (error: unknown) => void;
+  readonly submit: (id: string, event: () => SagaEvent) => Promise<void>;
+  readonly onError: (error: unknown) => void;
 }
 
 const LATE = [
@@ -34,7 +34,7 @@ const LATE = [
   'SAGA_UNKNOWN_DEFINITION',
 ] as const;
 
-type Hear = (record: Recorded, id: string) => Promise<void>;
+type EventHandler = (record: JournalRecord, id: string) => Promise<void>;
 
 export class Listeners<Tx> {
   readonly #options: ListenersOptions<Tx>;
@@ -43,13 +43,13 @@ export class Listeners<Tx> {
 
   constructor(options: ListenersOptions<Tx>) {
     this.#options = options;
-    for (const ensemble of options.ensembles) {
-      const events = new Events(() => options.journal, ensemble);
-      this.#listen(ensemble, '', (record, id) => this.#hearForAll(ensemble, record, id));
-      for (const service of ensemble.services) {
+    for (const choreography of options.choreographies) {
+      const events = new Events(() => options.journal, choreography);
+      this.#listen(choreography, '', (record, id) => this.#trackEvent(choreography, record, id));
+      for (const service of choreography.services) {
         if (service.reaction === undefined) continue;
-        const part = ensemble.part(service, events);
-        this.#listen(ensemble, service.name, async (record, id) => {
+        const part = choreography.part(service, events);
+        this.#listen(choreography, service.name, async (record, id) => {
           const own = `${id}:${service.name}`;
           if (record.type === service.on) {
             await this.#begin(part, own, record.data).catch(async (error: unknown) => {
@@ -58,9 +58,9 @@ export class Listeners<Tx> {
             });
           } else if (record.type === COMPLETED) {
             await unlessLate(options.sagas.signal(own, 'completed'));
-          } else if (record.type === UNDONE && (await isNext(ensemble, service, events, id))) {
+          } else if (record.type === UNDONE && (await isNext(choreography, service, events, id))) {
             const cancelled = { type: 'cancelled', reason: 'all is being undone' } as const;
-            await unlessLate(options.tell(own, () => cancelled));
+            await unlessLate(options.submit(own, () => cancelled));
           }
         });
       }
@@ -76,7 +76,11 @@ export class Listeners<Tx> {
     await Promise.all(this.#following);
   }
 
-  async #hearForAll({ services }: Ensemble, record: Recorded, id: string): Promise<void> {
+  async #trackEvent(
+    { services }: ChoreographyDefinition,
+    record: JournalRecord,
+    id: string,
+  ): Promise<void> {
     const { sagas } = this.#options;
     const { type, data } = record;
     if (services.some(({ emits }) => emits === type)) {
@@ -102,17 +106,21 @@ export class Listeners<Tx> {
     return why;
   }
 
-  #listen(ensemble: Ensemble, service: string, hear: Hear): void {
-    this.#following.push(this.#follow(ensemble, service, hear));
+  #listen(choreography: ChoreographyDefinition, service: string, onEvent: EventHandler): void {
+    this.#following.push(this.#follow(choreography, service, onEvent));
   }
 
-  async #follow({ name, version }: Ensemble, service: string, hear: Hear): Promise<void> {
-    const { journal, onTrouble } = this.#options;
+  async #follow(
+    { name, version }: ChoreographyDefinition,
+    service: string,
+    onEvent: EventHandler,
+  ): Promise<void> {
+    const { journal, onError: onTrouble } = this.#options;
     const { signal } = this.#closing;
     const title = `${name}/${version}`;
-    const handle = async (record: Recorded): Promise<void> => {
+    const handle = async (record: JournalRecord): Promise<void> => {
       if (record.metadata?.choreography !== title) return;
-      await hear(record, record.stream.slice(EVENTS.length + 1));
+      await onEvent(record, record.stream.slice(EVENTS.length + 1));
     };
     while (!signal.aborted) {
       try {
@@ -149,7 +157,7 @@ export class Listeners<Tx> {
  * said that it is about to act never will.
  */
 async function isNext<Tx>(
-  { services }: Ensemble,
+  { services }: ChoreographyDefinition,
   { name: own, emits }: Service,
   events: Events<Tx>,
   id: string,

@@ -6,7 +6,7 @@
  */
 import type { Node, Sequence, StepNode, SubSagaNode } from '../definition/steps.ts';
 import type { Ending, RecordedError } from './history.ts';
-import type { SagaRules } from './rules.ts';
+import type { SagaRules } from './safety-rules.ts';
 
 /** A saga, or one within it: what its functions are told. */
 export interface Scope {

@@ -2,7 +2,7 @@
 import { show } from '@ds/internal';
 import { exponentialMs, fullJitterMs } from '@ds/resilience';
 import type { RetryPolicy } from '../definition/steps.ts';
-import { Refusal } from '../refusal.ts';
+import { NonRetryableError } from '../non-retryable-error.ts';
 import type { Action, Effect } from './actions.ts';
 import type { Consequence, RecordedError } from './history.ts';
 
@@ -19,43 +19,43 @@ export interface Failure {
   readonly error: unknown;
   readonly isPastPivot: boolean;
   /** Whether transactions take place in a database that is elsewhere. @default false */
-  readonly isElsewhere?: boolean | undefined;
+  readonly isRemote?: boolean | undefined;
   readonly nowMs: number;
   /** In [0, 1). */
   readonly draw: number;
 }
 
 export function decideOnFailure(failure: Failure): Consequence {
-  const { action, error, isPastPivot, isElsewhere, nowMs, draw } = failure;
+  const { action, error, isPastPivot, isRemote: isElsewhere, nowMs, draw } = failure;
   if (action.do === 'settle') return { verdict: 'compensate' };
-  const canTurnBack = action.do !== 'compensate' && !isPastPivot;
+  const canCompensate = action.do !== 'compensate' && !isPastPivot;
   // A choice is a function of what is recorded: it would fail again.
-  if (action.do === 'begin' || error instanceof Refusal) {
-    return { verdict: canTurnBack ? 'compensate' : 'park' };
+  if (action.do === 'begin' || error instanceof NonRetryableError) {
+    return { verdict: canCompensate ? 'compensate' : 'park' };
   }
   const { node, attempts } = action;
   const policy: RetryPolicy = action.do === 'run' ? node.retry : {};
-  if (attempts + 1 < maxAttempts(action, isPastPivot, isElsewhere) && isWorthIt(policy, error)) {
+  if (attempts + 1 < maxAttempts(action, isPastPivot, isElsewhere) && isRetryable(policy, error)) {
     const { initialMs = INITIAL_MS, maxMs = MAX_MS } = policy;
     const boundMs = exponentialMs(initialMs, maxMs, 2, attempts);
     return { verdict: 'retry', atMs: Math.ceil(nowMs + fullJitterMs(boundMs, draw)) };
   }
   // Of a pivot that failed nobody knows whether the saga is decided: that takes a person.
-  return { verdict: canTurnBack && !node.isPivot ? 'compensate' : 'park' };
+  return { verdict: canCompensate && !node.isPivot ? 'compensate' : 'park' };
 }
 
 /** How often this is tried at most, those attempts included that a crash has cut off. */
-export function maxAttempts(action: Effect, isPastPivot: boolean, isElsewhere = false): number {
+export function maxAttempts(action: Effect, isPastPivot: boolean, isRemote = false): number {
   const { node } = action;
   if (action.do === 'compensate') return PERSISTENT_ATTEMPTS;
-  const canTurnBack = !isPastPivot && !node.isPivot;
+  const canCompensate = !isPastPivot && !node.isPivot;
   // What a transaction throws takes all of it back, and would come again. Only in a database that
   // is elsewhere there are deadlocks, and connections that are lost.
-  if (node.kind === 'transaction' && canTurnBack && !isElsewhere) return 1;
-  return node.retry.attempts ?? (canTurnBack ? ATTEMPTS : PERSISTENT_ATTEMPTS);
+  if (node.kind === 'transaction' && canCompensate && !isRemote) return 1;
+  return node.retry.attempts ?? (canCompensate ? ATTEMPTS : PERSISTENT_ATTEMPTS);
 }
 
-function isWorthIt({ when }: RetryPolicy, error: unknown): boolean {
+function isRetryable({ when }: RetryPolicy, error: unknown): boolean {
   if (error instanceof ResultError) return false;
   try {
     return when === undefined || when(error);

@@ -25,7 +25,7 @@ import {
   type StepState,
 } from './actions.ts';
 import type { Consequence, Ending, RecordedError, SagaEvent } from './history.ts';
-import { type SagaRules, sagaRules } from './rules.ts';
+import { type SagaRules, sagaRules } from './safety-rules.ts';
 
 type Event<Type extends SagaEvent['type']> = Extract<SagaEvent, { readonly type: Type }>;
 type Found<Does extends Action['do']> = Extract<Action, { readonly do: Does }>;
@@ -121,17 +121,17 @@ export class RunCore {
 
   /** @throws {SagaError} `SAGA_HISTORY_MISMATCH` when this event cannot follow; nothing changes. */
   apply(event: SagaEvent): void {
-    if (this.ending !== undefined) this.#refuse(event, `it has ended: ${this.ending}`);
+    if (this.ending !== undefined) this.#reject(event, `it has ended: ${this.ending}`);
     const isStart = event.type === 'started';
-    if (this.hasStarted === isStart && !(isStart && this.#isAtItsTurn())) {
-      this.#refuse(event, 'a saga starts once, and first of all');
+    if (this.hasStarted === isStart && !(isStart && this.#isAtContinueAsNew())) {
+      this.#reject(event, 'a saga starts once, and first of all');
     }
     this.#change(event);
     this.#next = undefined;
   }
 
   /** Whether it has come to `continueAsNew`. */
-  #isAtItsTurn(): boolean {
+  #isAtContinueAsNew(): boolean {
     return this.next().some((action) => action.do === 'begin' && action.node.kind === 'again');
   }
 
@@ -159,7 +159,7 @@ export class RunCore {
         this.#receive(event);
         return;
       case 'cancelled':
-        this.#turnBack(event, { name: 'Cancelled', message: event.reason });
+        this.#startCompensation(event, { name: 'Cancelled', message: event.reason });
         return;
       case 'resumed':
         this.owner = event.by;
@@ -171,18 +171,18 @@ export class RunCore {
       case 'retried':
       case 'skipped':
       case 'abandoned':
-        this.#answer(event);
+        this.#applyOperatorAction(event);
         return;
       case 'finished': {
         const [action] = this.next();
         const isOver = action?.do === 'finish' && action.ending === event.ending;
-        if (!isOver) this.#refuse(event, 'there is more to do');
+        if (!isOver) this.#reject(event, 'there is more to do');
         this.ending = event.ending;
         this.endedAtMs = event.atMs;
         return;
       }
       default:
-        this.#pass(event);
+        this.#applyInternal(event);
         return;
     }
   }
@@ -233,19 +233,19 @@ export class RunCore {
       this.steps.set(step, { status: 'failed', isUnclear, ...failed });
       return;
     }
-    if (this.direction === 'forward') this.#turnBack(event, event.error);
+    if (this.direction === 'forward') this.#startCompensation(event, event.error);
     const failed = { status: 'failed', isUnclear, attempts, atMs: 0 } as const;
     this.steps.set(step, isUnclear ? failed : { status: 'undone' });
   }
 
   /** From here on there is only undoing. What may be running has to end first. */
-  #turnBack(event: SagaEvent, cause: RecordedError): void {
-    if (this.direction === 'backward') this.#refuse(event, 'it is being undone already');
+  #startCompensation(event: SagaEvent, cause: RecordedError): void {
+    if (this.direction === 'backward') this.#reject(event, 'it is being undone already');
     const isPivotRunning = this.next().some((action) => {
       return action.do === 'run' && action.node.isPivot && event.type !== 'failed';
     });
     if (!this.rules.mayTurnBack(this.isPastPivot, isPivotRunning)) {
-      this.#refuse(event, this.isPastPivot ? 'it is past its pivot' : 'its pivot is running');
+      this.#reject(event, this.isPastPivot ? 'it is past its pivot' : 'its pivot is running');
     }
     if (this.rules.awaitsRunningSteps()) {
       for (const action of this.next()) {
@@ -276,14 +276,14 @@ export class RunCore {
   }
 
   /** What an operator decides about steps that are parked. */
-  #answer(event: Event<'retried' | 'skipped' | 'abandoned'>): void {
+  #applyOperatorAction(event: Event<'retried' | 'skipped' | 'abandoned'>): void {
     if (event.type === 'abandoned') {
       this.cause = { name: 'Abandoned', message: event.reason };
       this.ending = 'abandoned';
       this.endedAtMs = event.atMs;
     } else if (event.type === 'skipped') {
       const { node } = this.#expect(event, 'ask');
-      if (node === undefined) this.#refuse(event, 'it is not one step that it waits for');
+      if (node === undefined) this.#reject(event, 'it is not one step that it waits for');
       if (this.direction === 'backward') this.steps.set(event.step, { status: 'undone' });
       else this.#keep(event.step, event.result);
       if (node.kind === 'step' && node.isPivot) this.isPastPivot = true;
@@ -302,14 +302,16 @@ export class RunCore {
   }
 
   /** Waits, choices and inner sagas: what has no effect outside. */
-  #pass(event: Event<'chosen' | 'entered' | 'left' | 'waiting' | 'woke' | 'received'>): void {
+  #applyInternal(
+    event: Event<'chosen' | 'entered' | 'left' | 'waiting' | 'woke' | 'received'>,
+  ): void {
     const { step } = event;
     switch (event.type) {
       case 'chosen': {
         const { node } = this.#expect(event, 'begin');
         const { branch } = event;
         const isThere = node.kind === 'choice' && Object.hasOwn(node.branches, branch);
-        if (!isThere) this.#refuse(event, `there is no branch '${branch}'`);
+        if (!isThere) this.#reject(event, `there is no branch '${branch}'`);
         this.#keep(step, branch);
         this.steps.set(step, { status: 'ended', branch });
         return;
@@ -355,12 +357,12 @@ export class RunCore {
   ): Found<Does> {
     const action = this.next().find((each) => 'step' in each && each.step === event.step);
     if (action === undefined || !(does as readonly string[]).includes(action.do)) {
-      this.#refuse(event, `that is not what step '${event.step}' is waiting for`);
+      this.#reject(event, `that is not what step '${event.step}' is waiting for`);
     }
     return action as Found<Does>;
   }
 
-  #refuse(event: SagaEvent, why: string): never {
+  #reject(event: SagaEvent, why: string): never {
     const step = 'step' in event ? event.step : undefined;
     const what = `saga '${this.id}' cannot go on with '${event.type}': ${why}`;
     throw new SagaError('SAGA_HISTORY_MISMATCH', what, { id: this.id, step });

@@ -49,7 +49,7 @@ export class WorkerLiveness {
   readonly self: string;
   readonly #sagas: ReadonlySet<string>;
   readonly #members = new Map<string, Member>();
-  #spoken = 0;
+  #heartbeats = 0;
 
   /** @param sagas the definitions that this program works with */
   constructor(self: string, sagas: readonly string[]) {
@@ -62,7 +62,7 @@ export class WorkerLiveness {
       this.#members.delete(name);
       return;
     }
-    const heardAt = this.#spoken;
+    const heardAt = this.#heartbeats;
     const unheard = { name, version, heardAt, hasLeft: false, isIdle: false };
     const member = this.#members.get(name) ?? { ...unheard, heir: undefined, sagas: [] };
     this.#members.set(name, member);
@@ -72,15 +72,15 @@ export class WorkerLiveness {
       member.isIdle = !event.isCutOff;
     } else if (event.type === 'inherited') member.heir = event.by;
     else if (event.type !== 'told') {
-      if (name === this.self) this.#spoken += 1;
-      member.heardAt = this.#spoken;
+      if (name === this.self) this.#heartbeats += 1;
+      member.heardAt = this.#heartbeats;
       if (event.type === 'joined') member.sagas = event.sagas;
     }
   }
 
   /** Whether this program was heard of, and so all that was said before it joined. */
   get hasJoined(): boolean {
-    return this.#spoken > 0;
+    return this.#heartbeats > 0;
   }
 
   /** Whether another program has taken this one for dead, and has its sagas now. */
@@ -102,8 +102,8 @@ export class WorkerLiveness {
 
   /** Who looks after the sagas of this program; undefined when nobody does. */
   currentOwnerOf(name: string): string | undefined {
-    const keeper = this.#members.get(name)?.heir ?? name;
-    return this.#isAlive(keeper) ? keeper : undefined;
+    const owner = this.#members.get(name)?.heir ?? name;
+    return this.#isAlive(owner) ? owner : undefined;
   }
 
   /** Those whose sagas nobody looks after, and this program can. */
@@ -111,7 +111,7 @@ export class WorkerLiveness {
     return [...this.#members.values()].filter(({ name, heardAt, heir, sagas }) => {
       if (this.currentOwnerOf(name) !== undefined) return false;
       const lastHeardAt = Math.max(heardAt, this.#members.get(heir ?? name)?.heardAt ?? 0);
-      const isLost = this.#spoken - lastHeardAt >= LONG_MISSED;
+      const isLost = this.#heartbeats - lastHeardAt >= LONG_MISSED;
       return isLost || sagas.every((saga) => this.#sagas.has(saga));
     });
   }
@@ -120,6 +120,6 @@ export class WorkerLiveness {
     if (name === this.self) return true;
     const member = this.#members.get(name);
     if (member === undefined || member.hasLeft || member.heir !== undefined) return false;
-    return this.#spoken - member.heardAt < MISSED;
+    return this.#heartbeats - member.heardAt < MISSED;
   }
 }

@@ -52,7 +52,7 @@ export const retryKind: Validator<RetryPolicy> = validator<RetryPolicy>(
 );
 export const duration: Validator<number> = number(0, MAX_MS);
 /** Not 0, which elsewhere means "for ever": every step would be told to stop as it begins. */
-const patience = number(1, MAX_MS);
+const stepTimeout = number(1, MAX_MS);
 export const stepName: Validator<string> = validator<string>(
   'a name of letters, digits, - and _, beginning with a letter, and none that every object has',
   (value) => {
@@ -206,7 +206,7 @@ class Builder implements Definition {
     const { run, compensate, retry, timeoutMs } = checkOptions<GivenStep>(who, given, {
       run: required(callable),
       ...(isDecided ? {} : { compensate: required(undo) }),
-      ...(kind === 'step' ? { retry: retryKind, timeoutMs: patience } : {}),
+      ...(kind === 'step' ? { retry: retryKind, timeoutMs: stepTimeout } : {}),
     } as Fields<GivenStep>);
     const { attempts, initialMs, maxMs, when } = checkOptions(`${who}: retry`, retry, RETRY);
     return this.#add(

@@ -11,7 +11,7 @@ import type { Definition, Node, Sequence } from './steps.ts';
 export type StepProgress = 'ended' | 'running' | 'waiting' | 'failed' | 'parked' | 'undone';
 
 /** What `toMermaid` needs of `sagas.show(id)`. */
-export interface Progressed {
+export interface SagaProgress {
   readonly steps: Readonly<Record<string, StepProgress>>;
   readonly direction?: 'forward' | 'backward' | undefined;
 }
@@ -36,8 +36,8 @@ const SHAPES: Readonly<Record<Exclude<Node['kind'], 'parallel'>, readonly [strin
   again: ['("', '")'],
 };
 
-const progressKind = validator<Progressed>('what sagas.show() gives', (value) => {
-  const { steps } = (value ?? {}) as Partial<Progressed>;
+const progressKind = validator<SagaProgress>('what sagas.show() gives', (value) => {
+  const { steps } = (value ?? {}) as Partial<SagaProgress>;
   const isKnown = (state: unknown): boolean => typeof state === 'string' && state in STYLES;
   return typeof steps === 'object' && steps !== null && Object.values(steps).every(isKnown);
 });
@@ -45,7 +45,7 @@ const progressKind = validator<Progressed>('what sagas.show() gives', (value) =>
 /** Where a drawing goes on: an arrow from each of these boxes, with its label. */
 type Ends = readonly { readonly from: string; readonly label: string }[];
 
-export function toMermaid(saga: Definition, status?: Progressed): string {
+export function toMermaid(saga: Definition, status?: SagaProgress): string {
   argument('toMermaid: the saga', saga, sagaKind);
   const { steps, direction } =
     status === undefined ? { steps: {} } : argument('toMermaid: status', status, progressKind);
@@ -61,11 +61,11 @@ export function toMermaid(saga: Definition, status?: Progressed): string {
 
 class Drawing {
   readonly #lines: string[] = ['flowchart TD'];
-  readonly #progress: Progressed['steps'];
+  readonly #progress: SagaProgress['steps'];
   readonly #used = new Set<StepProgress>();
   #boxes = 0;
 
-  constructor(progress: Progressed['steps']) {
+  constructor(progress: SagaProgress['steps']) {
     this.#progress = progress;
   }
 

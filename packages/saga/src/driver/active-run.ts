@@ -30,7 +30,7 @@ import { recordable, type SagaEvent } from '../core/history.ts';
 import { type IndexState, indexStateOf, isSameIndexState } from '../core/index-entry.ts';
 import { advance } from '../core/internal-transitions.ts';
 import type { RunCore } from '../core/run-core.ts';
-import { Refusal } from '../refusal.ts';
+import { NonRetryableError } from '../non-retryable-error.ts';
 import { Attempt, type AttemptListener } from './attempt.ts';
 import { MAX_TIMER_MS } from './constants.ts';
 import type { Deadlines } from './deadlines.ts';
@@ -414,10 +414,17 @@ export class ActiveRun<Tx> implements AttemptListener {
     const nowMs = this.#deps.clock.now();
     const draw = this.#deps.random();
     const isElsewhere = this.#deps.index.isAsynchronous;
-    const what = decideOnFailure({ action, error, isPastPivot, isElsewhere, nowMs, draw });
+    const what = decideOnFailure({
+      action,
+      error,
+      isPastPivot,
+      isRemote: isElsewhere,
+      nowMs,
+      draw,
+    });
     const failed = { step, error: recorded(error), ...what };
     if (action.do === 'compensate') return { type: 'compensation-failed', ...failed };
-    const refused = error instanceof Refusal ? { refused: true as const } : {};
+    const refused = error instanceof NonRetryableError ? { refused: true as const } : {};
     return { type: 'failed', ...failed, ...refused };
   }
 

@@ -16,11 +16,11 @@ export interface DueSagaScannerOptions<Tx> {
   /** The programs whose sagas count; undefined for all. */
   readonly owners: () => readonly string[] | undefined;
   /** How many more sagas may be taken up now. */
-  readonly room: () => number;
+  readonly freeSlots: () => number;
   readonly isWorkedOn: (id: string) => boolean;
   /** Resolves when the saga takes up room, or has turned out to need none. */
   readonly resume: (entry: Entry) => Promise<void>;
-  readonly onTrouble: (error: unknown) => void;
+  readonly onError: (error: unknown) => void;
 }
 
 /** Entries that are read in one go. */
@@ -29,7 +29,7 @@ const PAGE = 1_000;
 export class DueSagaScanner<Tx> {
   readonly #options: DueSagaScannerOptions<Tx>;
   /** The way through the index, as far as it has come. */
-  #way: AsyncIterator<Entry> | undefined;
+  #scan: AsyncIterator<Entry> | undefined;
   #hasMissed = true;
   #filling: Promise<void> | undefined;
   #timer: Timer | undefined;
@@ -47,12 +47,12 @@ export class DueSagaScanner<Tx> {
 
   /** There may be room again. */
   fill(): void {
-    if (this.#isWorthALook()) this.#filling ??= this.#fill();
+    if (this.#shouldScan()) this.#filling ??= this.#fill();
   }
 
-  #isWorthALook(): boolean {
-    const mayBeDue = this.#hasMissed || this.#way !== undefined;
-    return mayBeDue && !this.#isClosed && this.#options.room() > 0;
+  #shouldScan(): boolean {
+    const mayBeDue = this.#hasMissed || this.#scan !== undefined;
+    return mayBeDue && !this.#isClosed && this.#options.freeSlots() > 0;
   }
 
   /** Looks for sagas that are due, now and whenever a sleep ends. */
@@ -66,7 +66,7 @@ export class DueSagaScanner<Tx> {
       const [next] = await index.list({ state: 'asleep', after: soon, limit: 1, owners: owners() });
       if (next) this.wakeBy(next.atMs);
     } catch (error) {
-      this.#complain(error);
+      this.#reportError(error);
     }
     this.fill();
   }
@@ -95,20 +95,20 @@ export class DueSagaScanner<Tx> {
     });
   }
 
-  #complain(error: unknown): void {
-    this.#options.onTrouble(error);
+  #reportError(error: unknown): void {
+    this.#options.onError(error);
     this.wakeBy(this.#options.clock.now() + RETRY_MS);
   }
 
   async #fill(): Promise<void> {
-    const { room, resume } = this.#options;
+    const { freeSlots: room, resume } = this.#options;
     try {
-      while (this.#isWorthALook()) {
+      while (this.#shouldScan()) {
         await Promise.all((await this.#next(room())).map(resume));
       }
     } catch (error) {
-      this.#way = undefined;
-      this.#complain(error);
+      this.#scan = undefined;
+      this.#reportError(error);
     }
     // In the same turn as the last look at the flags, or a call in between would be lost.
     this.#filling = undefined;
@@ -116,15 +116,15 @@ export class DueSagaScanner<Tx> {
 
   /** At most so many; fewer at the end of the way. */
   async #next(count: number): Promise<readonly Entry[]> {
-    if (this.#way === undefined) {
+    if (this.#scan === undefined) {
       this.#hasMissed = false;
-      this.#way = this.#through();
+      this.#scan = this.#scanIndex();
     }
     const entries: Entry[] = [];
     while (entries.length < count) {
-      const { done, value } = await this.#way.next();
+      const { done, value } = await this.#scan.next();
       if (done) {
-        this.#way = undefined;
+        this.#scan = undefined;
         break;
       }
       entries.push(value);
@@ -132,7 +132,7 @@ export class DueSagaScanner<Tx> {
     return entries;
   }
 
-  async *#through(): AsyncGenerator<Entry> {
+  async *#scanIndex(): AsyncGenerator<Entry> {
     const { index, clock, isWorkedOn } = this.#options;
     const owners = this.#options.owners();
     const untilMs = Math.floor(clock.now());

@@ -31,7 +31,7 @@ export interface SagaExecutorOptions<Tx> {
   readonly clock: Clock;
   readonly random: () => number;
   readonly maxRunning: number;
-  readonly keepEndedMs: number;
+  readonly retentionMs: number;
   /** Where other programs may work with the same journal. */
   readonly shared?: Pick<MembershipOptions<Tx>, 'journal' | 'leaseMs' | 'sagas'> | undefined;
 }
@@ -62,18 +62,18 @@ export class SagaExecutor<Tx> {
     this.clock = clock;
     this.#maxRunning = maxRunning;
     this.#waiters = new ResultWaiters(histories);
-    const onTrouble = histories.recordError;
+    const onError = histories.recordError;
     const newName = (): Promise<string> => this.#newName();
     const ownership: Ownership = shared
       ? new Membership({
-          ...{ ...shared, clock, newName, onTrouble },
+          ...{ ...shared, clock, newName, onError },
           isNeeded: (name) => this.#ownsSagas(name),
           onChange: () => {
             // A worker that has a new name unloads the sagas it owned under the old one.
             this.#driveAll();
             void this.#scanner.wake();
           },
-          onTold: (id) => this.#reload(id),
+          onNotified: (id) => this.#reload(id),
         })
       : new SoleOwnership(histories, newName);
     this.#ownership = ownership;
@@ -81,8 +81,8 @@ export class SagaExecutor<Tx> {
     const owners = (): readonly string[] | undefined => ownership.names;
     this.#retention = new Retention({ ...options, owners });
     this.#scanner = new DueSagaScanner({
-      ...{ index, clock, owners, onTrouble },
-      room: () => maxRunning - this.#admitted.size,
+      ...{ index, clock, owners, onError },
+      freeSlots: () => maxRunning - this.#admitted.size,
       isWorkedOn: (id) => this.#admitted.has(this.#runs.get(id)!),
       resume: (entry) => this.#resume(entry),
     });
@@ -104,7 +104,7 @@ export class SagaExecutor<Tx> {
   /** Resumes unfinished sagas, and from then on those that become due. */
   async open(): Promise<void> {
     await this.#ownership.join();
-    await this.#retention.look();
+    await this.#retention.sweep();
     await this.#scanner.wake();
   }
 
@@ -187,7 +187,7 @@ export class SagaExecutor<Tx> {
         this.#forget(run);
         this.#scanner.wakeBy(outcome.wakeAtMs);
         this.#scanner.fill();
-        return void this.#retention.look();
+        return void this.#retention.sweep();
       case 'failed':
         if (!isTransient(outcome.error)) this.#waiters.fail(run.id, outcome.error);
         if (run.mayHaveRun) this.#hasLost = true;
@@ -293,7 +293,10 @@ export class SagaExecutor<Tx> {
    * Gives up a saga of which nobody knows the steps any more.
    * @returns false when it was not left for that reason
    */
-  async giveUpStranded(id: string, event: SagaEvent & { readonly atMs: number }): Promise<boolean> {
+  async abandonStranded(
+    id: string,
+    event: SagaEvent & { readonly atMs: number },
+  ): Promise<boolean> {
     let last: RecordedEvent | undefined;
     for await (const each of this.histories.read(id)) last = each;
     if (last?.event.type !== 'stranded') return false;

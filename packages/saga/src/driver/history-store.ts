@@ -5,11 +5,11 @@
 
 import type { Clock } from '@ds/clock';
 import { freshFrozenCopy } from '@ds/internal';
-import { type Journal, JournalError, type Recorded, type StreamWrite } from '@ds/journal';
+import { type Journal, JournalError, type JournalRecord, type StreamWrite } from '@ds/journal';
 import { isShortage, StorageError } from '@ds/storage';
 import type { SagaEvent } from '../core/history.ts';
-import type { SagaRules } from '../core/rules.ts';
 import { RunCore } from '../core/run-core.ts';
+import type { SagaRules } from '../core/safety-rules.ts';
 import type { Definition } from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
 import { RETRY_MS } from './constants.ts';
@@ -42,7 +42,7 @@ const IDLE = 'saga-idle';
 /** One event, and where it lies. */
 export interface RecordedEvent {
   readonly event: SagaEvent;
-  readonly record: Recorded;
+  readonly record: JournalRecord;
 }
 
 export class HistoryStore<Tx> {
@@ -77,7 +77,7 @@ export class HistoryStore<Tx> {
   }
 
   /** The last record of all, or of one stream. */
-  async last(stream?: string): Promise<Recorded | undefined> {
+  async last(stream?: string): Promise<JournalRecord | undefined> {
     const last = this.#options.journal.read({ stream, reverse: true, limit: 1 });
     for await (const [record] of last) return record;
     return undefined;
@@ -254,7 +254,7 @@ export class HistoryStore<Tx> {
     return next;
   }
 
-  async #decode(id: string, record: Recorded): Promise<RecordedEvent> {
+  async #decode(id: string, record: JournalRecord): Promise<RecordedEvent> {
     const event = { type: record.type, ...(record.data as object) } as SagaEvent;
     const isKept = event.type === 'ended' && event.kept;
     const result = isKept ? { result: await this.#options.index.result(id, event.step) } : {};

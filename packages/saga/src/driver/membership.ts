@@ -3,7 +3,7 @@
  * and inherits the sagas of those that are not. See `core/worker-liveness.ts`.
  */
 import type { Clock, Timer } from '@ds/clock';
-import type { Journal, Recorded, StreamWrite } from '@ds/journal';
+import type { Journal, JournalRecord, StreamWrite } from '@ds/journal';
 import type { RunCore } from '../core/run-core.ts';
 import { type MemberEvent, WorkerLiveness } from '../core/worker-liveness.ts';
 import { RETRY_MS } from './constants.ts';
@@ -74,10 +74,10 @@ export interface MembershipOptions<Tx> {
   /** It looks after the sagas of other programs than before, or has another name. */
   readonly onChange: () => void;
   /** Somebody else has added to the history of a saga that this program looks after. */
-  readonly onTold: (id: string) => void;
+  readonly onNotified: (id: string) => void;
   /** Whether any saga still belongs to the program of this name. */
   readonly isNeeded: (name: string) => Promise<boolean>;
-  readonly onTrouble: (error: unknown) => void;
+  readonly onError: (error: unknown) => void;
 }
 
 const CATEGORY = 'saga-program';
@@ -95,7 +95,7 @@ export class Membership<Tx> implements Ownership {
   #names = '';
   #following: Promise<void> | undefined;
   #timer: Timer | undefined;
-  #spoken = 0;
+  #heartbeats = 0;
 
   constructor(options: MembershipOptions<Tx>) {
     this.#options = options;
@@ -115,7 +115,7 @@ export class Membership<Tx> implements Ownership {
     await new Promise<void>((resolve) => {
       this.#following = this.#follow(resolve);
     });
-    this.#speakLater();
+    this.#scheduleHeartbeat();
   }
 
   currentOwnerOf(owner: string | undefined): string | undefined {
@@ -140,20 +140,20 @@ export class Membership<Tx> implements Ownership {
     this.#timer?.cancel();
     await this.#following;
     // Who does not hear it finds out later, so this waits for no database that is away.
-    const { clock, onTrouble } = this.#options;
+    const { clock, onError: onTrouble } = this.#options;
     const timeout = new AbortController();
     const timer = clock.setTimer(RETRY_MS, () => timeout.abort());
-    await this.#say({ type: 'left', isCutOff }, 'exists', timeout.signal).catch(onTrouble);
+    await this.#publish({ type: 'left', isCutOff }, 'exists', timeout.signal).catch(onTrouble);
     timer.cancel();
   }
 
   async #enrol(): Promise<void> {
     const { newName, sagas } = this.#options;
     this.#members = new WorkerLiveness(await newName(), sagas);
-    await this.#say({ type: 'joined', sagas }, 0);
+    await this.#publish({ type: 'joined', sagas }, 0);
   }
 
-  async #say(
+  async #publish(
     { type, ...data }: MemberEvent,
     expectedVersion: number | 'exists' = 'exists',
     signal?: AbortSignal,
@@ -162,25 +162,25 @@ export class Membership<Tx> implements Ownership {
     await this.#options.journal.append([write], { signal });
   }
 
-  #speakLater(): void {
-    const { clock, leaseMs, onTrouble, sagas } = this.#options;
+  #scheduleHeartbeat(): void {
+    const { clock, leaseMs, onError: onTrouble, sagas } = this.#options;
     this.#timer = clock.setTimer(leaseMs / 3, async () => {
       try {
-        this.#spoken += 1;
-        const isLong = this.#spoken % CLEAR_EVERY === 0;
-        await this.#say(isLong ? { type: 'joined', sagas } : { type: 'alive' });
-        if (isLong) await this.#clearAway();
+        this.#heartbeats += 1;
+        const isLong = this.#heartbeats % CLEAR_EVERY === 0;
+        await this.#publish(isLong ? { type: 'joined', sagas } : { type: 'alive' });
+        if (isLong) await this.#prune();
         // One that is not dead after all may have left new ones, before it heard of that.
         if (this.names.length > 1) this.#options.onChange();
       } catch (error) {
         // A conflict says that this program was buried: it will hear of that.
         if (!isConflict(error)) onTrouble(error);
       }
-      if (!this.#closing.signal.aborted) this.#speakLater();
+      if (!this.#closing.signal.aborted) this.#scheduleHeartbeat();
     });
   }
 
-  async #clearAway(): Promise<void> {
+  async #prune(): Promise<void> {
     const { journal, leaseMs, isNeeded } = this.#options;
     await journal.retain(streamOf(this.name), { maxAgeMs: KEPT_LEASES * leaseMs });
     for (const name of this.names) {
@@ -189,7 +189,7 @@ export class Membership<Tx> implements Ownership {
   }
 
   async #follow(onJoined: () => void): Promise<void> {
-    const { journal, clock, onTrouble, sagas } = this.#options;
+    const { journal, clock, onError: onTrouble, sagas } = this.#options;
     const { signal } = this.#closing;
     while (!signal.aborted) {
       try {
@@ -197,12 +197,12 @@ export class Membership<Tx> implements Ownership {
         // From the beginning: there is little, and what is known may have a gap.
         else this.#members = new WorkerLiveness(this.name, sagas);
         for await (const page of journal.read({ category: CATEGORY, follow: true, signal })) {
-          for (const record of page) this.#hear(record);
+          for (const record of page) this.#applyRecord(record);
           if (!this.#members.hasJoined) continue;
           onJoined();
           if (this.#members.isDisplaced) break;
-          this.#tellOfChange();
-          await this.#inherit();
+          this.#notifyChange();
+          await this.#takeOverOrphans();
         }
       } catch (error) {
         if (signal.aborted) return;
@@ -212,23 +212,23 @@ export class Membership<Tx> implements Ownership {
     }
   }
 
-  #hear({ stream, type, data, version, recordedAt }: Recorded): void {
+  #applyRecord({ stream, type, data, version, recordedAt }: JournalRecord): void {
     const name = stream.slice(CATEGORY.length + 1);
     const event = { type, ...(data as object) } as MemberEvent;
     this.#members.apply(name, event, version);
     if (type === 'alive' || type === 'joined') this.#heardAtMs.set(name, recordedAt);
     else if (type === '$deleted') this.#heardAtMs.delete(name);
-    if (event.type === 'told' && name === this.name) this.#options.onTold(event.id);
+    if (event.type === 'told' && name === this.name) this.#options.onNotified(event.id);
   }
 
-  #tellOfChange(): void {
+  #notifyChange(): void {
     const names = this.names.join();
     if (names === this.#names) return;
     this.#names = names;
     this.#options.onChange();
   }
 
-  async #inherit(): Promise<void> {
+  async #takeOverOrphans(): Promise<void> {
     const records = [{ type: 'inherited', data: { by: this.name } }];
     for (const { name, version } of this.#members.orphans()) {
       const write = { stream: streamOf(name), expectedVersion: version, records };

@@ -7,6 +7,7 @@ import {
   integer,
   number,
   object,
+  renameOptions,
   required,
 } from '@ds/internal';
 import { type Journal, openJournal } from '@ds/journal';
@@ -14,7 +15,7 @@ import type { KeyValueStore, Transaction } from '@ds/storage';
 import { isChoreography } from '../choreography/choreography.ts';
 import { Events } from '../choreography/events.ts';
 import { Listeners } from '../choreography/listeners.ts';
-import { type SagaRules, sagaRules } from '../core/rules.ts';
+import { type SagaRules, sagaRules } from '../core/safety-rules.ts';
 import { sagaKind } from '../definition/builder.ts';
 import type { Definition } from '../definition/steps.ts';
 import { Definitions } from './definitions.ts';
@@ -49,6 +50,8 @@ export interface SagasOptions<Tx = Transaction> {
    * How long sagas are kept that have ended. Then they are removed, when others are at work or the
    * program begins again, and their ids are free. @default 30 days
    */
+  readonly retentionMs?: number | undefined;
+  /** @deprecated Use `retentionMs`. */
   readonly keepEndedMs?: number | undefined;
   /** @default systemClock */
   readonly clock?: Clock | undefined;
@@ -70,6 +73,7 @@ export const SAGAS_FIELDS: Fields<SagasOptions> = {
   ),
   leaseMs: number(100),
   maxRunning: integer(1),
+  retentionMs: number(0),
   keepEndedMs: number(0),
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
   random: callable,
@@ -96,10 +100,11 @@ export async function openWith<Tx>(
   rules: SagaRules,
   release?: () => Promise<void>,
 ): Promise<Sagas<Tx>> {
-  const given = checkOptions('openSagas', options as SagasOptions, SAGAS_FIELDS);
+  const renamed = renameOptions('openSagas', options, { keepEndedMs: 'retentionMs' });
+  const given = checkOptions('openSagas', renamed as SagasOptions, SAGAS_FIELDS);
   const { store, sagas, clock = systemClock, random = Math.random } = given;
-  const { maxRunning = 1_000, keepEndedMs = 30 * 86_400_000, leaseMs = 15_000 } = given;
-  const ensembles = sagas.filter(isChoreography);
+  const { maxRunning = 1_000, retentionMs = 30 * 86_400_000, leaseMs = 15_000 } = given;
+  const choreographies = sagas.filter(isChoreography);
   const definitions = new Definitions(sagas.flatMap((each) => partsOf(each, () => journal)));
   if (store === undefined && (given.journal === undefined || given.index === undefined)) {
     throw new TypeError('openSagas needs a store, or a journal and an index');
@@ -111,10 +116,10 @@ export async function openWith<Tx>(
   const journal: Journal = given.journal ?? (await openJournal({ store: store!, clock }));
   inUse.add(journal);
   const index = given.index ?? new StoreIndex(store!);
-  const services = new Set(ensembles.flatMap((each) => each.services.map(({ name }) => name)));
+  const services = new Set(choreographies.flatMap((each) => each.services.map(({ name }) => name)));
   const histories = new HistoryStore({ journal, index, definitions, clock, rules, services });
   const shared = store ? undefined : { journal, leaseMs, sagas: definitions.titles };
-  const limits = { maxRunning, keepEndedMs };
+  const limits = { maxRunning, retentionMs };
   const executor = new SagaExecutor({ histories, index, clock, random, ...limits, shared });
   let listeners: Listeners<Transaction> | undefined;
   const opened = new Sagas(executor, definitions, index, async () => {
@@ -126,9 +131,9 @@ export async function openWith<Tx>(
   try {
     await definitions.check(journal);
     await executor.open();
-    const onTrouble = histories.recordError;
-    const tell = executor.submit.bind(executor);
-    listeners = new Listeners({ ensembles, journal, clock, sagas: opened, tell, onTrouble });
+    const onError = histories.recordError;
+    const submit = executor.submit.bind(executor);
+    listeners = new Listeners({ choreographies, journal, clock, sagas: opened, submit, onError });
   } catch (error) {
     await opened.close();
     throw error;

@@ -7,13 +7,13 @@ export interface RetentionOptions<Tx> {
   readonly histories: HistoryStore<Tx>;
   readonly index: RunIndex<Tx>;
   readonly clock: Clock;
-  readonly keepEndedMs: number;
+  readonly retentionMs: number;
   /** The programs whose sagas it forgets; undefined for all. */
   readonly owners: () => readonly string[] | undefined;
 }
 
 /** How many are removed in one go, and how long the next go waits. */
-const AT_ONCE = 1_000;
+const BATCH_SIZE = 1_000;
 const EVERY_MS = 10_000;
 
 export class Retention<Tx> {
@@ -35,21 +35,21 @@ export class Retention<Tx> {
    * Removes what is due. There is no timer for it: that would keep a program alive which has
    * nothing else to do.
    */
-  async look(): Promise<void> {
-    const { index, clock, keepEndedMs, histories } = this.#options;
+  async sweep(): Promise<void> {
+    const { index, clock, retentionMs, histories } = this.#options;
     const ended = { state: 'ended', owners: this.#options.owners() } as const;
     const nowMs = clock.now();
     if (nowMs < this.#nextMs) return;
     this.#nextMs = nowMs + EVERY_MS;
     try {
-      const options = { ...ended, untilMs: nowMs - keepEndedMs, limit: AT_ONCE };
+      const options = { ...ended, untilMs: nowMs - retentionMs, limit: BATCH_SIZE };
       let old = await index.list(options);
       // Those behind them have their turn, too, where all of these have to stay.
       while (old.length > 0 && (await this.#removeAll(old)) === 0) {
         old = await index.list({ ...options, after: old.at(-1) });
       }
       const [next] = await index.list({ ...ended, limit: 1 });
-      this.#nextMs = Math.max((next?.atMs ?? nowMs) + keepEndedMs, nowMs + EVERY_MS);
+      this.#nextMs = Math.max((next?.atMs ?? nowMs) + retentionMs, nowMs + EVERY_MS);
     } catch (error) {
       histories.recordError(error);
     }

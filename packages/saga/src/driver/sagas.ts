@@ -177,8 +177,8 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     };
     const { clock, histories } = this.#executor;
     const sinceMs = await histories.scheduledSince(name);
-    const onTrouble = histories.recordError;
-    const schedule = new Schedule({ clock, next, sinceMs, start, onTrouble });
+    const onError = histories.recordError;
+    const schedule = new Schedule({ clock, next, sinceMs, start, onError });
     this.#checkOpen();
     schedule.begin();
     this.#schedules.add(schedule);
@@ -222,7 +222,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   async signal(id: string, name: string, payload?: unknown): Promise<void> {
     argument('signal: the name', name, text);
     const given = recordable('signal: the payload', payload);
-    await this.#tell('signal', id, (core) => {
+    await this.#submit('signal', id, (core) => {
       const [step, { check }] = signalNamed(name, core);
       checkInTime(step, core);
       const payload = recordable(
@@ -239,7 +239,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
    */
   async cancel(id: string, reason = 'cancelled'): Promise<void> {
     argument('cancel: the reason', reason, text);
-    await this.#tell('cancel', id, (core) => {
+    await this.#submit('cancel', id, (core) => {
       checkAlone(core);
       const isUndecided = core.next().some((action) => {
         return action.do === 'ask' && action.node?.kind === 'step' && action.node.isPivot;
@@ -252,40 +252,41 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
 
   /** For an operator: tries what is parked again. */
   async retry(id: string): Promise<void> {
-    await this.#answer('retry', id, () => ({ type: 'retried' }));
+    await this.#resolveParked('retry', id, () => ({ type: 'retried' }));
   }
 
   /** For an operator: a parked step has been seen to by hand, and `result` is what it returns. */
   async skip(id: string, step: string, result?: unknown): Promise<void> {
     argument('skip: the step', step, text);
     const copy = recordable('skip: the result', result);
-    await this.#answer('skip', id, () => ({ type: 'skipped', step, result: copy }));
+    await this.#resolveParked('skip', id, () => ({ type: 'skipped', step, result: copy }));
   }
 
   /** For an operator: undoes a parked saga. Of a parked pivot this says that it did not happen. */
   async compensate(id: string, reason = 'an operator had it undone'): Promise<void> {
     argument('compensate: the reason', reason, text);
-    await this.#answer('compensate', id, (core) => {
+    await this.#resolveParked('compensate', id, (core) => {
       checkAlone(core);
       return { type: 'cancelled', reason };
     });
   }
 
   /** For an operator: ends a parked saga as it is, with nothing more done or undone. */
-  async giveUp(id: string, reason = 'an operator gave it up'): Promise<void> {
+  async abandon(id: string, reason = 'an operator gave it up'): Promise<void> {
     argument('giveUp: the reason', reason, text);
     const atMs = Math.floor(this.#executor.clock.now());
     const event = { type: 'abandoned', reason, atMs } as const;
     try {
-      await this.#answer('giveUp', id, () => event);
+      await this.#resolveParked('abandon', id, () => event);
     } catch (error) {
-      const isLeft = error instanceof SagaError && (await this.#executor.giveUpStranded(id, event));
+      const isLeft =
+        error instanceof SagaError && (await this.#executor.abandonStranded(id, event));
       if (!isLeft) throw error;
     }
   }
 
   /** How a saga stands. Looking leaves no trace. */
-  async show(id: string): Promise<RunStatus> {
+  async describe(id: string): Promise<RunStatus> {
     argument('show: the id', id, idKind);
     this.#checkOpen();
     // Not from memory: another program may have gone on with it.
@@ -326,19 +327,29 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     await this.#closing;
   }
 
+  /** @deprecated Use {@link Sagas.describe}. */
+  show(id: string): Promise<RunStatus> {
+    return this.describe(id);
+  }
+
+  /** @deprecated Use {@link Sagas.abandon}. */
+  giveUp(id: string, reason?: string): Promise<void> {
+    return this.abandon(id, reason);
+  }
+
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 
-  #answer(who: string, id: string, event: (core: RunCore) => SagaEvent): Promise<void> {
-    return this.#tell(who, id, (core) => {
+  #resolveParked(who: string, id: string, event: (core: RunCore) => SagaEvent): Promise<void> {
+    return this.#submit(who, id, (core) => {
       if (core.next().some((action) => action.do === 'ask')) return event(core);
       const message = `${who}: saga '${id}' is not parked`;
       throw new SagaError('SAGA_NOT_POSSIBLE', message, { id });
     });
   }
 
-  async #tell(who: string, id: string, event: (core: RunCore) => SagaEvent): Promise<void> {
+  async #submit(who: string, id: string, event: (core: RunCore) => SagaEvent): Promise<void> {
     argument(`${who}: the id`, id, idKind);
     this.#checkOpen();
     try {

@@ -14,7 +14,7 @@ export interface ScheduleOptions {
   /** When the schedule began: no time before it counts. */
   readonly sinceMs: number;
   readonly start: (atMs: number) => Promise<void>;
-  readonly onTrouble: (error: unknown) => void;
+  readonly onError: (error: unknown) => void;
 }
 
 /** How far back to look first for a time that was missed: there may be one each second. */
@@ -42,7 +42,7 @@ export class Schedule {
           '(ms) => (Math.floor(ms / 3_600_000) + 1) * 3_600_000, and not (ms) => ms + 3_600_000',
       );
     }
-    this.#turn();
+    this.#tick();
   }
 
   stop(): void {
@@ -50,7 +50,7 @@ export class Schedule {
     this.#timer?.cancel();
   }
 
-  #turn(): void {
+  #tick(): void {
     const { clock, next } = this.#options;
     const { missedMs, nextMs } = around(next, this.#afterMs, clock.now());
     if (missedMs !== undefined) void this.#start(missedMs);
@@ -58,11 +58,11 @@ export class Schedule {
   }
 
   async #start(atMs: number): Promise<void> {
-    const { start, onTrouble } = this.#options;
+    const { start, onError: onTrouble } = this.#options;
     try {
       await start(atMs);
       this.#afterMs = atMs;
-      if (!this.#isStopped) this.#turn();
+      if (!this.#isStopped) this.#tick();
     } catch (error) {
       onTrouble(error);
       this.#wait(RETRY_MS);
@@ -75,9 +75,9 @@ export class Schedule {
     const waitMs = Math.min(MAX_TIMER_MS, Math.max(0, Math.ceil(delayMs)));
     this.#timer = this.#options.clock.setTimer(waitMs, () => {
       try {
-        this.#turn();
+        this.#tick();
       } catch (error) {
-        this.#options.onTrouble(error);
+        this.#options.onError(error);
         this.#wait(RETRY_MS);
       }
     });

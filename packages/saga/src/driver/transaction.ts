@@ -56,7 +56,7 @@ export function transacting<Tx>(
 }
 
 /** SQLSTATE of what a database refuses whenever it is asked: a rule that is broken, a wrong query. */
-const COMES_AGAIN = /^(2[1-8]|4[24]|P0)[0-9A-Z]{3}$/;
+const PERMANENT_SQLSTATE = /^(2[1-8]|4[24]|P0)[0-9A-Z]{3}$/;
 
 /**
  * What is wrong with a transaction that came to its end and could not be committed; undefined where
@@ -68,6 +68,6 @@ export function faultOf(error: unknown): Error | undefined {
   if (code === '25P02') {
     return new Error('it went on after a query that failed; throw that error, or use a SAVEPOINT');
   }
-  if (typeof code === 'string' && COMES_AGAIN.test(code)) return error as Error;
+  if (typeof code === 'string' && PERMANENT_SQLSTATE.test(code)) return error as Error;
   return cause instanceof Error ? faultOf(cause) : undefined;
 }

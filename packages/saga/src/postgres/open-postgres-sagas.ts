@@ -1,7 +1,7 @@
 import { checkOptions, type Fields, object, required } from '@ds/internal';
 import type { Journal } from '@ds/journal';
 import { openPostgresJournal, type PostgresClient, type PostgresPool } from '@ds/journal/postgres';
-import { sagaRules } from '../core/rules.ts';
+import { sagaRules } from '../core/safety-rules.ts';
 import { openWith, SAGAS_FIELDS, type SagasOptions } from '../driver/open-sagas.ts';
 import type { Sagas } from '../driver/sagas.ts';
 import { openPostgresIndex, schemaName } from './postgres-index.ts';

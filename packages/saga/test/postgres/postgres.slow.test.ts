@@ -7,7 +7,13 @@ import {
   type PostgresServer,
   startPostgres,
 } from '../../../journal/test/postgres/server.ts';
-import { choreography, Refusal, type Sagas, type SagasOptions, saga } from '../../src/index.ts';
+import {
+  choreography,
+  NonRetryableError,
+  type Sagas,
+  type SagasOptions,
+  saga,
+} from '../../src/index.ts';
 import { openPostgresSagas, type PostgresPool } from '../../src/postgres.ts';
 
 const LEASE_MS = 600;
@@ -62,7 +68,7 @@ describeWithPostgres('in PostgreSQL', () => {
     .signal('paid', { check: (payload) => Boolean(payload) })
     .step('parcel', {
       run: ({ results }) => {
-        if (!results.paid) throw new Refusal('no money');
+        if (!results.paid) throw new NonRetryableError('no money');
         return 'sent';
       },
       compensate: null,
@@ -142,7 +148,7 @@ describeWithPostgres('in PostgreSQL', () => {
       await (reading % 2 === 0 ? first : second).signal('m1', 'reading', reading);
     }
     expect(await run.result()).toEqual({ reading: 9, more: 'no' });
-    expect(await second.show('m1')).toMatchObject({
+    expect(await second.describe('m1')).toMatchObject({
       round: 9,
       results: { reading: 9, more: 'no' },
     });
@@ -193,7 +199,7 @@ describeWithPostgres('in PostgreSQL', () => {
     const deeds: string[] = [];
     const act = (name: string) => ({
       run: ({ input }: { input: string }) => {
-        if (input === name) throw new Refusal(`no ${name}`);
+        if (input === name) throw new NonRetryableError(`no ${name}`);
         deeds.push(name);
         return input;
       },

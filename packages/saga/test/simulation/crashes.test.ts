@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { huntSagaBug, PLANTS } from '../planted.ts';
 import { sweep } from '../soak.ts';
 import { runCrashes } from './crashes.ts';
-import { runHandOver, runTogether } from './hand-over.ts';
+import { runHandOver, runTogether } from './failover.ts';
 
 const { DS_SEED, DS_SEEDS = '1', DS_FIRST_SEED = '1' } = process.env;
 const SEEDS = 3;

@@ -7,8 +7,8 @@ import type { Batch, Bounds, EntryRange } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { StoreIndex } from '../../src/driver/run-index.ts';
 import type { Sagas } from '../../src/index.ts';
+import { type Outcome, type Planted, Stage, unlessLate } from './harness.ts';
 import { type Life, never } from './services.ts';
-import { type Outcome, type Planted, Stage, unlessLate } from './stage.ts';
 
 export interface Crash {
   readonly seed: number;

@@ -5,7 +5,7 @@
 import { World } from '@ds/sim';
 import type { Transaction } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
-import { sagaRules } from '../../src/core/rules.ts';
+import { sagaRules } from '../../src/core/safety-rules.ts';
 import { openWith } from '../../src/driver/open-sagas.ts';
 import { type SagaError, type Sagas, saga } from '../../src/index.ts';
 import { type Crash, type CrashOutcome, Doom, ShakenStore } from './crashes.ts';

@@ -3,7 +3,7 @@
  * the same way, lose replies, and note all that happens to them.
  */
 import type { Clock } from '@ds/clock';
-import { Refusal, type StepContext } from '../../src/index.ts';
+import { NonRetryableError, type StepContext } from '../../src/index.ts';
 import type { StepPlan } from './plan.ts';
 
 /** What is seen of a saga from outside. */
@@ -85,10 +85,10 @@ export class Services {
     if (this.#done.has(key)) return;
     if (this.#refused.has(key) || (mayRefuse && !undoes && this.#fails(0.06))) {
       this.#refused.add(key);
-      throw new Refusal('the service refuses');
+      throw new NonRetryableError('the service refuses');
     }
     // A request may arrive after the one that undid it.
-    if (this.#done.has(`${key}/compensate`)) throw new Refusal('this has been undone');
+    if (this.#done.has(`${key}/compensate`)) throw new NonRetryableError('this has been undone');
     if (this.#fails(0.05)) throw new Error('the service is away');
     this.#done.add(key);
     this.note(id, 'effect', path, undoes, life.boot);

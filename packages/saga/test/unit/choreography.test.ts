@@ -1,9 +1,9 @@
 /** Services that react to each other's events. */
 import { openJournal } from '@ds/journal';
 import { describe, expect, it } from 'vitest';
-import { choreography, Refusal, saga, toMermaid } from '../../src/index.ts';
+import { choreography, NonRetryableError, saga, toMermaid } from '../../src/index.ts';
 import { SharedIndex } from '../shared-index.ts';
-import { errorOf, Workplace } from './workplace.ts';
+import { errorOf, Workplace } from './fixture.ts';
 
 const DAY_MS = 86_400_000;
 let deeds: string[] = [];
@@ -11,7 +11,7 @@ let refuses = '';
 
 const act = <T>(name: string, result: T) => ({
   run: (): T => {
-    if (refuses === name) throw new Refusal(`${name} refuses`);
+    if (refuses === name) throw new NonRetryableError(`${name} refuses`);
     deeds.push(name);
     return result;
   },
@@ -101,7 +101,7 @@ describe('a choreography', () => {
     expect((await errorOf(work.until(run.result()))).message).toMatch(/payment has failed/);
     await work.clock.run(5_000);
     expect(deeds).toEqual(['stock', 'no stock']);
-    expect(await work.until(sagas.show('o1:payment'))).toMatchObject({ state: 'waiting' });
+    expect(await work.until(sagas.describe('o1:payment'))).toMatchObject({ state: 'waiting' });
   });
 
   it('goes through programs that know nothing of each other but the events', async () => {
@@ -146,12 +146,12 @@ describe('a choreography', () => {
     const sagas = await work.open();
     const run = await work.until(sagas.start(order, 'o1', 'tea'));
     await work.until(run.result());
-    const drawing = toMermaid(order, await work.until(sagas.show('o1')));
+    const drawing = toMermaid(order, await work.until(sagas.describe('o1')));
     expect(drawing).toContain('s3["parcel"]:::ended');
     refuses = 'payment';
     const second = await work.until(sagas.start(order, 'o2', 'tea'));
     await errorOf(work.until(second.result()));
-    const undone = toMermaid(order, await work.until(sagas.show('o2')));
+    const undone = toMermaid(order, await work.until(sagas.describe('o2')));
     expect(undone).toContain('s1["stock"]:::undone');
   });
 
@@ -211,7 +211,7 @@ describe('a choreography', () => {
         on: 'reserved',
         emits: 'paid',
         run: () => 40,
-        compensate: () => Promise.reject(new Refusal('the bank is gone')),
+        compensate: () => Promise.reject(new NonRetryableError('the bank is gone')),
       })
       .service('parcel', { on: 'paid', emits: 'sent', ...act('parcel', undefined) });
     const work = place([stubborn as never]);
@@ -221,7 +221,7 @@ describe('a choreography', () => {
     await work.clock.run(5_000);
     expect(await work.until(sagas.list({ state: 'parked' }))).toMatchObject([{ id: 'o1:payment' }]);
     expect(deeds).toEqual(['stock']);
-    await work.until(sagas.giveUp('o1:payment'));
+    await work.until(sagas.abandon('o1:payment'));
     await work.clock.run(5_000);
     expect(deeds).toEqual(['stock', 'no stock']);
   });
@@ -240,10 +240,10 @@ describe('a choreography', () => {
     // A program that knows nothing of it finds that its time is over.
     await work.until((await work.open({ sagas: [other] })).close());
     const sagas = await work.open();
-    await work.until(sagas.giveUp('o1'));
+    await work.until(sagas.abandon('o1'));
     await work.clock.run(5_000);
     expect(deeds).toEqual(['stock']);
-    expect(await work.until(sagas.show('o1:stock'))).toMatchObject({ ending: 'completed' });
+    expect(await work.until(sagas.describe('o1:stock'))).toMatchObject({ ending: 'completed' });
   });
 
   it('is refused at once where events of another one are left that had its id', async () => {

@@ -1,7 +1,7 @@
 /** Sagas without end: they begin again, with a fresh history. */
 import { describe, expect, it } from 'vitest';
 import { type HistoryEntry, type Saga, type Sagas, saga, toMermaid } from '../../src/index.ts';
-import { errorOf, Workplace } from './workplace.ts';
+import { errorOf, Workplace } from './fixture.ts';
 
 const keys: string[] = [];
 const meter = saga<number>('meter')
@@ -56,7 +56,7 @@ describe('a saga that continues as new', () => {
     };
     const entries = await read(7);
     for (let i = 0; i < 50; i += 1) expect(await read(7)).toBeLessThanOrEqual(entries + 1);
-    const status = await place.until(sagas.show('m1'));
+    const status = await place.until(sagas.describe('m1'));
     expect(status).toMatchObject({ round: 52, input: 51 * 7, state: 'waiting', results: {} });
     // Who has seen the beginning goes on with what is kept.
     const late = await place.until(historyOf(sagas, 'm1', early.at(-1)!.number));
@@ -84,7 +84,7 @@ describe('a saga that continues as new', () => {
       });
     const again = await place.open({ sagas: [twice, meter] });
     await place.until((await place.until(again.start(twice, 't1', 1))).result());
-    expect((await place.until(again.show('t1'))).results).toEqual({ more: 'no' });
+    expect((await place.until(again.describe('t1'))).results).toEqual({ more: 'no' });
   });
 
   it('undoes only its present round', async () => {
@@ -116,7 +116,7 @@ describe('a saga that continues as new', () => {
     await place.until(sagas.signal('m1', 'reading', 2));
     await place.until(sagas.signal('m1', 'reading', 3));
     expect(await place.until(run.result())).toEqual({ reading: 3, thank: 7 });
-    expect((await place.until(sagas.show('m1'))).version).toBe(2);
+    expect((await place.until(sagas.describe('m1'))).version).toBe(2);
   });
 
   it('lets others live, though it never waits', async () => {
@@ -148,7 +148,7 @@ describe('a saga that continues as new', () => {
     isAway = false;
     await place.until(sagas.retry('b1'));
     await place.clock.run(5);
-    expect(await place.until(sagas.show('b1'))).toMatchObject({ round: 2, state: 'waiting' });
+    expect(await place.until(sagas.describe('b1'))).toMatchObject({ round: 2, state: 'waiting' });
   });
 
   it('calls a step in each round, though a call of the round before hangs', async () => {
@@ -177,7 +177,7 @@ describe('a saga that continues as new', () => {
     end('old');
     await place.clock.run(5);
     expect(calls).toEqual(['r1/charge', 'r1/charge#2']);
-    expect((await place.until(sagas.show('r1'))).results).toEqual({ charge: 'new' });
+    expect((await place.until(sagas.describe('r1'))).results).toEqual({ charge: 'new' });
   });
 
   it('answers whoever tells it something while it closes between two rounds', async () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
 import { saga } from '../../src/index.ts';
-import { errorOf, Workplace } from './workplace.ts';
+import { errorOf, Workplace } from './fixture.ts';
 
 const step = { run: () => 1, compensate: () => {} };
 const forward = { run: () => 1 };

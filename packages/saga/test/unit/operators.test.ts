@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { Refusal, saga } from '../../src/index.ts';
-import { errorOf, Workplace } from './workplace.ts';
+import { NonRetryableError, saga } from '../../src/index.ts';
+import { errorOf, Workplace } from './fixture.ts';
 
 describe('an operator', () => {
   const undone: string[] = [];
@@ -28,7 +28,7 @@ describe('an operator', () => {
 
   it('is asked when nobody knows whether a pivot took place', async () => {
     const { place, sagas } = await parked();
-    const status = await place.until(sagas.show('a1'));
+    const status = await place.until(sagas.describe('a1'));
     expect(status.parked).toEqual([
       { step: 'charge', error: { name: 'Error', message: 'no reply' } },
     ]);
@@ -57,7 +57,7 @@ describe('an operator', () => {
 
   it('gives it up, and it stays as it is', async () => {
     const { place, sagas } = await parked();
-    await place.until(sagas.giveUp('a1', 'refunded by hand'));
+    await place.until(sagas.abandon('a1', 'refunded by hand'));
     const error = await errorOf(place.until(sagas.result('a1')));
     expect(error.code).toBe('SAGA_ABANDONED');
     expect(undone).toEqual([]);
@@ -75,10 +75,10 @@ describe('an operator', () => {
     await place.clock.run(10);
     expect(await sagas.list({ state: 'parked' })).toMatchObject([{ id: 'o1' }]);
     expect((await errorOf(place.until(sagas.retry('o1')))).code).toBe('SAGA_UNKNOWN_DEFINITION');
-    await place.until(sagas.giveUp('o1'));
+    await place.until(sagas.abandon('o1'));
     expect(await sagas.list({ state: 'parked' })).toEqual([]);
     expect(await sagas.list({ state: 'ended' })).toMatchObject([{ id: 'o1' }]);
-    expect((await errorOf(place.until(sagas.giveUp('o1')))).code).toBe('SAGA_UNKNOWN_DEFINITION');
+    expect((await errorOf(place.until(sagas.abandon('o1')))).code).toBe('SAGA_UNKNOWN_DEFINITION');
   });
 
   it('sees that a saga which was undone waits for nothing', async () => {
@@ -90,11 +90,11 @@ describe('an operator', () => {
     const sagas = await place.open();
     const run = await place.until(sagas.start(outer, 'o1'));
     await place.clock.run(10);
-    const before = await place.until(sagas.show('o1'));
+    const before = await place.until(sagas.describe('o1'));
     expect(before.steps).toEqual({ manager: 'running', 'manager/approve': 'waiting' });
     await place.until(sagas.cancel('o1'));
     await errorOf(place.until(run.result()));
-    const after = await place.until(sagas.show('o1'));
+    const after = await place.until(sagas.describe('o1'));
     expect(after.steps).toEqual({ manager: 'undone', 'manager/approve': 'undone' });
   });
 
@@ -112,7 +112,7 @@ describe('an operator', () => {
       })
       .step('visa', {
         run: () => {
-          throw new Refusal('no visa');
+          throw new NonRetryableError('no visa');
         },
         compensate: null,
       });

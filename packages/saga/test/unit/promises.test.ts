@@ -1,7 +1,7 @@
 /** What the package promises and a small mistake would break without anybody noticing. */
 import { expect, it } from 'vitest';
-import { Refusal, saga } from '../../src/index.ts';
-import { errorOf, Workplace } from './workplace.ts';
+import { NonRetryableError, saga } from '../../src/index.ts';
+import { errorOf, Workplace } from './fixture.ts';
 
 it('closing lets a running step end, begins no other, and loses neither', async () => {
   const log: string[] = [];
@@ -32,7 +32,7 @@ it('a step that refuses after a reply was lost is undone: the first attempt may 
   const undone: unknown[] = [];
   const definition = saga('a').step('pay', {
     run: ({ attempt }) => {
-      throw attempt === 1 ? new Error('no reply') : new Refusal('the account is closed');
+      throw attempt === 1 ? new Error('no reply') : new NonRetryableError('the account is closed');
     },
     compensate: ({ result }) => undone.push(result),
   });
@@ -67,7 +67,7 @@ it('no step can change what others see, nor what a restart would read', async ()
   input.items.push('sugar');
   const run = await place.until(start);
   expect(await place.until(run.result())).toEqual({ one: { list: [1] }, two: { list: [1] } });
-  expect((await place.until(sagas.show('a1'))).input).toEqual({ items: ['tea'] });
+  expect((await place.until(sagas.describe('a1'))).input).toEqual({ items: ['tea'] });
 });
 
 it('a result that no history can hold is a sentence, and the step is undone', async () => {

@@ -1,8 +1,8 @@
 /** When a step is tried again, and what counts as an attempt. */
 import { type Journal, openJournal } from '@ds/journal';
 import { expect, it } from 'vitest';
-import { Refusal, saga } from '../../src/index.ts';
-import { errorOf, Workplace } from './workplace.ts';
+import { NonRetryableError, saga } from '../../src/index.ts';
+import { errorOf, Workplace } from './fixture.ts';
 
 it('waits no longer between two attempts than the step allows', async () => {
   const triedAt: number[] = [];
@@ -85,7 +85,7 @@ it('goes on after a crash where one saga runs at a time (dbos-inc/dbos-transact-
   const { name: _, ...long } = step('long');
   const definition = saga('a').step('one', long).step('two', long).step('three', long);
   const refused = saga('b').step('one', {
-    run: () => Promise.reject(new Refusal('no')),
+    run: () => Promise.reject(new NonRetryableError('no')),
     compensate: null,
   });
   const place = new Workplace({ sagas: [definition, refused], maxRunning: 1 });

@@ -1,8 +1,8 @@
 import { type Journal, openJournal } from '@ds/journal';
 import type { Bounds, Entry } from '@ds/storage';
 import { describe, expect, it } from 'vitest';
-import { Refusal, type Saga, saga, toMermaid } from '../../src/index.ts';
-import { errorOf, Workplace } from './workplace.ts';
+import { NonRetryableError, type Saga, saga, toMermaid } from '../../src/index.ts';
+import { errorOf, Workplace } from './fixture.ts';
 
 interface Order {
   readonly item: string;
@@ -37,7 +37,7 @@ describe('a saga', () => {
   it('undoes in reverse what it has done when a step refuses', async () => {
     const log: string[] = [];
     const definition = order(log, (name) => {
-      if (name === 'ship') throw new Refusal('no courier');
+      if (name === 'ship') throw new NonRetryableError('no courier');
     });
     const place = new Workplace({ sagas: [definition] });
     const sagas = await place.open();
@@ -118,7 +118,7 @@ describe('a saga', () => {
     const sagas = await place.open();
     place.clock.advance(month - 1);
     await place.clock.run(0);
-    expect((await place.until(sagas.show('a1'))).state).toBe('asleep');
+    expect((await place.until(sagas.describe('a1'))).state).toBe('asleep');
     place.clock.advance(1);
     expect(await place.until(sagas.result('a1'))).toEqual({ remind: 'sent' });
   });
@@ -144,7 +144,7 @@ describe('a saga', () => {
     const definition = saga('a')
       .signal('approved', { timeoutMs: 1_000 })
       .sleep('pause', 1_000)
-      .step('last', { run: () => Promise.reject(new Refusal('no')), compensate: null })
+      .step('last', { run: () => Promise.reject(new NonRetryableError('no')), compensate: null })
       .signal('never');
     const place = new Workplace({ sagas: [definition] });
     const sagas = await place.open();
@@ -183,7 +183,7 @@ describe('a saga', () => {
     expect(unclear.message).toMatch(/'manager\/approve' or 'director\/approve'/);
     await place.until(sagas.signal('a1', 'manager/approve', 'Ada'));
     await place.clock.run(0);
-    expect((await place.until(sagas.show('a1'))).state).toBe('waiting');
+    expect((await place.until(sagas.describe('a1'))).state).toBe('waiting');
     await place.until(sagas.signal('a1', 'director/approve', 'Bob'));
     const results = { manager: { approve: 'Ada' }, director: { approve: 'Bob' } };
     expect(await place.until(run.result())).toEqual(results);
@@ -205,7 +205,7 @@ describe('a saga', () => {
         await new Promise<void>((resolve) => clock.setTimer(100, resolve));
       },
     });
-    const sagas = await place.open({ journal: slow, keepEndedMs: 1_000 });
+    const sagas = await place.open({ journal: slow, retentionMs: 1_000 });
     const end = async (id: string): Promise<unknown> => {
       await place.until(sagas.signal(id, 'go'));
       return place.until(sagas.result(id));
@@ -261,7 +261,7 @@ describe('a saga', () => {
       .step('visa', {
         run: ({ results }) => {
           log.push(results.travel.hotel);
-          throw new Refusal('no visa');
+          throw new NonRetryableError('no visa');
         },
         compensate: null,
       });
@@ -286,7 +286,7 @@ describe('a saga', () => {
       })
       .step('parcel', {
         run: ({ results }) => {
-          if (results.stock === 0) throw new Refusal('the last one stays in the window');
+          if (results.stock === 0) throw new NonRetryableError('the last one stays in the window');
         },
         compensate: null,
       });
@@ -335,17 +335,17 @@ describe('a saga', () => {
 
   it('is forgotten some time after its end, with all that it left', async () => {
     const definition = saga('a').transaction('one', { run: () => 'kept', compensate: null });
-    const place = new Workplace({ sagas: [definition], keepEndedMs: 60_000 });
+    const place = new Workplace({ sagas: [definition], retentionMs: 60_000 });
     const sagas = await place.open();
     const empty = [...place.store.range()].length;
     const run = await place.until(sagas.start(definition, 'a1'));
     await place.until(run.result());
     await place.clock.run(50_000);
     const soon = await place.open();
-    expect((await place.until(soon.show('a1'))).results).toEqual({ one: 'kept' });
+    expect((await place.until(soon.describe('a1'))).results).toEqual({ one: 'kept' });
     await place.clock.run(50_000);
     const late = await place.open();
-    expect((await errorOf(place.until(late.show('a1')))).code).toBe('SAGA_NOT_FOUND');
+    expect((await errorOf(place.until(late.describe('a1')))).code).toBe('SAGA_NOT_FOUND');
     // For 30 days the journal keeps a record of the deletion, and a key that finds it.
     expect([...place.store.range()].length).toBeLessThanOrEqual(empty + 2);
     expect(place.clock.pendingTimers).toBe(0);
@@ -353,15 +353,15 @@ describe('a saga', () => {
 
   it('keeps its results when another one is forgotten whose id begins its own', async () => {
     const definition = saga('a').transaction('one', { run: () => 'kept', compensate: null });
-    const place = new Workplace({ sagas: [definition], keepEndedMs: 60_000 });
+    const place = new Workplace({ sagas: [definition], retentionMs: 60_000 });
     const sagas = await place.open();
     await place.until(sagas.start(definition, 'a1'));
     await place.clock.run(50_000);
     await place.until(sagas.start(definition, 'a17'));
     await place.clock.run(20_000);
     const late = await place.open();
-    expect((await errorOf(place.until(late.show('a1')))).code).toBe('SAGA_NOT_FOUND');
-    expect((await place.until(late.show('a17'))).results).toEqual({ one: 'kept' });
+    expect((await errorOf(place.until(late.describe('a1')))).code).toBe('SAGA_NOT_FOUND');
+    expect((await place.until(late.describe('a17'))).results).toEqual({ one: 'kept' });
   });
 
   it('runs beside so many others and no more, and the rest wait on disk', async () => {
@@ -392,7 +392,7 @@ describe('a saga', () => {
     const sagas = await place.open();
     await place.until(sagas.start(definition, 'a1'));
     await place.clock.run(0);
-    const lines = toMermaid(definition, await place.until(sagas.show('a1'))).split('\n');
+    const lines = toMermaid(definition, await place.until(sagas.describe('a1'))).split('\n');
     expect(lines.slice(0, 10)).toEqual([
       'flowchart TD',
       '  start(("a"))',

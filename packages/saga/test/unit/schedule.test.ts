@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type SagasOptions, saga } from '../../src/index.ts';
-import { errorOf, Workplace } from './workplace.ts';
+import { errorOf, Workplace } from './fixture.ts';
 
 const DAY_MS = 86_400_000;
 /** Every night at three. */

@@ -17,6 +17,7 @@ const close = (sagas: package_.Sagas): Promise<void> => sagas.close();
 
 sweepValidation(package_, {
   SagaError: 'made by this package alone',
+  NonRetryableError: { args: () => ['no stock'] },
   Refusal: { args: () => ['no stock'] },
   saga: {
     args: () => ['order', { version: 2 }],
@@ -84,6 +85,7 @@ sweepValidation(
         schedule: { args: () => [definition, 'report', () => null, 5], anyKey: ['0', '3'] },
         signal: { args: () => ['a1', 'go', 5] },
         cancel: { args: () => ['a1', 'for a reason'] },
+        describe: { args: () => ['a1'] },
         show: { args: () => ['a1'] },
         list: { args: () => [{ state: 'waiting', limit: 5 }] },
         close: { args: () => [{ graceMs: 5 }] },

@@ -1,0 +1,177 @@
+/**
+ * The states of aggregates, from their events.
+ *
+ * A state is never taken on trust. What was kept of it, in memory or as a snapshot, says which
+ * event was its last one. Reading begins with that very event and goes on to the newest, so a
+ * decision rests on all that had happened when it was asked for.
+ *
+ * Cost: one short reading; after a pause also a snapshot and the events behind it.
+ */
+import type { Journal, JournalError, JournalRecord, ReadOptions } from '@ds/journal';
+import type { KeyValueStore } from '@ds/storage';
+import { type Aggregate, evolveBy, frozenState } from './aggregate.ts';
+import { EventStoreError } from './errors.ts';
+import type { EventRules, VersionedState } from './safety-rules.ts';
+import { readSnapshot, writeSnapshot } from './snapshot.ts';
+import type { DomainEvent } from './stored-event.ts';
+import { unreadable } from './stored-event.ts';
+
+export interface AggregateLoaderOptions {
+  readonly journal: Pick<Journal, 'read'>;
+  readonly store: KeyValueStore;
+  readonly rules: EventRules;
+  /** How many states are kept in memory. */
+  readonly cachedStates: number;
+  readonly onProblem: (problem: unknown) => void;
+}
+
+export interface CachedState<State> extends VersionedState<State> {
+  /** The version of the newest snapshot; 0 without one. */
+  readonly snapshotVersion: number;
+}
+
+/** Which part of a history. */
+export interface AsOf {
+  readonly version?: number | undefined;
+  readonly atMs?: number | undefined;
+}
+
+export class AggregateLoader {
+  readonly #options: AggregateLoaderOptions;
+  /** The one that was used last comes last. */
+  readonly #cache = new Map<string, CachedState<unknown>>();
+
+  constructor(options: AggregateLoaderOptions) {
+    this.#options = options;
+  }
+
+  /** The state after all events that the stream has now. */
+  async current<State, Event extends DomainEvent>(
+    aggregate: Aggregate<State, never, Event>,
+    stream: string,
+  ): Promise<CachedState<State>> {
+    for (const start of this.#starts(aggregate, stream)) {
+      const versioned = await this.#readOn(aggregate, stream, start);
+      if (versioned === undefined) continue;
+      const kept = { ...versioned, snapshotVersion: start.snapshotVersion };
+      this.keep(aggregate, stream, kept);
+      return kept;
+    }
+    throw new Error('a history can always be read from its beginning');
+  }
+
+  /** The state after the first events only: up to a version, or to a time. */
+  async past<State, Event extends DomainEvent>(
+    aggregate: Aggregate<State, never, Event>,
+    stream: string,
+    { version = Number.POSITIVE_INFINITY, atMs = Number.POSITIVE_INFINITY }: AsOf,
+  ): Promise<VersionedState<State>> {
+    const isPast = (record: JournalRecord) =>
+      record.version <= version && record.recordedAt <= atMs;
+    const versioned = await this.#readOn(aggregate, stream, beginning(aggregate), isPast);
+    if (versioned!.version >= version || version === Number.POSITIVE_INFINITY) return versioned!;
+    throw new RangeError(`'${stream}' has version ${versioned!.version}, and not yet ${version}`);
+  }
+
+  /** Keeps a state in memory, and from time to time as a snapshot. */
+  keep<State, Event extends DomainEvent>(
+    aggregate: Aggregate<State, never, Event>,
+    stream: string,
+    kept: CachedState<State>,
+  ): void {
+    const { cachedStates, store, onProblem } = this.#options;
+    const isDue = kept.version - kept.snapshotVersion >= aggregate.snapshotEvery;
+    // Nobody waits for it: without it the next program reads more, and that is all.
+    if (isDue) writeSnapshot(store, aggregate, stream, kept).catch(onProblem);
+    this.#cache.delete(stream);
+    this.#cache.set(stream, isDue ? { ...kept, snapshotVersion: kept.version } : kept);
+    if (this.#cache.size <= cachedStates) return;
+    const [oldest] = this.#cache.keys();
+    this.#cache.delete(oldest!);
+  }
+
+  async snapshot<State, Event extends DomainEvent>(
+    aggregate: Aggregate<State, never, Event>,
+    stream: string,
+  ): Promise<void> {
+    const versioned = await this.current(aggregate, stream);
+    if (versioned.version > 0)
+      await writeSnapshot(this.#options.store, aggregate, stream, versioned);
+  }
+
+  /** Where reading may begin, the nearest first. */
+  *#starts<State, Event extends DomainEvent>(
+    aggregate: Aggregate<State, never, Event>,
+    stream: string,
+  ): Iterable<CachedState<State>> {
+    const { store, rules } = this.#options;
+    const kept = this.#cache.get(stream);
+    if (kept !== undefined) yield kept as CachedState<State>;
+    const snapshot = readSnapshot(store, rules, aggregate, stream);
+    if (snapshot !== undefined) {
+      yield { ...(snapshot as VersionedState<State>), snapshotVersion: snapshot.version };
+    }
+    yield beginning(aggregate);
+  }
+
+  /** Undefined when the last event of `start` is no longer where it was. */
+  async #readOn<State, Event extends DomainEvent>(
+    aggregate: Aggregate<State, never, Event>,
+    stream: string,
+    start: VersionedState<State>,
+    isWanted: (record: JournalRecord) => boolean = () => true,
+  ): Promise<VersionedState<State> | undefined> {
+    // The last event of `start` comes once more, to be recognized.
+    const options = { stream, after: Math.max(0, start.version - 1) };
+    try {
+      return await this.#fold(aggregate, start, options, isWanted);
+    } catch (error) {
+      if ((error as JournalError).code !== 'JOURNAL_REMOVED') throw error;
+      if (start.version > 0) return undefined;
+      const message = `the first events of '${stream}' were removed, and no snapshot replaces them`;
+      throw new EventStoreError('EVENTSTORE_EVENTS_REMOVED', message, { cause: error, stream });
+    }
+  }
+
+  async #fold<State, Event extends DomainEvent>(
+    aggregate: Aggregate<State, never, Event>,
+    start: VersionedState<State>,
+    options: ReadOptions,
+    isWanted: (record: JournalRecord) => boolean,
+  ): Promise<VersionedState<State> | undefined> {
+    const { journal, rules } = this.#options;
+    let { state, version, position } = start;
+    let isFound = version === 0;
+    const versioned = () => ({ state: frozenState(aggregate, state), version, position });
+    for await (const page of journal.read(options)) {
+      for (const record of page) {
+        if (!isFound) {
+          if (!rules.isLastEventOf(start, record)) return undefined;
+          isFound = true;
+          continue;
+        }
+        if (!isWanted(record)) return versioned();
+        state = evolveRecord(aggregate, state, record);
+        ({ version, position } = record);
+      }
+    }
+    return isFound ? versioned() : undefined;
+  }
+}
+
+function beginning<State>({ initialState }: { readonly initialState: State }): CachedState<State> {
+  return { state: initialState, version: 0, position: 0, snapshotVersion: 0 };
+}
+
+function evolveRecord<State, Event extends DomainEvent>(
+  aggregate: Aggregate<State, never, Event>,
+  state: State,
+  record: JournalRecord,
+): State {
+  const event = aggregate.read(record);
+  try {
+    return evolveBy(aggregate, state, event);
+  } catch (error) {
+    throw unreadable(record, error);
+  }
+}

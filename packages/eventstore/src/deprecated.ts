@@ -1,0 +1,13 @@
+/** Deprecated aliases of renamed exports. */
+import type { AsOf } from './aggregate-loader.ts';
+import type { EventContext } from './projection.ts';
+import type { VersionedState } from './safety-rules.ts';
+
+/** @deprecated Use {@link VersionedState}. */
+export type Standing<State> = VersionedState<State>;
+
+/** @deprecated Use {@link AsOf}. */
+export type Past = AsOf;
+
+/** @deprecated Use {@link EventContext}. */
+export type Origin = EventContext;

@@ -1,0 +1,260 @@
+/**
+ * One edition of a projection's read model: its entries, and up to where it has seen the events.
+ *
+ * Invariants:
+ *  - Both change in one batch. So a crash takes back either both or neither, and each event counts
+ *    once, although nobody waits for a sync.
+ *  - A rebuilt edition has keys of its own, and is not seen before it takes over.
+ *
+ * An inline projection is called before its events have a position. Its checkpoint therefore names
+ * the last event by stream and version, and `openEdition` looks the position up.
+ */
+import { checkOptions, flag, integer, requireSync } from '@ds/internal';
+import { DELETED, type Journal, type JournalError, type JournalRecord } from '@ds/journal';
+import { type KeyValueStore, type Operation, StorageError, type Transaction } from '@ds/storage';
+import { EventStoreError, messageOf } from './errors.ts';
+import { decodeJson, encodeJson, entryIn, modelIn, modelKey, nameKey, SPACE } from './keys.ts';
+import { entryKey, WriteSet } from './model.ts';
+import type { EventContext, Projection } from './projection.ts';
+import type { DomainEvent } from './stored-event.ts';
+import { metadataOf } from './stored-event.ts';
+
+/** Which entries, by their keys; as in a range of a KeyValueStore. */
+export interface EntryOptions {
+  readonly gt?: string | undefined;
+  readonly gte?: string | undefined;
+  readonly lt?: string | undefined;
+  readonly lte?: string | undefined;
+  readonly prefix?: string | undefined;
+  /** From the last key to the first. @default false */
+  readonly reverse?: boolean | undefined;
+  /** At most this many. @default no limit */
+  readonly limit?: number | undefined;
+}
+
+/** A read model as everybody reads it. */
+export interface ReadModel<Value> {
+  get(key: string): Value | undefined;
+  /** In the order of the keys' bytes. */
+  entries(options?: EntryOptions): Iterable<{ readonly key: string; readonly value: Value }>;
+}
+
+/** Events that are being committed, and so have no position yet. */
+export interface NewEvents {
+  readonly stream: string;
+  readonly origins: readonly EventContext[];
+  readonly events: readonly DomainEvent[];
+}
+
+type Checkpoint = number | readonly [stream: string, version: number];
+
+export class ReadModelGeneration<Value> implements ReadModel<Value> {
+  readonly number: number;
+  readonly #store: KeyValueStore;
+  readonly #projection: Projection<Value>;
+  /** The last event that it has seen. */
+  position: number;
+
+  constructor(store: KeyValueStore, projection: Projection<Value>, number: number, position = 0) {
+    this.number = number;
+    this.position = position;
+    this.#store = store;
+    this.#projection = projection;
+  }
+
+  /**
+   * Brings it up to date with a page of records. Where the projection throws, the events before
+   * that one count all the same.
+   */
+  async applyPage(page: readonly JournalRecord[]): Promise<void> {
+    const changes = this.#changes(this.#store);
+    let at = 0;
+    try {
+      for (; at < page.length; at += 1) this.#applyRecord(changes, page[at]!);
+    } catch (error) {
+      if (at > 0) await this.applyPage(page.slice(0, at));
+      throw error;
+    }
+    const { position } = page[page.length - 1]!;
+    await this.#store.write([...this.#operations(changes), this.#checkpoint(position)]);
+    this.position = position;
+  }
+
+  /** Called within the commit of the events; when it throws, nothing is committed. */
+  applyInline(own: Transaction, { stream, origins, events }: NewEvents): void {
+    const changes = this.#changes(own);
+    for (const [at, event] of events.entries()) this.#project(changes, event, origins[at]!);
+    const last: Checkpoint = [stream, origins[origins.length - 1]!.version];
+    for (const operation of [...this.#operations(changes), this.#checkpoint(last)]) {
+      if (operation.type === 'put') own.put(operation.key, operation.value);
+      else if (operation.type === 'delete') own.delete(operation.key);
+    }
+  }
+
+  get(key: string): Value | undefined {
+    return this.#changes(this.#store).get(key);
+  }
+
+  *entries(options?: EntryOptions): Iterable<{ readonly key: string; readonly value: Value }> {
+    const { prefix = '', reverse, limit, ...bounds } = checkOptions('entries', options, ENTRIES);
+    const range: Record<string, Uint8Array> = {};
+    for (const [name, key] of Object.entries(bounds as Record<string, string>))
+      range[name] = this.#key(key);
+    const all = { ...range, prefix: this.#key(prefix), reverse, limit };
+    for (const { key, value } of this.#store.range(all)) {
+      yield { key: entryIn(key), value: decodeJson(value) as Value };
+    }
+  }
+
+  /** Makes it the one that is read. */
+  async publish(): Promise<void> {
+    const key = nameKey(SPACE.projection, this.#projection.name);
+    await this.#store.write([{ type: 'put', key, value: encodeJson(this.number) }]);
+  }
+
+  /** Notes where it stands: for an inline one when nothing is being committed. */
+  async saveCheckpoint(): Promise<void> {
+    await this.#store.write([this.#checkpoint(this.position)]);
+  }
+
+  #applyRecord(changes: WriteSet<Value>, record: JournalRecord): void {
+    const { stream, version } = record;
+    const slash = stream.indexOf('/');
+    const source = this.#projection.sources.get(stream.slice(0, slash));
+    // Who follows several aggregates reads everything there is.
+    if (slash < 0 || source === undefined) return;
+    const id = stream.slice(slash + 1);
+    const origin = { aggregate: source.name, id, version, metadata: metadataOf(record) };
+    if (record.type !== DELETED) this.#project(changes, source.read(record), origin);
+    else this.#projection.forget?.(changes, origin);
+  }
+
+  #project(changes: WriteSet<Value>, event: DomainEvent, origin: EventContext): void {
+    const { name, project } = this.#projection;
+    try {
+      const advice = 'follow the journal for what has to wait';
+      requireSync('project', project(changes, event as never, origin), advice);
+    } catch (cause) {
+      // The disk has failed, not the projection: the same may go well the next time.
+      if (cause instanceof StorageError) throw cause;
+      const stream = `${origin.aggregate}/${origin.id}`;
+      const { version } = origin;
+      throw new EventStoreError(
+        'EVENTSTORE_PROJECTION_FAILED',
+        `the projection '${name}' has failed at event ${version} of '${stream}', ` +
+          `'${event.type}': ${messageOf(cause)}`,
+        { cause, stream, version, projection: name },
+      );
+    }
+  }
+
+  #changes(from: Pick<Transaction, 'get'>): WriteSet<Value> {
+    const maxKeyBytes = this.#store.maxKeyBytes - this.#key('').length;
+    const read = (key: string) => from.get(this.#key(key));
+    return new WriteSet(this.#projection.initialValue, maxKeyBytes, read);
+  }
+
+  *#operations(changes: WriteSet<Value>): Iterable<Operation> {
+    for (const { key: name, value } of changes.list()) {
+      const key = this.#key(name);
+      yield value === undefined ? { type: 'delete', key } : { type: 'put', key, value };
+    }
+  }
+
+  #key(name: string): Uint8Array {
+    return modelKey(SPACE.entry, this.number, name);
+  }
+
+  #checkpoint(checkpoint: Checkpoint): Operation {
+    const key = modelKey(SPACE.checkpoint, this.number);
+    return { type: 'put', key, value: encodeJson(checkpoint) };
+  }
+}
+
+const ENTRIES = {
+  gt: entryKey,
+  gte: entryKey,
+  lt: entryKey,
+  lte: entryKey,
+  prefix: entryKey,
+  reverse: flag,
+  limit: integer(1),
+};
+
+/**
+ * The edition that is read. A new one where there is none, or where the last event that an inline
+ * one has seen was deleted just before a crash: then nobody knows where to go on.
+ */
+export async function openGeneration<Value>(
+  store: KeyValueStore,
+  journal: Pick<Journal, 'read'>,
+  projection: Projection<Value>,
+): Promise<ReadModelGeneration<Value>> {
+  const published = store.get(nameKey(SPACE.projection, projection.name));
+  if (published !== undefined) {
+    const number = decodeJson(published) as number;
+    const last = decodeJson(store.get(modelKey(SPACE.checkpoint, number))!) as Checkpoint;
+    const position = typeof last === 'number' ? last : await positionOf(journal, last);
+    if (position !== undefined) return new ReadModelGeneration(store, projection, number, position);
+  }
+  const generation = await newGeneration(store, projection);
+  await generation.publish();
+  return generation;
+}
+
+/** An empty edition, with a number that no other one has. */
+export async function newGeneration<Value>(
+  store: KeyValueStore,
+  projection: Projection<Value>,
+): Promise<ReadModelGeneration<Value>> {
+  const prefix = modelKey(SPACE.checkpoint, 0).subarray(0, 3);
+  let number = 1;
+  for (const { key } of store.range({ prefix, reverse: true, limit: 1 })) number = modelIn(key) + 1;
+  const generation = new ReadModelGeneration(store, projection, number, 0);
+  await generation.saveCheckpoint();
+  return generation;
+}
+
+/** Removes what a program has left that ended while it rebuilt a read model. */
+export async function clearUnpublished(store: KeyValueStore): Promise<void> {
+  const published = new Set<number>();
+  for (const { value } of store.range({ prefix: nameKey(SPACE.projection, '') })) {
+    published.add(decodeJson(value) as number);
+  }
+  const prefix = modelKey(SPACE.checkpoint, 0).subarray(0, 3);
+  const numbers = Array.from(store.range({ prefix }), ({ key }) => modelIn(key));
+  for (const number of numbers) {
+    if (!published.has(number)) await clearGeneration(store, number);
+  }
+}
+
+export async function clearGeneration(store: KeyValueStore, number: number): Promise<void> {
+  await store.write([
+    { type: 'deleteRange', prefix: modelKey(SPACE.entry, number) },
+    { type: 'delete', key: modelKey(SPACE.checkpoint, number) },
+  ]);
+}
+
+/** Removes the read model of a projection that nobody has open. */
+export async function clearProjection(store: KeyValueStore, name: string): Promise<void> {
+  const key = nameKey(SPACE.projection, name);
+  const published = store.get(key);
+  if (published === undefined) return;
+  // Should this be its last deed, the next opening removes what is left.
+  await store.write([{ type: 'delete', key }]);
+  await clearGeneration(store, decodeJson(published) as number);
+}
+
+async function positionOf(
+  journal: Pick<Journal, 'read'>,
+  [stream, version]: readonly [string, number],
+): Promise<number | undefined> {
+  try {
+    for await (const [record] of journal.read({ stream, after: version - 1, limit: 1 })) {
+      return record?.position;
+    }
+  } catch (error) {
+    if ((error as JournalError).code !== 'JOURNAL_REMOVED') throw error;
+  }
+  return undefined;
+}

@@ -1,0 +1,118 @@
+/** Bad input, and the end: rules 10 and 11 of the port. */
+import type { ReadOptions, StreamWrite } from '../journal.ts';
+import { count, type RuleTest, readAll, rejection } from './rule-test.ts';
+
+const good = { type: 'noted', data: { a: 1 }, id: 'x' };
+
+/** Each is wrong in one place; the good write before it must not be appended either. */
+const BAD_WRITES: readonly object[] = [
+  { records: [good] },
+  { stream: '', records: [good] },
+  { stream: 'a\0b', records: [good] },
+  { stream: 'a\ud800', records: [good] },
+  { stream: 'ü'.repeat(129), records: [good] },
+  { stream: 'good', records: [good] },
+  { stream: 'a' },
+  { stream: 'a', records: good },
+  { stream: 'a', records: [good], expectedVersion: -1 },
+  { stream: 'a', records: [good], expectedVersion: 'none' },
+  { stream: 'a', records: [good], version: 1 },
+  { stream: 'a', records: [good, {}] },
+  { stream: 'a', records: [{ type: '' }] },
+  { stream: 'a', records: [{ type: '$deleted' }] },
+  { stream: 'a', records: [{ type: 'x'.repeat(129) }] },
+  { stream: 'a', records: [{ type: 'x', id: '' }] },
+  { stream: 'a', records: [{ type: 'x', id: 7 }] },
+  { stream: 'a', records: [{ type: 'x', body: 7 }] },
+  { stream: 'a', records: [{ type: 'x', metadata: 'm' }] },
+  { stream: 'a', records: [{ type: 'x', metadata: { at: new Date(0) } }] },
+  ...[Number.NaN, 1n, new Date(0), new Map(), () => {}, [undefined], { a: { b: [new Set()] } }].map(
+    (data) => ({ stream: 'a', records: [{ type: 'x', data }] }),
+  ),
+];
+
+const BAD_READINGS: readonly object[] = [
+  { stream: 'a', category: 'a' },
+  { stream: '' },
+  { category: 'a/' },
+  { after: -1 },
+  { after: 1.5 },
+  { limit: 0 },
+  { sinceMs: Number.NaN },
+  { sinceMs: 1, after: 1 },
+  { follow: true, reverse: true },
+  { follow: true, before: 9 },
+  { from: 1 },
+];
+
+export const validationRules: readonly RuleTest[] = [
+  {
+    title: 'rule 10: bad input is refused, and changes nothing',
+    async run({ journal, expect }) {
+      for (const bad of BAD_WRITES) {
+        const writes = [{ stream: 'good', records: [good] }, bad] as StreamWrite[];
+        const end = await rejection(journal.append(writes));
+        expect([end === 'TypeError' || end === 'RangeError', bad]).toEqual([true, bad]);
+      }
+      for (const bad of BAD_READINGS) {
+        const read = async (): Promise<unknown> => readAll(journal, bad as ReadOptions);
+        expect(/^(Type|Range)Error$/.test(await rejection(read()))).toBe(true);
+      }
+      expect(await readAll(journal)).toEqual([]);
+    },
+  },
+  {
+    title: 'rule 10: names that differ in one character, seen or not, are two names',
+    async run({ journal, expect }) {
+      const names = ['a', '\ufeffa', 'a\ufeff', '\u200ba'];
+      for (const stream of names) {
+        await journal.append([{ stream, records: [{ type: stream, id: stream, data: stream }] }]);
+      }
+      const read = await readAll(journal);
+      expect(read.map(({ stream, type, id, data }) => [stream, type, id, data])).toEqual(
+        names.map((name) => [name, name, name, name]),
+      );
+      await journal.deleteStream('a');
+      expect(await Promise.all(names.slice(1).map((name) => journal.head(name)))).toEqual([
+        1, 1, 1,
+      ]);
+    },
+  },
+  {
+    title: 'rule 10: what the caller changes afterwards does not change what is appended',
+    async run({ journal, expect }) {
+      const data = { list: [1] };
+      const bytes = Uint8Array.of(1);
+      const records = [
+        { type: 'noted', data },
+        { type: 'noted', data: bytes },
+      ];
+      const pending = journal.append([{ stream: 'a', records }]);
+      data.list.push(2);
+      bytes[0] = 2;
+      records.pop();
+      await pending;
+      const read = (await readAll(journal)).map((record) => record.data);
+      expect(read).toEqual([{ list: [1] }, Uint8Array.of(1)]);
+    },
+  },
+  {
+    title: 'rule 11: closing lets appends end, and ends readers that wait',
+    async run({ journal, expect, soon }) {
+      const write = { stream: 'a', records: [good] };
+      const waiting = rejection(readAll(journal, { category: 'none', follow: true }));
+      const pending = count(20).map((i) =>
+        rejection(journal.append([{ stream: `s/${i}`, records: [good] }])),
+      );
+      await Promise.all([journal.close(), journal.close()]);
+      expect(await soon(Promise.all(pending))).toEqual(count(20).map(() => 'none'));
+      expect(await soon(waiting)).toBe('JOURNAL_CLOSED');
+      expect(await rejection(journal.append([write]))).toBe('JOURNAL_CLOSED');
+      expect(await rejection(journal.head('a'))).toBe('JOURNAL_CLOSED');
+      expect(await rejection(journal.deleteStream('a'))).toBe('JOURNAL_CLOSED');
+      const read = async (): Promise<unknown> => readAll(journal);
+      expect(await rejection(read())).toBe('JOURNAL_CLOSED');
+      await journal.close();
+    },
+  },
+];

@@ -1,0 +1,367 @@
+/**
+ * What appends do to a store: the same for the same store, writes and time, so that a journal can
+ * also be the state of a replicated machine.
+ *
+ * One of these works for groups of appends, each of which is committed together. It reads a list
+ * when it is first needed, changes it in memory, and writes it once for a group, in `finish`. It
+ * keeps some thousand lists for the next groups: whoever changes the store otherwise says `forget`.
+ *
+ * Invariants:
+ *  - `append` has changed nothing when it throws.
+ *  - Positions are given in the order of the records, each one more than the last, and never again.
+ *  - A list's entry and the records it leads to are written in the same batch.
+ */
+import type { Reader } from '@ds/storage';
+import { ByteReader, ByteWriter } from '@ds/storage/engine';
+import { conflict, JournalError } from '../errors.ts';
+import { type Appended, DELETED } from '../journal.ts';
+import { categoryOf } from '../validate.ts';
+import { addressOf, positionOf } from './batch.ts';
+import { BatchBuilder, type ByteCount, USUAL_BATCH_BYTES } from './batch-builder.ts';
+import { encodeDeletion, forgottenIn } from './delete-stream.ts';
+import { type EncodedRecord, encodeRecord } from './encode-record.ts';
+import { idKey, JOURNAL_KEY, nameKey, numberKey, SPACE } from './keys.ts';
+import type { PreparedWrite } from './prepared-write.ts';
+import {
+  addToList,
+  CATEGORY,
+  decodeList,
+  encodeList,
+  type Gaps,
+  type ListKind,
+  lastPosition,
+  type PositionList,
+  STREAM,
+} from './stream-index.ts';
+
+/** Reads the store as it was before the group, and takes what the group writes. */
+export interface JournalKeys extends Pick<Reader, 'get' | 'range'> {
+  put(key: Uint8Array, value: Uint8Array): void;
+  delete(key: Uint8Array): void;
+}
+
+/** Where the journal ends, and what is gone from it. */
+export interface JournalEnd extends Readonly<Gaps> {
+  readonly position: number;
+  readonly recordedAt: number;
+}
+
+/** Where a record lies that was appended under an id. */
+interface RecordLocation {
+  readonly position: number;
+  readonly version: number;
+}
+
+/** The names whose records a group has changed. */
+export interface Changed {
+  readonly streams: readonly string[];
+  readonly categories: readonly string[];
+  readonly deletions: readonly Deletion[];
+}
+
+/** All records of `stream` before `position` are gone, though not yet cleared away. */
+export interface Deletion {
+  readonly stream: string;
+  readonly position: number;
+}
+
+interface Entry {
+  readonly kind: ListKind;
+  readonly name: string;
+  readonly key: Uint8Array;
+  list: PositionList | undefined;
+  /** Ids that this group has added. */
+  ids: Map<string, RecordLocation> | undefined;
+  /** Whether this group has changed it. */
+  isChanged: boolean;
+}
+
+/** One write of an append: what is left to be added, and what the stream had already. */
+interface Plan {
+  readonly entry: Entry;
+  readonly category: Entry | undefined;
+  readonly fresh: PreparedWrite['records'];
+  readonly known: RecordLocation | undefined;
+}
+
+const NOTHING = new Uint8Array(0);
+
+/** So many lists are kept between groups, at most. */
+const MAX_CACHED_LISTS = 8_192;
+
+export class Appender {
+  readonly #keys: JournalKeys;
+  readonly #streams = new Map<string, Entry>();
+  readonly #categories = new Map<string, Entry>();
+  #changed: Entry[] = [];
+  #deletions: Deletion[] = [];
+  readonly #end: { -readonly [Name in keyof JournalEnd]: JournalEnd[Name] };
+  readonly #maxValueBytes: number;
+  #batch: BatchBuilder | undefined;
+  #hasNewEnd = false;
+  #added = 0;
+
+  /** @param maxValueBytes the longest value that the store takes */
+  constructor(keys: JournalKeys, end: JournalEnd, maxValueBytes: number = USUAL_BATCH_BYTES) {
+    this.#keys = keys;
+    this.#maxValueBytes = maxValueBytes;
+    this.#end = { ...end };
+  }
+
+  /** How many records the group has. */
+  get added(): number {
+    return this.#added;
+  }
+
+  get end(): JournalEnd {
+    return this.#end;
+  }
+
+  /**
+   * @param now the wall time; where it went back, the time of the last record counts
+   * @param together what is committed with the records; when it throws, nothing is appended
+   */
+  append(writes: readonly PreparedWrite[], now: number, together?: () => void): Appended {
+    const plans = writes.map((write) => this.#plan(write));
+    let added = 0;
+    for (const { fresh } of plans) added += fresh.length;
+    if (added > 0) {
+      together?.();
+      this.#advanceTime(now);
+    }
+    let position = 0;
+    const versions: number[] = [];
+    for (const plan of plans) {
+      const end = this.#add(plan);
+      position = Math.max(position, end.position);
+      versions.push(end.version);
+    }
+    return { position, versions, added };
+  }
+
+  versionOf(stream: string): number {
+    return this.#entry(this.#streams, STREAM, stream).list?.length ?? 0;
+  }
+
+  /**
+   * Ends a stream's life. Its last record says so to whoever reads the category, or everything; its
+   * name is free at once. Its other records are left to `clearDeleted`.
+   */
+  deleteStream(stream: string, now: number): void {
+    const entry = this.#entry(this.#streams, STREAM, stream);
+    const category = this.#categoryOf(stream);
+    const { list } = entry;
+    if (list === undefined) return;
+    this.#advanceTime(now);
+    const record = encodeRecord({ type: DELETED });
+    const place = this.#addRecord(stream, record, list.length + 1, category);
+    this.#keys.put(numberKey(SPACE.tombstone, place), NOTHING);
+    this.#deletions.push({ stream, position: positionOf(place) });
+    this.#keys.put(numberKey(SPACE.deletion, list.id), encodeDeletion(stream, list));
+    entry.list = undefined;
+    entry.ids = undefined;
+    this.#change(entry);
+  }
+
+  /** Ends a group: hands over its changed lists and the new end. Returns whose records are new. */
+  finish(): Changed {
+    this.#finishBatch();
+    const [streams, categories]: [string[], string[]] = [[], []];
+    for (const entry of this.#changed) {
+      const { kind, name, key, list } = entry;
+      if (list === undefined) this.#keys.delete(key);
+      else this.#keys.put(key, encodeList(kind, list));
+      (kind === STREAM ? streams : categories).push(name);
+      entry.isChanged = false;
+      entry.ids = undefined;
+    }
+    if (this.#hasNewEnd) this.#keys.put(JOURNAL_KEY, encodeEnd(this.#end));
+    const changed = { streams, categories, deletions: this.#deletions };
+    this.#changed = [];
+    this.#deletions = [];
+    this.#hasNewEnd = false;
+    this.#added = 0;
+    if (this.#streams.size + this.#categories.size > MAX_CACHED_LISTS) this.clearCache();
+    return changed;
+  }
+
+  /** Between two groups: the next one reads the lists again. */
+  clearCache(): void {
+    this.#streams.clear();
+    this.#categories.clear();
+  }
+
+  #change(entry: Entry): void {
+    if (entry.isChanged) return;
+    entry.isChanged = true;
+    this.#changed.push(entry);
+  }
+
+  #plan(write: PreparedWrite): Plan {
+    const entry = this.#entry(this.#streams, STREAM, write.stream);
+    const { fresh, known } = this.#deduplicate(entry, write.records);
+    if (fresh.length > 0) checkVersion(write, entry.list?.length ?? 0);
+    return { entry, category: this.#categoryOf(write.stream), fresh, known };
+  }
+
+  #deduplicate(entry: Entry, records: PreparedWrite['records']): Pick<Plan, 'fresh' | 'known'> {
+    if (records.every(({ id }) => id === undefined)) return { fresh: records, known: undefined };
+    const ids = new Set<string>();
+    let known: RecordLocation | undefined;
+    const fresh = records.filter(({ id }) => {
+      if (id === undefined) return true;
+      const found = this.#find(entry, id);
+      if (found !== undefined && found.version > (known?.version ?? 0)) known = found;
+      const isRepeated = ids.has(id);
+      ids.add(id);
+      return found === undefined && !isRepeated;
+    });
+    return { fresh, known };
+  }
+
+  #find(entry: Entry, id: string): RecordLocation | undefined {
+    const added = entry.ids?.get(id);
+    if (added !== undefined || entry.list === undefined) return added;
+    const value = this.#keys.get(idKey(entry.list.id, id));
+    if (value === undefined) return undefined;
+    const reader = new ByteReader(value, 'an id of the journal');
+    return { position: reader.varint(), version: reader.varint() };
+  }
+
+  /** Where the write's last record lies, be it new or known; without records, the stream's last. */
+  #add({ entry, category, fresh, known }: Plan): RecordLocation {
+    for (const record of fresh) {
+      const list = listOf(entry, this.#end.position + 1);
+      const version = list.length + 1;
+      const place = this.#addRecord(entry.name, record, version, category, list);
+      this.#grow(entry, place);
+      if (record.id === undefined) continue;
+      const added = { position: positionOf(place), version };
+      entry.ids ??= new Map();
+      entry.ids.set(record.id, added);
+      this.#keys.put(idKey(list.id, record.id), encodeLocation(added));
+    }
+    if (fresh.length === 0 && known !== undefined) return known;
+    const { list } = entry;
+    return list === undefined
+      ? { position: 0, version: 0 }
+      : { position: lastPosition(list), version: list.length };
+  }
+
+  /** @returns its place */
+  #addRecord(
+    stream: string,
+    record: EncodedRecord,
+    version: number,
+    category: Entry | undefined,
+    count?: ByteCount,
+  ): number {
+    const position = this.#end.position + 1;
+    if (!this.#batch?.add(stream, record, version, count)) {
+      this.#finishBatch();
+      this.#batch = new BatchBuilder(position, this.#maxValueBytes);
+      this.#batch.add(stream, record, version, count);
+    }
+    this.#end.position = position;
+    this.#hasNewEnd = true;
+    this.#added += 1;
+    const place = addressOf(position, this.#batch!.first);
+    if (category !== undefined) this.#grow(category, place);
+    return place;
+  }
+
+  #finishBatch(): void {
+    const batch = this.#batch;
+    if (batch === undefined) return;
+    this.#keys.put(numberKey(SPACE.records, batch.first), batch.encode(this.#end.recordedAt));
+    this.#batch = undefined;
+  }
+
+  /** Records are gone, up to these positions. */
+  remove({ removed = 0, forgotten = 0 }: Partial<Gaps>): void {
+    this.#end.removed = Math.max(this.#end.removed, removed);
+    this.#end.forgotten = Math.max(this.#end.forgotten, forgotten);
+    this.#hasNewEnd = true;
+  }
+
+  /** What is committed together has one time. */
+  #advanceTime(now: number): void {
+    if (this.#added > 0) return;
+    this.#end.recordedAt = Math.max(this.#end.recordedAt, Math.floor(now));
+  }
+
+  #grow(entry: Entry, place: number): void {
+    const list = listOf(entry, positionOf(place));
+    if (list.length === 0 && entry.kind === CATEGORY) {
+      list.forgotten = forgottenIn(this.#keys, entry.name, this.#end);
+    }
+    addToList(entry.kind, list, place, (key, value) => this.#keys.put(key, value));
+    this.#change(entry);
+  }
+
+  #categoryOf(stream: string): Entry | undefined {
+    const name = categoryOf(stream);
+    return name === undefined ? undefined : this.#entry(this.#categories, CATEGORY, name);
+  }
+
+  #entry(entries: Map<string, Entry>, kind: ListKind, name: string): Entry {
+    let entry = entries.get(name);
+    if (entry === undefined) {
+      const key = nameKey(kind.head, name);
+      const value = this.#keys.get(key);
+      const list = value && decodeList(kind, value);
+      entry = { kind, name, key, list, ids: undefined, isChanged: false };
+      entries.set(name, entry);
+    }
+    return entry;
+  }
+}
+
+/** @param position that of the first record of a new list */
+function listOf(entry: Entry, position: number): PositionList {
+  entry.list ??= { id: position, length: 0, removed: 0, forgotten: 0, bytes: 0, newest: [] };
+  return entry.list;
+}
+
+function checkVersion({ stream, expectedVersion }: PreparedWrite, version: number): void {
+  if (expectedVersion === undefined || expectedVersion === version) return;
+  if (expectedVersion === 'exists' && version > 0) return;
+  throw conflict(stream, expectedVersion, version);
+}
+
+const FORMAT = 4;
+/** Where formats 1 and 2 had what now is at {@link JOURNAL_KEY}. */
+const FORMER_KEY = Uint8Array.of(0xff, 0x6a, 0x00);
+
+export function readEnd(store: Pick<Reader, 'get'>): JournalEnd {
+  const value = store.get(JOURNAL_KEY) ?? store.get(FORMER_KEY);
+  if (value === undefined) return { position: 0, recordedAt: 0, removed: 0, forgotten: 0 };
+  const reader = new ByteReader(value, 'the end of the journal');
+  const format = reader.u8();
+  if (format !== FORMAT) {
+    const message =
+      `this journal has the format ${format}, and this version reads ${FORMAT}; export it with the ` +
+      'version that has written it, and import it into a new one';
+    throw new JournalError('JOURNAL_CORRUPT', message);
+  }
+  const position = reader.varint();
+  const recordedAt = reader.varint();
+  return { position, recordedAt, removed: reader.varint(), forgotten: reader.varint() };
+}
+
+function encodeEnd({ position, recordedAt, removed, forgotten }: JournalEnd): Uint8Array {
+  const writer = new ByteWriter(33);
+  writer.u8(FORMAT);
+  writer.varint(position);
+  writer.varint(recordedAt);
+  writer.varint(removed);
+  writer.varint(forgotten);
+  return writer.copy();
+}
+
+function encodeLocation({ position, version }: RecordLocation): Uint8Array {
+  const writer = new ByteWriter(16);
+  writer.varint(position);
+  writer.varint(version);
+  return writer.copy();
+}

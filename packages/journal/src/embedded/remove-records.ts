@@ -1,0 +1,94 @@
+/** Removes records from the places where they are found. */
+import type { Operation, Reader } from '@ds/storage';
+import { positionOf, runsAt } from './batch.ts';
+import { lastNumber, nameKey, numberKey, SPACE } from './keys.ts';
+import {
+  CATEGORY,
+  decodeBlock,
+  encodeBlock,
+  encodeList,
+  type Gaps,
+  readList,
+} from './stream-index.ts';
+
+/** A step that removes records. */
+export interface Removal {
+  readonly operations: Operation[];
+  /** The positions of the removed records. */
+  readonly positions: readonly number[];
+}
+
+/** Takes records out of their batches. One step calls it once: it goes by what is in the store. */
+export function removeRecords(store: Reader, addresses: readonly number[]): Operation[] {
+  const doomed = new Set(addresses.map(positionOf));
+  const operations = new Map<number, Operation>();
+  for (const run of runsAt(
+    store,
+    [...addresses].sort((a, b) => a - b),
+  )) {
+    if (run === undefined || operations.has(run.batch.first)) continue;
+    const key = numberKey(SPACE.records, run.batch.first);
+    const value = run.batch.without(doomed);
+    operations.set(
+      run.batch.first,
+      value === undefined ? { type: 'delete', key } : { type: 'put', key, value },
+    );
+  }
+  return [...operations.values()];
+}
+
+/**
+ * Takes records out of their category's list. A list without any goes as well: categories may be as
+ * many as streams, and come and go with them.
+ * @param gaps what this removes that a reader may miss
+ */
+export function removeFromCategory(
+  store: Reader,
+  category: string | undefined,
+  addresses: readonly number[],
+  { removed = 0, forgotten = 0 }: Partial<Gaps> = {},
+): Operation[] {
+  const list = category === undefined ? undefined : readList(store, CATEGORY, category);
+  if (category === undefined || list === undefined) return [];
+  const operations: Operation[] = [];
+  const doomed = new Set(addresses);
+  const newest = new Set(list.newest);
+  const blocks = new Map<number, number[]>();
+  for (const address of addresses) {
+    const block = newest.has(address) ? undefined : blockWith(store, list.id, address);
+    if (block !== undefined) blocks.set(...block);
+  }
+  let emptied = 0;
+  for (const [first, block] of blocks) {
+    const key = numberKey(SPACE.categoryBlock, list.id, first);
+    const kept = block.filter((address) => !doomed.has(address));
+    if (kept.length > 0) operations.push({ type: 'put', key, value: encodeBlock(kept) });
+    else {
+      operations.push({ type: 'delete', key });
+      emptied += 1;
+    }
+  }
+  list.removed = Math.max(list.removed, removed);
+  list.forgotten = Math.max(list.forgotten, forgotten);
+  list.newest = list.newest.filter((address) => !doomed.has(address));
+  const key = nameKey(SPACE.category, category);
+  const isEmpty = list.newest.length === 0 && emptied === countBlocks(store, list.id, emptied + 1);
+  if (isEmpty) return [...operations, { type: 'delete', key }];
+  return [...operations, { type: 'put', key, value: encodeList(CATEGORY, list) }];
+}
+
+/** How many blocks a category has, as far as `most`. */
+function countBlocks(store: Reader, id: number, most: number): number {
+  const prefix = numberKey(SPACE.categoryBlock, id, 0).subarray(0, -7);
+  return [...store.range({ prefix, limit: most })].length;
+}
+
+/** The block of a category that `place` stands in, by its first number. */
+function blockWith(store: Reader, id: number, address: number): [number, number[]] | undefined {
+  const gte = numberKey(SPACE.categoryBlock, id, 0);
+  const lte = numberKey(SPACE.categoryBlock, id, positionOf(address));
+  for (const { key, value } of store.range({ gte, lte, reverse: true, limit: 1 })) {
+    return [lastNumber(key), decodeBlock(value)];
+  }
+  return undefined;
+}

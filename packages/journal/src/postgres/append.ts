@@ -1,0 +1,126 @@
+/**
+ * Appends in a transaction that is open.
+ *
+ * The row that says where the journal ends is locked last, and until the commit. So positions
+ * become visible in their order, whatever number of processes append, and nobody waits for what
+ * somebody else does in `with`. It also means one commit after the other: those that wait share
+ * the next.
+ */
+import type { Appended } from '../journal.ts';
+import { AppendPlanner, type RecordLocation, type StreamState } from './append-planner.ts';
+import type { PostgresClient } from './client.ts';
+import type { PreparedRows } from './prepared-rows.ts';
+
+/** Where the journal ends. */
+interface End {
+  readonly position: number;
+  readonly recordedAt: number;
+}
+
+export async function lockEnd(client: PostgresClient, schema: string): Promise<End> {
+  const { rows } = await client.query(
+    `SELECT position, recorded_at FROM ${schema}.state FOR UPDATE`,
+  );
+  const { rows: times } = await client.query(
+    'SELECT floor(extract(epoch FROM clock_timestamp()) * 1000)::bigint AS now',
+  );
+  const end = rows[0] as { position: string; recorded_at: string };
+  const { now } = times[0] as { now: string };
+  return {
+    position: Number(end.position),
+    recordedAt: Math.max(Number(end.recorded_at), Number(now)),
+  };
+}
+
+/** What the tables have of the streams that are written to. */
+export async function readStreams(
+  client: PostgresClient,
+  schema: string,
+  writes: readonly PreparedRows[],
+): Promise<Map<string, StreamState>> {
+  const names = [...new Set(writes.map(({ stream }) => stream))];
+  const { rows } = await client.query(
+    `SELECT stream, first, version, position FROM ${schema}.streams WHERE stream = ANY($1::text[])`,
+    [names],
+  );
+  const streams = new Map<string, StreamState>();
+  for (const row of rows as readonly Record<
+    'stream' | 'first' | 'version' | 'position',
+    string
+  >[]) {
+    const { stream, first, version, position } = row;
+    const place = { version: Number(version), position: Number(position) };
+    streams.set(stream, { ...place, first: Number(first), ids: new Map() });
+  }
+  const ids = writes.flatMap(({ stream, rows: given }) =>
+    given.flatMap(({ id }) => (id !== undefined && streams.has(stream) ? [[stream, id]] : [])),
+  );
+  if (ids.length === 0) return streams;
+  const known = await client.query(
+    `SELECT stream, id, position, version FROM ${schema}.records
+     WHERE id IS NOT NULL AND (stream, id) IN (SELECT * FROM unnest($1::text[], $2::text[]))`,
+    [ids.map(([stream]) => stream), ids.map(([, id]) => id)],
+  );
+  for (const row of known.rows as readonly ({ stream: string; id: string } & RecordLocation)[]) {
+    const place = { position: Number(row.position), version: Number(row.version) };
+    streams.get(row.stream)!.ids.set(row.id, place);
+  }
+  return streams;
+}
+
+/** Each append is decided by itself: with its result, or with what refuses it. */
+export async function appendAll(
+  client: PostgresClient,
+  schema: string,
+  appends: readonly (readonly PreparedRows[])[],
+): Promise<(Appended | { readonly refused: unknown })[]> {
+  const { position, recordedAt } = await lockEnd(client, schema);
+  const streams = await readStreams(client, schema, appends.flat());
+  const planner = new AppendPlanner(streams, position);
+  const results = appends.map((writes) => {
+    try {
+      return planner.append(writes);
+    } catch (refused) {
+      return { refused };
+    }
+  });
+  if (planner.rows.length > 0) await insert(client, schema, planner, recordedAt);
+  return results;
+}
+
+async function insert(
+  client: PostgresClient,
+  schema: string,
+  { rows, streams, position }: AppendPlanner,
+  recordedAt: number,
+): Promise<void> {
+  const changed = [...new Set(rows.map(({ stream }) => stream))];
+  const states = changed.map((stream) => streams.get(stream)!);
+  const column = <Name extends keyof (typeof rows)[0]>(name: Name): unknown[] =>
+    rows.map((row) => row[name] ?? null);
+  await client.query(
+    `WITH added AS (
+       INSERT INTO ${schema}.records
+         (position, stream, version, category, type, data, bytes, metadata, id, recorded_at)
+       SELECT *, $10::bigint FROM unnest($1::bigint[], $2::text[], $3::bigint[], $4::text[],
+         $5::text[], $6::json[], $7::bytea[], $8::json[], $9::text[])
+     ), grown AS (
+       INSERT INTO ${schema}.streams (stream, first, version, position)
+       SELECT * FROM unnest($11::text[], $12::bigint[], $13::bigint[], $14::bigint[])
+       ON CONFLICT (stream) DO UPDATE
+       SET version = excluded.version, position = excluded.position
+     ), ended AS (
+       UPDATE ${schema}.state SET position = $15, recorded_at = $10
+     )
+     SELECT pg_notify('${schema}', '')`,
+    [
+      ...[column('position'), column('stream'), column('version'), column('category')],
+      ...[column('type'), column('data'), column('bytes'), column('metadata'), column('id')],
+      recordedAt,
+      changed,
+      ...[states.map(({ first }) => first), states.map(({ version }) => version)],
+      states.map((state) => state.position),
+      position,
+    ],
+  );
+}

@@ -1,0 +1,100 @@
+/**
+ * Group commit: all appends that wait share the next transaction, while one is under way.
+ *
+ * PostgreSQL refuses a transaction as a whole. Then its appends are tried again in smaller groups,
+ * until the one that is to blame is alone: the others must not pay for it.
+ */
+
+import { JournalError } from '../errors.ts';
+import type { Appended } from '../journal.ts';
+import { appendAll } from './append.ts';
+import { type PostgresPool, transact } from './client.ts';
+import type { PreparedRows } from './prepared-rows.ts';
+
+interface Waiting {
+  readonly writes: readonly PreparedRows[];
+  readonly resolve: (appended: Appended) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+const MAX_GROUP_ROWS = 4_096;
+/** Long records go by themselves, so that together they are not too long for one statement. */
+const MAX_GROUP_LENGTH = 8 * 2 ** 20;
+
+export class GroupCommit {
+  readonly #pool: PostgresPool;
+  readonly #schema: string;
+  #waiting: Waiting[] = [];
+  #running: Promise<void> | undefined;
+  /** How many may share a transaction: fewer after one was refused. */
+  #maxGroupSize = Number.POSITIVE_INFINITY;
+
+  constructor(pool: PostgresPool, schema: string) {
+    this.#pool = pool;
+    this.#schema = schema;
+  }
+
+  append(writes: readonly PreparedRows[]): Promise<Appended> {
+    return new Promise((resolve, reject) => {
+      this.#waiting.push({ writes, resolve, reject });
+      this.#running ??= this.#run();
+    });
+  }
+
+  async idle(): Promise<void> {
+    await this.#running;
+  }
+
+  async #run(): Promise<void> {
+    // Whoever appends in the same turn joins.
+    await undefined;
+    while (this.#waiting.length > 0) await this.#commit(this.#nextGroup());
+    this.#running = undefined;
+  }
+
+  #nextGroup(): Waiting[] {
+    let rows = 0;
+    let length = 0;
+    let count = 0;
+    for (const { writes } of this.#waiting) {
+      for (const write of writes) {
+        rows += write.rows.length;
+        for (const row of write.rows) length += row.length;
+      }
+      if (
+        count >= this.#maxGroupSize ||
+        (count > 0 && (rows > MAX_GROUP_ROWS || length > MAX_GROUP_LENGTH))
+      )
+        break;
+      count += 1;
+    }
+    return this.#waiting.splice(0, count);
+  }
+
+  async #commit(group: readonly Waiting[]): Promise<void> {
+    try {
+      const results = await transact(this.#pool, (client) =>
+        appendAll(
+          client,
+          this.#schema,
+          group.map(({ writes }) => writes),
+        ),
+      );
+      this.#maxGroupSize *= 2;
+      for (const [at, { resolve, reject }] of group.entries()) {
+        const result = results[at]!;
+        if ('refused' in result) reject(result.refused);
+        else resolve(result);
+      }
+    } catch (error) {
+      if (group.length > 1 && isRefusal(error)) {
+        this.#maxGroupSize = group.length >> 1;
+        this.#waiting.unshift(...group);
+      } else for (const { reject } of group) reject(error);
+    }
+  }
+}
+
+function isRefusal(error: unknown): boolean {
+  return error instanceof JournalError && error.code === 'JOURNAL_REFUSED';
+}

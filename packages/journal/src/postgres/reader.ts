@@ -1,0 +1,243 @@
+/**
+ * Reads pages. Each is one statement, which sees the journal as it was at one moment: the records,
+ * where the journal ended, and what had been removed.
+ *
+ * The pool may lead to replicas, and these lag. A reader that has seen more than a replica has
+ * waits for it: nothing was removed, it has only not arrived.
+ */
+import { type Clock, sleep } from '@ds/clock';
+import { ahead, JournalError, removed, retained } from '../errors.ts';
+import { DELETED, type JournalRecord, type ReadOptions } from '../journal.ts';
+import type { Page } from '../pages.ts';
+import { acquire, failed, type PostgresClient, type PostgresPool, release } from './client.ts';
+import type { Notifications } from './notifications.ts';
+
+const MAX_PAGE_RECORDS = 1_000;
+const MAX_PAGE_BYTES = 2 ** 20;
+/** How often a replica is asked that lags, and for how long. */
+const LAG_LOOK_MS = 50;
+const MAX_LAG_MS = 30_000;
+
+/** Numbers beyond 32 bits come as strings, unless the program has told `pg` otherwise. */
+type Numbers<Name extends string> = { readonly [Key in Name]: string | null };
+
+type Row = Numbers<'end' | 'gone' | 'forgotten' | 'first' | 'length' | 'removed'> &
+  Numbers<'position' | 'version' | 'recorded_at'> & {
+    readonly stream: string;
+    readonly type: string;
+    readonly data: string | null;
+    readonly bytes: Uint8Array | null;
+    readonly metadata: string | null;
+    readonly id: string | null;
+    readonly is_replica: boolean;
+  };
+
+export interface Source {
+  readonly pool: PostgresPool;
+  readonly schema: string;
+  readonly notifications: Notifications;
+  readonly clock: Clock;
+}
+
+export class PageReader {
+  readonly #source: Source;
+  readonly #options: ReadOptions;
+  /** By what readers of this kind count. */
+  readonly #number: 'version' | 'position';
+  /** What is still wanted lies between these two. */
+  #after: number | undefined;
+  #before: number;
+  #left: number;
+  /** For who does not follow: the last position when the reading began. */
+  #until: number | undefined;
+  /** What was gone before the reading began, and does not matter to it. */
+  #known: { readonly removed: number; forgotten: number } | undefined;
+  /** For a stream: the first position of the one that is read, of those that had the name. */
+  #first: string | null | undefined;
+  /** Where the journal ended when the last page was read. */
+  #seenEnd: number | undefined;
+
+  constructor(source: Source, options: ReadOptions) {
+    this.#source = source;
+    this.#options = options;
+    this.#number = options.stream === undefined ? 'position' : 'version';
+    this.#after = options.after;
+    this.#before = options.before ?? Number.MAX_SAFE_INTEGER;
+    this.#left = options.limit ?? Number.POSITIVE_INFINITY;
+  }
+
+  async next(ending: AbortSignal): Promise<Page | undefined> {
+    const { notifications, clock } = this.#source;
+    let lateSinceMs: number | undefined;
+    while (this.#left > 0) {
+      const { count } = notifications;
+      const page = await this.#page();
+      if (page === undefined) {
+        lateSinceMs ??= clock.monotonic();
+        if (clock.monotonic() - lateSinceMs >= MAX_LAG_MS) throw late();
+        await sleep(clock, LAG_LOOK_MS, ending);
+        continue;
+      }
+      this.#left -= page.length;
+      if (page.length > 0) return page;
+      if (!this.#options.follow) return undefined;
+      await notifications.after(count, ending);
+    }
+    return undefined;
+  }
+
+  /** Undefined when the server is a replica that lags behind this reader. */
+  async #page(): Promise<Page | undefined> {
+    const { schema, pool } = this.#source;
+    const { stream, category, reverse, sinceMs } = this.#options;
+    const number = this.#number;
+    if (sinceMs !== undefined) this.#after ??= await this.#beginAt(sinceMs);
+    const order = `ORDER BY ${number} ${reverse ? 'DESC' : 'ASC'}`;
+    const rows = await query<Row>(
+      pool,
+      `SELECT s.position AS end,
+         CASE WHEN $2::text IS NULL THEN s.removed ELSE c.removed END AS gone,
+         CASE WHEN $2::text IS NULL THEN s.forgotten ELSE c.forgotten END AS forgotten,
+         t.first, t.version AS length, t.removed, r.position, r.stream, r.version, r.type,
+         r.data::text AS data, r.bytes, r.metadata::text AS metadata, r.id, r.recorded_at,
+         pg_is_in_recovery() AS is_replica
+       FROM ${schema}.state s
+       LEFT JOIN ${schema}.categories c ON c.category = $2
+       LEFT JOIN ${schema}.streams t ON t.stream = $1
+       LEFT JOIN (
+         SELECT *, row_number() OVER w AS place, sum(size) OVER w AS total FROM (
+           SELECT * FROM ${schema}.records
+           WHERE ${this.#filter()} AND ${number} > $3 AND ${number} < $4 AND position <= $5
+           ${order} LIMIT $6
+         ) AS wanted WINDOW w AS (${order})
+       ) r ON r.place = 1 OR r.total <= ${MAX_PAGE_BYTES}
+       ORDER BY r.place`,
+      [
+        ...[stream ?? null, category ?? null, this.#after ?? 0, this.#before],
+        this.#until ?? Number.MAX_SAFE_INTEGER,
+        Math.min(this.#left, MAX_PAGE_RECORDS),
+      ],
+    );
+    const end = rows[0]!;
+    if (end.is_replica && this.#hasSeenMoreThan(end)) return undefined;
+    this.#seenEnd = Number(end.end);
+    if (!this.#options.follow) this.#until ??= Number(end.end);
+    if (stream !== undefined) this.#checkStream(stream, end);
+    else this.#checkKept(end);
+    const page = rows.filter(({ position }) => position !== null).map(decode);
+    const last = page.at(-1)?.[number];
+    if (reverse) this.#before = last ?? this.#before;
+    else this.#after = last ?? this.#after;
+    return page;
+  }
+
+  #hasSeenMoreThan({ end, length }: Row): boolean {
+    if (this.#seenEnd !== undefined) return this.#seenEnd > Number(end);
+    return (this.#after ?? 0) > Number(this.#options.stream === undefined ? end : length);
+  }
+
+  #filter(): string {
+    const { stream, category } = this.#options;
+    // The record that tells of a deletion is not one of the stream's.
+    if (stream !== undefined) return `stream = $1 AND type <> '${DELETED}'`;
+    return category === undefined ? '$2::text IS NULL' : 'category = $2';
+  }
+
+  #checkStream(stream: string, { first, length, removed: gone }: Row): void {
+    if ((this.#first ?? first) !== first) throw removed(stream);
+    this.#first = first;
+    const seen = this.#after ?? 0;
+    if (seen > Number(length)) {
+      throw ahead(`the stream '${stream}' has version ${Number(length)}`, seen, stream);
+    }
+    if (first !== null) this.#after ??= Number(gone);
+    if (seen < Number(gone) && this.#after === seen) throw removed(stream);
+  }
+
+  /** Without `after`, the reader takes what is kept when it begins, and all that comes behind. */
+  #checkKept({ end, ...row }: Row): void {
+    const after = this.#after ?? 0;
+    if (after > Number(end)) throw ahead(`the journal ends at position ${end}`, after);
+    const [gone, forgotten] = [Number(row.gone), Number(row.forgotten)];
+    const isByTime = this.#options.sinceMs !== undefined;
+    this.#known ??= {
+      removed: this.#after === undefined || isByTime ? gone : 0,
+      forgotten: isByTime ? forgotten : 0,
+    };
+    // Who has seen nothing yet need not hear of what was deleted.
+    if (after === 0) this.#known.forgotten = forgotten;
+    if (gone > this.#known.removed && after < gone) throw retained(gone);
+    if (forgotten > this.#known.forgotten && after < forgotten) throw retained(forgotten);
+  }
+
+  /** The number before the first record that is not older. Times grow, so halving finds it. */
+  async #beginAt(sinceMs: number): Promise<number> {
+    const { pool, schema } = this.#source;
+    const { stream } = this.#options;
+    const number = this.#number;
+    const table = stream === undefined ? 'state' : 'streams';
+    const end = number === 'position' ? 'position' : 'version';
+    const ends = await query<Numbers<'end' | 'removed'>>(
+      pool,
+      `SELECT ${end} AS end, removed FROM ${schema}.${table}
+       WHERE ${stream === undefined ? '$1::text IS NULL' : 'stream = $1'}`,
+      [stream ?? null],
+    );
+    let low = stream === undefined ? 1 : Number(ends[0]?.removed ?? 0) + 1;
+    let high = Number(ends[0]?.end ?? 0) + 1;
+    while (low < high) {
+      const middle = Math.floor((low + high) / 2);
+      const [found] = await query<Numbers<'number' | 'recorded_at'>>(
+        pool,
+        `SELECT ${number} AS number, recorded_at FROM ${schema}.records
+         WHERE ${stream === undefined ? '$1::text IS NULL' : `stream = $1 AND type <> '${DELETED}'`}
+           AND ${number} >= $2 ORDER BY ${number} LIMIT 1`,
+        [stream ?? null, middle],
+      );
+      if (found === undefined || Number(found.recorded_at) >= sinceMs) high = middle;
+      else low = Number(found.number) + 1;
+    }
+    return low - 1;
+  }
+}
+
+function late(): JournalError {
+  const message =
+    `this replica of PostgreSQL has lagged for ${MAX_LAG_MS / 1_000} s behind what the reader has ` +
+    'seen, or that was removed: the primary server knows';
+  return new JournalError('JOURNAL_FAILED', message);
+}
+
+/** One statement, on any connection. */
+export async function query<R extends object>(
+  pool: PostgresPool,
+  text: string,
+  values: unknown[],
+): Promise<readonly R[]> {
+  let client: PostgresClient | undefined;
+  let isBroken = true;
+  try {
+    client = await acquire(pool);
+    const { rows } = await client.query(text, values);
+    isBroken = false;
+    return rows as readonly R[];
+  } catch (cause) {
+    throw failed(cause);
+  } finally {
+    if (client !== undefined) release(client, isBroken);
+  }
+}
+
+function decode(row: Row): JournalRecord {
+  return {
+    position: Number(row.position),
+    stream: row.stream,
+    version: Number(row.version),
+    type: row.type,
+    // Not a Buffer, whose methods differ.
+    data: row.data === null ? new Uint8Array(row.bytes!) : JSON.parse(row.data),
+    metadata: row.metadata === null ? undefined : JSON.parse(row.metadata),
+    id: row.id ?? undefined,
+    recordedAt: Number(row.recorded_at),
+  };
+}

@@ -1,0 +1,171 @@
+/**
+ * What can be asked of a replicated journal, as bytes that travel through the group's log.
+ *
+ *     append:    0, now varint, how many writes varint, then each:
+ *                  stream, expected version (0 any, 1 'exists', else the version and 2) varint,
+ *                  how many records varint, then each: type, kind varint, text, data
+ *     any other: 1, now varint, a JSON list: the operation's name and what it takes
+ *
+ * `now` is the wall time of whoever asks, so that members need not agree on one. Words, texts and
+ * data have their length before them; see record-text.ts. Answers are JSON: a list of numbers, or
+ * what is wrong with a version.
+ *
+ * What arrives may have been made up by somebody who was let in. A record that no journal would
+ * take must not get into one, or nobody could read it any more: so all is checked here again.
+ */
+import { argument, assertArgument, checkJson, integer, isPlainObject } from '@ds/internal';
+import { ByteReader, ByteWriter } from '@ds/storage/engine';
+import { type EncodedRecord, KIND } from '../embedded/encode-record.ts';
+import { type PreparedWrite, prepare } from '../embedded/prepared-write.ts';
+import { JournalError } from '../errors.ts';
+import type { CheckpointUpdate, Retention, StreamWrite } from '../journal.ts';
+import {
+  checkCheckpointUpdate,
+  checkRetention,
+  checkWrites,
+  shortWord,
+  streamName,
+} from '../validate.ts';
+
+export type Operation =
+  | readonly ['delete', stream: string]
+  /** Clears away some of what deleted streams have left, and of what told of them long ago. */
+  | readonly ['clear', from: number]
+  | readonly ['retain', stream: string, retention: Retention]
+  | readonly ['move', follower: string, progress: CheckpointUpdate];
+
+export type Command = { readonly now: number } & (
+  | { readonly writes: readonly PreparedWrite[] }
+  | { readonly operation: Operation }
+);
+
+const APPEND = 0;
+const OTHER = 1;
+/** Times take 6 bytes in the store. */
+const MAX_TIME = 2 ** 48;
+const NOTHING = new Uint8Array(0);
+const encoder = new TextEncoder();
+const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
+
+export function encodeAppend(writes: readonly StreamWrite[], now: number): Uint8Array {
+  checkWrites(writes);
+  const writer = new ByteWriter();
+  writer.u8(APPEND);
+  writer.varint(now);
+  writer.varint(writes.length);
+  for (const write of writes) {
+    const { stream, expectedVersion, records } = prepare(write, Number.POSITIVE_INFINITY);
+    writer.prefixed(encoder.encode(stream));
+    if (typeof expectedVersion === 'number') writer.varint(expectedVersion + 2);
+    else writer.varint(expectedVersion === 'exists' ? 1 : 0);
+    writer.varint(records.length);
+    for (const { type, kind, text, data = NOTHING } of records) {
+      writer.prefixed(encoder.encode(type));
+      writer.varint(kind);
+      writer.prefixed(encoder.encode(text));
+      writer.prefixed(data);
+    }
+  }
+  return writer.copy();
+}
+
+export function encodeOperation(operation: Operation, now: number): Uint8Array {
+  const writer = new ByteWriter();
+  writer.u8(OTHER);
+  writer.varint(now);
+  writer.append(encoder.encode(JSON.stringify(operation)));
+  return writer.copy();
+}
+
+/** @throws {TypeError} and others, for what no journal asks: then the command does nothing */
+export function decodeCommand(command: Uint8Array): Command {
+  const reader = new ByteReader(command, 'a command of a journal');
+  const kind = reader.u8();
+  const now = reader.varint();
+  assertArgument(kind <= OTHER && now < MAX_TIME, 'a command has a kind and a time');
+  if (kind === OTHER) {
+    const text = decoder.decode(reader.take(reader.end - reader.at));
+    return { now, operation: checkOperation(JSON.parse(text)) };
+  }
+  const writes = listOf(reader, decodeWrite);
+  const streams = new Set(writes.map(({ stream }) => stream));
+  assertArgument(reader.done && streams.size === writes.length, 'an append names a stream once');
+  return { now, writes };
+}
+
+function checkOperation(given: unknown): Operation {
+  assertArgument(Array.isArray(given), 'an operation is a list');
+  const [name, first, second] = given as unknown[];
+  switch (name) {
+    case 'clear':
+      return [name, argument('clear: from', first, integer(0))];
+    case 'delete':
+      return [name, argument('delete: the stream', first, streamName)];
+    case 'retain': {
+      const retention = checkRetention(second as Retention);
+      return [name, argument('retain: the stream', first, streamName), retention];
+    }
+    case 'move': {
+      const progress = checkCheckpointUpdate(second as CheckpointUpdate);
+      return [name, argument('move: the follower', first, shortWord), progress];
+    }
+    default:
+      throw new TypeError('a journal does not know this operation');
+  }
+}
+
+/** No room is taken ahead: the count may be made up, and the bytes end before it does. */
+function listOf<T>(reader: ByteReader, decode: (reader: ByteReader) => T): T[] {
+  const items: T[] = [];
+  for (let left = reader.varint(); left > 0; left -= 1) items.push(decode(reader));
+  return items;
+}
+
+function decodeWrite(reader: ByteReader): PreparedWrite {
+  const stream = argument('a stream', decoder.decode(reader.prefixed()), streamName);
+  const expected = reader.varint();
+  return {
+    stream,
+    expectedVersion: expected > 1 ? expected - 2 : [undefined, 'exists' as const][expected],
+    records: listOf(reader, decodeRecord),
+  };
+}
+
+function decodeRecord(reader: ByteReader): EncodedRecord {
+  const type = argument('a type', decoder.decode(reader.prefixed()), shortWord);
+  const [kind, text] = [reader.varint(), decoder.decode(reader.prefixed())];
+  const [isBytes, hasId] = [(kind & KIND.isBytes) !== 0, (kind & KIND.hasId) !== 0];
+  const hasMetadata = (kind & KIND.hasMetadata) !== 0;
+  const [data, ...more] = JSON.parse(`[${text}]`) as unknown[];
+  const id = hasId ? argument('an id', more.shift(), shortWord) : undefined;
+  const metadata = hasMetadata ? more.shift() : {};
+  const isRight =
+    !type.startsWith('$') &&
+    kind <= (KIND.isBytes | KIND.hasId | KIND.hasMetadata) &&
+    data !== undefined &&
+    isPlainObject(metadata) &&
+    more.length === 0;
+  assertArgument(isRight, 'a record is not what a journal takes');
+  // Text can say more than data may be: what is nested without end could be sent to nobody.
+  checkJson('data', data);
+  checkJson('metadata', metadata);
+  const bytes = reader.prefixed();
+  return { type, id, kind, text, data: isBytes ? bytes : undefined };
+}
+
+export function encodeNumbers(numbers: readonly number[]): Uint8Array {
+  return encoder.encode(JSON.stringify(numbers));
+}
+
+/** A decision against the command. It has changed nothing. */
+export function encodeConflict({ message, stream, version }: JournalError): Uint8Array {
+  return encoder.encode(JSON.stringify({ message, stream, version }));
+}
+
+/** @throws {JournalError} `JOURNAL_CONFLICT` */
+export function decodeNumbers(answer: Uint8Array): readonly number[] {
+  const plain = JSON.parse(decoder.decode(answer)) as readonly number[] | JournalError;
+  if (Array.isArray(plain)) return plain;
+  const { message, stream, version } = plain as JournalError;
+  throw new JournalError('JOURNAL_CONFLICT', message, { stream, version });
+}

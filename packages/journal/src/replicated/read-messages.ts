@@ -1,0 +1,142 @@
+/**
+ * What a client of a group asks a member to read of the journal, and what it is told, as bytes.
+ *
+ *     question: a JSON list: 'head', stream | 'checkpoint', follower | 'page', options, place
+ *     answer:   length varint, a JSON list; then for 'page' each record:
+ *               length varint, a JSON list, and where its data are bytes: length varint, data
+ *
+ * The member keeps nothing of who reads: each question says where the reader is, so any member can
+ * answer the next one, and the same one twice.
+ */
+import { argument, assertArgument, integer, isPlainObject } from '@ds/internal';
+import { ByteReader, ByteWriter } from '@ds/storage/engine';
+import type { ReadCursor } from '../embedded/page-reader.ts';
+import type { JournalRecord, ReadOptions } from '../journal.ts';
+import { decodeError, encodeError, type Thrown } from '../remote/messages.ts';
+import { checkReadOptions, shortWord, streamName } from '../validate.ts';
+
+export type ReadQuery =
+  | readonly ['head', stream: string]
+  | readonly ['checkpoint', follower: string]
+  /** Without a place it begins. */
+  | readonly ['page', options: ReadOptions, place?: ReadCursor | undefined];
+
+/** `later`: nothing has come yet. */
+export type PageState = 'more' | 'later' | 'end';
+
+export interface PageResponse {
+  readonly state: PageState;
+  /** Absent where the reader has not begun. */
+  readonly place?: ReadCursor | undefined;
+  readonly records: readonly JournalRecord[];
+}
+
+const encoder = new TextEncoder();
+const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
+const count = integer(0);
+
+export function encodeQuery(question: ReadQuery): Uint8Array {
+  return encoder.encode(JSON.stringify(question));
+}
+
+/** @throws {TypeError} and others, for what no client asks */
+export function decodeQuery(bytes: Uint8Array): ReadQuery {
+  const question: unknown = JSON.parse(decoder.decode(bytes));
+  assertArgument(Array.isArray(question), 'a question is a list');
+  const [kind, first, second] = question as unknown[];
+  if (kind === 'head') return [kind, argument('head: the stream', first, streamName)];
+  if (kind === 'checkpoint') return [kind, argument('checkpoint: the follower', first, shortWord)];
+  assertArgument(kind === 'page', 'a journal does not know this question');
+  const place = (second ?? undefined) as ReadCursor | undefined;
+  if (place !== undefined) checkCursor(place);
+  return ['page', checkReadOptions(first as ReadOptions), place];
+}
+
+function checkCursor(place: ReadCursor): void {
+  assertArgument(isPlainObject(place), 'a place is an object');
+  const { after = 0, before, until = 0, list = 0, known = { removed: 0, forgotten: 0 } } = place;
+  assertArgument(isPlainObject(known), 'what is known is an object');
+  const numbers = [after, before, until, list, known.removed, known.forgotten];
+  assertArgument(numbers.every(count.accepts), 'a place is made of whole numbers');
+}
+
+export function encodeNumber(value: number): Uint8Array {
+  return withLength(JSON.stringify(['done', value]));
+}
+
+export function encodeThrown(error: unknown): Uint8Array {
+  return withLength(JSON.stringify(encodeError(error)));
+}
+
+/** @throws what the member has thrown */
+export function decodeNumber(bytes: Uint8Array): number {
+  return readHead(new ByteReader(bytes, 'an answer')) as number;
+}
+
+/** As many of the records as have room. */
+export function encodeRecords(records: readonly JournalRecord[], maxBytes: number): Uint8Array[] {
+  const encoded: Uint8Array[] = [];
+  let bytes = 0;
+  for (const record of records) {
+    const next = encodeRecord(record);
+    bytes += next.length;
+    if (bytes > maxBytes && encoded.length > 0) break;
+    encoded.push(next);
+  }
+  return encoded;
+}
+
+/** @param records as {@link encodeRecords} has made them */
+export function encodePage(
+  state: PageState,
+  place: ReadCursor | undefined,
+  records: readonly Uint8Array[],
+): Uint8Array {
+  const writer = new ByteWriter();
+  writer.append(withLength(JSON.stringify(['done', { state, place }])));
+  for (const record of records) writer.append(record);
+  return writer.copy();
+}
+
+/** @throws what the member has thrown */
+export function decodePage(bytes: Uint8Array): PageResponse {
+  const reader = new ByteReader(bytes, 'an answer');
+  const head = readHead(reader) as Omit<PageResponse, 'records'>;
+  const records: JournalRecord[] = [];
+  while (!reader.done) records.push(decodeRecord(reader));
+  return { ...head, records };
+}
+
+function encodeRecord(record: JournalRecord): Uint8Array {
+  const { position, stream, version, type, data, metadata, id, recordedAt } = record;
+  const isBytes = data instanceof Uint8Array;
+  const head = [position, stream, version, type, recordedAt, id ?? 0, metadata ?? 0];
+  const writer = new ByteWriter();
+  writer.append(withLength(JSON.stringify(isBytes ? head : [...head, data])));
+  if (isBytes) writer.prefixed(data);
+  return writer.copy();
+}
+
+function decodeRecord(reader: ByteReader): JournalRecord {
+  const [position, stream, version, type, recordedAt, id, metadata, ...data] = JSON.parse(
+    decoder.decode(reader.prefixed()),
+  );
+  return {
+    ...{ position, stream, version, type, recordedAt },
+    data: data.length > 0 ? data[0] : reader.prefixed().slice(),
+    metadata: metadata === 0 ? undefined : metadata,
+    id: id === 0 ? undefined : id,
+  };
+}
+
+function withLength(text: string): Uint8Array {
+  const writer = new ByteWriter(text.length + 8);
+  writer.prefixed(encoder.encode(text));
+  return writer.copy();
+}
+
+function readHead(reader: ByteReader): unknown {
+  const answer = JSON.parse(decoder.decode(reader.prefixed())) as Thrown | ['done', unknown];
+  if (answer[0] === 'thrown') throw decodeError(answer);
+  return answer[1];
+}

@@ -1,0 +1,140 @@
+/** Mistakes that are easily made in a hurry: each is told to whoever makes it. */
+import { type Journal, openJournal } from '@ds/journal';
+import type { Transaction } from '@ds/storage';
+import { MemoryStore } from '@ds/storage/memory';
+import { describe, expect, it } from 'vitest';
+import { NonRetryableError, openSagas, saga } from '../../src/index.ts';
+import { errorOf, Workplace } from './fixture.ts';
+
+describe('a saga', () => {
+  it('turns back when a transaction is asynchronous, and parks when its undoing is', async () => {
+    const later = async ({ tx }: { tx: Transaction }): Promise<void> => {
+      await undefined;
+      tx.put(Uint8Array.of(1), Uint8Array.of(1));
+    };
+    const definition = saga('a')
+      .transaction('one', { run: () => 1, compensate: later })
+      .transaction('two', { run: later, compensate: null });
+    const place = new Workplace({ sagas: [definition] });
+    const sagas = await place.open();
+    const run = await place.until(sagas.start(definition, 'a1'));
+    const error = await errorOf(place.until(run.result()));
+    expect(error.code).toBe('SAGA_PARKED');
+    expect(error.message).toMatch(/at step 'one': a transaction has to be synchronous/);
+    const status = await place.until(sagas.describe('a1'));
+    expect(status.cause?.message).toMatch(/a transaction has to be synchronous/);
+  });
+
+  it('is undone when what is asked on its way gives no right answer', async () => {
+    const inner = saga<number>('inner').step('one', { run: () => 1, compensate: null });
+    const late = (() => Promise.reject(new Error('lost'))) as () => never;
+    const wrong = {
+      text: saga('text').sleep('pause', () => '5' as never),
+      date: saga('date').sleep('pause', () => new Date() as never),
+      endless: saga('endless').sleep('pause', () => 1e300),
+      sleep: saga('sleep').sleep('pause', late),
+      choice: saga('choice').choice('way', late, { left: (branch) => branch }),
+      include: saga('include').include('inner', inner, late),
+    };
+    const place = new Workplace({ sagas: Object.values(wrong) });
+    const sagas = await place.open();
+    for (const [name, definition] of Object.entries(wrong)) {
+      const run = await place.until(sagas.start(definition, name));
+      const error = await errorOf(place.until(run.result()));
+      expect(error.message).toMatch(/failed: (the duration in ms has to be|.* got a promise)/);
+    }
+  });
+
+  it('is refused where an asynchronous function cannot be waited for', () => {
+    const late = (async () => 'left') as () => never;
+    const wrong = [
+      () => saga('a').sleep('pause', late),
+      () => saga('a').signal('go', { check: late }),
+      () => saga('a').choice('way', late, { left: (branch) => branch }),
+      () => saga('a').include('inner', saga('b').sleep('pause', 5), late),
+      () => saga('a').continueAsNew(late),
+      () => saga('a').step('one', { run: () => 1, compensate: null, retry: { when: late } }),
+    ];
+    for (const make of wrong) expect(make).toThrow(/at once, .*got an instance of AsyncFunction/);
+  });
+
+  it('is refused without steps: they were added to what nobody has kept', async () => {
+    const order = saga('order');
+    order.step('one', { run: () => 1, compensate: null });
+    await expect(openSagas({ store: new MemoryStore(), sagas: [order] })).rejects.toThrow(
+      /has no steps; step\(\) gives a new saga/,
+    );
+  });
+
+  it('tells why it was undone, whatever a step has thrown', async () => {
+    const refused = new Error('connect ECONNREFUSED');
+    const thrown: readonly (readonly [unknown, string])[] = [
+      [{ message: 'row-level security', code: '42501' }, 'row-level security'],
+      [{ status: 402 }, '{"status":402}'],
+      [new TypeError('fetch failed', { cause: refused }), 'fetch failed: connect ECONNREFUSED'],
+      [Object.assign(new AggregateError([refused]), { code: 'ECONNREFUSED' }), refused.message],
+      [new Error('no: connect ECONNREFUSED', { cause: refused }), 'no: connect ECONNREFUSED'],
+      [undefined, 'undefined was thrown'],
+      [NonRetryableError, 'an instance of Function was thrown'],
+      ['text', 'text'],
+    ];
+    const fail = ({ input }: { input: number }): never => {
+      throw thrown[input]![0];
+    };
+    const step = { run: fail, compensate: null, retry: { attempts: 1 } };
+    const definition = saga<number>('a').step('one', step);
+    const place = new Workplace({ sagas: [definition] });
+    const sagas = await place.open();
+    for (const [i, [, message]] of thrown.entries()) {
+      const run = await place.until(sagas.start(definition, `a${i}`, i));
+      const error = await errorOf(place.until(run.result()));
+      expect(error.message).toBe(`saga 'a${i}' was undone: ${message}`);
+    }
+  });
+
+  it('is undone when a step returns more than a history holds', async () => {
+    const long = 'x'.repeat(17 * 1024 * 1024);
+    const undone: string[] = [];
+    const step = { run: () => long, compensate: () => void undone.push('one') };
+    const one = saga('a').step('one', step);
+    const two = saga('b').transaction('one', { run: () => long, compensate: null });
+    const place = new Workplace({ sagas: [one, two] });
+    const sagas = await place.open();
+    for (const definition of [one, two]) {
+      const run = await place.until(sagas.start(definition, definition.name));
+      const error = await errorOf(place.until(run.result()));
+      expect(error.message).toMatch(/what it returned has more than 16777216 characters/);
+    }
+    expect(undone).toEqual(['one']);
+  });
+
+  it('is not taken over by the program that works on it', async () => {
+    let calls = 0;
+    const run = (): Promise<number> =>
+      new Promise((resolve) => place.clock.setTimer(100, () => resolve((calls += 1))));
+    const definition = saga('a').step('one', { run, compensate: null });
+    const place = new Workplace({ sagas: [definition] });
+    const journal = await openJournal({ store: place.store, clock: place.clock });
+    const sagas = await place.open({ journal });
+    const { result } = await place.until(sagas.start(definition, 'a1'));
+    const options = { store: place.store, journal, sagas: [definition], clock: place.clock };
+    await expect(openSagas(options)).rejects.toThrow(/are open; share or close them first/);
+    expect(await place.until(result())).toEqual({ one: 1 });
+    await place.until(sagas.close());
+    await place.until((await place.until(openSagas(options))).close());
+  });
+
+  it('is not begun where its history and its index could not change in one commit', async () => {
+    const store = new MemoryStore();
+    await using journal = await openJournal({ store });
+    const other = new MemoryStore();
+    await expect(openSagas({ store: other, journal, sagas: [] })).rejects.toThrow(
+      'the journal lies in another store',
+    );
+    const far: Journal = Object.create(journal, { store: { value: null } });
+    await expect(openSagas({ store, journal: far, sagas: [] })).rejects.toThrow(
+      'belongs to a cluster or to another process',
+    );
+    await expect(openSagas({ store, sagas: [] })).rejects.toThrow('hand that one as journal');
+  });
+});
