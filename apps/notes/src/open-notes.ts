@@ -94,7 +94,7 @@ export async function openNotes(options: NotesOptions): Promise<Notes> {
     );
     const deleted = new DeletedNotes({ store, keepMs: keepDeletedMs, nowMs: Date.now });
     const access = (room: string): Access => (deleted.has(room) ? 'none' : 'write');
-    const rooms = opens(new Rooms({ transport: door, store, access, onFailure }));
+    const rooms = opens(new Rooms({ transport: listener, store, access, onFailure }));
     opens(every(SWEEP_MS, () => deleted.sweep(rooms).catch(onFailure)));
     return { url: page.url, status: () => rooms.status(), close };
   } catch (error) {
