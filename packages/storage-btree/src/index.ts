@@ -1,14 +1,14 @@
-export type { BulkLoadOptions } from './write/bulk-load.ts';
-export type { BackupOptions } from './persistence/backup.ts';
 export { type BtreeForest, type ForestOperation, openBtreeForest } from './forest/forest.ts';
 export type { ForestTransaction, TreeInTransaction } from './forest/forest-transaction.ts';
 export type { NamedTree } from './forest/named-tree.ts';
 export { openBtreeStore } from './open.ts';
 export type { BtreeStoreOptions, ReadOnlyBtreeStoreOptions } from './options.ts';
-export type { ReadOnlyBtreeStore } from './read-only-store.ts';
+export type { BackupOptions } from './persistence/backup.ts';
 export type { BtreeSnapshot } from './read/snapshot.ts';
 export type { TreeReport } from './read/verify.ts';
 export type { BtreeReader, Counting } from './read/view-reader.ts';
+export type { ReadOnlyBtreeStore } from './read-only-store.ts';
 export type { BtreeStatus } from './status.ts';
 export type { BtreeStore } from './store.ts';
 export type { Savepoint, Transaction } from './transactions/transaction.ts';
+export type { BulkLoadOptions } from './write/bulk-load.ts';

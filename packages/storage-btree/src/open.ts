@@ -2,16 +2,16 @@
 
 import { openDirectory } from '@ds/storage';
 import { readBesideWriter, takeLock } from '@ds/storage/engine';
-import { SAFE_DECISIONS, type SafetyDecisions } from './safety-rules.ts';
-import { checkDirectory } from './persistence/data-file.ts';
-import { recover } from './persistence/recovery.ts';
 import { LOCK_NAME } from './file-names.ts';
 import {
   type BtreeStoreOptions,
   type ReadOnlyBtreeStoreOptions,
   resolveOptions,
 } from './options.ts';
+import { checkDirectory } from './persistence/data-file.ts';
+import { recover } from './persistence/recovery.ts';
 import { openToRead, type ReadOnlyBtreeStore } from './read-only-store.ts';
+import { SAFE_DECISIONS, type SafetyDecisions } from './safety-rules.ts';
 import { BtreeStore } from './store.ts';
 
 /**

@@ -11,8 +11,8 @@ import {
 } from '@ds/internal';
 import { type BasicFileSystem, DEFAULT_LIMITS, type FileSystem } from '@ds/storage';
 import { completeFileSystem } from '@ds/storage/engine';
-import { SAFE_DECISIONS, type SafetyDecisions } from './safety-rules.ts';
 import { pageLimits } from './pages/page.ts';
+import { SAFE_DECISIONS, type SafetyDecisions } from './safety-rules.ts';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;

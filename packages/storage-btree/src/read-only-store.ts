@@ -16,9 +16,9 @@ import {
   type WriteOptions,
 } from '@ds/storage';
 import { Gaps, Health, Pace, readBesideWriter } from '@ds/storage/engine';
+import { longestKey, type ResolvedOptions } from './options.ts';
 import { type OpenedData, openDataFileToRead } from './persistence/data-file.ts';
 import { replay } from './persistence/recovery.ts';
-import { longestKey, type ResolvedOptions } from './options.ts';
 import { ForwardingReader } from './read/forwarding-reader.ts';
 import { type BtreeSnapshot, HeldReader } from './read/snapshot.ts';
 import { type TreeReport, verifyTree } from './read/verify.ts';
@@ -97,9 +97,13 @@ export class ReadOnlyBtreeStore extends ForwardingReader implements KeyValueStor
     checkBatch(batch, this.#limits);
     isDurable(options);
     const path = this.#directory;
-    throw new StorageError('STORAGE_READ_ONLY', `the store in ${path} is open for reading only; reopen it without readOnly`, {
-      path,
-    });
+    throw new StorageError(
+      'STORAGE_READ_ONLY',
+      `the store in ${path} is open for reading only; reopen it without readOnly`,
+      {
+        path,
+      },
+    );
   }
 
   /** Resolves immediately, since there are no writes to sync. */

@@ -18,14 +18,12 @@ import {
   type WriteOptions,
 } from '@ds/storage';
 import { GroupCommit, Health, isFull, Pace } from '@ds/storage/engine';
-import { type BulkLoadOptions, bulkLoad } from './write/bulk-load.ts';
-import { compactFile } from './write/compaction.ts';
+import { longestKey, type ResolvedOptions } from './options.ts';
 import { type BackupOptions, openTarget, writeBackup } from './persistence/backup.ts';
 import { Checkpointer } from './persistence/checkpointer.ts';
+import { DeleteReserve } from './persistence/delete-reserve.ts';
 import type { Recovered } from './persistence/recovery.ts';
-import { Room } from './persistence/delete-reserve.ts';
 import { WriteBuffer } from './persistence/write-buffer.ts';
-import { longestKey, type ResolvedOptions } from './options.ts';
 import { ForwardingReader } from './read/forwarding-reader.ts';
 import { type BtreeSnapshot, HeldReader } from './read/snapshot.ts';
 import { lastKey, type PageSource } from './read/tree-reader.ts';
@@ -34,7 +32,9 @@ import type { View } from './read/view.ts';
 import { ViewReader } from './read/view-reader.ts';
 import { type BtreeStatus, statusOf } from './status.ts';
 import { Transaction, transact } from './transactions/transaction.ts';
-import { WriterTurns } from './transactions/write-lock.ts';
+import { WriteLock } from './transactions/write-lock.ts';
+import { type BulkLoadOptions, bulkLoad } from './write/bulk-load.ts';
+import { compactFile } from './write/compaction.ts';
 
 const DONE: Promise<void> = Promise.resolve();
 
@@ -55,8 +55,8 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
   readonly #buffer: WriteBuffer;
   readonly #checkpointer: Checkpointer;
   protected readonly reader: ViewReader;
-  readonly #turns: WriterTurns;
-  readonly #room: Room;
+  readonly #writeLock: WriteLock;
+  readonly #deleteReserve: DeleteReserve;
   /** The cached current view, invalidated when the tree or the memtable list changes. */
   #view: View | undefined;
   #snapshots = 0;
@@ -78,11 +78,11 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
     this.#lock = lock;
     this.#pages = { pager: data.pager, decisions: options.decisions };
     this.#pace = new Pace(options.fileSystem.clock);
-    this.#turns = new WriterTurns(options.fileSystem.clock);
+    this.#writeLock = new WriteLock(options.fileSystem.clock);
     this.#health = new Health(options.directory, (error) => {
       this.#commit.reject(error);
       this.#checkpointer.reject(error);
-      this.#turns.reject(error);
+      this.#writeLock.reject(error);
     });
     const onFailure = (cause: unknown): StorageError => this.#health.fail(cause);
     const onChange = (): void => {
@@ -105,16 +105,16 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
       lastSequence: () => this.#buffer.lastSequence,
       onFailure,
     });
-    this.#room = new Room(options, this.#turns, {
+    this.#deleteReserve = new DeleteReserve(options, this.#writeLock, {
       meta: data.meta,
       lastSequence: () => this.#buffer.lastSequence,
       checkpoint: () => this.#checkpointer.request(),
       compact: () => this.compact(),
     });
-    data.pager.file.reserve = this.#room.reserve;
+    data.pager.file.reserve = this.#deleteReserve.reserve;
     this.#checkpointer = new Checkpointer({
       data,
-      reserve: this.#room.reserve,
+      reserve: this.#deleteReserve.reserve,
       log,
       buffer: this.#buffer,
       working,
@@ -126,7 +126,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
       pages: this.#pages,
       pace: this.#pace,
       check: () => this.#health.checkReadable(),
-      view: () => this.#present(),
+      view: () => this.#currentView(),
       countableView: () => this.#countable(),
       open: () => this.#hold(),
     });
@@ -142,8 +142,10 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
       return Promise.reject(error);
     }
     const apply = (): Promise<void> => this.#apply(batch, durable);
-    if (this.#turns.isTaken) return this.#turns.batch(apply);
-    return this.#room.isNeededFor(batch) ? this.#room.write(batch, apply) : apply();
+    if (this.#writeLock.isHeld) return this.#writeLock.batch(apply);
+    return this.#deleteReserve.isNeededFor(batch)
+      ? this.#deleteReserve.write(batch, apply)
+      : apply();
   }
 
   snapshot(): BtreeSnapshot {
@@ -188,7 +190,10 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
     this.#health.checkWritable();
     let transaction: Transaction | undefined;
     const cancel = (): void => transaction?.rollback();
-    const end = await this.#turns.take({ cancel, uses: () => transaction?.uses ?? 0 }, signal);
+    const end = await this.#writeLock.acquire(
+      { cancel, uses: () => transaction?.uses ?? 0 },
+      signal,
+    );
     // The store may have closed after the lock was granted, when there was no transaction to cancel
     // yet.
     if (this.#health.state !== 'open') end();
@@ -199,7 +204,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
       pace: this.#pace,
       lastSequence: this.#buffer.lastSequence,
       check: () => this.#health.checkReadable(),
-      view: (isForCounting) => (isForCounting ? this.#countable() : this.#present()),
+      view: (isForCounting) => (isForCounting ? this.#countable() : this.#currentView()),
       hold: () => this.#hold().release,
       endOfKeys: () => this.#buffer.endOfKeys(),
       commit: (batch, durable) => this.#apply(batch, durable),
@@ -226,7 +231,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
     this.#health.checkWritable();
     const abort = new AbortController();
     const cancel = (): void => abort.abort(this.#health.closed());
-    const end = await this.#turns.take({ cancel }, signal);
+    const end = await this.#writeLock.acquire({ cancel }, signal);
     const signals = [abort.signal, ...(signal ? [signal] : [])];
     const loading = this.#load(entries, AbortSignal.any(signals));
     this.#loading = loading.then(end, end);
@@ -324,7 +329,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
     const { data, log } = this.#recovered;
     const hadFailed = this.#health.failed;
     this.#health.beginClosing();
-    this.#turns.close(this.#health.closed());
+    this.#writeLock.close(this.#health.closed());
     try {
       await this.#loading;
       await this.#pace.turn;
@@ -338,7 +343,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
       if (!hadFailed || isMissing) throw this.#health.failure();
     } finally {
       // Closed this late because the final checkpoint may have reallocated the reserve.
-      this.#room.reserve.close();
+      this.#deleteReserve.reserve.close();
       log.close();
       data.pager.close();
       // Frees the memtables, so that a reference to the closed store does not retain them.
@@ -385,12 +390,12 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
       this.#health.checkNotFailed();
       if (batch.length > 0) this.#append(batch, durable);
     } catch (error) {
-      if (!isFull(error) || this.#turns.isTaken) return Promise.reject(error);
-      return this.#room.write(batch, () => this.#apply(batch, durable));
+      if (!isFull(error) || this.#writeLock.isHeld) return Promise.reject(error);
+      return this.#deleteReserve.write(batch, () => this.#apply(batch, durable));
     }
     if (durable) return this.#commit.request();
     this.#acknowledgedSequence = this.#buffer.lastSequence;
-    if (this.#checkpointer.isRunning) return this.#checkpointer.keepPace(batch);
+    if (this.#checkpointer.isRunning) return this.#checkpointer.throttle(batch);
     return this.#pace.due(batch.length) ?? DONE;
   }
 
@@ -413,7 +418,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
       apply: (changes) => {
         this.#health.checkNotFailed();
         this.#recovered.working.apply(changes);
-        this.#buffer.forgetGaps();
+        this.#buffer.resetDeletedRanges();
       },
       pause: async () => {
         this.#health.checkNotFailed();
@@ -424,7 +429,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
     return count;
   }
 
-  #present(): View {
+  #currentView(): View {
     this.#view ??= {
       tree: this.#recovered.working.tree,
       memtables: this.#buffer.memtables,
@@ -439,7 +444,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
    */
   #countable(): View {
     if (!this.#health.failed) this.#checkpointer.applyAll();
-    return this.#present();
+    return this.#currentView();
   }
 
   /** Freezes the current view and keeps its pages from being reused until `release`. */
@@ -447,7 +452,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
     const { data, working } = this.#recovered;
     const sequence = this.#buffer.lastSequence;
     const held = data.readers.take(working.version, sequence);
-    const view = { ...this.#present(), sequence };
+    const view = { ...this.#currentView(), sequence };
     return { view, release: () => data.readers.release(held) };
   }
 }

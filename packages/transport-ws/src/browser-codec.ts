@@ -5,11 +5,11 @@
  * Function`, which a strict Content-Security-Policy forbids.
  */
 import type { Codec, Packed } from './codec.ts';
-import { PlainWriter } from './msgpack-writer.ts';
+import { MsgpackWriter } from './msgpack-writer.ts';
 
 // `ignoreBOM` preserves a leading byte order mark instead of stripping it.
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-const writer = new PlainWriter();
+const writer = new MsgpackWriter();
 
 export const browserCodec: Codec = {
   allocate: (length) => new Uint8Array(length),

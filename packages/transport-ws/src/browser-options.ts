@@ -6,13 +6,14 @@ import {
   checkOptions,
   type Fields,
   object,
+  renameOptions,
   required,
   text,
   validator,
 } from '@ds/internal';
 import { Backoff, type BackoffOptions } from '@ds/resilience';
 import { checkNodeId, type HandlerErrorListener, type NodeId } from '@ds/transport';
-import { ownWebSocket } from './browser-socket.ts';
+import { ownWebSocket, type WebSocketConstructor } from './browser-socket.ts';
 import type { ProblemListener } from './connection-errors.ts';
 import {
   addresses,
@@ -20,6 +21,7 @@ import {
   checkFrameLimits,
   checkPeer,
   type FrameLimits,
+  RENAMED_OPTIONS,
 } from './limits.ts';
 
 export interface BrowserTransportOptions {
@@ -43,6 +45,8 @@ export interface BrowserTransportOptions {
   /** Returns a number in [0, 1) for reconnect jitter. @default Math.random */
   readonly random?: () => number;
   /** Idle time after which a heartbeat is sent. Should match the listener's. @default 5_000 */
+  readonly heartbeatIntervalMs?: number;
+  /** @deprecated Use `heartbeatIntervalMs`. */
   readonly heartbeatMs?: number;
   /** The connection is dropped after this long without incoming data. @default 15_000 */
   readonly deadAfterMs?: number;
@@ -68,7 +72,7 @@ export interface BrowserTransportOptions {
   readonly onProblem?: ProblemListener;
 }
 
-const FIELDS: Fields<BrowserTransportOptions> = {
+const FIELDS: Fields<Omit<BrowserTransportOptions, 'heartbeatMs'>> = {
   ...COMMON_FIELDS,
   self: required(text),
   nodes: required(addresses),
@@ -79,20 +83,6 @@ const FIELDS: Fields<BrowserTransportOptions> = {
   random: callable,
   backoff: object('an object of backoff options'),
 };
-
-/** The subset of the WebSocket API that this package uses: https://websockets.spec.whatwg.org */
-export interface WebSocketLike {
-  binaryType: string;
-  readonly bufferedAmount: number;
-  send(data: Uint8Array<ArrayBuffer>): void;
-  close(code?: number, reason?: string): void;
-  onopen: ((event: never) => void) | null;
-  onmessage: ((event: never) => void) | null;
-  onclose: ((event: never) => void) | null;
-  onerror: ((event: never) => void) | null;
-}
-
-export type WebSocketConstructor = new (url: string) => WebSocketLike;
 
 /** `Reflect.construct` checks that its third argument is a constructor without calling it. */
 function isClass(value: unknown): boolean {
@@ -118,7 +108,8 @@ export interface ResolvedBrowserOptions extends FrameLimits {
 
 /** @throws {TypeError | RangeError} naming the invalid option. */
 export function resolveBrowserOptions(options: BrowserTransportOptions): ResolvedBrowserOptions {
-  return resolve(checkOptions('openBrowserTransport', options, FIELDS));
+  const renamed = renameOptions('openBrowserTransport', options, RENAMED_OPTIONS);
+  return resolve(checkOptions('openBrowserTransport', renamed, FIELDS));
 }
 
 function resolve({
@@ -128,7 +119,7 @@ function resolve({
   WebSocket = ownWebSocket(),
   clock = systemClock,
   random = Math.random,
-  heartbeatMs = 5_000,
+  heartbeatIntervalMs = 5_000,
   deadAfterMs = 15_000,
   handshakeTimeoutMs = 10_000,
   maxMessageBytes = 2 ** 20,
@@ -139,11 +130,18 @@ function resolve({
   onProblem,
 }: BrowserTransportOptions): ResolvedBrowserOptions {
   checkNodeId(self);
-  const frames = { heartbeatMs, deadAfterMs, maxMessageBytes, maxFrameBytes, maxQueuedBytes };
+  const frames = {
+    heartbeatIntervalMs,
+    deadAfterMs,
+    maxMessageBytes,
+    maxFrameBytes,
+    maxQueuedBytes,
+  };
   const newBackoff = (): Backoff => new Backoff({ ...backoff, random });
   newBackoff();
   for (const [id, url] of Object.entries(nodes)) checkPeer(id, url);
-  if (Object.hasOwn(nodes, self)) throw new RangeError(`self must not be one of the nodes, got '${self}'`);
+  if (Object.hasOwn(nodes, self))
+    throw new RangeError(`self must not be one of the nodes, got '${self}'`);
   return {
     self,
     nodes: new Map(Object.entries(nodes)),

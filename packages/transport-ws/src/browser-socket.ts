@@ -11,16 +11,29 @@
  * Invariant: `closed` is called exactly once, as the last event.
  */
 import type { Clock, Timer } from '@ds/clock';
-import type { WebSocketConstructor, WebSocketLike } from './browser-options.ts';
 import { CLOSE_CODES, type RefusalReason } from './close-reason.ts';
 import type { FrameSocket, SocketEvents } from './frame-socket.ts';
 
-const LOOK_EVERY_MS = 20;
+const POLL_INTERVAL_MS = 20;
 const CLOSE_TIMEOUT_MS = 1_000;
 const NORMAL = 1000;
 const REASONS = new Map<number, string>(
   Object.entries(CLOSE_CODES).map(([reason, code]) => [code, reason]),
 );
+
+/** The subset of the WebSocket API that this package uses: https://websockets.spec.whatwg.org */
+export interface WebSocketLike {
+  binaryType: string;
+  readonly bufferedAmount: number;
+  send(data: Uint8Array<ArrayBuffer>): void;
+  close(code?: number, reason?: string): void;
+  onopen: ((event: never) => void) | null;
+  onmessage: ((event: never) => void) | null;
+  onclose: ((event: never) => void) | null;
+  onerror: ((event: never) => void) | null;
+}
+
+export type WebSocketConstructor = new (url: string) => WebSocketLike;
 
 export interface DialOptions {
   readonly url: string;
@@ -36,9 +49,7 @@ export function dial(options: DialOptions): FrameSocket {
 /** @throws {TypeError} if the runtime has no global WebSocket, as in Node 20. */
 export function ownWebSocket(): WebSocketConstructor {
   if (globalThis.WebSocket) return globalThis.WebSocket;
-  throw new TypeError(
-    'no global WebSocket: pass the WebSocket option, or use openClientTransport',
-  );
+  throw new TypeError('no global WebSocket: pass the WebSocket option, or use openClientTransport');
 }
 
 export function randomBytes(length: number): Uint8Array {
@@ -70,7 +81,7 @@ class BrowserSocket implements FrameSocket {
   #events: SocketEvents | undefined;
   #refusal: RefusalReason | undefined;
   #sent: (() => void) | undefined;
-  #looking: Timer | undefined;
+  #pollTimer: Timer | undefined;
   #closing: Timer | undefined;
 
   constructor({ url, clock, maxFrameBytes, WebSocket }: DialOptions) {
@@ -82,7 +93,8 @@ class BrowserSocket implements FrameSocket {
     ws.onopen = () => this.#events?.opened();
     ws.onmessage = ({ data }: { data: unknown }) => {
       if (!(data instanceof ArrayBuffer)) this.#break('bad-frame', 'received a text frame');
-      else if (data.byteLength > maxFrameBytes) this.#break('too-large', 'frame exceeds maxFrameBytes');
+      else if (data.byteLength > maxFrameBytes)
+        this.#break('too-large', 'frame exceeds maxFrameBytes');
       else this.#events?.frame(new Uint8Array(data));
     };
     ws.onclose = ({ code, reason }: { code: number; reason: string }) => {
@@ -105,7 +117,7 @@ class BrowserSocket implements FrameSocket {
     this.#ws.send(frame as Uint8Array<ArrayBuffer>);
     if (sent === undefined) return;
     this.#sent = sent;
-    this.#look();
+    this.#pollBuffered();
   }
 
   authenticated(): void {}
@@ -127,10 +139,10 @@ class BrowserSocket implements FrameSocket {
     this.#ended(problem);
   }
 
-  #look(): void {
-    this.#looking ??= this.#clock.setTimer(LOOK_EVERY_MS, () => {
-      this.#looking = undefined;
-      if (this.#ws.bufferedAmount > 0) this.#look();
+  #pollBuffered(): void {
+    this.#pollTimer ??= this.#clock.setTimer(POLL_INTERVAL_MS, () => {
+      this.#pollTimer = undefined;
+      if (this.#ws.bufferedAmount > 0) this.#pollBuffered();
       this.#sent?.();
     });
   }
@@ -138,7 +150,7 @@ class BrowserSocket implements FrameSocket {
   #ended(problem: string): void {
     const events = this.#events;
     this.#events = undefined;
-    this.#looking?.cancel();
+    this.#pollTimer?.cancel();
     this.#closing?.cancel();
     this.#sent = undefined;
     events?.closed({ problem, refusal: this.#refusal });

@@ -22,8 +22,8 @@ import { onOnline, randomBytes, warn } from './browser-socket.ts';
 import { CLIENT_INSTANCE_BYTES } from './client-handshake.ts';
 import { RefusalCounts, type RefusalReason } from './close-reason.ts';
 import { ConnectionErrors, notConnected } from './connection-errors.ts';
-import { LoopbackTable } from './loopback-table.ts';
-import { NodeConnection, type NodeEvents, type NodeLink } from './outbound-client.ts';
+import { LoopbackTable } from './loopback.ts';
+import { type NodeEvents, type NodeLink, OutboundClient } from './outbound-client.ts';
 
 export interface BrowserTransportStatus extends TransportStatus {
   /** Connections that this client closed because of a node's behaviour, counted by reason. */
@@ -56,8 +56,8 @@ class Client implements BrowserTransport {
   readonly maxMessageBytes: number;
   readonly #table: LoopbackTable;
   readonly #refused = new RefusalCounts();
-  readonly #problems: ConnectionErrors;
-  readonly #nodes = new Map<NodeId, NodeConnection>();
+  readonly #errors: ConnectionErrors;
+  readonly #nodes = new Map<NodeId, OutboundClient>();
   readonly #forgetOnline: () => void;
   #incarnation = 0;
   #closing: Promise<void> | undefined;
@@ -67,11 +67,11 @@ class Client implements BrowserTransport {
     this.self = self;
     this.maxMessageBytes = maxMessageBytes;
     const { onProblem = ({ message }) => warn(message), onHandlerError } = options;
-    this.#problems = new ConnectionErrors(onProblem, onHandlerError);
+    this.#errors = new ConnectionErrors(onProblem, onHandlerError);
     this.#table = new LoopbackTable(
       options,
       (node) => this.#nodes.get(node),
-      (rejection) => this.#problems.undecodable(rejection),
+      (rejection) => this.#errors.undecodable(rejection),
     );
     const instance = randomBytes(CLIENT_INSTANCE_BYTES);
     for (const [node, url] of nodes) {
@@ -133,7 +133,7 @@ class Client implements BrowserTransport {
   #connection(
     to: { node: NodeId; url: string; instance: Uint8Array },
     options: ResolvedBrowserOptions,
-  ): NodeConnection {
+  ): OutboundClient {
     const { node: peer } = to;
     let incarnation = 0;
     const events: NodeEvents = {
@@ -151,7 +151,7 @@ class Client implements BrowserTransport {
         else void Promise.reject(error);
       },
     };
-    return new NodeConnection(to, options, events, this.#problems);
+    return new OutboundClient(to, options, events, this.#errors);
   }
 
   async #close(): Promise<void> {

@@ -1,8 +1,5 @@
-export type {
-  BrowserTransportOptions,
-  WebSocketConstructor,
-  WebSocketLike,
-} from './browser-options.ts';
+export type { BrowserTransportOptions } from './browser-options.ts';
+export type { WebSocketConstructor, WebSocketLike } from './browser-socket.ts';
 export {
   type BrowserTransport,
   type BrowserTransportStatus,

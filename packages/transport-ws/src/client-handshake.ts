@@ -109,7 +109,7 @@ export function readWelcome(bytes: Uint8Array): void {
  * Whether a client with `identity` may use `name`, which must be the identity, optionally followed
  * by `/` and a suffix. Identities contain no `/`, so no two of them can claim the same name.
  */
-export function mayBear(name: NodeId, identity: string): boolean {
+export function mayUseName(name: NodeId, identity: string): boolean {
   return name === identity || name.startsWith(`${identity}/`);
 }
 

@@ -7,13 +7,14 @@ import {
   checkOptions,
   type Fields,
   object,
+  renameOptions,
   required,
   signal,
   text,
 } from '@ds/internal';
 import { checkNodeId, type HandlerErrorListener, type NodeId } from '@ds/transport';
 import type { ProblemListener } from './connection-errors.ts';
-import { COMMON_FIELDS, checkFrameLimits, limit } from './limits.ts';
+import { COMMON_FIELDS, checkFrameLimits, limit, RENAMED_OPTIONS } from './limits.ts';
 import { type ListenOn, type ResolvedListenOn, resolveListenOn } from './listen-options.ts';
 import type { UpgradeRequest } from './upgrade-request.ts';
 
@@ -65,6 +66,8 @@ export interface ClientListenerOptions {
   /** @default systemClock */
   readonly clock?: Clock;
   /** Idle time after which a heartbeat is sent. @default 5_000 */
+  readonly heartbeatIntervalMs?: number;
+  /** @deprecated Use `heartbeatIntervalMs`. */
   readonly heartbeatMs?: number;
   /** A connection is dropped after this long without incoming data. @default 15_000 */
   readonly deadAfterMs?: number;
@@ -93,7 +96,7 @@ export interface ClientListenerOptions {
   readonly signal?: AbortSignal;
 }
 
-const FIELDS: Fields<ClientListenerOptions> = {
+const FIELDS: Fields<Omit<ClientListenerOptions, 'heartbeatMs'>> = {
   ...COMMON_FIELDS,
   self: required(text),
   listen: required(object('{ server, path } or { host, port }')),
@@ -108,7 +111,7 @@ const FIELDS: Fields<ClientListenerOptions> = {
 export interface ResolvedClientListenerOptions
   extends Omit<
     Required<ClientListenerOptions>,
-    'listen' | 'onHandlerError' | 'onProblem' | 'signal'
+    'listen' | 'heartbeatMs' | 'onHandlerError' | 'onProblem' | 'signal'
   > {
   readonly listen: ResolvedListenOn;
   readonly onHandlerError: HandlerErrorListener | undefined;
@@ -119,7 +122,8 @@ export interface ResolvedClientListenerOptions
 export function resolveClientListenerOptions(
   options: ClientListenerOptions,
 ): ResolvedClientListenerOptions {
-  return resolve(checkOptions('openClientListener', options, FIELDS));
+  const renamed = renameOptions('openClientListener', options, RENAMED_OPTIONS);
+  return resolve(checkOptions('openClientListener', renamed, FIELDS));
 }
 
 function resolve({
@@ -128,7 +132,7 @@ function resolve({
   authenticate,
   origins = [],
   clock = systemClock,
-  heartbeatMs = 5_000,
+  heartbeatIntervalMs = 5_000,
   deadAfterMs = 15_000,
   handshakeTimeoutMs = 5_000,
   maxMessageBytes = 2 ** 20,
@@ -141,7 +145,13 @@ function resolve({
   onProblem,
 }: ClientListenerOptions): ResolvedClientListenerOptions {
   checkNodeId(self);
-  const frames = { heartbeatMs, deadAfterMs, maxMessageBytes, maxFrameBytes, maxQueuedBytes };
+  const frames = {
+    heartbeatIntervalMs,
+    deadAfterMs,
+    maxMessageBytes,
+    maxFrameBytes,
+    maxQueuedBytes,
+  };
   const counts = { handshakeTimeoutMs, maxClients, maxPerIdentity, maxHandshakes };
   return {
     self,

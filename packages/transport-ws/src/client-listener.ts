@@ -27,11 +27,11 @@ import {
 import { RefusalCounts, type RefusalReason } from './close-reason.ts';
 import { ConnectionErrors } from './connection-errors.ts';
 import type { FrameSocket } from './frame-socket.ts';
-import { ClientConnection, type ClientHost } from './inbound-client.ts';
-import { LoopbackTable } from './loopback-table.ts';
+import { type ClientHost, InboundClient } from './inbound-client.ts';
+import { LoopbackTable } from './loopback.ts';
 import type { Listening } from './server-socket.ts';
 import { type Network, nodeNetwork } from './socket.ts';
-import { type RawRequest, readOpeningRequest } from './upgrade-request.ts';
+import { type RawRequest, readUpgradeRequest } from './upgrade-request.ts';
 
 export interface ClientListenerStatus extends TransportStatus {
   /** Connections rejected or closed because of a client's behaviour, counted by reason. */
@@ -64,9 +64,9 @@ export async function openClientListenerOn(
 ): Promise<ClientListener> {
   const resolved = resolveClientListenerOptions(options);
   options.signal?.throwIfAborted();
-  const door = new Listener(resolved, network);
-  await door.open(network, options.signal);
-  return door;
+  const listener = new Listener(resolved, network);
+  await listener.open(network, options.signal);
+  return listener;
 }
 
 class Listener implements ClientListener, ClientHost {
@@ -75,11 +75,11 @@ class Listener implements ClientListener, ClientHost {
   readonly options: ResolvedClientListenerOptions;
   readonly #table: LoopbackTable;
   readonly #refused = new RefusalCounts();
-  readonly #problems: ConnectionErrors;
+  readonly #errors: ConnectionErrors;
   /** Established connections by client name. */
-  readonly #clients = new Map<NodeId, ClientConnection>();
+  readonly #clients = new Map<NodeId, InboundClient>();
   /** All connections with an open socket, including those in the handshake. */
-  readonly #connections = new Set<ClientConnection>();
+  readonly #connections = new Set<InboundClient>();
   #allGone: (() => void) | undefined;
   #listening: Listening | undefined;
   #incarnation = 0;
@@ -87,14 +87,14 @@ class Listener implements ClientListener, ClientHost {
 
   constructor(options: ResolvedClientListenerOptions, network: Pick<Network, 'warn'>) {
     const { onProblem = ({ message }) => network.warn(message), onHandlerError } = options;
-    this.#problems = new ConnectionErrors(onProblem, onHandlerError);
+    this.#errors = new ConnectionErrors(onProblem, onHandlerError);
     this.self = options.self;
     this.maxMessageBytes = options.maxMessageBytes;
     this.options = options;
     this.#table = new LoopbackTable(
       options,
       (client) => this.#clients.get(client),
-      (rejection) => this.#problems.undecodable(rejection, ''),
+      (rejection) => this.#errors.undecodable(rejection, ''),
     );
   }
 
@@ -102,7 +102,7 @@ class Listener implements ClientListener, ClientHost {
     this.#listening = await network.listen({
       ...this.options,
       maxUnauthenticatedBytes: MAX_UNAUTHENTICATED_CLIENT_BYTES,
-      connected: (socket, request) => this.#arrived(socket, request),
+      connected: (socket, request) => this.#accept(socket, request),
       refused: (reason) => this.refused(reason),
       signal,
     });
@@ -151,7 +151,7 @@ class Listener implements ClientListener, ClientHost {
     return this.close();
   }
 
-  admit(connection: ClientConnection): RefusalReason | undefined {
+  admit(connection: InboundClient): RefusalReason | undefined {
     const { maxClients, maxPerIdentity } = this.options;
     const older = this.#clients.get(connection.name);
     if (older !== undefined) {
@@ -159,29 +159,29 @@ class Listener implements ClientListener, ClientHost {
       older.destroy('the client reconnected');
       return undefined;
     }
-    let alike = 0;
+    let sameIdentity = 0;
     for (const { identity } of this.#clients.values()) {
-      if (identity === connection.identity) alike += 1;
+      if (identity === connection.identity) sameIdentity += 1;
     }
-    return this.#clients.size >= maxClients || alike >= maxPerIdentity
+    return this.#clients.size >= maxClients || sameIdentity >= maxPerIdentity
       ? 'too-many-clients'
       : undefined;
   }
 
-  established(connection: ClientConnection): void {
+  established(connection: InboundClient): void {
     this.#clients.set(connection.name, connection);
     this.#incarnation += 1;
     connection.incarnation = this.#incarnation;
-    this.#tell('up', connection);
+    this.#emitPeerEvent('up', connection);
   }
 
-  ended(connection: ClientConnection): void {
+  ended(connection: InboundClient): void {
     if (this.#clients.get(connection.name) !== connection) return;
     this.#clients.delete(connection.name);
-    this.#tell('down', connection);
+    this.#emitPeerEvent('down', connection);
   }
 
-  gone(connection: ClientConnection): void {
+  gone(connection: InboundClient): void {
     this.#connections.delete(connection);
     if (this.#connections.size === 0) this.#allGone?.();
   }
@@ -189,7 +189,7 @@ class Listener implements ClientListener, ClientHost {
   refused(reason: RefusalReason): void {
     this.#refused.add(reason);
     // No client name is passed, so each reason is reported once and not once per client.
-    this.#problems.refused(reason, undefined);
+    this.#errors.refused(reason, undefined);
   }
 
   failed(error: unknown): void {
@@ -206,16 +206,16 @@ class Listener implements ClientListener, ClientHost {
     this.#table.drain(client);
   }
 
-  #arrived(socket: FrameSocket, request: RawRequest): void {
+  #accept(socket: FrameSocket, request: RawRequest): void {
     if (this.#closing) {
       socket.destroy();
       return;
     }
-    const opening = readOpeningRequest(request, this.options.origins);
-    this.#connections.add(new ClientConnection(this, socket, opening));
+    const opening = readUpgradeRequest(request, this.options.origins);
+    this.#connections.add(new InboundClient(this, socket, opening));
   }
 
-  #tell(kind: 'up' | 'down', { name, incarnation }: ClientConnection): void {
+  #emitPeerEvent(kind: 'up' | 'down', { name, incarnation }: InboundClient): void {
     this.#table.peerChanged({ kind, peer: name, incarnation });
   }
 

@@ -12,7 +12,7 @@ import { WebSocketTransportError } from './errors.ts';
 export type ProblemListener = (problem: WebSocketTransportError) => void;
 
 /** Both sides use these texts, so none of them states which side rejected the connection. */
-const WORDS: Readonly<Record<RefusalReason, string>> = {
+const DESCRIPTIONS: Readonly<Record<RefusalReason, string>> = {
   'bad-hello': 'invalid handshake: wrong endpoint type (peer or client), or another protocol',
   'wrong-version': 'protocol versions differ',
   'wrong-node': 'a node with another id listens at that address',
@@ -43,7 +43,7 @@ const TRANSIENT: ReadonlySet<RefusalReason | undefined> = new Set([
  * Reasons that the rejecting side does not report. Handshake timeouts are routine because browsers
  * preconnect and health checks open connections without using them.
  */
-const UNREMARKABLE: ReadonlySet<RefusalReason> = new Set([
+const UNREPORTED: ReadonlySet<RefusalReason> = new Set([
   'superseded',
   'duplicate-id',
   'handshake-timeout',
@@ -62,7 +62,7 @@ export interface Ending {
 
 /** Parses the text of a close frame as a reason, if it is one. */
 export function reasonIn(problem: string): RefusalReason | undefined {
-  return Object.hasOwn(WORDS, problem) ? (problem as RefusalReason) : undefined;
+  return Object.hasOwn(DESCRIPTIONS, problem) ? (problem as RefusalReason) : undefined;
 }
 
 /** Builds the error explaining why `peer`, dialled at `url`, is not connected. */
@@ -71,7 +71,7 @@ export function notConnected(
   url: string | undefined,
   ending: Ending | undefined,
 ): WebSocketTransportError {
-  const why = ending?.reason ? WORDS[ending.reason] : (ending?.problem ?? 'no response yet');
+  const why = ending?.reason ? DESCRIPTIONS[ending.reason] : (ending?.problem ?? 'no response yet');
   const isUntrusted = ending?.reason === undefined && UNTRUSTED.test(why);
   const hint = isUntrusted ? '; see the option ca' : '';
   const name = JSON.stringify(peer);
@@ -87,7 +87,7 @@ export function notConnected(
 export class ConnectionErrors {
   readonly #listener: ProblemListener;
   readonly #onListenerError: HandlerErrorListener;
-  readonly #told = new Map<NodeId, Set<string>>();
+  readonly #reported = new Map<NodeId, Set<string>>();
 
   constructor(listener: ProblemListener, onListenerError: HandlerErrorListener | undefined) {
     this.#listener = listener;
@@ -98,9 +98,9 @@ export class ConnectionErrors {
   failed(peer: NodeId, url: string | undefined, ending: Ending, failures: number): void {
     if (ending.reason === 'superseded') return;
     const problem = notConnected(peer, url, ending);
-    const isPassing = TRANSIENT.has(ending.reason) && problem.code !== 'WS_TRANSPORT_UNTRUSTED';
-    if (isPassing && failures < MAX_SILENT_FAILURES) return;
-    this.#tell(peer, ending.reason ?? problem.code, () => problem);
+    const isTransient = TRANSIENT.has(ending.reason) && problem.code !== 'WS_TRANSPORT_UNTRUSTED';
+    if (isTransient && failures < MAX_SILENT_FAILURES) return;
+    this.#report(peer, ending.reason ?? problem.code, () => problem);
   }
 
   /**
@@ -108,10 +108,10 @@ export class ConnectionErrors {
    * otherwise an attacker could flood the log with invented names.
    */
   refused(reason: RefusalReason, peer: NodeId | undefined): void {
-    if (UNREMARKABLE.has(reason)) return;
-    this.#tell(peer ?? '', `here ${reason}`, () => {
+    if (UNREPORTED.has(reason)) return;
+    this.#report(peer ?? '', `here ${reason}`, () => {
       const who = peer === undefined ? 'a connection' : JSON.stringify(peer);
-      const message = `refused ${who}: ${WORDS[reason]}`;
+      const message = `refused ${who}: ${DESCRIPTIONS[reason]}`;
       return new WebSocketTransportError('WS_TRANSPORT_REFUSED', message, { peer, reason });
     });
   }
@@ -121,7 +121,7 @@ export class ConnectionErrors {
    * scope, because one token allows any number of names.
    */
   undecodable({ from: peer, channel, error: cause }: Rejection, scope: NodeId = peer): void {
-    this.#tell(scope, `channel ${channel}`, () => {
+    this.#report(scope, `channel ${channel}`, () => {
       const message =
         `cannot decode a message from ${JSON.stringify(peer)} on channel '${channel}' ` +
         `(${cause instanceof Error ? cause.message : 'rejected'}): ` +
@@ -131,16 +131,16 @@ export class ConnectionErrors {
   }
 
   /** Resets deduplication for `peer` after a stable connection, so new failures are reported. */
-  solved(peer: NodeId): void {
-    this.#told.delete(peer);
+  reset(peer: NodeId): void {
+    this.#reported.delete(peer);
   }
 
-  #tell(peer: NodeId, kind: string, problem: () => WebSocketTransportError): void {
-    const told = this.#told.get(peer) ?? new Set();
-    if (told.has(kind)) return;
+  #report(peer: NodeId, kind: string, problem: () => WebSocketTransportError): void {
+    const reported = this.#reported.get(peer) ?? new Set();
+    if (reported.has(kind)) return;
     // Bounds memory, since a long-running node may see any number of peer ids.
-    if (this.#told.size >= MAX_PEERS) this.#told.clear();
-    this.#told.set(peer, told.add(kind));
+    if (this.#reported.size >= MAX_PEERS) this.#reported.clear();
+    this.#reported.set(peer, reported.add(kind));
     try {
       this.#listener(problem());
     } catch (error) {

@@ -11,7 +11,7 @@
 import { ProtocolError } from './close-reason.ts';
 import type { Codec } from './codec.ts';
 import { MAX_NUMBERED_CHANNELS } from './frame-writer.ts';
-import { PlainReader } from './msgpack-reader.ts';
+import { MsgpackReader } from './msgpack-reader.ts';
 
 const MAX_NAME_BYTES = 64;
 
@@ -23,13 +23,13 @@ export interface FrameReaderOptions {
 }
 
 export class FrameReader {
-  readonly #plain: PlainReader;
+  readonly #plain: MsgpackReader;
   readonly #names: string[] = [];
   readonly #maxMessageBytes: number;
   readonly #deliver: (channel: string, plain: unknown) => boolean;
 
   constructor({ codec, maxMessageBytes, deliver }: FrameReaderOptions) {
-    this.#plain = new PlainReader(codec);
+    this.#plain = new MsgpackReader(codec);
     this.#maxMessageBytes = maxMessageBytes;
     this.#deliver = deliver;
   }

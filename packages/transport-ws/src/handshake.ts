@@ -96,7 +96,7 @@ export class DialerHandshake {
    * that ended locally.
    */
   challenged(bytes: Uint8Array, lostSession: string): Buffer {
-    if (this.#transcript !== undefined) throw outOfTurn();
+    if (this.#transcript !== undefined) throw unexpectedFrame();
     const fields = new Fields(bytes, CHALLENGE);
     const listenerInstance = fields.take(INSTANCE_BYTES);
     const listenerNonce = fields.take(NONCE_BYTES);
@@ -117,7 +117,7 @@ export class DialerHandshake {
 
   /** Verifies the ACCEPT. If this returns, the listener is authenticated. */
   accepted(bytes: Uint8Array): void {
-    if (this.#transcript === undefined) throw outOfTurn();
+    if (this.#transcript === undefined) throw unexpectedFrame();
     const fields = new Fields(bytes, ACCEPT);
     const mac = fields.take(MAC_BYTES);
     fields.end();
@@ -148,7 +148,7 @@ export class ListenerHandshake {
 
   /** Handles the HELLO and returns the CHALLENGE. Its fields are untrusted until the PROOF. */
   greeted(bytes: Uint8Array): Buffer {
-    if (this.#transcript !== undefined) throw outOfTurn();
+    if (this.#transcript !== undefined) throw unexpectedFrame();
     const { self, instance, nonce } = this.#options;
     const fields = new Fields(bytes, HELLO);
     const dialerInstance = fields.take(INSTANCE_BYTES);
@@ -157,7 +157,8 @@ export class ListenerHandshake {
     const listener = fields.id();
     fields.end();
     if (dialer === self) throw new ProtocolError('self', 'HELLO carries the id of this node');
-    if (listener !== self) throw new ProtocolError('wrong-node', 'HELLO is addressed to another node');
+    if (listener !== self)
+      throw new ProtocolError('wrong-node', 'HELLO is addressed to another node');
     this.#transcript = {
       dialer,
       listener,
@@ -172,7 +173,7 @@ export class ListenerHandshake {
   /** Verifies the PROOF. */
   proved(bytes: Uint8Array): Authenticated {
     const transcript = this.#transcript;
-    if (transcript === undefined) throw outOfTurn();
+    if (transcript === undefined) throw unexpectedFrame();
     const fields = new Fields(bytes, PROOF);
     const lost = fields.take(MAC_BYTES);
     const mac = fields.take(MAC_BYTES);
@@ -220,7 +221,7 @@ function prefixed(text: string): Buffer {
   return Buffer.concat([Buffer.of(bytes.length), bytes]);
 }
 
-function outOfTurn(): ProtocolError {
+function unexpectedFrame(): ProtocolError {
   return new ProtocolError('bad-hello', 'unexpected handshake frame');
 }
 
@@ -235,9 +236,12 @@ class Fields {
       throw new ProtocolError('bad-hello', 'not a handshake frame');
     }
     if (bytes[MAGIC.length] !== PROTOCOL_VERSION) {
-      throw new ProtocolError('wrong-version', `unsupported protocol version ${bytes[MAGIC.length]}`);
+      throw new ProtocolError(
+        'wrong-version',
+        `unsupported protocol version ${bytes[MAGIC.length]}`,
+      );
     }
-    if (bytes[MAGIC.length + 1] !== kind) throw outOfTurn();
+    if (bytes[MAGIC.length + 1] !== kind) throw unexpectedFrame();
     // Copied, because the fields outlive the frame.
     this.#bytes = Buffer.from(bytes);
   }

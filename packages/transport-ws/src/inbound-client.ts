@@ -7,7 +7,13 @@
  */
 import { offAbort, onAbort } from '@ds/internal';
 import type { NodeId, SendResult } from '@ds/transport';
-import { mayBear, readHello, readToken, writeChallenge, writeWelcome } from './client-handshake.ts';
+import {
+  mayUseName,
+  readHello,
+  readToken,
+  writeChallenge,
+  writeWelcome,
+} from './client-handshake.ts';
 import type {
   ClientHandshakeSignal,
   ClientIdentity,
@@ -24,11 +30,11 @@ const MAX_IDENTITY_BYTES = 100;
 export interface ClientHost {
   readonly options: ResolvedClientListenerOptions;
   /** Decides whether to admit an authenticated client. Returns a reason to reject, or undefined. */
-  admit(connection: ClientConnection): RefusalReason | undefined;
-  established(connection: ClientConnection): void;
-  ended(connection: ClientConnection): void;
+  admit(connection: InboundClient): RefusalReason | undefined;
+  established(connection: InboundClient): void;
+  ended(connection: InboundClient): void;
   /** Called when the connection's socket has closed. */
-  gone(connection: ClientConnection): void;
+  gone(connection: InboundClient): void;
   refused(reason: RefusalReason): void;
   /** Called when `authenticate` throws. */
   failed(error: unknown): void;
@@ -36,7 +42,7 @@ export interface ClientHost {
   drained(client: NodeId): void;
 }
 
-export class ClientConnection {
+export class InboundClient {
   /** Assigned by the listener when the connection is established. */
   incarnation = 0;
   readonly #host: ClientHost;
@@ -54,7 +60,7 @@ export class ClientConnection {
     // signal whose `signal` field is itself would be circular and break `JSON.stringify`.
     const itself = new AbortController();
     this.#opening = Object.assign(itself.signal, opening, { signal: this.#leaving.signal });
-    this.#onFrame = (hello) => this.#greet(hello);
+    this.#onFrame = (hello) => this.#handleHello(hello);
     this.#session = new Session(
       socket,
       { ...host.options, codec: nodeCodec },
@@ -98,7 +104,7 @@ export class ClientConnection {
     this.#session.destroy(problem);
   }
 
-  #greet(bytes: Uint8Array): void {
+  #handleHello(bytes: Uint8Array): void {
     const { self } = this.#host.options;
     const { name, instance } = readHello(bytes);
     if (name === self) throw new ProtocolError('self', 'HELLO carries the id of this node');
@@ -154,10 +160,11 @@ export class ClientConnection {
       throw new TypeError(`until must be an AbortSignal, got ${typeof until}`);
     }
     if (until?.aborted) return 'wrong-token';
-    if (!mayBear(this.#name, id)) return 'wrong-name';
+    if (!mayUseName(this.#name, id)) return 'wrong-name';
     this.#identity = id;
     const refusal = this.#host.admit(this);
-    const expire = (): void => this.#session.refuse('wrong-token', 'the token expired or was revoked');
+    const expire = (): void =>
+      this.#session.refuse('wrong-token', 'the token expired or was revoked');
     onAbort(until, expire);
     onAbort(this.#leaving.signal, () => offAbort(until, expire));
     return refusal;

@@ -26,7 +26,7 @@ export const limit: Validator<number> = validator(
 
 interface CommonOptions {
   readonly clock?: Clock;
-  readonly heartbeatMs?: number;
+  readonly heartbeatIntervalMs?: number;
   readonly deadAfterMs?: number;
   readonly handshakeTimeoutMs?: number;
   readonly maxMessageBytes?: number;
@@ -36,9 +36,14 @@ interface CommonOptions {
   readonly onProblem?: ProblemListener;
 }
 
+/** Maps each deprecated option name to its current name. */
+export const RENAMED_OPTIONS: Readonly<Record<string, string>> = {
+  heartbeatMs: 'heartbeatIntervalMs',
+};
+
 export const COMMON_FIELDS: Fields<CommonOptions> = {
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
-  heartbeatMs: limit,
+  heartbeatIntervalMs: limit,
   deadAfterMs: limit,
   handshakeTimeoutMs: limit,
   maxMessageBytes: limit,
@@ -57,7 +62,7 @@ export const pem: Validator<string | Uint8Array> = validator(
 export const addresses: Validator<Readonly<Record<string, string>>> = recordOf(text);
 
 export interface FrameLimits {
-  readonly heartbeatMs: number;
+  readonly heartbeatIntervalMs: number;
   readonly deadAfterMs: number;
   readonly maxMessageBytes: number;
   readonly maxFrameBytes: number;
@@ -74,10 +79,13 @@ export function checkFrameLimits({
 }: Omit<FrameLimits, 'maxFrameBytes'> & {
   readonly maxFrameBytes: number | undefined;
 }): FrameLimits {
-  const { heartbeatMs, deadAfterMs, maxMessageBytes, maxQueuedBytes } = others;
+  const { heartbeatIntervalMs, deadAfterMs, maxMessageBytes, maxQueuedBytes } = others;
   const maxFrameBytes = given ?? Math.max(MIN_FRAME_BYTES, maxMessageBytes + MAX_CHANNEL_BYTES);
   const limits = { ...others, maxFrameBytes };
-  demand(deadAfterMs >= 2 * heartbeatMs, 'deadAfterMs must be at least twice heartbeatIntervalMs');
+  demand(
+    deadAfterMs >= 2 * heartbeatIntervalMs,
+    'deadAfterMs must be at least twice heartbeatIntervalMs',
+  );
   demand(maxQueuedBytes >= maxMessageBytes, 'maxQueuedBytes must be at least maxMessageBytes');
   const slab = Math.max(MIN_FRAME_BYTES / 2, maxMessageBytes + MAX_CHANNEL_BYTES);
   demand(maxFrameBytes >= slab, `maxFrameBytes must be at least ${slab} with this maxMessageBytes`);

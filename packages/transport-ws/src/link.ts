@@ -25,7 +25,7 @@ export interface LinkOptions {
   readonly clock: Clock;
   /** Schedules `flush` to run after the current task. @default a timer of 0 ms */
   readonly defer?: ((flush: () => void) => void) | undefined;
-  readonly heartbeatMs: number;
+  readonly heartbeatIntervalMs: number;
   readonly deadAfterMs: number;
   readonly maxMessageBytes: number;
   readonly maxQueuedBytes: number;
@@ -44,7 +44,7 @@ export class Link {
   readonly #reader: FrameReader;
   readonly #sent = (): void => {
     this.#stuckSince = undefined;
-    this.#checkRoom();
+    this.#checkDrained();
   };
   readonly #flush = (): void => {
     this.#flushing = false;
@@ -55,7 +55,7 @@ export class Link {
   #heartbeatTimer: Timer;
   #heartbeatAt: number;
   #deadTimer: Timer;
-  #heardAt: number;
+  #receivedAt: number;
   #sentSinceHeartbeat = false;
   /** When unsent data was first observed since the last completed write. */
   #stuckSince: number | undefined;
@@ -64,7 +64,8 @@ export class Link {
 
   constructor(options: LinkOptions) {
     this.#options = options;
-    const { codec, clock, heartbeatMs, deadAfterMs, socket, maxMessageBytes, deliver } = options;
+    const { codec, clock, heartbeatIntervalMs, deadAfterMs, socket, maxMessageBytes, deliver } =
+      options;
     this.#writer = new FrameWriter(codec, (frame) => {
       this.#sentSinceHeartbeat = true;
       socket.send(frame, this.#sent);
@@ -77,10 +78,10 @@ export class Link {
         return !this.#stopped;
       },
     });
-    this.#heardAt = clock.monotonic();
-    this.#heartbeatAt = this.#heardAt + heartbeatMs;
-    this.#heartbeatTimer = clock.setTimer(heartbeatMs, () => this.#heartbeat());
-    this.#deadTimer = clock.setTimer(deadAfterMs, () => this.#judge());
+    this.#receivedAt = clock.monotonic();
+    this.#heartbeatAt = this.#receivedAt + heartbeatIntervalMs;
+    this.#heartbeatTimer = clock.setTimer(heartbeatIntervalMs, () => this.#heartbeat());
+    this.#deadTimer = clock.setTimer(deadAfterMs, () => this.#checkLiveness());
   }
 
   submit(channel: string, message: unknown, bytes: number): SendResult {
@@ -105,14 +106,14 @@ export class Link {
 
   /** Counts a partial frame as a sign of life, since a large frame may be slow to arrive. */
   heard(): void {
-    this.#heardAt = this.#options.clock.monotonic();
+    this.#receivedAt = this.#options.clock.monotonic();
   }
 
   /** @throws {ProtocolError} for an invalid frame. The caller must close the connection. */
   receive(frame: Uint8Array): void {
-    this.#heardAt = this.#options.clock.monotonic();
+    this.#receivedAt = this.#options.clock.monotonic();
     // Background tabs have throttled timers but receive input promptly, so send overdue heartbeats.
-    if (this.#heardAt >= this.#heartbeatAt) this.#heartbeat();
+    if (this.#receivedAt >= this.#heartbeatAt) this.#heartbeat();
     if (frame.length > 0) this.#reader.read(frame);
   }
 
@@ -133,7 +134,7 @@ export class Link {
     else this.#flushTimer = clock.setTimer(0, this.#flush);
   }
 
-  #checkRoom(): void {
+  #checkDrained(): void {
     if (!this.#saturated || this.#stopped) return;
     const { socket, maxQueuedBytes, drained } = this.#options;
     if ((this.#writer.pendingBytes + socket.bufferedBytes) * 2 > maxQueuedBytes) return;
@@ -142,38 +143,38 @@ export class Link {
   }
 
   #heartbeat(): void {
-    const { clock, heartbeatMs, socket } = this.#options;
+    const { clock, heartbeatIntervalMs, socket } = this.#options;
     this.#heartbeatTimer.cancel();
-    this.#heartbeatAt = clock.monotonic() + heartbeatMs;
-    this.#heartbeatTimer = clock.setTimer(heartbeatMs, () => this.#heartbeat());
+    this.#heartbeatAt = clock.monotonic() + heartbeatIntervalMs;
+    this.#heartbeatTimer = clock.setTimer(heartbeatIntervalMs, () => this.#heartbeat());
     // Sampled before the heartbeat is sent, because a TLS socket still buffers it after `send`.
     const waitingBytes = socket.bufferedBytes;
     // No heartbeat is needed while data is being written, which also proves liveness.
     if (!this.#sentSinceHeartbeat && waitingBytes === 0) socket.send(HEARTBEAT);
     this.#sentSinceHeartbeat = false;
-    this.#checkLeaving(waitingBytes);
+    this.#checkSlowConsumer(waitingBytes);
   }
 
   /** Detects a slow consumer, which would otherwise pin up to `maxQueuedBytes` indefinitely. */
-  #checkLeaving(waitingBytes: number): void {
+  #checkSlowConsumer(waitingBytes: number): void {
     const { clock, deadAfterMs, stuck } = this.#options;
     if (waitingBytes === 0) this.#stuckSince = undefined;
     else this.#stuckSince ??= clock.monotonic();
     if (clock.monotonic() - (this.#stuckSince ?? Infinity) >= deadAfterMs) stuck();
   }
 
-  #judge(): void {
+  #checkLiveness(): void {
     const { clock, deadAfterMs, silent } = this.#options;
-    const leftMs = this.#heardAt + deadAfterMs - clock.monotonic();
+    const leftMs = this.#receivedAt + deadAfterMs - clock.monotonic();
     if (leftMs > 0) {
-      this.#deadTimer = clock.setTimer(leftMs, () => this.#judge());
+      this.#deadTimer = clock.setTimer(leftMs, () => this.#checkLiveness());
       return;
     }
     // This process may have been blocked. Let pending input be read before declaring the peer dead.
-    const heardAt = this.#heardAt;
+    const heardAt = this.#receivedAt;
     this.#deadTimer = clock.setTimer(0, () => {
-      if (this.#heardAt === heardAt) silent();
-      else this.#judge();
+      if (this.#receivedAt === heardAt) silent();
+      else this.#checkLiveness();
     });
   }
 }

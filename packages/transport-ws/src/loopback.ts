@@ -1,9 +1,59 @@
 /**
- * Delivers a node's messages to itself. They are copied, delivered asynchronously in order, and
- * subject to the same queue limit as messages to peers.
+ * A channel table that routes a node's messages to itself through a {@link Loopback}, and all
+ * others through the transport's connections.
  */
 import type { Clock, Timer } from '@ds/clock';
-import { copyPlain, type SendResult } from '@ds/transport';
+import { 
+  ChannelTable,
+  type ChannelTableOptions,copyPlain, 
+  type NodeId,type SendResult, 
+  } from '@ds/transport';
+
+export interface LoopbackTableOptions
+  extends Pick<LoopbackOptions, 'clock' | 'maxQueuedBytes'>,
+    Pick<ChannelTableOptions, 'maxMessageBytes' | 'onHandlerError'> {
+  readonly self: NodeId;
+}
+
+/** Accepts messages for one destination. */
+export interface Route {
+  submit(channel: string, message: unknown, bytes: number): SendResult;
+}
+
+export class LoopbackTable extends ChannelTable {
+  readonly #loopback: Loopback;
+
+  /** `routeTo` returns undefined for a node that is currently unreachable. */
+  constructor(
+    options: LoopbackTableOptions,
+    routeTo: (node: NodeId) => Route | undefined,
+    onRejected: ChannelTableOptions['onRejected'],
+  ) {
+    const { self, clock, maxQueuedBytes, maxMessageBytes, onHandlerError } = options;
+    const loopback = new Loopback({
+      clock,
+      maxQueuedBytes,
+      deliver: (channel, plain) => this.deliver(self, channel, plain),
+      drained: () => this.drain(self),
+    });
+    super({
+      maxMessageBytes,
+      onHandlerError,
+      onRejected,
+      submit: (to, channel, message, bytes) => {
+        const route = to === self ? loopback : routeTo(to);
+        return route?.submit(channel, message, bytes) ?? 'unreachable';
+      },
+    });
+    this.#loopback = loopback;
+  }
+
+  override close(): void {
+    super.close();
+    this.#loopback.close();
+  }
+}
+
 
 export interface LoopbackOptions {
   readonly clock: Clock;
@@ -12,15 +62,19 @@ export interface LoopbackOptions {
   readonly drained: () => void;
 }
 
-interface Parcel {
+interface Envelope {
   readonly channel: string;
   readonly message: unknown;
   readonly bytes: number;
 }
 
-export class Loopback {
+/**
+ * Delivers a node's messages to itself. They are copied, delivered asynchronously in order, and
+ * subject to the same queue limit as messages to peers.
+ */
+class Loopback {
   readonly #options: LoopbackOptions;
-  #queue: Parcel[] = [];
+  #queue: Envelope[] = [];
   #queuedBytes = 0;
   #timer: Timer | undefined;
   #saturated = false;

@@ -20,13 +20,12 @@
 import { MAX_PLAIN_DEPTH } from '@ds/transport';
 import { ProtocolError } from './close-reason.ts';
 import type { Codec } from './codec.ts';
-import { KeyCache } from './key-cache.ts';
 
 const EMPTY = new Uint8Array(0);
 // Up to this length, concatenating characters is faster than calling the platform's decoder.
 const SHORT_STRING_BYTES = 10;
 
-export class PlainReader {
+export class MsgpackReader {
   readonly #codec: Codec;
   readonly #keys = new KeyCache();
   #bytes: Uint8Array = EMPTY;
@@ -234,4 +233,44 @@ export class PlainReader {
 
 function truncated(): ProtocolError {
   return new ProtocolError('bad-frame', 'truncated frame');
+}
+
+const SLOTS = 256;
+
+interface Entry {
+  readonly bytes: Uint8Array;
+  readonly key: string;
+}
+
+/**
+ * Direct-mapped cache of decoded object keys. Keys repeat across messages, and a hit saves both
+ * decoding the string and interning it as a property name.
+ *
+ * Invariants: a hit matches the bytes exactly; the cache holds at most `SLOTS` keys of up to 31
+ * bytes, regardless of input. Cost: one comparison of the key's bytes.
+ */
+class KeyCache {
+  readonly #slots: (Entry | undefined)[] = new Array<Entry | undefined>(SLOTS).fill(undefined);
+
+  /** Returns the cached string for these bytes, if any. */
+  find(source: Uint8Array, start: number, length: number): string | undefined {
+    const entry = this.#slots[slotOf(source, start, length)];
+    if (entry === undefined || entry.bytes.length !== length) return undefined;
+    const { bytes } = entry;
+    for (let i = 0; i < length; i += 1) if (bytes[i] !== source[start + i]) return undefined;
+    return entry.key;
+  }
+
+  /** Caches `key` for these bytes, which must already be validated. */
+  keep(source: Uint8Array, start: number, length: number, key: string): void {
+    const bytes = Uint8Array.prototype.slice.call(source, start, start + length);
+    this.#slots[slotOf(source, start, length)] = { bytes, key };
+  }
+}
+
+function slotOf(source: Uint8Array, start: number, length: number): number {
+  if (length === 0) return 0;
+  const first = source[start]! * 31;
+  const middle = source[start + (length >> 1)]! * 7;
+  return (first + middle + source[start + length - 1]! * 3 + length) & (SLOTS - 1);
 }

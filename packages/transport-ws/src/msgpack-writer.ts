@@ -14,7 +14,7 @@ import type { Packed } from './codec.ts';
 const FIRST_BYTES = 1_024;
 const KEPT_BYTES = 65_536;
 
-export class PlainWriter {
+export class MsgpackWriter {
   readonly #encoder: TextEncoder = new TextEncoder();
   #bytes: Uint8Array<ArrayBuffer> = new Uint8Array(FIRST_BYTES);
   #at = 0;

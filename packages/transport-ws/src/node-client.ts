@@ -4,7 +4,8 @@
  */
 import { argument } from '@ds/internal';
 import { WebSocket } from 'ws';
-import type { BrowserTransportOptions, WebSocketConstructor } from './browser-options.ts';
+import type { BrowserTransportOptions } from './browser-options.ts';
+import type { WebSocketConstructor } from './browser-socket.ts';
 import { type BrowserTransport, openBrowserTransport } from './browser-transport.ts';
 import { pem } from './limits.ts';
 import { pemOf } from './tls-options.ts';

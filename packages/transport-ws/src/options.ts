@@ -6,6 +6,7 @@ import {
   checkOptions,
   type Fields,
   object,
+  renameOptions,
   required,
   signal,
   text,
@@ -15,7 +16,15 @@ import {
 import { Backoff, type BackoffOptions } from '@ds/resilience';
 import { checkNodeId, type HandlerErrorListener, type NodeId } from '@ds/transport';
 import type { ProblemListener } from './connection-errors.ts';
-import { addresses, COMMON_FIELDS, checkFrameLimits, checkPeer, limit, pem } from './limits.ts';
+import {
+  addresses,
+  COMMON_FIELDS,
+  checkFrameLimits,
+  checkPeer,
+  limit,
+  pem,
+  RENAMED_OPTIONS,
+} from './limits.ts';
 import { type ListenOn, type ResolvedListenOn, resolveListenOn } from './listen-options.ts';
 import type { DialTls } from './tls-options.ts';
 
@@ -55,6 +64,8 @@ export interface WebSocketTransportOptions {
   /** Returns a number in [0, 1) for reconnect jitter. @default Math.random */
   readonly random?: () => number;
   /** Idle time after which a heartbeat is sent. @default 500 */
+  readonly heartbeatIntervalMs?: number;
+  /** @deprecated Use `heartbeatIntervalMs`. */
   readonly heartbeatMs?: number;
   /** A connection is dropped after this long without incoming data. @default 3_000 */
   readonly deadAfterMs?: number;
@@ -93,7 +104,7 @@ const key: Validator<Uint8Array> = validator(
   'object',
 );
 
-const FIELDS: Fields<WebSocketTransportOptions> = {
+const FIELDS: Fields<Omit<WebSocketTransportOptions, 'heartbeatMs'>> = {
   ...COMMON_FIELDS,
   self: required(text),
   listen: object('{ host, port } or { server, path }'),
@@ -118,7 +129,7 @@ export interface ResolvedOptions {
   readonly accept: (id: NodeId) => boolean;
   readonly tls: () => DialTls;
   readonly clock: Clock;
-  readonly heartbeatMs: number;
+  readonly heartbeatIntervalMs: number;
   readonly deadAfterMs: number;
   readonly handshakeTimeoutMs: number;
   readonly maxMessageBytes: number;
@@ -133,7 +144,8 @@ export interface ResolvedOptions {
 
 /** @throws {TypeError | RangeError} naming the invalid option. */
 export function resolveOptions(options: WebSocketTransportOptions): ResolvedOptions {
-  return resolve(checkOptions('openWebSocketTransport', options, FIELDS));
+  const renamed = renameOptions('openWebSocketTransport', options, RENAMED_OPTIONS);
+  return resolve(checkOptions('openWebSocketTransport', renamed, FIELDS));
 }
 
 function resolve({
@@ -146,7 +158,7 @@ function resolve({
   tls,
   clock = systemClock,
   random = Math.random,
-  heartbeatMs = 500,
+  heartbeatIntervalMs = 500,
   deadAfterMs = 3_000,
   handshakeTimeoutMs = 5_000,
   maxMessageBytes = 2 ** 20,
@@ -159,9 +171,18 @@ function resolve({
   onProblem,
 }: WebSocketTransportOptions): ResolvedOptions {
   checkNodeId(self);
-  if (ca && tls) throw new TypeError('openWebSocketTransport: ca and tls are mutually exclusive; return ca from tls');
+  if (ca && tls)
+    throw new TypeError(
+      'openWebSocketTransport: ca and tls are mutually exclusive; return ca from tls',
+    );
   const counts = { handshakeTimeoutMs, maxConnections, maxHandshakes };
-  const frames = { heartbeatMs, deadAfterMs, maxMessageBytes, maxFrameBytes, maxQueuedBytes };
+  const frames = {
+    heartbeatIntervalMs,
+    deadAfterMs,
+    maxMessageBytes,
+    maxFrameBytes,
+    maxQueuedBytes,
+  };
   const limits = checkFrameLimits(frames);
   const others = new Map(Object.entries(peers).filter(([id]) => id !== self));
   for (const [id, url] of others) checkPeer(id, url);

@@ -35,7 +35,7 @@ export interface NodeEvents {
   failed(error: unknown): void;
 }
 
-export class NodeConnection {
+export class OutboundClient {
   readonly #node: NodeId;
   readonly #url: string;
   readonly #instance: Uint8Array;
@@ -99,8 +99,8 @@ export class NodeConnection {
     const leaving = new AbortController();
     let onFrame = (challenge: Uint8Array): void => {
       readChallenge(challenge, this.#node);
-      onFrame = outOfTurn;
-      void this.#showToken(session, leaving.signal).then((shown) => {
+      onFrame = unexpectedFrame;
+      void this.#sendToken(session, leaving.signal).then((shown) => {
         if (shown) onFrame = (welcome) => this.#welcomed(session, welcome);
       });
     };
@@ -135,7 +135,7 @@ export class NodeConnection {
     });
   }
 
-  async #showToken(session: Session, signal: AbortSignal): Promise<boolean> {
+  async #sendToken(session: Session, signal: AbortSignal): Promise<boolean> {
     try {
       const token = await this.#options.token(signal);
       if (signal.aborted) return false;
@@ -168,7 +168,7 @@ export class NodeConnection {
     // Only a connection that lasted `deadAfterMs` resets the backoff, so flapping still backs off.
     if (wasUp && clock.monotonic() - this.#upSinceMs >= deadAfterMs) {
       this.#backoff.reset();
-      this.#problems.solved(this.#node);
+      this.#problems.reset(this.#node);
     }
     if (!this.#closed) {
       this.#problems.failed(this.#node, this.#url, ending, this.#backoff.attempt + 1);
@@ -179,6 +179,6 @@ export class NodeConnection {
   }
 }
 
-function outOfTurn(): never {
+function unexpectedFrame(): never {
   throw new ProtocolError('bad-hello', 'received a frame before the token was sent');
 }

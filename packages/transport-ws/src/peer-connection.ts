@@ -25,18 +25,18 @@ export interface ConnectionHost {
   /** Returns the session id of the last connection to `peer` that this node lost. */
   lostSession(peer: NodeId): string;
   /** Decides whether to admit an authenticated dialer. Returns a reason to reject, or undefined. */
-  admit(connection: Connection, proof: Authenticated): RefusalReason | undefined;
-  established(connection: Connection): void;
-  ended(connection: Connection, ending: Ending): void;
+  admit(connection: PeerConnection, proof: Authenticated): RefusalReason | undefined;
+  established(connection: PeerConnection): void;
+  ended(connection: PeerConnection, ending: Ending): void;
   /** Called when the connection's socket has closed. */
-  gone(connection: Connection): void;
+  gone(connection: PeerConnection): void;
   /** Called when this node closes the connection because of the peer's behaviour. */
-  refused(reason: RefusalReason, connection: Connection): void;
+  refused(reason: RefusalReason, connection: PeerConnection): void;
   deliver(from: NodeId, channel: string, plain: unknown): void;
   drained(peer: NodeId): void;
 }
 
-export class Connection {
+export class PeerConnection {
   /** True for an outbound connection. */
   readonly dialled: boolean;
   /** Assigned by the host when the connection is established. */

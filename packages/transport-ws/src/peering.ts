@@ -29,7 +29,7 @@ import { ConnectionErrors, type Ending, notConnected } from './connection-errors
 import type { FrameSocket } from './frame-socket.ts';
 import { type Authenticated, INSTANCE_BYTES, NO_SESSION, NONCE_BYTES } from './handshake.ts';
 import type { ResolvedOptions } from './options.ts';
-import { Connection, type ConnectionHost } from './peer-connection.ts';
+import { type ConnectionHost, PeerConnection } from './peer-connection.ts';
 import type { Network } from './socket.ts';
 
 /** Diagnostic state of the connection to one peer. */
@@ -55,9 +55,9 @@ interface Peer {
   /** Undefined for an inbound-only peer. */
   url: string | undefined;
   readonly backoff: Backoff;
-  up: Connection | undefined;
-  dial: Connection | undefined;
-  admitted: Connection | undefined;
+  up: PeerConnection | undefined;
+  dial: PeerConnection | undefined;
+  admitted: PeerConnection | undefined;
   redial: Timer | undefined;
   lostSession: string;
   ending: Ending | undefined;
@@ -72,7 +72,7 @@ export class Peering implements ConnectionHost {
   readonly problems: ConnectionErrors;
   readonly #peers = new Map<NodeId, Peer>();
   /** All connections with an open socket, including those in the handshake. */
-  readonly #connections = new Set<Connection>();
+  readonly #connections = new Set<PeerConnection>();
   #allGone: (() => void) | undefined;
   #incarnation = 0;
   #closed = false;
@@ -117,7 +117,7 @@ export class Peering implements ConnectionHost {
   }
 
   /** Returns the established connection to `id`, if any. */
-  connected(id: NodeId): Connection | undefined {
+  connected(id: NodeId): PeerConnection | undefined {
     return this.#peers.get(id)?.up;
   }
 
@@ -152,7 +152,7 @@ export class Peering implements ConnectionHost {
   /** Starts the handshake on an inbound connection. */
   arrived(socket: FrameSocket): void {
     if (this.#closed) socket.destroy();
-    else this.#connections.add(new Connection(this, socket, this.#handshake(), undefined));
+    else this.#connections.add(new PeerConnection(this, socket, this.#handshake(), undefined));
   }
 
   /** Resolves when all sockets have closed, within one second if a peer does not respond. */
@@ -170,7 +170,7 @@ export class Peering implements ConnectionHost {
     return this.#peers.get(peer)?.lostSession ?? NO_SESSION;
   }
 
-  admit(connection: Connection, proof: Authenticated): RefusalReason | undefined {
+  admit(connection: PeerConnection, proof: Authenticated): RefusalReason | undefined {
     const { maxConnections, self } = this.options;
     if (!this.#accepts(proof.peer)) return 'not-accepted';
     const peer = this.#peers.get(proof.peer);
@@ -192,7 +192,7 @@ export class Peering implements ConnectionHost {
     return undefined;
   }
 
-  established(connection: Connection): void {
+  established(connection: PeerConnection): void {
     const peer = this.#peer(connection.peer);
     // Closes the old connection first, which emits 'down'. The new one still suppresses a redial.
     peer.up?.close('replaced by another connection');
@@ -209,10 +209,10 @@ export class Peering implements ConnectionHost {
     peer.up = connection;
     connection.incarnation = this.#incarnation += 1;
     connection.upSinceMs = this.options.clock.monotonic();
-    this.#tell('up', connection);
+    this.#emitPeerEvent('up', connection);
   }
 
-  ended(connection: Connection, ending: Ending): void {
+  ended(connection: PeerConnection, ending: Ending): void {
     const peer = this.#peers.get(connection.peer);
     if (peer === undefined) return;
     if (connection === peer.up) {
@@ -230,12 +230,12 @@ export class Peering implements ConnectionHost {
     this.#forget(peer);
   }
 
-  gone(connection: Connection): void {
+  gone(connection: PeerConnection): void {
     this.#connections.delete(connection);
     if (this.#connections.size === 0) this.#allGone?.();
   }
 
-  refused(reason: RefusalReason, connection?: Connection): void {
+  refused(reason: RefusalReason, connection?: PeerConnection): void {
     this.#refused.add(reason);
     // Outbound connections are reported separately, as failed dials with their URL.
     if (!connection?.dialled) this.problems.refused(reason, connection?.peer || undefined);
@@ -266,20 +266,20 @@ export class Peering implements ConnectionHost {
     if (!this.#closed) this.problems.failed(peer.id, peer.url, ending, failures);
   }
 
-  #lost(peer: Peer, connection: Connection, ending: Ending): void {
+  #lost(peer: Peer, connection: PeerConnection, ending: Ending): void {
     peer.up = undefined;
     peer.lostSession = connection.session;
     // Only a connection that lasted `deadAfterMs` resets the backoff, so flapping still backs off.
     const upMs = this.options.clock.monotonic() - connection.upSinceMs;
     if (upMs >= this.options.deadAfterMs) {
       peer.backoff.reset();
-      this.problems.solved(peer.id);
+      this.problems.reset(peer.id);
     }
     this.#failed(peer, ending, peer.backoff.attempt + 1);
-    this.#tell('down', connection);
+    this.#emitPeerEvent('down', connection);
   }
 
-  #tell(kind: 'up' | 'down', { peer, incarnation }: Connection): void {
+  #emitPeerEvent(kind: 'up' | 'down', { peer, incarnation }: PeerConnection): void {
     this.#events.changed({ kind, peer, incarnation });
   }
 
@@ -288,7 +288,7 @@ export class Peering implements ConnectionHost {
     peer.redial?.cancel();
     peer.redial = undefined;
     const socket = this.#network.dial(peer.url, this.options);
-    peer.dial = new Connection(this, socket, this.#handshake(), peer.id);
+    peer.dial = new PeerConnection(this, socket, this.#handshake(), peer.id);
     this.#connections.add(peer.dial);
   }
 

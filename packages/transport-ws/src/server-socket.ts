@@ -57,11 +57,13 @@ export interface Listening {
 
 export async function listen(options: ListenOptions): Promise<Listening> {
   const { listen: at } = options;
-  return 'server' in at ? new Guest(options, at) : new Owner(options, at).open();
+  return 'server' in at
+    ? new SharedServerListener(options, at)
+    : new DedicatedServer(options, at).open();
 }
 
 /** Tracks and limits unauthenticated connections, and upgrades them to WebSockets. */
-class Strangers {
+class UnauthenticatedSockets {
   readonly #options: ListenOptions;
   readonly #wss: WebSocketServer;
   /** Unauthenticated connections, each with its upgrade timeout. */
@@ -71,7 +73,7 @@ class Strangers {
     this.#options = options;
     const limits = wsOptions(options.maxFrameBytes);
     this.#wss = new WebSocketServer({ ...limits, noServer: true, clientTracking: false });
-    this.#wss.on('wsClientError', (_error: Error, tcp: Duplex) => this.turnAway(tcp));
+    this.#wss.on('wsClientError', (_error: Error, tcp: Duplex) => this.rejectConnection(tcp));
   }
 
   /** Registers a connection. Destroys it and returns false if `maxHandshakes` is reached. */
@@ -105,12 +107,12 @@ class Strangers {
   }
 
   /** Stops tracking a connection that another listener on this server will handle. */
-  passOn(tcp: Duplex): void {
+  handOff(tcp: Duplex): void {
     this.#waiting.get(tcp)?.cancel();
     this.#waiting.delete(tcp);
   }
 
-  turnAway(tcp: Duplex): void {
+  rejectConnection(tcp: Duplex): void {
     // A connection reset also raises an error, but does not count as a rejection.
     if (!tcp.destroyed) this.#options.refused('not-a-websocket');
     tcp.destroy();
@@ -123,27 +125,29 @@ class Strangers {
 }
 
 /** A dedicated HTTP server that accepts only WebSocket upgrades. */
-class Owner {
+class DedicatedServer {
   readonly #options: ListenOptions;
   readonly #at: ResolvedPort;
   readonly #server: Server;
-  readonly #strangers: Strangers;
+  readonly #unauthenticated: UnauthenticatedSockets;
 
   constructor(options: ListenOptions, at: ResolvedPort) {
     this.#options = options;
     this.#at = at;
-    const strangers = new Strangers(options);
-    this.#strangers = strangers;
+    const unauthenticated = new UnauthenticatedSockets(options);
+    this.#unauthenticated = unauthenticated;
     const answer: RequestListener = (request, response) => {
       options.refused('not-a-websocket');
       response.writeHead(426, { connection: 'close' }).end(() => request.socket.destroy());
     };
     this.#server = at.tls ? tlsServer(at.tls, options, answer) : createServer(LIMITS, answer);
-    this.#server.on(at.tls ? 'secureConnection' : 'connection', (tcp) => strangers.arrived(tcp));
-    this.#server.on('clientError', (_error, tcp) => strangers.turnAway(tcp));
+    this.#server.on(at.tls ? 'secureConnection' : 'connection', (tcp) =>
+      unauthenticated.arrived(tcp),
+    );
+    this.#server.on('clientError', (_error, tcp) => unauthenticated.rejectConnection(tcp));
     this.#server.on('upgrade', (request, tcp, head) => {
-      if (isForGuest(this.#server, pathOf(request))) strangers.passOn(tcp);
-      else strangers.upgrade(request, tcp, head);
+      if (isSharedPath(this.#server, pathOf(request))) unauthenticated.handOff(tcp);
+      else unauthenticated.upgrade(request, tcp, head);
     });
   }
 
@@ -171,7 +175,7 @@ class Owner {
   #close(): Promise<void> {
     return new Promise((resolve) => {
       this.#server.close(() => resolve());
-      this.#strangers.close();
+      this.#unauthenticated.close();
     });
   }
 }
@@ -182,21 +186,21 @@ class Owner {
  */
 function tlsServer(
   tls: () => ServerTls,
-  { handshakeTimeoutMs, onHandlerError: tell = reject }: ListenOptions,
+  { handshakeTimeoutMs, onHandlerError: onError = reject }: ListenOptions,
   answer: RequestListener,
 ): Server {
-  let shown = tls();
+  let current = tls();
   const limits = { ...LIMITS, handshakeTimeout: handshakeTimeoutMs };
-  const server = createTlsServer({ ...limits, ...pemOf(shown) }, answer);
+  const server = createTlsServer({ ...limits, ...pemOf(current) }, answer);
   // Must run before the server's own listener, which starts the TLS handshake.
   server.prependListener('connection', () => {
     try {
       const next = tls();
-      if (next.cert === shown.cert && next.key === shown.key) return;
+      if (next.cert === current.cert && next.key === current.key) return;
       server.setSecureContext(pemOf(next));
-      shown = next;
+      current = next;
     } catch (error) {
-      tell(error);
+      onError(error);
     }
   });
   return server;
@@ -207,10 +211,10 @@ function reject(error: unknown): void {
 }
 
 /** Maps each 'upgrade' listener of this package on a shared server to its path. */
-const guests = new WeakMap<object, string | undefined>();
+const sharedListeners = new WeakMap<object, string | undefined>();
 
-function isForGuest(server: UpgradingServer, path: string): boolean {
-  return server.listeners('upgrade').some((one) => guests.get(one as object) === path);
+function isSharedPath(server: UpgradingServer, path: string): boolean {
+  return server.listeners('upgrade').some((one) => sharedListeners.get(one as object) === path);
 }
 
 function pathOf({ url = '/' }: IncomingMessage): string {
@@ -218,15 +222,15 @@ function pathOf({ url = '/' }: IncomingMessage): string {
 }
 
 /** Handles the upgrade requests of a server that the caller owns. */
-class Guest implements Listening {
+class SharedServerListener implements Listening {
   readonly #at: SharedServer;
-  readonly #strangers: Strangers;
+  readonly #unauthenticated: UnauthenticatedSockets;
   readonly #upgrade = (...args: unknown[]): void => {
     const [request, tcp, head] = args as [IncomingMessage, Duplex, Buffer];
     const path = pathOf(request);
     if (this.#at.path === undefined || this.#at.path === path) {
-      if (this.#strangers.arrived(tcp)) this.#strangers.upgrade(request, tcp, head);
-    } else if (this.#isNobodys(path) && this.#strangers.arrived(tcp)) {
+      if (this.#unauthenticated.arrived(tcp)) this.#unauthenticated.upgrade(request, tcp, head);
+    } else if (this.#mustSendNotFound(path) && this.#unauthenticated.arrived(tcp)) {
       // Destroy after responding, or a client that never closes its side would leak the socket.
       tcp.end('HTTP/1.1 404 Not Found\r\nConnection: close\r\n\r\n', () => tcp.destroy());
     }
@@ -234,8 +238,8 @@ class Guest implements Listening {
 
   constructor(options: ListenOptions, at: SharedServer) {
     this.#at = at;
-    this.#strangers = new Strangers(options);
-    guests.set(this.#upgrade, at.path);
+    this.#unauthenticated = new UnauthenticatedSockets(options);
+    sharedListeners.set(this.#upgrade, at.path);
     at.server.on('upgrade', this.#upgrade);
   }
 
@@ -250,17 +254,17 @@ class Guest implements Listening {
 
   async close(): Promise<void> {
     this.#at.server.off('upgrade', this.#upgrade);
-    this.#strangers.close();
+    this.#unauthenticated.close();
   }
 
   /**
    * Whether this listener must send the 404: every 'upgrade' listener belongs to this package, none
    * serves `path`, and this one is the first.
    */
-  #isNobodys(path: string): boolean {
+  #mustSendNotFound(path: string): boolean {
     const listeners = this.#at.server.listeners('upgrade') as object[];
     const none = listeners.every((one) => {
-      const theirs = guests.get(one);
+      const theirs = sharedListeners.get(one);
       return theirs !== undefined && theirs !== path;
     });
     return none && listeners[0] === this.#upgrade;

@@ -26,7 +26,7 @@ export interface RawRequest {
 }
 
 /** `origins` lists the origins trusted with cookies in addition to the server's own. */
-export function readOpeningRequest(
+export function readUpgradeRequest(
   { url = '/', headers, socket }: RawRequest,
   origins: readonly string[],
 ): UpgradeRequest {

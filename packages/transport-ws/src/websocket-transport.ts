@@ -18,7 +18,7 @@ import type { RefusalReason } from './close-reason.ts';
 import { MAX_UNAUTHENTICATED_BYTES } from './handshake.ts';
 import { checkPeer } from './limits.ts';
 import type { UpgradingServer } from './listen-options.ts';
-import { LoopbackTable } from './loopback-table.ts';
+import { LoopbackTable } from './loopback.ts';
 import { type ResolvedOptions, resolveOptions, type WebSocketTransportOptions } from './options.ts';
 import { Peering, type PeerLink } from './peering.ts';
 import type { Listening } from './server-socket.ts';

@@ -38,13 +38,13 @@ const FLOOD_BYTES = 256 * 1024 * 1024;
 
 export function transportConformance(options: TransportConformance): void {
   const { describe, it } = options;
-  const rule = (title: string, test: (scene: Scene) => Promise<void>): void =>
+  const rule = (title: string, test: (fixture: Fixture) => Promise<void>): void =>
     it(title, async () => {
-      const scene = new Scene(options, await options.create());
+      const fixture = new Fixture(options, await options.create());
       try {
-        await test(scene);
+        await test(fixture);
       } finally {
-        await scene.network.close();
+        await fixture.network.close();
       }
     });
   describe('a transport', () => {
@@ -56,15 +56,15 @@ export function transportConformance(options: TransportConformance): void {
   });
 }
 
-type Rule = (title: string, test: (scene: Scene) => Promise<void>) => void;
+type Rule = (title: string, test: (fixture: Fixture) => Promise<void>) => void;
 
 function sendRules(rule: Rule, { expect }: TransportConformance): void {
-  rule('rule 1: plain data of every kind arrives as it was sent', async (scene) => {
-    const { a, b } = await scene.pair();
-    const received = scene.collect(b.channel('plain', asIs));
+  rule('rule 1: plain data of every kind arrives as it was sent', async (fixture) => {
+    const { a, b } = await fixture.pair();
+    const received = fixture.collect(b.channel('plain', asIs));
     const channel = a.channel('plain', asIs);
     for (const { message } of plainMessages) expect(channel.send('b', message)).toBe('queued');
-    await scene.until(() => received.length === plainMessages.length);
+    await fixture.until(() => received.length === plainMessages.length);
     for (const [i, { arrives }] of plainMessages.entries()) {
       expect(sameMessage(received[i]?.message, arrives)).toBe(true);
     }
@@ -72,43 +72,43 @@ function sendRules(rule: Rule, { expect }: TransportConformance): void {
 
   rule(
     'rule 1: sending a value that is not plain data throws and sends nothing',
-    async (scene) => {
-      const { a, b } = await scene.pair();
-      const received = scene.collect(b.channel('plain', asIs));
+    async (fixture) => {
+      const { a, b } = await fixture.pair();
+      const received = fixture.collect(b.channel('plain', asIs));
       const channel = a.channel('plain', asIs);
       for (const { message } of unplainMessages) {
         expect(codeOf(() => channel.send('b', message))).toBe('TRANSPORT_INVALID_MESSAGE');
         expect(codeOf(() => channel.send('a', message))).toBe('TRANSPORT_INVALID_MESSAGE');
       }
       channel.send('b', 'last');
-      await scene.until(() => received.length > 0);
+      await fixture.until(() => received.length > 0);
       expect(received).toEqual([{ from: 'a', message: 'last' }]);
     },
   );
 
-  rule('rule 1: a message of maxMessageBytes arrives, one byte more throws', async (scene) => {
-    const { a, b } = await scene.pair();
-    const received = scene.collect(b.channel('big', asIs));
+  rule('rule 1: a message of maxMessageBytes arrives, one byte more throws', async (fixture) => {
+    const { a, b } = await fixture.pair();
+    const received = fixture.collect(b.channel('big', asIs));
     const channel = a.channel('big', asIs);
     const headerBytes = a.maxMessageBytes > 0xffff ? 5 : 3;
     const largest = new Uint8Array(a.maxMessageBytes - headerBytes).fill(7);
     const tooLarge = new Uint8Array(largest.length + 1);
     expect(codeOf(() => channel.send('b', tooLarge))).toBe('TRANSPORT_MESSAGE_TOO_LARGE');
     expect(channel.send('b', largest)).toBe('queued');
-    await scene.until(() => received.length > 0);
+    await fixture.until(() => received.length > 0);
     expect(sameMessage(received[0]?.message, largest)).toBe(true);
   });
 
-  rule('rule 2: an unknown peer is unreachable', async (scene) => {
-    const { a } = await scene.pair();
+  rule('rule 2: an unknown peer is unreachable', async (fixture) => {
+    const { a } = await fixture.pair();
     expect(a.channel('any', asIs).send('nobody', 1)).toBe('unreachable');
   });
 
   rule(
     'rule 2: a flood saturates, rejected messages are not delivered, and onDrain fires',
-    async (scene) => {
-      const { a, b } = await scene.pair();
-      const received = scene.collect(
+    async (fixture) => {
+      const { a, b } = await fixture.pair();
+      const received = fixture.collect(
         b.channel('flood', (plain) => (plain as [number, unknown])[0]),
       );
       const channel = a.channel('flood', asIs);
@@ -122,16 +122,16 @@ function sendRules(rule: Rule, { expect }: TransportConformance): void {
         if (result === 'queued') accepted.push(i);
       }
       expect(result).toBe('saturated');
-      await scene.until(() => drained.length > 0 && received.length === accepted.length);
+      await fixture.until(() => drained.length > 0 && received.length === accepted.length);
       expect(drained[0]).toBe('b');
       expect(channel.send('b', [-1, body])).toBe('queued');
-      await scene.until(() => received.length === accepted.length + 1);
+      await fixture.until(() => received.length === accepted.length + 1);
       expect(received.map(({ message }) => message)).toEqual([...accepted, -1]);
     },
   );
 
-  rule('rule 2: onDrain also fires after a reconnect', async (scene) => {
-    const { a, b } = await scene.pair();
+  rule('rule 2: onDrain also fires after a reconnect', async (fixture) => {
+    const { a, b } = await fixture.pair();
     const channel = a.channel('flood', asIs);
     const drained: NodeId[] = [];
     const body = new Uint8Array(Math.min(60_000, a.maxMessageBytes - 16));
@@ -145,27 +145,27 @@ function sendRules(rule: Rule, { expect }: TransportConformance): void {
     }
     expect(result).toBe('saturated');
     channel.onDrain((peer) => drained.push(peer));
-    await scene.network.cut('a', 'b');
-    await scene.until(() => [...a.peers()].length === 0 && [...b.peers()].length === 0);
-    await scene.network.heal('a', 'b');
-    await scene.until(() => up && drained.length > 0);
+    await fixture.network.cut('a', 'b');
+    await fixture.until(() => [...a.peers()].length === 0 && [...b.peers()].length === 0);
+    await fixture.network.heal('a', 'b');
+    await fixture.until(() => up && drained.length > 0);
     expect(drained.every((peer) => peer === 'b')).toBe(true);
     expect(channel.send('b', body)).toBe('queued');
   });
 
-  rule('rule 3: a message is copied before send returns', async (scene) => {
-    const { a, b } = await scene.pair();
+  rule('rule 3: a message is copied before send returns', async (fixture) => {
+    const { a, b } = await fixture.pair();
     for (const to of ['a', 'b'] as const) {
       const receiver = to === 'a' ? a : b;
       const sent = { list: [1, 2], bytes: Uint8Array.of(1, 2) };
       const channel = a.channel(`copy to ${to}`, asIs);
-      const received = scene.collect(
+      const received = fixture.collect(
         to === 'a' ? channel : receiver.channel(`copy to ${to}`, asIs),
       );
       channel.send(to, sent);
       sent.list.push(3);
       sent.bytes[0] = 9;
-      await scene.until(() => received.length > 0);
+      await fixture.until(() => received.length > 0);
       expect(sameMessage(received[0]?.message, { list: [1, 2], bytes: Uint8Array.of(1, 2) })).toBe(
         true,
       );
@@ -174,8 +174,8 @@ function sendRules(rule: Rule, { expect }: TransportConformance): void {
 }
 
 function deliveryRules(rule: Rule, { expect }: TransportConformance): void {
-  rule('rule 4: delivery is never re-entrant, even to the sender itself', async (scene) => {
-    const { a, b } = await scene.pair();
+  rule('rule 4: delivery is never re-entrant, even to the sender itself', async (fixture) => {
+    const { a, b } = await fixture.pair();
     for (const to of ['a', 'b'] as const) {
       let sending = false;
       let reentered = false;
@@ -194,167 +194,167 @@ function deliveryRules(rule: Rule, { expect }: TransportConformance): void {
       sending = true;
       channel.send(to, 0);
       sending = false;
-      await scene.until(() => received === (to === 'a' ? 3 : 1));
+      await fixture.until(() => received === (to === 'a' ? 3 : 1));
       expect(reentered).toBe(false);
     }
   });
 
-  rule('rule 5: messages arrive once and in order', async (scene) => {
-    const { a, b } = await scene.pair();
-    const received = scene.collect(b.channel('order', asIs));
+  rule('rule 5: messages arrive once and in order', async (fixture) => {
+    const { a, b } = await fixture.pair();
+    const received = fixture.collect(b.channel('order', asIs));
     const channel = a.channel('order', asIs);
     const sent: number[] = [];
     for (let i = 0; i < 2_000; i += 1) {
-      if (i % 100 === 0) await scene.network.settle();
+      if (i % 100 === 0) await fixture.network.settle();
       expect(channel.send('b', i)).toBe('queued');
       sent.push(i);
     }
-    await scene.until(() => received.length >= sent.length);
+    await fixture.until(() => received.length >= sent.length);
     expect(received.map(({ message }) => message)).toEqual(sent);
     expect(received.every(({ from }) => from === 'a')).toBe(true);
   });
 
   rule(
     'rule 10: a handler that throws stops neither other handlers nor later messages',
-    async (scene) => {
-      const { a, b } = await scene.pair();
+    async (fixture) => {
+      const { a, b } = await fixture.pair();
       const receiving = b.channel('throws', asIs);
       receiving.onMessage(() => {
         throw new Error('thrown by a handler');
       });
-      const received = scene.collect(receiving);
+      const received = fixture.collect(receiving);
       const channel = a.channel('throws', asIs);
       channel.send('b', 1);
       channel.send('b', 2);
-      await scene.until(() => received.length === 2);
-      await scene.until(() => scene.network.handlerErrors.length === 2);
+      await fixture.until(() => received.length === 2);
+      await fixture.until(() => fixture.network.handlerErrors.length === 2);
     },
   );
 }
 
 function channelRules(rule: Rule, { expect }: TransportConformance): void {
+  rule('rule 6: decoded messages are delivered and rejected ones are counted', async (fixture) => {
+    const { a, b } = await fixture.pair();
+    const receiving = b.channel('numbers', (plain) => {
+      if (typeof plain !== 'number') throw new TypeError('not a number');
+      return plain * 2;
+    });
+    const received = fixture.collect(receiving);
+    const channel = a.channel('numbers', asIs);
+    for (const message of [1, 'x', null, 2]) channel.send('b', message);
+    await fixture.until(() => received.length === 2);
+    expect(received.map(({ message }) => message)).toEqual([2, 4]);
+    expect(b.status().dropped.rejected).toBe(2);
+    expect(b.status().delivered).toBe(2);
+    expect(b.status().lastRejection?.from).toBe('a');
+    expect(b.status().lastRejection?.channel).toBe('numbers');
+    expect(a.status().sent).toBe(4);
+  });
+
   rule(
-    'rule 6: decoded messages are delivered and rejected ones are counted',
-    async (scene) => {
-      const { a, b } = await scene.pair();
-      const receiving = b.channel('numbers', (plain) => {
-        if (typeof plain !== 'number') throw new TypeError('not a number');
-        return plain * 2;
-      });
-      const received = scene.collect(receiving);
-      const channel = a.channel('numbers', asIs);
-      for (const message of [1, 'x', null, 2]) channel.send('b', message);
-      await scene.until(() => received.length === 2);
-      expect(received.map(({ message }) => message)).toEqual([2, 4]);
-      expect(b.status().dropped.rejected).toBe(2);
-      expect(b.status().delivered).toBe(2);
-      expect(b.status().lastRejection?.from).toBe('a');
-      expect(b.status().lastRejection?.channel).toBe('numbers');
-      expect(a.status().sent).toBe(4);
+    'rule 7: channels are isolated, and a message for a closed one is counted',
+    async (fixture) => {
+      const { a, b } = await fixture.pair();
+      const one = fixture.collect(b.channel('one', asIs));
+      const closing = b.channel('two', asIs);
+      const two = fixture.collect(closing);
+      expect(codeOf(() => b.channel('one', asIs))).toBe('TRANSPORT_CHANNEL_IN_USE');
+      const [toOne, toTwo] = [a.channel('one', asIs), a.channel('two', asIs)];
+      toTwo.send('b', 'two');
+      await fixture.until(() => two.length === 1);
+      closing.close();
+      closing.close();
+      toTwo.send('b', 'lost');
+      toOne.send('b', 'one');
+      await fixture.until(() => one.length === 1);
+      expect(two.length).toBe(1);
+      expect(b.status().dropped.noChannel).toBe(1);
+      expect(codeOf(() => closing.send('a', 1))).toBe('TRANSPORT_CLOSED');
+      expect(closing.isClosed()).toBe(true);
+      const reopened = fixture.collect(b.channel('two', asIs));
+      toTwo.send('b', 'again');
+      await fixture.until(() => reopened.length === 1);
     },
   );
 
-  rule('rule 7: channels are isolated, and a message for a closed one is counted', async (scene) => {
-    const { a, b } = await scene.pair();
-    const one = scene.collect(b.channel('one', asIs));
-    const closing = b.channel('two', asIs);
-    const two = scene.collect(closing);
-    expect(codeOf(() => b.channel('one', asIs))).toBe('TRANSPORT_CHANNEL_IN_USE');
-    const [toOne, toTwo] = [a.channel('one', asIs), a.channel('two', asIs)];
-    toTwo.send('b', 'two');
-    await scene.until(() => two.length === 1);
-    closing.close();
-    closing.close();
-    toTwo.send('b', 'lost');
-    toOne.send('b', 'one');
-    await scene.until(() => one.length === 1);
-    expect(two.length).toBe(1);
-    expect(b.status().dropped.noChannel).toBe(1);
-    expect(codeOf(() => closing.send('a', 1))).toBe('TRANSPORT_CLOSED');
-    expect(closing.isClosed()).toBe(true);
-    const reopened = scene.collect(b.channel('two', asIs));
-    toTwo.send('b', 'again');
-    await scene.until(() => reopened.length === 1);
-  });
-
-  rule('rule 7: an unsubscribed handler is not called', async (scene) => {
-    const { a, b } = await scene.pair();
+  rule('rule 7: an unsubscribed handler is not called', async (fixture) => {
+    const { a, b } = await fixture.pair();
     const receiving = b.channel('unsubscribe', asIs);
     const stopped: unknown[] = [];
     const unsubscribe = receiving.onMessage((_, message) => stopped.push(message));
-    const received = scene.collect(receiving);
+    const received = fixture.collect(receiving);
     const channel = a.channel('unsubscribe', asIs);
     channel.send('b', 1);
-    await scene.until(() => received.length === 1);
+    await fixture.until(() => received.length === 1);
     unsubscribe();
     unsubscribe();
     channel.send('b', 2);
-    await scene.until(() => received.length === 2);
+    await fixture.until(() => received.length === 2);
     expect(stopped).toEqual([1]);
   });
 }
 
 function argumentRules(rule: Rule, { expect }: TransportConformance): void {
-  rule('rule 11: an invalid argument throws synchronously', async (scene) => {
-    const { a } = await scene.pair();
+  rule('rule 11: an invalid argument throws synchronously', async (fixture) => {
+    const { a } = await fixture.pair();
     const given = (value: unknown): never => value as never;
     for (const nothing of [undefined, null, 'x', {}, []]) {
-      expect(isRefused(() => a.channel('no decode', given(nothing)))).toBe(true);
-      expect(isRefused(() => a.onPeer(given(nothing)))).toBe(true);
+      expect(throwsArgumentError(() => a.channel('no decode', given(nothing)))).toBe(true);
+      expect(throwsArgumentError(() => a.onPeer(given(nothing)))).toBe(true);
     }
     for (const name of [undefined, 7, '', 'x'.repeat(65), '\ud800']) {
-      expect(isRefused(() => a.channel(given(name), asIs))).toBe(true);
+      expect(throwsArgumentError(() => a.channel(given(name), asIs))).toBe(true);
     }
     // The failed calls must not have reserved the channel name.
     const channel = a.channel('no decode', asIs);
-    expect(isRefused(() => channel.onMessage(given(undefined)))).toBe(true);
-    expect(isRefused(() => channel.onDrain(given({})))).toBe(true);
+    expect(throwsArgumentError(() => channel.onMessage(given(undefined)))).toBe(true);
+    expect(throwsArgumentError(() => channel.onDrain(given({})))).toBe(true);
     for (const to of [undefined, null, 7, ['b']]) {
-      expect(isRefused(() => channel.send(given(to), 1))).toBe(true);
+      expect(throwsArgumentError(() => channel.send(given(to), 1))).toBe(true);
     }
   });
 }
 
 function connectionRules(rule: Rule, { expect }: TransportConformance): void {
-  rule('rule 8: a reconnect is reported with a larger incarnation', async (scene) => {
-    const { a, b } = await scene.pair();
+  rule('rule 8: a reconnect is reported with a larger incarnation', async (fixture) => {
+    const { a, b } = await fixture.pair();
     const events: PeerEvent[] = [];
     a.onPeer((event) => events.push(event));
     expect([...a.peers()]).toEqual(['b']);
     expect([...b.peers()]).toEqual(['a']);
     const channel = a.channel('cut', asIs);
-    await scene.network.cut('a', 'b');
-    await scene.until(() => events.length === 1 && [...b.peers()].length === 0);
+    await fixture.network.cut('a', 'b');
+    await fixture.until(() => events.length === 1 && [...b.peers()].length === 0);
     expect(events[0]?.kind).toBe('down');
     expect([...a.peers()]).toEqual([]);
     expect(channel.send('b', 1)).toBe('unreachable');
-    await scene.network.heal('a', 'b');
-    await scene.until(() => events.length === 2 && [...b.peers()].length === 1);
+    await fixture.network.heal('a', 'b');
+    await fixture.until(() => events.length === 2 && [...b.peers()].length === 1);
     expect(events[1]?.kind).toBe('up');
     expect(events[1]?.peer).toBe('b');
     expect(events[1]!.incarnation > events[0]!.incarnation).toBe(true);
-    const received = scene.collect(b.channel('cut', asIs));
+    const received = fixture.collect(b.channel('cut', asIs));
     expect(channel.send('b', 2)).toBe('queued');
-    await scene.until(() => received.length === 1);
+    await fixture.until(() => received.length === 1);
     expect(received[0]?.message).toBe(2);
   });
 
   rule(
     'rule 9: close notifies the peers, is idempotent, and ends delivery and sending',
-    async (scene) => {
-      const { a, b } = await scene.pair();
-      const c = await scene.network.join('c');
-      await scene.until(() => [...a.peers()].length === 2 && [...c.peers()].length === 2);
-      const received = scene.collect(b.channel('close', asIs));
+    async (fixture) => {
+      const { a, b } = await fixture.pair();
+      const c = await fixture.network.join('c');
+      await fixture.until(() => [...a.peers()].length === 2 && [...c.peers()].length === 2);
+      const received = fixture.collect(b.channel('close', asIs));
       const [fromA, fromB] = [a.channel('close', asIs), b.channel('to a', asIs)];
-      const late = scene.collect(a.channel('to a', asIs));
+      const late = fixture.collect(a.channel('to a', asIs));
       const down: NodeId[] = [];
       b.onPeer(({ kind, peer }) => kind === 'down' && down.push(peer));
       fromB.send('a', 'too late');
       await Promise.all([a.close(), a.close()]);
       await a.close();
       expect([fromA.isClosed(), fromB.isClosed()]).toEqual([true, false]);
-      await scene.until(() => down.length === 1);
+      await fixture.until(() => down.length === 1);
       expect(down).toEqual(['a']);
       expect(codeOf(() => fromA.send('b', 1))).toBe('TRANSPORT_CLOSED');
       expect(codeOf(() => fromA.send('nobody', 1))).toBe('TRANSPORT_CLOSED');
@@ -362,7 +362,7 @@ function connectionRules(rule: Rule, { expect }: TransportConformance): void {
       expect(fromB.send('a', 1)).toBe('unreachable');
       const seen = late.length;
       c.channel('close', asIs).send('b', 'still here');
-      await scene.until(() => received.some(({ message }) => message === 'still here'));
+      await fixture.until(() => received.some(({ message }) => message === 'still here'));
       expect(late.length).toBe(seen);
       expect([...a.peers()]).toEqual([]);
     },
@@ -375,7 +375,7 @@ interface Received {
 }
 
 /** The fixture of one test: its network and polling helpers. */
-class Scene {
+class Fixture {
   readonly network: NetworkUnderTest;
   readonly #expect: TransportConformance['expect'];
 
@@ -410,7 +410,7 @@ function asIs(plain: unknown): unknown {
 /**
  * Compares error names, because an error may come from another realm, such as the test runner's.
  */
-function isRefused(action: () => unknown): boolean {
+function throwsArgumentError(action: () => unknown): boolean {
   try {
     action();
     return false;

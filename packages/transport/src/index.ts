@@ -1,5 +1,3 @@
-export type { RequestContext, RequestHandler } from './rpc-server.ts';
-export type { RequestOptions } from './rpc-client.ts';
 export {
   ChannelTable,
   type ChannelTableOptions,
@@ -9,6 +7,8 @@ export {
 } from './channel-table.ts';
 export { TransportError, type TransportErrorCode, type TransportErrorOptions } from './errors.ts';
 export { Requests, type RequestsOptions, type RequestsStatus } from './requests.ts';
+export type { RequestOptions } from './rpc-client.ts';
+export type { RequestContext, RequestHandler } from './rpc-server.ts';
 export type {
   Channel,
   DroppedCounts,

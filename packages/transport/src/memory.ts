@@ -127,7 +127,7 @@ interface ResolvedOptions {
 }
 
 /** A message in flight. */
-interface Parcel {
+interface Envelope {
   readonly link: Link;
   readonly channel: string;
   readonly message: unknown;
@@ -136,7 +136,7 @@ interface Parcel {
 
 /** The messages delivered by one timer. */
 interface Burst {
-  readonly parcels: Parcel[];
+  readonly envelopes: Envelope[];
   timer: Timer | undefined;
 }
 
@@ -156,9 +156,9 @@ class Inbox {
     this.#latencyMs = latencyMs;
   }
 
-  put(parcel: Parcel): void {
+  put(envelope: Envelope): void {
     this.#gathering ??= this.#startBurst();
-    this.#gathering.parcels.push(parcel);
+    this.#gathering.envelopes.push(envelope);
   }
 
   cancel(): void {
@@ -169,7 +169,7 @@ class Inbox {
 
   /** Starts a burst that collects all messages sent before the clock advances. */
   #startBurst(): Burst {
-    const burst: Burst = { parcels: [], timer: undefined };
+    const burst: Burst = { envelopes: [], timer: undefined };
     burst.timer = this.#clock.setTimer(this.#latencyMs, this.#deliver);
     this.#bursts.push(burst);
     if (this.#latencyMs > 0) {
@@ -184,7 +184,7 @@ class Inbox {
     const burst = this.#bursts.shift();
     if (burst === undefined) return;
     if (this.#gathering === burst) this.#gathering = undefined;
-    for (const { link, channel, message, bytes } of burst.parcels) {
+    for (const { link, channel, message, bytes } of burst.envelopes) {
       link.deliver(channel, message, bytes);
     }
   };

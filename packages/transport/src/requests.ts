@@ -26,10 +26,10 @@ import {
   object,
   required,
 } from '@ds/internal';
-import { Answering, type RequestHandler } from './rpc-server.ts';
-import { Asking, type RequestOptions } from './rpc-client.ts';
 import { TransportError } from './errors.ts';
 import { CANCEL, decodeFrame, type Frame, REQUEST, RESPONSE } from './request-frames.ts';
+import { type RequestOptions, RpcClient } from './rpc-client.ts';
+import { type RequestHandler, RpcServer } from './rpc-server.ts';
 import type { Channel, NodeId, Transport, Unsubscribe } from './transport.ts';
 
 export interface RequestsOptions<Request, Response> {
@@ -75,8 +75,8 @@ export interface RequestsStatus {
 /** RPC client and server for one protocol. */
 export class Requests<Request, Response> implements Disposable {
   readonly #channel: Channel<Frame>;
-  readonly #asking: Asking;
-  readonly #answering: Answering<Request, Response>;
+  readonly #client: RpcClient;
+  readonly #server: RpcServer<Request, Response>;
   readonly #decodeResponse: (plain: unknown) => Response;
   readonly #unsubscribePeers: Unsubscribe;
   #closed = false;
@@ -90,17 +90,17 @@ export class Requests<Request, Response> implements Disposable {
     const send = (to: NodeId, frame: Frame) => this.#channel.send(to, frame);
     const session = Math.floor(random() * 2 ** 48).toString(36);
     const problemWith = (peer: NodeId) => transport.problemWith?.(peer);
-    this.#asking = new Asking({ name, clock, maxPending, session, send, problemWith });
+    this.#client = new RpcClient({ name, clock, maxPending, session, send, problemWith });
     const limits = { maxServing, maxHeldBytes };
-    this.#answering = new Answering({ clock, decodeRequest, ...limits, send });
+    this.#server = new RpcServer({ clock, decodeRequest, ...limits, send });
     this.#channel.onMessage((from, frame) => this.#receive(from, frame));
     this.#channel.onDrain((peer) => this.#peerReady(peer));
     this.#unsubscribePeers = transport.onPeer(({ kind, peer }) => {
       if (kind === 'up') {
         this.#peerReady(peer);
       } else {
-        this.#asking.peerDown(peer);
-        this.#answering.peerDown(peer);
+        this.#client.peerDown(peer);
+        this.#server.peerDown(peer);
       }
     });
   }
@@ -112,7 +112,7 @@ export class Requests<Request, Response> implements Disposable {
    *   `remoteCode`), or any error of `send`. An abort rejects with `signal.reason`.
    */
   request(to: NodeId, body: Request, options: RequestOptions): Promise<Response> {
-    return this.#asking.ask(to, body, options, this.#decodeResponse);
+    return this.#client.request(to, body, options, this.#decodeResponse);
   }
 
   /**
@@ -121,13 +121,13 @@ export class Requests<Request, Response> implements Disposable {
    */
   serve(handle: RequestHandler<Request, Response>): Unsubscribe {
     argument('serve: the handler', handle, callable);
-    return this.#answering.handle(handle);
+    return this.#server.handle(handle);
   }
 
   status(): RequestsStatus {
-    const { answers, size } = this.#answering;
+    const { responses: answers, size } = this.#server;
     return {
-      pending: this.#asking.size,
+      pending: this.#client.size,
       serving: size,
       heldBytes: answers.heldBytes,
       lostResponses: answers.lost,
@@ -147,8 +147,8 @@ export class Requests<Request, Response> implements Disposable {
     this.#unsubscribePeers();
     this.#channel.close();
     const closed = new TransportError('TRANSPORT_CLOSED', 'the request channel was closed');
-    this.#asking.close(closed);
-    this.#answering.close(closed);
+    this.#client.close(closed);
+    this.#server.close(closed);
   }
 
   [Symbol.dispose](): void {
@@ -156,15 +156,15 @@ export class Requests<Request, Response> implements Disposable {
   }
 
   #receive(from: NodeId, frame: Frame): void {
-    if (frame[0] === REQUEST) this.#answering.asked(from, frame);
-    else if (frame[0] === RESPONSE) this.#asking.answered(from, frame[1], frame[2]);
-    else if (frame[0] === CANCEL) this.#answering.cancelled(from, frame[1]);
-    else this.#asking.failed(from, frame);
+    if (frame[0] === REQUEST) this.#server.handleRequest(from, frame);
+    else if (frame[0] === RESPONSE) this.#client.handleResponse(from, frame[1], frame[2]);
+    else if (frame[0] === CANCEL) this.#server.handleCancel(from, frame[1]);
+    else this.#client.handleFailure(from, frame);
   }
 
   /** Sends queued responses and requests after `peer` has connected or drained. */
   #peerReady(peer: NodeId): void {
-    this.#answering.answers.drained(peer);
-    this.#asking.peerReady(peer);
+    this.#server.responses.drained(peer);
+    this.#client.peerReady(peer);
   }
 }

@@ -12,15 +12,15 @@ import { DROPPED, errorFrame, type Frame } from './request-frames.ts';
 import type { NodeId, SendResult } from './transport.ts';
 import { copyPlain, measurePlain } from './transport.ts';
 
-interface Held {
+interface PeerQueue {
   readonly frames: Frame[];
   bytes: number;
 }
 
-export class Answers {
+export class ResponseQueue {
   readonly #send: (to: NodeId, frame: Frame) => SendResult;
   readonly #maxHeldBytes: number;
-  readonly #held = new Map<NodeId, Held>();
+  readonly #held = new Map<NodeId, PeerQueue>();
   #lost = 0;
 
   constructor(send: (to: NodeId, frame: Frame) => SendResult, maxHeldBytes: number) {
@@ -49,7 +49,7 @@ export class Answers {
     const sent = this.#submit(to, frame);
     if (sent === 'unreachable') this.#lost += 1;
     if (sent !== 'saturated') return;
-    const first: Held = { frames: [], bytes: 0 };
+    const first: PeerQueue = { frames: [], bytes: 0 };
     this.#held.set(to, first);
     this.#hold(first, frame);
   }
@@ -75,7 +75,7 @@ export class Answers {
     this.#held.delete(peer);
   }
 
-  #hold(held: Held, frame: Frame): void {
+  #hold(held: PeerQueue, frame: Frame): void {
     const kept = plain(frame);
     const bytes = measurePlain(kept);
     if (held.frames.length === 0 || held.bytes + bytes <= this.#maxHeldBytes) {

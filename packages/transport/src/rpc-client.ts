@@ -43,7 +43,7 @@ const FIELDS: Fields<RequestOptions> = {
 };
 const KEYS = { timeoutMs: true, signal: true, wait: true } as const;
 
-export interface AskingOptions {
+export interface RpcClientOptions {
   /** The channel name, for error messages. */
   readonly name: string;
   readonly clock: Clock;
@@ -66,17 +66,17 @@ interface Pending {
   readonly reject: (reason: unknown) => void;
 }
 
-export class Asking {
-  readonly #options: AskingOptions;
+export class RpcClient {
+  readonly #options: RpcClientOptions;
   readonly #pending = new Map<string, Pending>();
   /** Ids in `#pending` that have not been sent, in FIFO order. */
   readonly #unsent = new Set<string>();
   /** Connected peers that have responded at least once. */
-  readonly #heard = new Set<NodeId>();
+  readonly #responded = new Set<NodeId>();
   readonly #timer: DeadlineTimer;
   #sequence = 0;
 
-  constructor(options: AskingOptions) {
+  constructor(options: RpcClientOptions) {
     this.#options = options;
     this.#timer = new DeadlineTimer(options.clock, (now) => this.#expire(now));
   }
@@ -86,33 +86,36 @@ export class Asking {
   }
 
   /** Resolves with the decoded response; see {@link Requests.request}. */
-  ask<T>(
+  request<T>(
     to: NodeId,
     body: unknown,
     options: RequestOptions,
     decode: (plain: unknown) => T,
   ): Promise<T> {
     return new Promise((resolve, reject) => {
-      if (!isPlainlyRight(options)) checkOptions('request', options, FIELDS);
+      if (!isCommonValidOptions(options)) checkOptions('request', options, FIELDS);
       const { timeoutMs, signal, wait = false } = options;
       signal?.throwIfAborted();
       const { maxPending, session, send, clock } = this.#options;
       if (this.#pending.size >= maxPending) {
-        throw new TransportError('REQUEST_SATURATED', `${maxPending} requests are already pending (maxPending); retry later`);
+        throw new TransportError(
+          'REQUEST_SATURATED',
+          `${maxPending} requests are already pending (maxPending); retry later`,
+        );
       }
       const id = `${session}.${(this.#sequence++).toString(36)}`;
       // Queue behind earlier requests, or a small request could overtake a large one.
       const before = wait ? this.#waitingFor(to) : undefined;
       const sent = before ?? send(to, [REQUEST, id, timeoutMs, body]);
       if (sent !== 'queued' && !wait) throw this.#notSent(to, sent);
-      const giveUp = (): void => {
+      const cancel = (): void => {
         const unsent = this.#unsent.has(id);
         this.#forget(id);
         if (!unsent) this.#sendQuietly(to, [CANCEL, id]);
-        reject(explained(signal?.reason, this.#options.problemWith(to)));
+        reject(withCause(signal?.reason, this.#options.problemWith(to)));
       };
-      onAbort(signal, giveUp);
-      const settled = (): void => offAbort(signal, giveUp);
+      onAbort(signal, cancel);
+      const settled = (): void => offAbort(signal, cancel);
       const deadline = clock.monotonic() + timeoutMs;
       this.#pending.set(id, {
         to,
@@ -133,7 +136,7 @@ export class Asking {
     });
   }
 
-  answered(from: NodeId, id: string, body: unknown): void {
+  handleResponse(from: NodeId, id: string, body: unknown): void {
     const pending = this.#take(from, id);
     try {
       pending?.resolve(body);
@@ -143,7 +146,7 @@ export class Asking {
     }
   }
 
-  failed(from: NodeId, frame: FailureFrame): void {
+  handleFailure(from: NodeId, frame: FailureFrame): void {
     this.#take(from, frame[1])?.reject(failureOf(from, frame));
   }
 
@@ -179,7 +182,7 @@ export class Asking {
   }
 
   peerDown(peer: NodeId): void {
-    this.#heard.delete(peer);
+    this.#responded.delete(peer);
     const cause = this.#options.problemWith(peer);
     for (const [id, { to, unsent, reject }] of this.#pending) {
       if (to !== peer || unsent !== undefined) continue;
@@ -200,7 +203,7 @@ export class Asking {
   #take(from: NodeId, id: string): Pending | undefined {
     const pending = this.#pending.get(id);
     if (pending?.to !== from) return undefined;
-    this.#heard.add(from);
+    this.#responded.add(from);
     this.#forget(id);
     return pending;
   }
@@ -219,7 +222,7 @@ export class Asking {
         continue;
       }
       this.#forget(id);
-      reject(unsent ? this.#notSent(to, unsent.because) : this.#unanswered(to, timeoutMs));
+      reject(unsent ? this.#notSent(to, unsent.because) : this.#timedOut(to, timeoutMs));
     }
     return next;
   }
@@ -246,17 +249,19 @@ export class Asking {
     return new TransportError('REQUEST_UNREACHABLE', text, { cause });
   }
 
-  #unanswered(to: NodeId, timeoutMs: number): TransportError {
+  #timedOut(to: NodeId, timeoutMs: number): TransportError {
     const { name } = this.#options;
     // A peer without this channel drops requests silently, so hint at that common mistake.
-    const hint = this.#heard.has(to) ? '' : `, nor ever before: does it have Requests '${name}'?`;
+    const hint = this.#responded.has(to)
+      ? ''
+      : `, nor ever before: does it have Requests '${name}'?`;
     const text = `'${to}' did not answer within ${timeoutMs} ms${hint}`;
     return new TransportError('REQUEST_TIMED_OUT', text);
   }
 }
 
 /** Fast path that accepts the most common valid options without the full validator. */
-function isPlainlyRight(options: RequestOptions | undefined): boolean {
+function isCommonValidOptions(options: RequestOptions | undefined): boolean {
   if (typeof options !== 'object' || options === null) return false;
   const { timeoutMs, signal, wait } = options;
   return (
@@ -273,7 +278,7 @@ function isPlainlyRight(options: RequestOptions | undefined): boolean {
  * Returns an abort reason. The built-in `TimeoutError` and `AbortError` explain nothing, so they
  * get the connection error as their `cause`.
  */
-function explained(reason: unknown, problem: Error | undefined): unknown {
+function withCause(reason: unknown, problem: Error | undefined): unknown {
   if (problem && reason instanceof DOMException && reason.cause === undefined) {
     Object.defineProperty(reason, 'cause', { value: problem, configurable: true });
   }

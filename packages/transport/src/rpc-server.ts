@@ -6,7 +6,6 @@
 
 import type { Clock } from '@ds/clock';
 import { DeadlineTimer } from '@ds/internal';
-import { Answers } from './response-queue.ts';
 import {
   errorFrame,
   type Frame,
@@ -15,6 +14,7 @@ import {
   RESPONSE,
   type RequestFrame,
 } from './request-frames.ts';
+import { ResponseQueue } from './response-queue.ts';
 import type { NodeId, SendResult, Unsubscribe } from './transport.ts';
 
 /** Per-request context passed to the handler. */
@@ -30,7 +30,7 @@ export type RequestHandler<Request, Response> = (
   context: RequestContext,
 ) => Response | Promise<Response>;
 
-export interface AnsweringOptions<Request> {
+export interface RpcServerOptions<Request> {
   readonly clock: Clock;
   readonly decodeRequest: (plain: unknown) => Request;
   readonly maxServing: number;
@@ -39,7 +39,7 @@ export interface AnsweringOptions<Request> {
 }
 
 /** An incoming request in progress. The signal is created lazily, as most handlers ignore it. */
-class Serving implements RequestContext {
+class IncomingRequest implements RequestContext {
   readonly from: NodeId;
   readonly deadline: number;
   #controller: AbortController | undefined;
@@ -64,16 +64,16 @@ class Serving implements RequestContext {
   }
 }
 
-export class Answering<Request, Response> {
-  readonly answers: Answers;
-  readonly #options: AnsweringOptions<Request>;
-  readonly #serving = new Map<string, Serving>();
+export class RpcServer<Request, Response> {
+  readonly responses: ResponseQueue;
+  readonly #options: RpcServerOptions<Request>;
+  readonly #serving = new Map<string, IncomingRequest>();
   readonly #timer: DeadlineTimer;
   #handler: RequestHandler<Request, Response> | undefined;
 
-  constructor(options: AnsweringOptions<Request>) {
+  constructor(options: RpcServerOptions<Request>) {
     this.#options = options;
-    this.answers = new Answers(options.send, options.maxHeldBytes);
+    this.responses = new ResponseQueue(options.send, options.maxHeldBytes);
     this.#timer = new DeadlineTimer(options.clock, (now) => this.#expire(now));
   }
 
@@ -82,30 +82,31 @@ export class Answering<Request, Response> {
   }
 
   handle(handler: RequestHandler<Request, Response>): Unsubscribe {
-    if (this.#handler !== undefined) throw new Error('these requests are served already; unsubscribe the existing handler first');
+    if (this.#handler !== undefined)
+      throw new Error('these requests are served already; unsubscribe the existing handler first');
     this.#handler = handler;
     return () => {
       if (this.#handler === handler) this.#handler = undefined;
     };
   }
 
-  asked(from: NodeId, [, id, timeoutMs, body]: RequestFrame): void {
+  handleRequest(from: NodeId, [, id, timeoutMs, body]: RequestFrame): void {
     const key = keyOf(from, id);
     if (this.#serving.has(key)) return;
     const handler = this.#handler;
     if (handler === undefined || this.#serving.size >= this.#options.maxServing) {
       const why = handler === undefined ? 'nobody serves these requests' : 'too many requests';
-      this.answers.send(from, [REFUSED, id, why]);
+      this.responses.send(from, [REFUSED, id, why]);
       return;
     }
     let request: Request;
     try {
       request = this.#options.decodeRequest(body);
     } catch {
-      this.answers.send(from, [REFUSED, id, MALFORMED]);
+      this.responses.send(from, [REFUSED, id, MALFORMED]);
       return;
     }
-    const serving = new Serving(from, this.#options.clock.monotonic() + timeoutMs);
+    const serving = new IncomingRequest(from, this.#options.clock.monotonic() + timeoutMs);
     this.#serving.set(key, serving);
     this.#timer.set(serving.deadline);
     // The executor calls the handler synchronously and turns a throw into a rejection.
@@ -117,12 +118,12 @@ export class Answering<Request, Response> {
     );
   }
 
-  cancelled(from: NodeId, id: string): void {
+  handleCancel(from: NodeId, id: string): void {
     this.#abort(keyOf(from, id));
   }
 
   peerDown(peer: NodeId): void {
-    this.answers.forget(peer);
+    this.responses.forget(peer);
     for (const [key, serving] of this.#serving) if (serving.from === peer) this.#abort(key);
   }
 
@@ -134,7 +135,7 @@ export class Answering<Request, Response> {
 
   #finish(key: string, from: NodeId, frame: Frame): void {
     // No response is sent for a request that was cancelled or has expired.
-    if (this.#forget(key)) this.answers.send(from, frame);
+    if (this.#forget(key)) this.responses.send(from, frame);
   }
 
   #abort(key: string): void {

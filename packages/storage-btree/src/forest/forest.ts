@@ -12,9 +12,9 @@ import {
   StorageError,
   type WriteOptions,
 } from '@ds/storage';
-import { SAFE_DECISIONS } from '../safety-rules.ts';
 import { openWithDecisions } from '../open.ts';
 import type { BtreeStoreOptions } from '../options.ts';
+import { SAFE_DECISIONS } from '../safety-rules.ts';
 import type { BtreeStore } from '../store.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 import { ForestTransaction } from './forest-transaction.ts';
@@ -22,9 +22,9 @@ import { NamedTree, treeOf } from './named-tree.ts';
 import { Prefix } from './prefixed.ts';
 
 const NUMBER_BYTES = 2;
-const MOST_TREES = 65_534;
+const MAX_TREES = 65_534;
 const CATALOG = prefixOf(0);
-const LONGEST_NAME_BYTES = 128;
+const MAX_NAME_BYTES = 128;
 
 /** An operation on one of the forest's trees. */
 export type ForestOperation = Operation & { readonly tree: NamedTree };
@@ -150,8 +150,11 @@ function numberFor(key: Uint8Array, transaction: Transaction): number {
   const taken = new Set(Array.from(catalog, ({ value }) => numberIn(value)));
   let number = 1;
   while (taken.has(number)) number += 1;
-  if (number > MOST_TREES) {
-    throw new StorageError('STORAGE_FULL', `a forest can hold at most ${MOST_TREES} trees; drop one first`);
+  if (number > MAX_TREES) {
+    throw new StorageError(
+      'STORAGE_FULL',
+      `a forest can hold at most ${MAX_TREES} trees; drop one first`,
+    );
   }
   transaction.put(key, prefixOf(number).bytes);
   return number;
@@ -167,8 +170,8 @@ function prefixOf(number: number): Prefix {
 
 function catalogKey(name: string): Uint8Array {
   const bytes = new TextEncoder().encode(name);
-  if (bytes.length === 0 || bytes.length > LONGEST_NAME_BYTES) {
-    throw new RangeError(`a tree's name must be 1 to ${LONGEST_NAME_BYTES} bytes, got ${bytes.length}`);
+  if (bytes.length === 0 || bytes.length > MAX_NAME_BYTES) {
+    throw new RangeError(`a tree's name must be 1 to ${MAX_NAME_BYTES} bytes, got ${bytes.length}`);
   }
   return CATALOG.before(bytes);
 }

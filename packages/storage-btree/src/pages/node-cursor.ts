@@ -38,11 +38,11 @@ export class NodeCursor {
       : this.#path[depth]!.childChecksum(this.#indexes[depth]!);
   }
 
-  get hasOutside(): boolean {
+  get hasOverflow(): boolean {
     const depth = this.#path.length - 1;
     return depth < 0
-      ? this.#tree.hasOutside
-      : this.#path[depth]!.childHasOutside(this.#indexes[depth]!);
+      ? this.#tree.hasOverflow
+      : this.#path[depth]!.childHasOverflow(this.#indexes[depth]!);
   }
 
   /** Moves to the page whose range contains `key[start, end)`. */
@@ -123,27 +123,27 @@ export class NodeCursor {
  * page that is never released is garbage-collected instead of recycled.
  */
 export function loadNode(pager: Pager, id: number, checksum: number, level: number): Page {
-  return held(ofLevel(level, pager.load(id, checksum), pager));
+  return pin(ofLevel(level, pager.load(id, checksum), pager));
 }
 
 /** Like {@link loadNode}, for child `index` of a branch. */
 export function loadChild(pager: Pager, branch: Page, index: number): Page {
-  return held(ofLevel(branch.level - 1, pager.loadChild(branch, index), pager));
+  return pin(ofLevel(branch.level - 1, pager.loadChild(branch, index), pager));
 }
 
-function held(page: Page): Page {
-  page.holders += 1;
+function pin(page: Page): Page {
+  page.pins += 1;
   return page;
 }
 
 /** Unpins a page. Call it once per {@link loadNode} or {@link loadChild}. */
 export function release(page: Page): void {
-  page.holders -= 1;
+  page.pins -= 1;
 }
 
 /** Returns `page`, or throws `STORAGE_CORRUPT` if it is empty or not at `level`. */
 export function ofLevel(level: number, page: Page, pager: Pager): Page {
   if (page.level === level && page.count > 0) return page;
   const what = `page ${page.id} is at level ${page.level}, expected a non-empty page at level ${level}`;
-  throw pager.damage(page.id, what);
+  throw pager.corruption(page.id, what);
 }

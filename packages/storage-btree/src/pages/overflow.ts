@@ -6,17 +6,17 @@
 
 import { crc32 } from '@ds/storage';
 import { getU32, setU32 } from '@ds/storage/engine';
-import type { SafetyDecisions } from '../safety-rules.ts';
 import type { SpaceMap } from '../persistence/space-map.ts';
+import type { SafetyDecisions } from '../safety-rules.ts';
 import { getU48, setU48 } from './numbers.ts';
-import { OUTSIDE_BYTES } from './page.ts';
+import { OVERFLOW_BYTES } from './page.ts';
 import type { PageWriter } from './page-writer.ts';
 import type { Pager } from './pager.ts';
 
 /** Writes `value` to overflow pages and returns the reference to store in its cell. */
-export function writeOutside(value: Uint8Array, writer: PageWriter): Uint8Array {
-  const first = writer.writeOutside(value);
-  const cell = new Uint8Array(OUTSIDE_BYTES);
+export function writeOverflow(value: Uint8Array, writer: PageWriter): Uint8Array {
+  const first = writer.writeOverflow(value);
+  const cell = new Uint8Array(OVERFLOW_BYTES);
   setU32(cell, 0, first);
   setU32(cell, 4, crc32(value, 0, value.length, first));
   setU48(cell, 8, value.length);
@@ -24,7 +24,7 @@ export function writeOutside(value: Uint8Array, writer: PageWriter): Uint8Array 
 }
 
 /** Reads and verifies the value whose overflow reference is at `at`. */
-export function readOutside(
+export function readOverflow(
   bytes: Uint8Array,
   at: number,
   pager: Pager,
@@ -36,19 +36,19 @@ export function readOutside(
   // If the disk is full, the last page may still be in memory, beyond the end of the file.
   const last = first + Math.ceil(length / file.pageBytes) - 1;
   if (!file.isWaiting(last) && file.offsetOf(first) + length > file.size) {
-    throw pager.damage(first, 'the file ends within an overflow value');
+    throw pager.corruption(first, 'the file ends within an overflow value');
   }
   const value = new Uint8Array(length);
   const read = file.read(first, value);
   const checksum = crc32(value, 0, length, first);
   if (read < length || !decisions.checksumMatches(getU32(bytes, at + 4), checksum)) {
-    throw pager.damage(first, 'an overflow value does not match its checksum');
+    throw pager.corruption(first, 'an overflow value does not match its checksum');
   }
   return value;
 }
 
 /** Returns the page range of the overflow reference at `at`. */
-export function outsidePages(
+export function overflowPages(
   bytes: Uint8Array,
   at: number,
   pageBytes: number,
@@ -57,12 +57,12 @@ export function outsidePages(
   return { first: getU32(bytes, at), count: Math.ceil(length / pageBytes) };
 }
 
-export function giveUpOutside(
+export function freeOverflow(
   bytes: Uint8Array,
   at: number,
   pageBytes: number,
   space: SpaceMap,
 ): void {
-  const { first, count } = outsidePages(bytes, at, pageBytes);
-  space.giveUp(first, count);
+  const { first, count } = overflowPages(bytes, at, pageBytes);
+  space.free(first, count);
 }

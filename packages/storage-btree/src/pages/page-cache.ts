@@ -12,8 +12,8 @@ import type { Page } from './page.ts';
 
 export class PageCache {
   readonly #capacity: number;
-  readonly #places: (Page | undefined)[] = [];
-  readonly #placeOf = new Map<number, number>();
+  readonly #slots: (Page | undefined)[] = [];
+  readonly #slotOf = new Map<number, number>();
   readonly #vacant: number[] = [];
   #hand = 0;
 
@@ -22,69 +22,69 @@ export class PageCache {
   }
 
   get size(): number {
-    return this.#placeOf.size;
+    return this.#slotOf.size;
   }
 
   get(id: number): Page | undefined {
-    const place = this.#placeOf.get(id);
-    return place === undefined ? undefined : this.getAt(place, id);
+    const slot = this.#slotOf.get(id);
+    return slot === undefined ? undefined : this.getAt(slot, id);
   }
 
   /** Like `get`, but checks only the given slot, which saves the map lookup. */
-  getAt(place: number, id: number): Page | undefined {
-    const page = this.#places[place];
+  getAt(slot: number, id: number): Page | undefined {
+    const page = this.#slots[slot];
     if (page === undefined || page.id !== id) return undefined;
     page.referenced = true;
     return page;
   }
 
   /** Returns the slot of page `id`, valid until its eviction, or -1 if it is not cached. */
-  placeOf(id: number): number {
-    return this.#placeOf.get(id) ?? -1;
+  slotOf(id: number): number {
+    return this.#slotOf.get(id) ?? -1;
   }
 
   /** Adds a page, or replaces an older one with the same id; returns the page that was evicted. */
   set(page: Page): Page | undefined {
     if (this.#capacity === 0) return undefined;
-    const place = this.#placeOf.get(page.id) ?? this.#findPlace();
-    const old = this.#places[place];
-    this.#places[place] = page;
-    this.#placeOf.set(page.id, place);
+    const slot = this.#slotOf.get(page.id) ?? this.#findSlot();
+    const old = this.#slots[slot];
+    this.#slots[slot] = page;
+    this.#slotOf.set(page.id, slot);
     return old;
   }
 
   /** Removes page `id` and returns it if it was cached. */
   delete(id: number): Page | undefined {
-    const place = this.#placeOf.get(id);
-    if (place === undefined) return undefined;
-    const page = this.#places[place];
-    this.#placeOf.delete(id);
-    this.#places[place] = undefined;
-    this.#vacant.push(place);
+    const slot = this.#slotOf.get(id);
+    if (slot === undefined) return undefined;
+    const page = this.#slots[slot];
+    this.#slotOf.delete(id);
+    this.#slots[slot] = undefined;
+    this.#vacant.push(slot);
     return page;
   }
 
   clear(): void {
-    this.#places.length = 0;
+    this.#slots.length = 0;
     this.#vacant.length = 0;
-    this.#placeOf.clear();
+    this.#slotOf.clear();
     this.#hand = 0;
   }
 
-  #findPlace(): number {
+  #findSlot(): number {
     const vacant = this.#vacant.pop();
     if (vacant !== undefined) return vacant;
-    if (this.#places.length < this.#capacity) return this.#places.push(undefined) - 1;
+    if (this.#slots.length < this.#capacity) return this.#slots.push(undefined) - 1;
     for (;;) {
-      const place = this.#hand;
-      const page = this.#places[place]!;
-      this.#hand = place + 1 === this.#capacity ? 0 : place + 1;
+      const slot = this.#hand;
+      const page = this.#slots[slot]!;
+      this.#hand = slot + 1 === this.#capacity ? 0 : slot + 1;
       if (page.referenced) {
         page.referenced = false;
         continue;
       }
-      this.#placeOf.delete(page.id);
-      return place;
+      this.#slotOf.delete(page.id);
+      return slot;
     }
   }
 }

@@ -8,11 +8,11 @@ import {
   TREE_PAGE,
   tagBytes,
 } from './page.ts';
-import { cellsIn, copyKey, holdsOutside, type Segment } from './segment.ts';
+import { cellsIn, containsOverflow, copyKey, type Segment } from './segment.ts';
 
 export interface EncodedPage {
   readonly entries: number;
-  readonly hasOutside: boolean;
+  readonly hasOverflow: boolean;
 }
 
 /**
@@ -33,7 +33,7 @@ export function encodePage(
   let at = PAGE_HEADER_BYTES + prefixLength;
   let count = 0;
   let entries = 0;
-  let hasOutside = false;
+  let hasOverflow = false;
   for (const segment of segments) {
     const { page } = segment;
     if (page === undefined) at = putSingle(bytes, at, count, segment, prefixLength);
@@ -42,7 +42,7 @@ export function encodePage(
     const cells = cellsIn(segment);
     if (level === 0) {
       entries += cells;
-      hasOutside ||= holdsOutside(segment);
+      hasOverflow ||= containsOverflow(segment);
     } else {
       for (let i = 0; i < cells; i += 1) {
         const both = ownCount(segment, i);
@@ -50,7 +50,7 @@ export function encodePage(
         const flag = both % 2;
         setU48(bytes, end - CHILD_BYTES + 8, entries * 2 + flag);
         entries += (both - flag) / 2;
-        hasOutside ||= flag === 1;
+        hasOverflow ||= flag === 1;
       }
     }
     count += cells;
@@ -58,8 +58,8 @@ export function encodePage(
   setU16(bytes, 10, count);
   setU16(bytes, 14, at);
   setU48(bytes, 16, entries);
-  bytes[22] = hasOutside ? 1 : 0;
-  return { entries, hasOutside };
+  bytes[22] = hasOverflow ? 1 : 0;
+  return { entries, hasOverflow };
 }
 
 /** Returns twice the entry count under child `i`, plus 1 if it contains overflow values. */
@@ -67,7 +67,7 @@ function ownCount({ page, from, valueBytes, valueStart }: Segment, i: number): n
   if (page === undefined) return getU48(valueBytes, valueStart + 8);
   const index = from + i;
   const entries = page.entriesBefore(index + 1) - page.entriesBefore(index);
-  return entries * 2 + (page.childHasOutside(index) ? 1 : 0);
+  return entries * 2 + (page.childHasOverflow(index) ? 1 : 0);
 }
 
 function slotOf(bytes: Uint8Array, index: number): number {

@@ -3,7 +3,7 @@
  *
  * A page is built in place in the buffer and checksummed when complete. Nothing is durable until a
  * checkpoint syncs the file. Cost: one CRC per page, and one write call per run of up to
- * `GATHERED_BYTES`.
+ * `WRITE_BATCH_BYTES`.
  */
 
 import { crc32 } from '@ds/storage';
@@ -11,7 +11,7 @@ import { setU32 } from '@ds/storage/engine';
 import type { SpaceMap } from '../persistence/space-map.ts';
 import type { Pager } from './pager.ts';
 
-const GATHERED_BYTES = 256 * 1024;
+const WRITE_BATCH_BYTES = 256 * 1024;
 
 export class PageWriter {
   readonly space: SpaceMap;
@@ -27,7 +27,7 @@ export class PageWriter {
     this.pager = pager;
     this.space = space;
     this.pageBytes = pager.file.pageBytes;
-    const pages = Math.max(1, Math.floor(GATHERED_BYTES / this.pageBytes));
+    const pages = Math.max(1, Math.floor(WRITE_BATCH_BYTES / this.pageBytes));
     this.#buffer = new Uint8Array(pages * this.pageBytes);
   }
 
@@ -72,7 +72,7 @@ export class PageWriter {
   }
 
   /** Writes `bytes` to contiguous overflow pages and returns the first page id. */
-  writeOutside(bytes: Uint8Array): number {
+  writeOverflow(bytes: Uint8Array): number {
     const pages = Math.ceil(bytes.length / this.pageBytes);
     const first = this.space.allocateRun(pages);
     for (let id = first; id < first + pages; id += 1) this.pager.wrote(id, undefined);

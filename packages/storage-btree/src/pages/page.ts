@@ -35,8 +35,8 @@ export const TREE_PAGE = 1;
 export const SPACE_PAGE = 2;
 export const CHILD_BYTES = 14;
 /** The tag of a cell with an overflow value, and the size of its overflow reference. */
-export const OUTSIDE = 16_383;
-export const OUTSIDE_BYTES = 14;
+export const OVERFLOW = 16_383;
+export const OVERFLOW_BYTES = 14;
 export const SLOT_BYTES = 2;
 
 /** Key and cell size limits for a page size, chosen so that two maximal cells always fit. */
@@ -44,7 +44,7 @@ export function pageLimits(pageBytes: number): { maxKeyBytes: number; maxCellByt
   const room = pageBytes - PAGE_HEADER_BYTES;
   return {
     maxKeyBytes: (room >> 2) - CHILD_BYTES - 4,
-    maxCellBytes: Math.min((room >> 1) - SLOT_BYTES, OUTSIDE - 1),
+    maxCellBytes: Math.min((room >> 1) - SLOT_BYTES, OVERFLOW - 1),
   };
 }
 
@@ -58,17 +58,17 @@ export class Page {
   prefixLength = 0;
   contentEnd = 0;
   entries = 0;
-  hasOutside = false;
+  hasOverflow = false;
   checksum = 0;
   /** The CLOCK reference bit, set on each use. */
   referenced = true;
   /** Pin count. While it is non-zero, the buffer is not recycled for another page. */
-  holders = 0;
+  pins = 0;
   /** The first four suffix bytes of each key as an integer. These decide most comparisons. */
   readonly #words: number[] = [];
   #hasWords = false;
   /** The last known cache slot of each child, or -1. */
-  #childPlaces: number[] | undefined;
+  #childSlots: number[] | undefined;
   /** Describes the cell of the last `readCell` or successful `search`. */
   tag = 0;
   keyStart = 0;
@@ -85,7 +85,7 @@ export class Page {
     const { bytes } = this;
     this.referenced = true;
     this.#hasWords = false;
-    this.#childPlaces = undefined;
+    this.#childSlots = undefined;
     this.checksum = getU32(bytes, 0);
     this.id = getU32(bytes, 4);
     this.level = bytes[9]!;
@@ -93,7 +93,7 @@ export class Page {
     this.prefixLength = getU16(bytes, 12);
     this.contentEnd = getU16(bytes, 14);
     this.entries = getU48(bytes, 16);
-    this.hasOutside = (bytes[22]! & 1) === 1;
+    this.hasOverflow = (bytes[22]! & 1) === 1;
   }
 
   /** Validates the structure of a page whose checksum matched. Returns the defect, if any. */
@@ -111,7 +111,8 @@ export class Page {
       end = this.cellStart(index) + 1;
       this.readCell(index);
       if (this.valueStart < this.keyStart) return `cell ${index} has a value longer than the cell`;
-      if (this.level > 0 && this.tag !== CHILD_BYTES) return `cell ${index} is not a child reference`;
+      if (this.level > 0 && this.tag !== CHILD_BYTES)
+        return `cell ${index} is not a child reference`;
       words[index] = wordOf(bytes, this.keyStart, this.valueStart);
     }
     this.#hasWords = true;
@@ -142,7 +143,7 @@ export class Page {
     this.tag = tag;
     this.keyStart = keyStart;
     this.valueEnd = end;
-    this.valueStart = end - (tag === OUTSIDE ? OUTSIDE_BYTES : tag);
+    this.valueStart = end - (tag === OVERFLOW ? OVERFLOW_BYTES : tag);
   }
 
   /** Returns a copy of the full key of cell `index`. */
@@ -232,9 +233,9 @@ export class Page {
     return Math.floor(both / 2);
   }
 
-  get childPlaces(): number[] {
-    this.#childPlaces ??= new Array<number>(this.count).fill(-1);
-    return this.#childPlaces;
+  get childSlots(): number[] {
+    this.#childSlots ??= new Array<number>(this.count).fill(-1);
+    return this.#childSlots;
   }
 
   child(index: number): TreeReference {
@@ -244,11 +245,11 @@ export class Page {
       checksum: this.childChecksum(index),
       level: this.level - 1,
       entries,
-      hasOutside: this.childHasOutside(index),
+      hasOverflow: this.childHasOverflow(index),
     };
   }
 
-  childHasOutside(index: number): boolean {
+  childHasOverflow(index: number): boolean {
     return (this.bytes[this.cellStart(index + 1) - CHILD_BYTES + 8]! & 1) === 1;
   }
 }

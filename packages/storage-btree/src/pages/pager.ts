@@ -20,7 +20,7 @@ export class Pager {
   readonly #cache: PageCache;
   readonly #decisions: SafetyDecisions;
   readonly #spare: Page[] = [];
-  readonly #judge: (damage: Error) => Error;
+  readonly #classify: (corruption: Error) => Error;
   #reads = 0;
 
   /** `classify` may replace a corruption error, for example if a concurrent writer caused it. */
@@ -28,9 +28,9 @@ export class Pager {
     file: TreeFile,
     cacheBytes: number,
     decisions: SafetyDecisions,
-    judge: (damage: Error) => Error = (damage) => damage,
+    classify: (corruption: Error) => Error = (corruption) => corruption,
   ) {
-    this.#judge = judge;
+    this.#classify = classify;
     this.file = file;
     this.#cache = new PageCache(Math.floor(cacheBytes / file.pageBytes));
     this.#decisions = decisions;
@@ -50,7 +50,7 @@ export class Pager {
     const cached = this.#cache.get(id);
     if (cached !== undefined) return this.#expect(cached, checksum);
     const page = this.#readPage(id, checksum);
-    this.#takeIn(page);
+    this.#addToCache(page);
     return page;
   }
 
@@ -58,11 +58,11 @@ export class Pager {
   loadChild(branch: Page, index: number): Page {
     const id = branch.childPage(index);
     const checksum = branch.childChecksum(index);
-    const { childPlaces } = branch;
+    const { childSlots: childPlaces } = branch;
     const cached = this.#cache.getAt(childPlaces[index]!, id);
     if (cached !== undefined) return this.#expect(cached, checksum);
     const page = this.load(id, checksum);
-    childPlaces[index] = this.#cache.placeOf(id);
+    childPlaces[index] = this.#cache.slotOf(id);
     return page;
   }
 
@@ -74,8 +74,8 @@ export class Pager {
   }
 
   /** Keeps the buffer of an uncached page for reuse, unless the page is pinned. */
-  giveBack(page: Page): void {
-    if (page.holders === 0 && this.#spare.length < MAX_SPARE_PAGES) this.#spare.push(page);
+  recycle(page: Page): void {
+    if (page.pins === 0 && this.#spare.length < MAX_SPARE_PAGES) this.#spare.push(page);
   }
 
   /** Reads and verifies a page of any kind, bypassing the cache. */
@@ -88,14 +88,18 @@ export class Pager {
   #readInto(bytes: Uint8Array, id: number, checksum: number): void {
     const { pageBytes } = this.file;
     this.#reads += 1;
-    if (this.file.read(id, bytes) < pageBytes) throw this.damage(id, 'the file ends before this page');
+    if (this.file.read(id, bytes) < pageBytes)
+      throw this.corruption(id, 'the file ends before this page');
     const stored = getU32(bytes, 0);
     const computed = crc32(bytes, 4, pageBytes, id);
     if (!this.#decisions.checksumMatches(stored, computed)) {
-      throw this.damage(id, `page ${id} does not match its checksum`);
+      throw this.corruption(id, `page ${id} does not match its checksum`);
     }
     if (!this.#decisions.checksumMatches(checksum, stored)) {
-      throw this.damage(id, `page ${id} does not match the checksum in its parent (lost or misdirected write)`);
+      throw this.corruption(
+        id,
+        `page ${id} does not match the checksum in its parent (lost or misdirected write)`,
+      );
     }
   }
 
@@ -103,13 +107,13 @@ export class Pager {
   wrote(id: number, bytes: Uint8Array | undefined): void {
     if (bytes === undefined) {
       const old = this.#cache.delete(id);
-      if (old !== undefined) this.giveBack(old);
+      if (old !== undefined) this.recycle(old);
       return;
     }
     const page = this.#unused();
     page.bytes.set(bytes);
     page.reset();
-    this.#takeIn(page);
+    this.#addToCache(page);
   }
 
   /** Closes the file and empties the cache, so that a reference to the store retains no pages. */
@@ -120,13 +124,13 @@ export class Pager {
   }
 
   /** Builds the error for corruption in page `id`. */
-  damage(id: number, reason: string): Error {
-    return this.#judge(corrupt(this.file.path, this.file.offsetOf(id), reason));
+  corruption(id: number, reason: string): Error {
+    return this.#classify(corrupt(this.file.path, this.file.offsetOf(id), reason));
   }
 
-  #takeIn(page: Page): void {
+  #addToCache(page: Page): void {
     const old = this.#cache.set(page);
-    if (old !== undefined) this.giveBack(old);
+    if (old !== undefined) this.recycle(old);
   }
 
   /** Returns a recycled or new page. The caller must fill it and call `reset`. */
@@ -139,12 +143,15 @@ export class Pager {
     this.#readInto(page.bytes, id, checksum);
     page.reset();
     const fault = page.fault();
-    if (fault !== undefined) throw this.damage(id, `page ${id}: ${fault}`);
+    if (fault !== undefined) throw this.corruption(id, `page ${id}: ${fault}`);
     return page;
   }
 
   #expect(page: Page, checksum: number): Page {
     if (this.#decisions.checksumMatches(checksum, page.checksum)) return page;
-    throw this.damage(page.id, `page ${page.id} does not match the checksum in its parent (lost or misdirected write)`);
+    throw this.corruption(
+      page.id,
+      `page ${page.id} does not match the checksum in its parent (lost or misdirected write)`,
+    );
   }
 }

@@ -2,7 +2,7 @@
  * A segment is input for a new page: either a run of adjacent cells from an old page, which can
  * usually be copied verbatim, or a single new cell.
  */
-import { OUTSIDE, PAGE_HEADER_BYTES, type Page, tagBytes } from './page.ts';
+import { OVERFLOW, PAGE_HEADER_BYTES, type Page, tagBytes } from './page.ts';
 
 /** Cells [`from`, `to`) of `page`. Without a page, the other fields describe a single cell. */
 export interface Segment {
@@ -62,7 +62,7 @@ export function single(
 export const cellsIn = ({ from, to }: Segment): number => to - from;
 
 /** Returns the size of cells [`from`, `to`) with uncompressed keys, excluding their slots. */
-export function wholeBytes(segment: Segment, from: number, to: number): number {
+export function uncompressedBytes(segment: Segment, from: number, to: number): number {
   const { page } = segment;
   if (page === undefined) {
     const { keyStart, keyEnd, tag, valueStart, valueEnd } = segment;
@@ -108,12 +108,12 @@ export function copyKey(segment: Segment, index: number, target: Uint8Array): nu
 }
 
 /** Whether a leaf segment contains an overflow value. */
-export function holdsOutside({ page, from, to, tag }: Segment): boolean {
-  if (page === undefined) return tag === OUTSIDE;
-  if (!page.hasOutside) return false;
+export function containsOverflow({ page, from, to, tag }: Segment): boolean {
+  if (page === undefined) return tag === OVERFLOW;
+  if (!page.hasOverflow) return false;
   for (let index = from; index < to; index += 1) {
     page.readCell(index);
-    if (page.tag === OUTSIDE) return true;
+    if (page.tag === OVERFLOW) return true;
   }
   return false;
 }

@@ -2,7 +2,7 @@
  * The data file as numbered pages after two meta pages. It grows by extents and shrinks by
  * truncation.
  *
- * Page `id` (from 1) is at offset `HEAD_BYTES + (id - 1) * pageBytes`. Space is preallocated, so a
+ * Page `id` (from 1) is at offset `META_BYTES + (id - 1) * pageBytes`. Space is preallocated, so a
  * full disk is detected before a page is partly written. Pages that do not fit on the disk stay in
  * memory, and are read from there, until a checkpoint needs them written.
  */
@@ -11,7 +11,7 @@ import { isFull, type Reserve } from '@ds/storage/engine';
 
 /** Size of each of the two meta pages. They share no disk sector. */
 export const META_SLOT_BYTES = 4096;
-export const HEAD_BYTES: number = 2 * META_SLOT_BYTES;
+export const META_BYTES: number = 2 * META_SLOT_BYTES;
 
 export class TreeFile {
   readonly file: File;
@@ -38,14 +38,14 @@ export class TreeFile {
   }
 
   offsetOf(id: number): number {
-    return HEAD_BYTES + (id - 1) * this.pageBytes;
+    return META_BYTES + (id - 1) * this.pageBytes;
   }
 
   /** Writes `bytes` starting at page `id`. Only the last page may be partial. */
   write(id: number, bytes: Uint8Array): void {
     const pages = Math.ceil(bytes.length / this.pageBytes);
     try {
-      this.#takeRoom(this.offsetOf(id) + bytes.length);
+      this.#ensureAllocated(this.offsetOf(id) + bytes.length);
     } catch (error) {
       if (!isShortage(error)) throw error;
       for (let i = 0; i < pages; i += 1) {
@@ -89,7 +89,7 @@ export class TreeFile {
     for (const id of ids) {
       const bytes = this.#waiting.get(id);
       if (bytes === undefined) continue;
-      this.#takeRoom(this.offsetOf(id) + bytes.length);
+      this.#ensureAllocated(this.offsetOf(id) + bytes.length);
       this.#put(id, bytes);
       this.#waiting.delete(id);
     }
@@ -111,7 +111,7 @@ export class TreeFile {
     inTakenRoom(this.path, () => this.file.write(this.offsetOf(id), bytes));
   }
 
-  #takeRoom(end: number): void {
+  #ensureAllocated(end: number): void {
     if (end <= this.#size) return;
     // Grow by up to an eighth of the current size, so that a large file does not grow in tiny
     // steps.
@@ -127,8 +127,8 @@ export class TreeFile {
   }
 
   #grow(end: number): void {
-    const pages = Math.ceil((end - HEAD_BYTES) / this.pageBytes);
-    const size = HEAD_BYTES + pages * this.pageBytes;
+    const pages = Math.ceil((end - META_BYTES) / this.pageBytes);
+    const size = META_BYTES + pages * this.pageBytes;
     this.file.preallocate(size);
     this.#size = size;
   }

@@ -8,7 +8,7 @@ export interface TreeReference {
   readonly level: number;
   readonly entries: number;
   /** Whether the subtree contains overflow values. */
-  readonly hasOutside: boolean;
+  readonly hasOverflow: boolean;
 }
 
 export const EMPTY_TREE: TreeReference = {
@@ -16,5 +16,5 @@ export const EMPTY_TREE: TreeReference = {
   checksum: 0,
   level: 0,
   entries: 0,
-  hasOutside: false,
+  hasOverflow: false,
 };

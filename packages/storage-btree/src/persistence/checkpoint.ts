@@ -13,18 +13,18 @@
  */
 
 import { inTakenRoom, StorageError, unlessShortage } from '@ds/storage';
-import type { SafetyDecisions } from '../safety-rules.ts';
 import { PAGE_HEADER_BYTES, SPACE_PAGE } from '../pages/page.ts';
 import type { PageWriter } from '../pages/page-writer.ts';
 import { META_SLOT_BYTES } from '../pages/tree-file.ts';
 import type { TreeReference } from '../pages/tree-reference.ts';
 import type { Readers } from '../read/readers.ts';
+import type { SafetyDecisions } from '../safety-rules.ts';
 import {
   encodeMeta,
   type LogPosition,
-  MAX_SPACE_PIECES,
+  MAX_SPACE_CHUNKS,
   type Meta,
-  type SpacePiece,
+  type SpaceChunk,
 } from './meta.ts';
 
 export class Checkpoints {
@@ -33,12 +33,12 @@ export class Checkpoints {
   readonly #decisions: SafetyDecisions;
   #last: Meta;
   #lastComplete: Meta;
-  #pieces: SpacePiece[];
+  #chunks: SpaceChunk[];
   #durableVersion: number;
   #settledVersion: number;
   #checkpoints = 0;
   /** Tail of the queue of syncs and meta writes. Once it rejects, all later work rejects too. */
-  #lastTurn: Promise<void> = Promise.resolve();
+  #queueTail: Promise<void> = Promise.resolve();
 
   constructor(writer: PageWriter, readers: Readers, decisions: SafetyDecisions, last: Meta) {
     this.#writer = writer;
@@ -46,7 +46,7 @@ export class Checkpoints {
     this.#decisions = decisions;
     this.#last = last;
     this.#lastComplete = last;
-    this.#pieces = [...last.pieces];
+    this.#chunks = [...last.chunks];
     this.#durableVersion = last.version;
     this.#settledVersion = last.version;
   }
@@ -72,14 +72,14 @@ export class Checkpoints {
   }
 
   /** The pages of the most recently stored space map. */
-  spacePages(): SpacePiece[] {
-    return this.#pieces.filter(({ page }) => page !== 0);
+  spacePages(): SpaceChunk[] {
+    return this.#chunks.filter(({ page }) => page !== 0);
   }
 
   /** Marks space map chunks stored above page `limit` as dirty, so the next commit moves them. */
-  movePiecesAbove(limit: number): void {
-    this.#pieces.forEach(({ page }, piece) => {
-      if (page > limit) this.#writer.space.changedPieces.add(piece);
+  moveChunksAbove(limit: number): void {
+    this.#chunks.forEach(({ page }, chunk) => {
+      if (page > limit) this.#writer.space.dirtyChunks.add(chunk);
     });
   }
 
@@ -98,20 +98,20 @@ export class Checkpoints {
     this.#storeSpaceMap();
     space.endVersion(version);
     this.#writer.flush();
-    const pieces = [...this.#pieces];
+    const chunks = [...this.#chunks];
     const { storeId, isForest } = this.#last;
-    const meta = { storeId, isForest, pageBytes, version, end: space.end, root, pieces, log };
+    const meta = { storeId, isForest, pageBytes, version, end: space.end, root, chunks, log };
     const { file } = this.#writer.pager;
     const waiting = file.waitingPages((id) => space.isUsed(id));
-    await this.#inTurn(() => {
+    await this.#serialize(() => {
       file.writeWaiting(waiting);
-      return this.#writeHeads(meta, logIsReady);
+      return this.#writeMetaPages(meta, logIsReady);
     });
   }
 
   /** Syncs the file, which makes the second meta page durable and older pages reusable. */
   settle(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serialize(async () => {
       await this.#writer.pager.file.file.datasync();
       this.#settledVersion = this.#durableVersion;
       this.reuse();
@@ -123,7 +123,7 @@ export class Checkpoints {
    * settled. Both meta pages are synced, so the data file is self-contained.
    */
   endLog(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serialize(async () => {
       const { file } = this.#writer.pager.file;
       const version = this.#last.version + 1;
       const log = { ...this.#last.log, logNumber: 0 };
@@ -152,15 +152,15 @@ export class Checkpoints {
    * Serializes syncs, because of two concurrent syncs one may succeed and mask the other's error.
    * After a failure no sync runs again. Resource exhaustion does not count as a failure.
    */
-  #inTurn(work: () => Promise<void>): Promise<void> {
-    const turn = this.#lastTurn.then(work);
-    this.#lastTurn = turn.catch(unlessShortage);
+  #serialize(work: () => Promise<void>): Promise<void> {
+    const turn = this.#queueTail.then(work);
+    this.#queueTail = turn.catch(unlessShortage);
     // Avoids an unhandled rejection. The caller receives the error through the returned promise.
-    this.#lastTurn.catch(() => {});
+    this.#queueTail.catch(() => {});
     return turn;
   }
 
-  async #writeHeads(meta: Meta, logIsReady: () => Promise<void>): Promise<void> {
+  async #writeMetaPages(meta: Meta, logIsReady: () => Promise<void>): Promise<void> {
     const { file } = this.#writer.pager.file;
     const { syncsPagesFirst, syncsLogFirst } = this.#decisions;
     const bytes = encodeMeta(meta);
@@ -191,30 +191,34 @@ export class Checkpoints {
   #storeSpaceMap(): void {
     const { space } = this.#writer;
     const placed = new Map<number, number>();
-    for (const piece of space.changedPieces) {
+    for (const chunk of space.dirtyChunks) {
       // Set iteration also visits the chunks that this loop marks as dirty.
-      if (piece >= MAX_SPACE_PIECES) throw this.#tooLarge();
-      const old = this.#pieces[piece];
-      if (old !== undefined && old.page !== 0) space.giveUp(old.page);
-      placed.set(piece, space.allocate());
+      if (chunk >= MAX_SPACE_CHUNKS) throw this.#tooLarge();
+      const old = this.#chunks[chunk];
+      if (old !== undefined && old.page !== 0) space.free(old.page);
+      placed.set(chunk, space.allocate());
     }
-    for (const [piece, id] of placed) this.#storePiece(piece, id);
-    space.changedPieces.clear();
+    for (const [chunk, id] of placed) this.#storeChunk(chunk, id);
+    space.dirtyChunks.clear();
   }
 
-  #storePiece(piece: number, id: number): void {
+  #storeChunk(chunk: number, id: number): void {
     const { space, pageBytes } = this.#writer;
     const bytes = new Uint8Array(pageBytes);
-    space.encodePiece(piece, bytes.subarray(PAGE_HEADER_BYTES));
+    space.encodeChunk(chunk, bytes.subarray(PAGE_HEADER_BYTES));
     bytes[8] = SPACE_PAGE;
-    this.#pieces[piece] = { page: id, checksum: this.#writer.writeSpace(id, bytes) };
-    for (let i = 0; i < piece; i += 1) this.#pieces[i] ??= { page: 0, checksum: 0 };
+    this.#chunks[chunk] = { page: id, checksum: this.#writer.writeSpace(id, bytes) };
+    for (let i = 0; i < chunk; i += 1) this.#chunks[i] ??= { page: 0, checksum: 0 };
   }
 
   #tooLarge(): StorageError {
     const { path } = this.#writer.pager.file;
-    return new StorageError('STORAGE_IO', `${path} has reached the limit of its space map; use a store with a larger pageBytes`, {
-      path,
-    });
+    return new StorageError(
+      'STORAGE_IO',
+      `${path} has reached the limit of its space map; use a store with a larger pageBytes`,
+      {
+        path,
+      },
+    );
   }
 }

@@ -25,17 +25,17 @@ import type { OpenedData } from './data-file.ts';
 import type { WriteBuffer } from './write-buffer.ts';
 
 /** Maximum number of leaves rewritten before yielding: about 3 ms of work. */
-const MOST_SLICE_PAGES = 128;
+const MAX_SLICE_PAGES = 128;
 const SLICE_SHARE_OF_BUFFER = 1 / 16;
 /**
  * Write throttling: during a checkpoint, a writer waits for one slice per this share of the buffer.
  */
 const PACED_SHARE_OF_BUFFER = 1 / 64;
 /** Thresholds of freed pages for an intermediate commit: in slices, and as a share of the file. */
-const SLICES_PER_HEAD = 4;
-const HEAD_SHARE_OF_FILE = 1 / 16;
+const SLICES_PER_COMMIT = 4;
+const COMMIT_SHARE_OF_FILE = 1 / 16;
 /** Freeing fewer pages does not pay for a commit, which writes several pages itself. */
-const LEAST_PAGES_PER_HEAD = 6;
+const MIN_PAGES_PER_COMMIT = 6;
 
 /** A bulk load waits for a sync after this many bytes. */
 const LOADED_BYTES_PER_SYNC = 4 * 1024 * 1024;
@@ -87,7 +87,7 @@ export class Checkpointer {
     this.#options = options;
     const { bufferBytes, data } = options;
     const share = Math.ceil((bufferBytes * SLICE_SHARE_OF_BUFFER) / data.writer.pageBytes);
-    this.#slicePages = Math.min(share, MOST_SLICE_PAGES);
+    this.#slicePages = Math.min(share, MAX_SLICE_PAGES);
   }
 
   get isRunning(): boolean {
@@ -111,7 +111,7 @@ export class Checkpointer {
   }
 
   /** Applies backpressure to a write during a checkpoint, so that the checkpoint keeps up. */
-  keepPace(batch: Batch): Promise<void> {
+  throttle(batch: Batch): Promise<void> {
     const { buffer, bufferBytes } = this.#options;
     if (buffer.active.bytes >= bufferBytes) return this.idle();
     for (const operation of batch) {
@@ -128,7 +128,7 @@ export class Checkpointer {
   async keepUpWithLoad(): Promise<void> {
     const { writer, checkpoints } = this.#options.data;
     // A load that overwrites existing keys frees pages, which only a commit makes reusable.
-    if (this.hasGivenUpMuch) await this.request();
+    if (this.needsIntermediateCommit) await this.request();
     const pages = writer.written - this.#loadedPages;
     if (pages * writer.pageBytes < LOADED_BYTES_PER_SYNC) return;
     this.#loadedPages = writer.written;
@@ -145,7 +145,7 @@ export class Checkpointer {
     this.#failure = error;
     this.#isDue = false;
     for (const { reject } of this.#waiters.splice(0)) reject(error);
-    this.#letOn();
+    this.#resumeWriters();
   }
 
   /**
@@ -174,12 +174,12 @@ export class Checkpointer {
         for (const { resolve } of group.splice(0)) resolve();
       }
     } catch (cause) {
-      const error = this.#giveUp(cause);
+      const error = this.#abort(cause);
       for (const { reject } of group) reject(error);
     } finally {
       this.#running = undefined;
       this.#current = undefined;
-      this.#letOn();
+      this.#resumeWriters();
       // Requests that arrived during a failed checkpoint get a new one.
       if (this.#waiters.length > 0) this.schedule();
     }
@@ -189,7 +189,7 @@ export class Checkpointer {
    * Aborts the checkpoint and returns the error for its waiters. On resource exhaustion the frozen
    * memtable is still applied in full, and pages that do not fit on disk stay in memory.
    */
-  #giveUp(cause: unknown): StorageError {
+  #abort(cause: unknown): StorageError {
     const { onFailure } = this.#options;
     if (!isShortage(cause)) return onFailure(cause);
     const current = this.#current;
@@ -222,7 +222,7 @@ export class Checkpointer {
     let syncBefore: Promise<void> = Promise.resolve();
     while (current.written === undefined) {
       // Yields, and starts a sync that overlaps with building the next slice.
-      if (this.hasGivenUpMuch) await this.#writeHead(current);
+      if (this.needsIntermediateCommit) await this.#commitIntermediate(current);
       else {
         const sync = data.checkpoints.settle();
         // A sync error is not lost: the commit is queued behind this sync and rejects with it.
@@ -230,7 +230,7 @@ export class Checkpointer {
         await syncBefore;
         syncBefore = sync;
       }
-      this.#letOn();
+      this.#resumeWriters();
       // `applyAll` may have applied the remainder during the await.
       if (current.written === undefined) this.#slice(current);
     }
@@ -252,21 +252,21 @@ export class Checkpointer {
   }
 
   /** Whether enough pages were freed since the last commit to justify an intermediate one. */
-  get hasGivenUpMuch(): boolean {
+  get needsIntermediateCommit(): boolean {
     const { bufferBytes, data } = this.#options;
     const { checkpoints, writer } = data;
-    const givenUp = writer.space.waitingAfter(checkpoints.durableVersion);
+    const freed = writer.space.waitingAfter(checkpoints.durableVersion);
     // On a full disk, every freed page must be reclaimed promptly.
-    if (this.#options.reserve.isMissing) return givenUp > 0;
+    if (this.#options.reserve.isMissing) return freed > 0;
     // Capped at the buffer size, so the space reserve (twice that) suffices if the disk fills up.
     const most = bufferBytes / writer.pageBytes;
-    const ofFile = Math.min(most, writer.space.usedPages * HEAD_SHARE_OF_FILE);
-    const slices = this.#slicePages * SLICES_PER_HEAD;
-    return givenUp >= Math.max(slices, ofFile, LEAST_PAGES_PER_HEAD);
+    const ofFile = Math.min(most, writer.space.usedPages * COMMIT_SHARE_OF_FILE);
+    const slices = this.#slicePages * SLICES_PER_COMMIT;
+    return freed >= Math.max(slices, ofFile, MIN_PAGES_PER_COMMIT);
   }
 
   /** Makes an intermediate commit of the partly updated tree. */
-  #writeHead({ segment, sequence }: Current): Promise<void> {
+  #commitIntermediate({ segment, sequence }: Current): Promise<void> {
     const { data, log, working } = this.#options;
     const { checkpoints } = data;
     const position = { ...checkpoints.last.log, syncedSequence: sequence };
@@ -294,7 +294,7 @@ export class Checkpointer {
     current.written.catch(() => {});
   }
 
-  #letOn(): void {
+  #resumeWriters(): void {
     for (const resolve of this.#paced.splice(0)) resolve();
   }
 }

@@ -19,15 +19,15 @@ import {
   numberIn,
   readStart,
 } from '@ds/storage/engine';
-import { SAFE_DECISIONS, type SafetyDecisions } from '../safety-rules.ts';
 import { DATA_FORMAT, DATA_NAME, LOG_FORMAT, numbersOf } from '../file-names.ts';
 import { isPageSize, type ResolvedOptions } from '../options.ts';
 import { PAGE_HEADER_BYTES, SPACE_PAGE } from '../pages/page.ts';
 import { PageWriter } from '../pages/page-writer.ts';
 import { Pager } from '../pages/pager.ts';
-import { HEAD_BYTES, META_SLOT_BYTES, TreeFile } from '../pages/tree-file.ts';
+import { META_BYTES, META_SLOT_BYTES, TreeFile } from '../pages/tree-file.ts';
 import { EMPTY_TREE } from '../pages/tree-reference.ts';
 import { Readers } from '../read/readers.ts';
+import { SAFE_DECISIONS, type SafetyDecisions } from '../safety-rules.ts';
 import { Checkpoints } from './checkpoint.ts';
 import { encodeMeta, type Meta, readMeta } from './meta.ts';
 import { SpaceMap } from './space-map.ts';
@@ -41,7 +41,10 @@ export interface OpenedData {
 }
 
 /** The options needed to check a directory. */
-type Place = Pick<ResolvedOptions, 'fileSystem' | 'directory' | 'decisions' | 'isForest'>;
+type DirectoryOptions = Pick<
+  ResolvedOptions,
+  'fileSystem' | 'directory' | 'decisions' | 'isForest'
+>;
 
 /** Opens the data file, or creates it with id `newStoreId`. The caller must hold the lock. */
 export async function openDataFile(
@@ -64,12 +67,17 @@ export async function openDataFile(
  * Checks, without modifying anything, that the directory holds a store or can take a new one.
  * @throws {StorageError} `STORAGE_FORMAT` if it holds another program's data; `STORAGE_CORRUPT`
  */
-export function checkDirectory({ fileSystem, directory, decisions, isForest }: Place): void {
+export function checkDirectory({
+  fileSystem,
+  directory,
+  decisions,
+  isForest,
+}: DirectoryOptions): void {
   const path = `${directory}/${DATA_NAME}`;
   if (fileSystem.list(directory).includes(DATA_NAME)) {
     const file = fileSystem.open(path, { mode: 'read' });
     try {
-      checkKind(readHeads(file, decisions).meta, path, isForest);
+      checkKind(readMetaPages(file, decisions).meta, path, isForest);
     } finally {
       file.close();
     }
@@ -114,18 +122,18 @@ function draftsIn(
 ): { readonly path: string; readonly hasPages: boolean }[] {
   return numbersOf(DATA_FORMAT, fileSystem, directory).flatMap((number) => {
     const path = `${directory}/${fileName(DATA_FORMAT, number)}`;
-    const start = readStart(fileSystem, path, HEAD_BYTES + 1);
+    const start = readStart(fileSystem, path, META_BYTES + 1);
     if (start === undefined) return [];
-    const isBlank = start.subarray(0, HEAD_BYTES).every((byte) => byte === 0);
-    const isWhole = start.length >= HEAD_BYTES && hasHead(start, path);
-    return isBlank || isWhole ? [{ path, hasPages: start.length > HEAD_BYTES }] : [];
+    const isBlank = start.subarray(0, META_BYTES).every((byte) => byte === 0);
+    const isWhole = start.length >= META_BYTES && hasMetaPage(start, path);
+    return isBlank || isWhole ? [{ path, hasPages: start.length > META_BYTES }] : [];
   });
 }
 
-function hasHead(start: Uint8Array, path: string): boolean {
-  const head = start.subarray(0, META_SLOT_BYTES);
+function hasMetaPage(start: Uint8Array, path: string): boolean {
+  const metaPage = start.subarray(0, META_SLOT_BYTES);
   try {
-    readMeta([head, head], path, SAFE_DECISIONS);
+    readMeta([metaPage, metaPage], path, SAFE_DECISIONS);
     return true;
   } catch (error) {
     if (error instanceof StorageError) return false;
@@ -137,7 +145,7 @@ async function makeDataFile(options: ResolvedOptions, storeId: number): Promise<
   const { fileSystem, directory, pageBytes, isForest } = options;
   for (const { path } of draftsIn(fileSystem, directory)) fileSystem.remove(path);
   const log = { logNumber: 0, appliedSequence: 0, syncedSequence: 0 };
-  const place = { version: 1, end: 1, root: EMPTY_TREE, pieces: [] };
+  const place = { version: 1, end: 1, root: EMPTY_TREE, chunks: [] };
   const meta = { storeId, isForest, pageBytes, ...place, log };
   const draft = newDraft(fileSystem, directory);
   await publish(fileSystem, directory, draft, encodeMeta(meta));
@@ -156,11 +164,11 @@ export async function publish(
   fileSystem: FileSystem,
   directory: string,
   draft: File,
-  head: Uint8Array,
+  metaPage: Uint8Array,
 ): Promise<void> {
   try {
-    draft.write(0, head);
-    draft.write(META_SLOT_BYTES, head);
+    draft.write(0, metaPage);
+    draft.write(META_SLOT_BYTES, metaPage);
     await draft.datasync();
   } finally {
     draft.close();
@@ -178,12 +186,12 @@ export function openDataFileToRead(options: ResolvedOptions): OpenedData {
   const { fileSystem, directory, decisions } = options;
   const file = fileSystem.open(`${directory}/${DATA_NAME}`, { mode: 'read' });
   try {
-    const { meta } = readHeads(file, decisions);
-    const judge = (damage: Error): Error =>
-      readHeads(file, decisions).meta.version === meta.version
-        ? damage
-        : changed(directory, damage);
-    return readPages(file, meta, options, judge);
+    const { meta } = readMetaPages(file, decisions);
+    const classify = (corruption: Error): Error =>
+      readMetaPages(file, decisions).meta.version === meta.version
+        ? corruption
+        : changed(directory, corruption);
+    return readPages(file, meta, options, classify);
   } catch (error) {
     file.close();
     throw error;
@@ -191,7 +199,7 @@ export function openDataFileToRead(options: ResolvedOptions): OpenedData {
 }
 
 async function readDataFile(file: File, options: ResolvedOptions): Promise<OpenedData> {
-  const { meta, slot, bytes, isSettled } = readHeads(file, options.decisions);
+  const { meta, slot, bytes, isSettled } = readMetaPages(file, options.decisions);
   if (!isSettled) {
     // The newer meta page may exist only in the OS page cache. It must be durable before the older
     // one is overwritten.
@@ -202,7 +210,7 @@ async function readDataFile(file: File, options: ResolvedOptions): Promise<Opene
   return readPages(file, meta, options);
 }
 
-function readHeads(
+function readMetaPages(
   file: File,
   decisions: SafetyDecisions,
 ): { meta: Meta; slot: 0 | 1; bytes: Uint8Array; isSettled: boolean } {
@@ -217,17 +225,18 @@ function readPages(
   file: File,
   meta: Meta,
   options: ResolvedOptions,
-  judge?: (damage: Error) => Error,
+  classify?: (corruption: Error) => Error,
 ): OpenedData {
   const { decisions, cacheBytes, extentBytes } = options;
   const treeFile = new TreeFile(file, meta.pageBytes, extentBytes);
-  const pager = new Pager(treeFile, cacheBytes, decisions, judge);
+  const pager = new Pager(treeFile, cacheBytes, decisions, classify);
   const space = new SpaceMap((meta.pageBytes - PAGE_HEADER_BYTES) * 8);
-  meta.pieces.forEach(({ page, checksum }, index) => {
+  meta.chunks.forEach(({ page, checksum }, index) => {
     if (page === 0 || !decisions.readsSpaceMap) return;
     const bytes = pager.read(page, checksum);
-    if (bytes[8] !== SPACE_PAGE) throw pager.damage(page, `page ${page} is not a space map page`);
-    space.decodePiece(index, bytes.subarray(PAGE_HEADER_BYTES));
+    if (bytes[8] !== SPACE_PAGE)
+      throw pager.corruption(page, `page ${page} is not a space map page`);
+    space.decodeChunk(index, bytes.subarray(PAGE_HEADER_BYTES));
   });
   space.loaded(meta.end);
   const writer = new PageWriter(pager, space);

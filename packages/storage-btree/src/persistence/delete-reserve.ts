@@ -15,25 +15,25 @@ import { type Batch, unlessShortage } from '@ds/storage';
 import { fileName, isDeletion, isFull, Reserve } from '@ds/storage/engine';
 import { DATA_FORMAT } from '../file-names.ts';
 import type { ResolvedOptions } from '../options.ts';
-import type { WriterTurns } from '../transactions/write-lock.ts';
+import type { WriteLock } from '../transactions/write-lock.ts';
 import type { Meta } from './meta.ts';
 
-const MOST_FOR_LOG_BYTES = 128 * 1024;
+const MAX_LOG_RESERVE_BYTES = 128 * 1024;
 /** Temporary pages needed by a checkpoint that commits after every slice. */
-const PAGES_ON_THE_WAY = 48;
+const TEMPORARY_PAGES = 48;
 /** Puts are no longer rationed once the reserve has been restored this many times in a row. */
-const ROUNDS_AFTER_SHORTAGE = 16;
+const ROUNDS_AFTER_DISK_FULL = 16;
 
 /** Sizes the reserve for one checkpoint of the buffered writes and the following log segment. */
 function reserveFor(options: ResolvedOptions, pageBytes: number): Reserve {
   const { fileSystem, directory, bufferBytes, logPreallocateBytes } = options;
-  const forLog = Math.min(2 * logPreallocateBytes, MOST_FOR_LOG_BYTES);
-  const bytes = 2 * bufferBytes + forLog + PAGES_ON_THE_WAY * pageBytes;
+  const forLog = Math.min(2 * logPreallocateBytes, MAX_LOG_RESERVE_BYTES);
+  const bytes = 2 * bufferBytes + forLog + TEMPORARY_PAGES * pageBytes;
   const newName = (): string => fileName(DATA_FORMAT, 0);
   return new Reserve({ fileSystem, directory, bytes, newName }, false);
 }
 
-export interface RoomContext {
+export interface DeleteReserveContext {
   /** The meta page at the time of opening. */
   readonly meta: Pick<Meta, 'pageBytes' | 'end'>;
   lastSequence(): number;
@@ -41,24 +41,24 @@ export interface RoomContext {
   compact(): Promise<void>;
 }
 
-export class Room {
+export class DeleteReserve {
   readonly reserve: Reserve;
-  readonly #turns: WriterTurns;
-  readonly #context: RoomContext;
-  readonly #mostPuts: number;
+  readonly #writeLock: WriteLock;
+  readonly #context: DeleteReserveContext;
+  readonly #maxPuts: number;
   #triedSequence = -1;
   /** Puts allowed before the reserve must be restored again. */
   #putsLeft = Number.POSITIVE_INFINITY;
   /** True for a large store until the first attempt to allocate the reserve after opening. */
   #isUntried: boolean;
-  #wholeRounds = 0;
+  #restoredRounds = 0;
 
-  constructor(options: ResolvedOptions, turns: WriterTurns, context: RoomContext) {
+  constructor(options: ResolvedOptions, writeLock: WriteLock, context: DeleteReserveContext) {
     const { pageBytes, end } = context.meta;
     this.reserve = reserveFor(options, pageBytes);
-    this.#turns = turns;
+    this.#writeLock = writeLock;
     this.#context = context;
-    this.#mostPuts = Math.ceil(options.bufferBytes / pageBytes);
+    this.#maxPuts = Math.ceil(options.bufferBytes / pageBytes);
     this.#isUntried = end * pageBytes >= options.bufferBytes;
   }
 
@@ -82,9 +82,9 @@ export class Room {
 
   /** Reclaims space and then writes, holding the write lock throughout. */
   async write(batch: Batch, apply: () => Promise<void>): Promise<void> {
-    const end = await this.#turns.take({ cancel: () => {} });
+    const end = await this.#writeLock.acquire({ cancel: () => {} });
     try {
-      await this.#make().catch((error) => {
+      await this.#restore().catch((error) => {
         // A deletion may succeed without a full reserve.
         if (!isDeletion(batch) || !isFull(error)) throw error;
       });
@@ -95,16 +95,16 @@ export class Room {
   }
 
   /** Restores the reserve. @throws {StorageError} `STORAGE_FULL` if that is impossible */
-  async #make(): Promise<void> {
-    const rounds = this.#wholeRounds;
-    this.#wholeRounds = 0;
-    await this.#makeWhole();
-    this.#wholeRounds = rounds + 1;
-    const isOver = this.#wholeRounds > ROUNDS_AFTER_SHORTAGE;
-    this.#putsLeft = isOver ? Number.POSITIVE_INFINITY : this.#mostPuts;
+  async #restore(): Promise<void> {
+    const rounds = this.#restoredRounds;
+    this.#restoredRounds = 0;
+    await this.#reclaimSpace();
+    this.#restoredRounds = rounds + 1;
+    const isOver = this.#restoredRounds > ROUNDS_AFTER_DISK_FULL;
+    this.#putsLeft = isOver ? Number.POSITIVE_INFINITY : this.#maxPuts;
   }
 
-  async #makeWhole(): Promise<void> {
+  async #reclaimSpace(): Promise<void> {
     const { reserve } = this;
     const { lastSequence, checkpoint, compact } = this.#context;
     reserve.give();

@@ -22,20 +22,20 @@
  */
 import { crc32, StorageError } from '@ds/storage';
 import { checkVersion, corrupt, getU32, getU64, setU32, setU64 } from '@ds/storage/engine';
-import type { SafetyDecisions } from '../safety-rules.ts';
 import { DATA_FORMAT } from '../file-names.ts';
 import { getU48, setU48 } from '../pages/numbers.ts';
 import { META_SLOT_BYTES } from '../pages/tree-file.ts';
 import type { TreeReference } from '../pages/tree-reference.ts';
+import type { SafetyDecisions } from '../safety-rules.ts';
 
 const MAGIC: string = DATA_FORMAT.magic;
 const CRC_AT: number = META_SLOT_BYTES - 4;
-const PIECES_AT = 80;
+const CHUNKS_AT = 80;
 /** Space map chunks that fit in a meta page. With 8 KiB pages this limits the file to 250 GiB. */
-export const MAX_SPACE_PIECES: number = Math.floor((CRC_AT - PIECES_AT) / 8);
+export const MAX_SPACE_CHUNKS: number = Math.floor((CRC_AT - CHUNKS_AT) / 8);
 
 /** A reference to a stored chunk of the space map. */
-export interface SpacePiece {
+export interface SpaceChunk {
   readonly page: number;
   readonly checksum: number;
 }
@@ -65,12 +65,12 @@ export interface Meta {
   readonly version: number;
   readonly end: number;
   readonly root: TreeReference;
-  readonly pieces: readonly SpacePiece[];
+  readonly chunks: readonly SpaceChunk[];
   readonly log: LogPosition;
 }
 
 export function encodeMeta(meta: Meta): Uint8Array {
-  const { storeId, isForest, pageBytes, version, end, root, pieces, log } = meta;
+  const { storeId, isForest, pageBytes, version, end, root, chunks, log } = meta;
   const bytes = new Uint8Array(META_SLOT_BYTES);
   for (let i = 0; i < 8; i += 1) bytes[i] = MAGIC.charCodeAt(i);
   setU32(bytes, 8, DATA_FORMAT.version);
@@ -82,15 +82,15 @@ export function encodeMeta(meta: Meta): Uint8Array {
   setU32(bytes, 36, root.checksum);
   setU48(bytes, 40, root.entries);
   bytes[46] = root.level;
-  bytes[47] = root.hasOutside ? 1 : 0;
-  setU32(bytes, 48, pieces.length);
+  bytes[47] = root.hasOverflow ? 1 : 0;
+  setU32(bytes, 48, chunks.length);
   setU32(bytes, 52, log.logNumber);
   setU64(bytes, 56, log.appliedSequence);
   setU64(bytes, 64, log.syncedSequence);
   setU64(bytes, 72, storeId);
-  for (let i = 0; i < pieces.length; i += 1) {
-    setU32(bytes, PIECES_AT + i * 8, pieces[i]!.page);
-    setU32(bytes, PIECES_AT + i * 8 + 4, pieces[i]!.checksum);
+  for (let i = 0; i < chunks.length; i += 1) {
+    setU32(bytes, CHUNKS_AT + i * 8, chunks[i]!.page);
+    setU32(bytes, CHUNKS_AT + i * 8 + 4, chunks[i]!.checksum);
   }
   setU32(bytes, CRC_AT, crc32(bytes, 0, CRC_AT));
   return bytes;
@@ -99,7 +99,7 @@ export function encodeMeta(meta: Meta): Uint8Array {
 /** Decodes one meta page, or returns `undefined` if its checksum is wrong. */
 function decodeSlot(bytes: Uint8Array, decisions: SafetyDecisions): Meta | undefined {
   if (!decisions.checksumMatches(getU32(bytes, CRC_AT), crc32(bytes, 0, CRC_AT))) return undefined;
-  const count = Math.min(getU32(bytes, 48), MAX_SPACE_PIECES);
+  const count = Math.min(getU32(bytes, 48), MAX_SPACE_CHUNKS);
   return {
     storeId: getU64(bytes, 72),
     isForest: getU32(bytes, 28) === 1,
@@ -111,16 +111,16 @@ function decodeSlot(bytes: Uint8Array, decisions: SafetyDecisions): Meta | undef
       checksum: getU32(bytes, 36),
       entries: getU48(bytes, 40),
       level: bytes[46]!,
-      hasOutside: bytes[47] === 1,
+      hasOverflow: bytes[47] === 1,
     },
     log: {
       logNumber: getU32(bytes, 52),
       appliedSequence: getU64(bytes, 56),
       syncedSequence: getU64(bytes, 64),
     },
-    pieces: Array.from({ length: count }, (_, i) => ({
-      page: getU32(bytes, PIECES_AT + i * 8),
-      checksum: getU32(bytes, PIECES_AT + i * 8 + 4),
+    chunks: Array.from({ length: count }, (_, i) => ({
+      page: getU32(bytes, CHUNKS_AT + i * 8),
+      checksum: getU32(bytes, CHUNKS_AT + i * 8 + 4),
     })),
   };
 }

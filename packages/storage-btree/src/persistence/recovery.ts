@@ -23,10 +23,10 @@ import {
   replayLogs,
   WriteAheadLog,
 } from '@ds/storage/engine';
-import { changesOf } from '../write/memtable-changes.ts';
-import { WorkingTree } from '../write/working-tree.ts';
 import { LOG_FORMAT, numbersOf } from '../file-names.ts';
 import type { ResolvedOptions } from '../options.ts';
+import { changesOf } from '../write/memtable-changes.ts';
+import { WorkingTree } from '../write/working-tree.ts';
 import { type OpenedData, openDataFile } from './data-file.ts';
 import type { Meta } from './meta.ts';
 
@@ -72,9 +72,9 @@ async function recoverFrom(data: OpenedData, options: ResolvedOptions): Promise<
 }
 
 /** The tree after replay, and the log position at which writing continues. */
-type Whole = Pick<Recovered, 'data' | 'working' | 'logNumber' | 'lastSequence'>;
+type Replayed = Pick<Recovered, 'data' | 'working' | 'logNumber' | 'lastSequence'>;
 
-async function inNewLog(tree: Whole, options: ResolvedOptions): Promise<Recovered> {
+async function inNewLog(tree: Replayed, options: ResolvedOptions): Promise<Recovered> {
   const { data, working, logNumber, lastSequence } = tree;
   const { storeId } = data.meta;
   const log = new WriteAheadLog({ ...options, format: LOG_FORMAT, storeId }, lastSequence);
@@ -96,7 +96,7 @@ async function inNewLog(tree: Whole, options: ResolvedOptions): Promise<Recovere
 }
 
 /** On a full disk, keeps the replayed segments and appends to the last one. */
-function inOldLogs(tree: Whole, ends: readonly LogEnd[], options: ResolvedOptions): Recovered {
+function inOldLogs(tree: Replayed, ends: readonly LogEnd[], options: ResolvedOptions): Recovered {
   const { storeId, log: position } = tree.data.meta;
   // Removes segments without valid records, so that a later replay does not read them as
   // successors.

@@ -22,9 +22,9 @@ interface Waiting {
 
 export class SpaceMap {
   /** The number of pages covered by one stored chunk. */
-  readonly pieceSpan: number;
+  readonly chunkSpan: number;
   /** Dirty chunks, which the next commit must store. */
-  readonly changedPieces: Set<number> = new Set();
+  readonly dirtyChunks: Set<number> = new Set();
   #used = new Uint8Array(64);
   #free = new Uint8Array(64);
   /** All bytes of the free bitmap below this index are zero. */
@@ -34,10 +34,10 @@ export class SpaceMap {
   #usedPages = 0;
   #waiting: Waiting[] = [];
   #waitingPages = 0;
-  #given: number[] = [];
+  #freed: number[] = [];
 
-  constructor(pieceSpan: number) {
-    this.pieceSpan = pieceSpan;
+  constructor(chunkSpan: number) {
+    this.chunkSpan = chunkSpan;
   }
 
   get end(): number {
@@ -98,20 +98,20 @@ export class SpaceMap {
   }
 
   /** Frees `count` pages from `first` on. They stay pending, since older versions may use them. */
-  giveUp(first: number, count = 1): void {
+  free(first: number, count = 1): void {
     for (let id = first; id < first + count; id += 1) this.#setUsed(id, false);
-    this.#given.push(first, count);
+    this.#freed.push(first, count);
   }
 
   /** Tags the pages freed since the last call with `version`. */
   endVersion(version: number): void {
-    if (this.#given.length === 0) return;
-    const runs = this.#given;
+    if (this.#freed.length === 0) return;
+    const runs = this.#freed;
     let pages = 0;
     for (let i = 1; i < runs.length; i += 2) pages += runs[i]!;
     this.#waiting.push({ version, runs, pages });
     this.#waitingPages += pages;
-    this.#given = [];
+    this.#freed = [];
   }
 
   /** Makes the pages freed by versions up to `version` allocatable. */
@@ -140,17 +140,17 @@ export class SpaceMap {
   }
 
   /** Copies one chunk of the used bitmap into `target`, zero-padded. */
-  encodePiece(piece: number, target: Uint8Array): void {
-    const start = (piece * this.pieceSpan) / 8;
-    const bytes = this.#used.subarray(start, start + this.pieceSpan / 8);
+  encodeChunk(chunk: number, target: Uint8Array): void {
+    const start = (chunk * this.chunkSpan) / 8;
+    const bytes = this.#used.subarray(start, start + this.chunkSpan / 8);
     target.fill(0);
     target.set(bytes);
   }
 
   /** Loads one stored chunk. Call `loaded` after the last one. */
-  decodePiece(piece: number, bytes: Uint8Array): void {
-    const start = (piece * this.pieceSpan) / 8;
-    this.#reserve(start * 8 + this.pieceSpan);
+  decodeChunk(chunk: number, bytes: Uint8Array): void {
+    const start = (chunk * this.chunkSpan) / 8;
+    this.#reserve(start * 8 + this.chunkSpan);
     this.#used.set(bytes, start);
   }
 
@@ -193,7 +193,7 @@ export class SpaceMap {
   }
 
   #setUsed(id: number, isUsed: boolean): void {
-    this.changedPieces.add(Math.floor(id / this.pieceSpan));
+    this.dirtyChunks.add(Math.floor(id / this.chunkSpan));
     if (isUsed) this.#used[id >> 3]! |= 1 << (id & 7);
     else clear(this.#used, id);
     this.#usedPages += isUsed ? 1 : -1;

@@ -98,7 +98,7 @@ export class WriteBuffer {
   }
 
   /** Resets that cache after a change that bypassed the log. Existing readers keep the old one. */
-  forgetGaps(): void {
+  resetDeletedRanges(): void {
     this.#gaps = new Gaps(this.#lastSequence);
   }
 

@@ -5,9 +5,9 @@
  * Cost per step: one step in the tree or a memtable, and one comparison per memtable.
  */
 import { type Cursor, copyOf, DeadRun, VisibleCursor, viewOf } from '@ds/storage/engine';
-import type { EntryCursor } from './entry-cursor.ts';
 import { TreeCursor } from './tree-cursor.ts';
 import type { PageSource } from './tree-reader.ts';
+import type { EntryCursor } from './view.ts';
 import { probesOf, type View } from './view.ts';
 
 export class BufferedCursor implements EntryCursor {

@@ -10,7 +10,7 @@
  */
 import { compareBytes, type Entry } from '@ds/storage';
 import { copyOf, VisibleCursor } from '@ds/storage/engine';
-import { emptiedRanges } from '../write/deleted-ranges.ts';
+import { deletedRanges } from '../write/memtable-changes.ts';
 import { entryAt, hasKey, type PageSource, rankOf } from './tree-reader.ts';
 import { probesOf, type View, valueIn } from './view.ts';
 
@@ -31,7 +31,7 @@ interface Change {
   hides: boolean | undefined;
 }
 
-export class Difference {
+export class CountDelta {
   readonly #view: View;
   readonly #pages: PageSource;
   readonly #marks: readonly Mark[];
@@ -115,7 +115,7 @@ function changesIn(view: View): Change[] {
     const key = copyOf(entries.keyBytes, 0, entries.keyEnd);
     changes.push({ key, kind: entries.isTombstone ? 'delete' : 'put', hides: undefined });
   }
-  for (const { gte, lt } of emptiedRanges(memtables, sequence)) {
+  for (const { gte, lt } of deletedRanges(memtables, sequence)) {
     changes.push({ key: gte, kind: 'none', hides: true });
     changes.push({ key: lt, kind: 'none', hides: false });
   }

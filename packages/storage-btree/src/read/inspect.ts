@@ -13,15 +13,15 @@ import {
   replayBatch,
   scanLog,
 } from '@ds/storage/engine';
-import { SAFE_DECISIONS } from '../safety-rules.ts';
-import { type Meta, readMeta } from '../persistence/meta.ts';
 import { DATA_NAME, LOG_FORMAT, numbersOf } from '../file-names.ts';
 import { loadNode } from '../pages/node-cursor.ts';
 import { getU48 } from '../pages/numbers.ts';
-import { OUTSIDE, type Page } from '../pages/page.ts';
+import { OVERFLOW, type Page } from '../pages/page.ts';
 import { Pager } from '../pages/pager.ts';
 import { META_SLOT_BYTES, TreeFile } from '../pages/tree-file.ts';
 import type { TreeReference } from '../pages/tree-reference.ts';
+import { type Meta, readMeta } from '../persistence/meta.ts';
+import { SAFE_DECISIONS } from '../safety-rules.ts';
 
 export interface InspectOptions {
   readonly fileSystem: FileSystem;
@@ -60,8 +60,8 @@ function* inspectData({
   const file = fileSystem.open(`${directory}/${DATA_NAME}`, { mode: 'read' });
   try {
     yield `${DATA_NAME}: ${file.size()} bytes`;
-    yield* described(() => inspectHead(file, 0));
-    yield* described(() => inspectHead(file, META_SLOT_BYTES));
+    yield* described(() => inspectMetaPage(file, 0));
+    yield* described(() => inspectMetaPage(file, META_SLOT_BYTES));
     const slots = [readSlot(file, 0), readSlot(file, META_SLOT_BYTES)] as const;
     const { meta } = readMeta(slots, file.path, SAFE_DECISIONS);
     const pager = new Pager(new TreeFile(file, meta.pageBytes, 0), 0, SAFE_DECISIONS);
@@ -71,17 +71,17 @@ function* inspectData({
   }
 }
 
-function* inspectHead(file: File, position: number): Generator<string, void> {
+function* inspectMetaPage(file: File, position: number): Generator<string, void> {
   const slot = readSlot(file, position);
   const { meta } = readMeta([slot, slot], file.path, SAFE_DECISIONS);
-  yield `  meta page at byte ${position}: ${headText(meta)}`;
+  yield `  meta page at byte ${position}: ${describeMeta(meta)}`;
 }
 
-function headText({ pageBytes, version, end, root, pieces, log }: Meta): string {
+function describeMeta({ pageBytes, version, end, root, chunks, log }: Meta): string {
   const next = log.logNumber === 0 ? 'closed' : `continued in ${logName(log.logNumber)}`;
   return (
     `version ${version}, pages of ${pageBytes} bytes up to ${end - 1}, root ${root.page} ` +
-    `of level ${root.level} over ${root.entries} entries, space map in ${pieces.length} pages, ` +
+    `of level ${root.level} over ${root.entries} entries, space map in ${chunks.length} pages, ` +
     `sequence ${log.appliedSequence}, ${next}`
   );
 }
@@ -118,7 +118,7 @@ function* entriesOf(page: Page, indent: string): Generator<string, void> {
     const key = shown(page.key(index));
     page.readCell(index);
     const value =
-      page.tag === OUTSIDE
+      page.tag === OVERFLOW
         ? `${getU48(page.bytes, page.valueStart + 8)} bytes in overflow pages`
         : shown(page.bytes.subarray(page.valueStart, page.valueEnd));
     yield `${indent}  ${key} ${value}`;

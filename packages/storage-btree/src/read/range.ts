@@ -16,10 +16,9 @@ import {
 } from '@ds/storage';
 import { type Pace, PacedIterator } from '@ds/storage/engine';
 import { BufferedCursor } from './buffered-cursor.ts';
-import type { EntryCursor } from './entry-cursor.ts';
 import { TreeCursor } from './tree-cursor.ts';
 import type { PageSource } from './tree-reader.ts';
-import type { View } from './view.ts';
+import type { EntryCursor, View } from './view.ts';
 
 export interface RangeSource {
   readonly pages: PageSource;

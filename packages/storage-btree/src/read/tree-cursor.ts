@@ -7,14 +7,14 @@
  * one copy of the key suffix.
  */
 import { type Cursor, copyOf, viewOf } from '@ds/storage/engine';
-import type { SafetyDecisions } from '../safety-rules.ts';
 import { loadNode, NodeCursor, release } from '../pages/node-cursor.ts';
-import { readOutside } from '../pages/overflow.ts';
-import { OUTSIDE, PAGE_HEADER_BYTES, type Page } from '../pages/page.ts';
+import { readOverflow } from '../pages/overflow.ts';
+import { OVERFLOW, PAGE_HEADER_BYTES, type Page } from '../pages/page.ts';
 import type { Pager } from '../pages/pager.ts';
 import type { TreeReference } from '../pages/tree-reference.ts';
-import type { EntryCursor } from './entry-cursor.ts';
+import type { SafetyDecisions } from '../safety-rules.ts';
 import type { PageSource } from './tree-reader.ts';
+import type { EntryCursor } from './view.ts';
 
 export class TreeCursor implements Cursor, EntryCursor {
   /** Tree entries have sequence 0, so every memtable entry shadows them. */
@@ -36,7 +36,7 @@ export class TreeCursor implements Cursor, EntryCursor {
   #valueStart = 0;
   #valueEnd = 0;
   /** The current entry's overflow value, once it has been read. */
-  #outsideValue: Uint8Array | undefined;
+  #overflowValue: Uint8Array | undefined;
 
   constructor(tree: TreeReference, { pager, decisions }: PageSource) {
     this.#tree = tree;
@@ -105,36 +105,36 @@ export class TreeCursor implements Cursor, EntryCursor {
 
   /** Returns a copy of the value. */
   value(): Uint8Array {
-    if (this.#tag === OUTSIDE) return this.#outside();
+    if (this.#tag === OVERFLOW) return this.#overflow();
     return copyOf(this.#leaf!.bytes, this.#valueStart, this.#valueEnd);
   }
 
   /** Returns a view of the value in its page, which must not be modified. */
   valueView(): Uint8Array {
-    if (this.#tag === OUTSIDE) return this.#outside();
+    if (this.#tag === OVERFLOW) return this.#overflow();
     return viewOf(this.#leaf!.bytes, this.#valueStart, this.#valueEnd);
   }
 
   get valueBytes(): Uint8Array {
-    return this.#tag === OUTSIDE ? this.#outside() : this.#leaf!.bytes;
+    return this.#tag === OVERFLOW ? this.#overflow() : this.#leaf!.bytes;
   }
 
   get valueStart(): number {
-    return this.#tag === OUTSIDE ? 0 : this.#valueStart;
+    return this.#tag === OVERFLOW ? 0 : this.#valueStart;
   }
 
   get valueEnd(): number {
-    return this.#tag === OUTSIDE ? this.#outside().length : this.#valueEnd;
+    return this.#tag === OVERFLOW ? this.#overflow().length : this.#valueEnd;
   }
 
-  #outside(): Uint8Array {
-    this.#outsideValue ??= readOutside(
+  #overflow(): Uint8Array {
+    this.#overflowValue ??= readOverflow(
       this.#leaf!.bytes,
       this.#valueStart,
       this.#pager,
       this.#decisions,
     );
-    return this.#outsideValue;
+    return this.#overflowValue;
   }
 
   #isEmpty(): boolean {
@@ -175,7 +175,7 @@ export class TreeCursor implements Cursor, EntryCursor {
     for (let i = keyStart; i < valueStart; i += 1) keyBytes[i + moved] = bytes[i]!;
     this.keyEnd = valueStart + moved;
     this.#tag = leaf.tag;
-    this.#outsideValue = undefined;
+    this.#overflowValue = undefined;
     this.#valueStart = valueStart;
     this.#valueEnd = leaf.valueEnd;
     this.#index = index;

@@ -4,12 +4,12 @@
  * No page is pinned, so lookups recycle evicted buffers and allocate no pages on a cache miss.
  */
 import { copyOf } from '@ds/storage/engine';
-import type { SafetyDecisions } from '../safety-rules.ts';
 import { ofLevel } from '../pages/node-cursor.ts';
-import { readOutside } from '../pages/overflow.ts';
-import { OUTSIDE, type Page } from '../pages/page.ts';
+import { readOverflow } from '../pages/overflow.ts';
+import { OVERFLOW, type Page } from '../pages/page.ts';
 import type { Pager } from '../pages/pager.ts';
 import type { TreeReference } from '../pages/tree-reference.ts';
+import type { SafetyDecisions } from '../safety-rules.ts';
 
 /** The pager to read from, and the safety rules that verify checksums. */
 export interface PageSource {
@@ -36,7 +36,7 @@ export function hasKey(tree: TreeReference, key: Uint8Array, { pager }: PageSour
 
 /** Returns a copy of the value of the cell that `page` decoded last. */
 export function valueHere(page: Page, pager: Pager, decisions: SafetyDecisions): Uint8Array {
-  if (page.tag === OUTSIDE) return readOutside(page.bytes, page.valueStart, pager, decisions);
+  if (page.tag === OVERFLOW) return readOverflow(page.bytes, page.valueStart, pager, decisions);
   return copyOf(page.bytes, page.valueStart, page.valueEnd);
 }
 
@@ -97,7 +97,8 @@ export function entryAt(
     left -= page.entriesBefore(child);
     page = childOf(page, child, pager);
   }
-  if (left >= page.count) throw pager.damage(page.id, 'the leaf has fewer entries than its parent counts');
+  if (left >= page.count)
+    throw pager.corruption(page.id, 'the leaf has fewer entries than its parent counts');
   const key = page.key(left);
   return { key, value: valueHere(page, pager, decisions) };
 }

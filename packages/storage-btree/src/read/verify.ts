@@ -8,11 +8,11 @@
  */
 import { compareBytes } from '@ds/storage';
 import type { Pace } from '@ds/storage/engine';
+import { overflowPages, readOverflow } from '../pages/overflow.ts';
+import { OVERFLOW, Page } from '../pages/page.ts';
+import type { TreeReference } from '../pages/tree-reference.ts';
 import type { Checkpoints } from '../persistence/checkpoint.ts';
 import type { SpaceMap } from '../persistence/space-map.ts';
-import { outsidePages, readOutside } from '../pages/overflow.ts';
-import { OUTSIDE, Page } from '../pages/page.ts';
-import type { TreeReference } from '../pages/tree-reference.ts';
 import type { PageSource } from './tree-reader.ts';
 
 /** Statistics of a verified tree. */
@@ -46,7 +46,7 @@ export async function verifyTree(
   for (let id = 1; id < used.length; id += 1) {
     if (used[id] === walk.isSeen(id)) continue;
     const what = walk.isSeen(id) ? 'in use but marked as free' : 'marked as used but unreachable';
-    throw source.pager.damage(id, `page ${id} is ${what}`);
+    throw source.pager.corruption(id, `page ${id} is ${what}`);
   }
   return walk.report();
 }
@@ -57,7 +57,7 @@ class Walk {
   #entries = 0;
   #leaves = 0;
   #branches = 0;
-  #outsidePages = 0;
+  #overflowPages = 0;
   #leafBytes = 0;
 
   constructor(source: PageSource) {
@@ -74,13 +74,13 @@ class Walk {
       entries: this.#entries,
       leaves: this.#leaves,
       branches: this.#branches,
-      outsidePages: this.#outsidePages,
+      outsidePages: this.#overflowPages,
       leafFill: room === 0 ? 0 : this.#leafBytes / room,
     };
   }
 
   use(id: number): void {
-    if (this.#seen.has(id)) throw this.#source.pager.damage(id, `page ${id} is used twice`);
+    if (this.#seen.has(id)) throw this.#source.pager.corruption(id, `page ${id} is used twice`);
     this.#seen.add(id);
   }
 
@@ -98,8 +98,16 @@ class Walk {
     const page = new Page(pager.read(tree.page, tree.checksum));
     this.#check(page, page.fault() === undefined, page.fault() ?? '');
     this.#check(page, page.level === tree.level, `unexpected level ${page.level}`);
-    this.#check(page, page.entries === tree.entries, 'the entry count differs from that in its parent');
-    this.#check(page, page.hasOutside === tree.hasOutside, 'the overflow flag differs from that in its parent');
+    this.#check(
+      page,
+      page.entries === tree.entries,
+      'the entry count differs from that in its parent',
+    );
+    this.#check(
+      page,
+      page.hasOverflow === tree.hasOverflow,
+      'the overflow flag differs from that in its parent',
+    );
     this.#check(page, page.count > 0, 'the page is empty');
     for (let index = 0; index < page.count; index += 1) {
       const key = page.key(index);
@@ -135,21 +143,25 @@ class Walk {
     this.#entries += page.count;
     this.#check(page, page.entries === page.count, 'the entry count differs from the cell count');
     this.#leafBytes += page.contentEnd + page.count * 2;
-    let hasOutside = false;
+    let hasOverflow = false;
     for (let index = 0; index < page.count; index += 1) {
       page.readCell(index);
-      if (page.tag !== OUTSIDE) continue;
-      hasOutside = true;
+      if (page.tag !== OVERFLOW) continue;
+      hasOverflow = true;
       const { valueStart } = page;
-      const { first, count } = outsidePages(page.bytes, valueStart, page.bytes.length);
+      const { first, count } = overflowPages(page.bytes, valueStart, page.bytes.length);
       for (let id = first; id < first + count; id += 1) this.use(id);
-      this.#outsidePages += count;
-      readOutside(page.bytes, valueStart, pager, decisions);
+      this.#overflowPages += count;
+      readOverflow(page.bytes, valueStart, pager, decisions);
     }
-    this.#check(page, page.hasOutside === hasOutside, 'the overflow flag does not match the cells');
+    this.#check(
+      page,
+      page.hasOverflow === hasOverflow,
+      'the overflow flag does not match the cells',
+    );
   }
 
   #check(page: Page, isRight: boolean, reason: string): void {
-    if (!isRight) throw this.#source.pager.damage(page.id, `page ${page.id}: ${reason}`);
+    if (!isRight) throw this.#source.pager.corruption(page.id, `page ${page.id}: ${reason}`);
   }
 }

@@ -10,7 +10,7 @@ import {
   type Reader,
 } from '@ds/storage';
 import type { Pace } from '@ds/storage/engine';
-import { Difference } from './count-delta.ts';
+import { CountDelta } from './count-delta.ts';
 import { endsOf, Range } from './range.ts';
 import { entryAt, type PageSource, rankOf } from './tree-reader.ts';
 import { isIn, type View, valueIn } from './view.ts';
@@ -54,7 +54,7 @@ export interface ViewSource {
 export class ViewReader implements BtreeReader {
   readonly #source: ViewSource;
   /** The count delta of the last counted view, cached until the view changes. */
-  #difference: { readonly view: View; readonly difference: Difference } | undefined;
+  #delta: { readonly view: View; readonly delta: CountDelta } | undefined;
 
   constructor(source: ViewSource) {
     this.#source = source;
@@ -62,7 +62,7 @@ export class ViewReader implements BtreeReader {
 
   /** Whether a count delta has been cached. */
   get hasCounted(): boolean {
-    return this.#difference !== undefined;
+    return this.#delta !== undefined;
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
@@ -109,25 +109,25 @@ export class ViewReader implements BtreeReader {
   at(position: number): Entry | undefined {
     this.#source.check();
     const view = this.#source.countableView();
-    const difference = this.#differenceOf(view);
-    if (difference !== undefined) return difference.at(position);
+    const delta = this.#deltaOf(view);
+    if (delta !== undefined) return delta.at(position);
     return entryAt(view.tree, position, this.#source.pages);
   }
 
   #entries(view: View): number {
-    return this.#differenceOf(view)?.entries ?? view.tree.entries;
+    return this.#deltaOf(view)?.entries ?? view.tree.entries;
   }
 
   #rank(view: View, key: Uint8Array): number {
-    return this.#differenceOf(view)?.rank(key) ?? rankOf(view.tree, key, this.#source.pages);
+    return this.#deltaOf(view)?.rank(key) ?? rankOf(view.tree, key, this.#source.pages);
   }
 
   /** Returns `undefined` for a view without memtables, which needs no correction. */
-  #differenceOf(view: View): Difference | undefined {
+  #deltaOf(view: View): CountDelta | undefined {
     if (view.memtables.length === 0) return undefined;
-    if (this.#difference?.view !== view) {
-      this.#difference = { view, difference: new Difference(view, this.#source.pages) };
+    if (this.#delta?.view !== view) {
+      this.#delta = { view, delta: new CountDelta(view, this.#source.pages) };
     }
-    return this.#difference?.difference;
+    return this.#delta?.delta;
   }
 }

@@ -13,7 +13,7 @@ import { type FileSystem, StorageError } from '@ds/storage';
 import { WaitingLine } from '@ds/storage/engine';
 
 /** How long a transaction may be idle while other writers wait. */
-const PATIENCE_MS = 30_000;
+const IDLE_TIMEOUT_MS = 30_000;
 
 interface Waiting {
   begin(): void;
@@ -30,7 +30,7 @@ export interface Writer {
   uses?(): number;
 }
 
-export class WriterTurns {
+export class WriteLock {
   readonly #clock: FileSystem['clock'];
   readonly #waiting = new WaitingLine<Waiting>();
   #writer: Writer | undefined;
@@ -42,12 +42,12 @@ export class WriterTurns {
   }
 
   /** Whether the lock is held. */
-  get isTaken(): boolean {
+  get isHeld(): boolean {
     return this.#writer !== undefined;
   }
 
   /** Acquires the lock and resolves with the function that releases it. */
-  async take(writer: Writer, signal?: AbortSignal): Promise<() => void> {
+  async acquire(writer: Writer, signal?: AbortSignal): Promise<() => void> {
     signal?.throwIfAborted();
     await new Promise<void>((resolve, reject) => {
       const abort = (): void => {
@@ -114,11 +114,10 @@ export class WriterTurns {
 
   #watch(writer: Writer | undefined): void {
     const uses = writer?.uses?.();
-    this.#timer = this.#clock?.setTimer(PATIENCE_MS, () => {
+    this.#timer = this.#clock?.setTimer(IDLE_TIMEOUT_MS, () => {
       this.#timer = undefined;
-      const isForgotten =
-        uses !== undefined && this.#writer === writer && writer?.uses?.() === uses;
-      if (isForgotten) this.reject(busy());
+      const isIdle = uses !== undefined && this.#writer === writer && writer?.uses?.() === uses;
+      if (isIdle) this.reject(busy());
       else if (this.#waiting.length > 0) this.#watch(this.#writer);
     });
   }
@@ -126,7 +125,7 @@ export class WriterTurns {
 
 function busy(): StorageError {
   const message =
-    `an open transaction has been idle for ${PATIENCE_MS / 1_000} s: ` +
+    `an open transaction has been idle for ${IDLE_TIMEOUT_MS / 1_000} s: ` +
     'commit it or roll it back, and make its writes through the transaction, not the store';
   return new StorageError('STORAGE_BUSY', message);
 }

@@ -10,15 +10,15 @@
  * O'Neil et al. (1996) for batches in key order.
  */
 
-import type { SafetyDecisions } from '../safety-rules.ts';
 import { loadNode } from '../pages/node-cursor.ts';
 import type { PageWriter } from '../pages/page-writer.ts';
 import { EMPTY_TREE, type TreeReference } from '../pages/tree-reference.ts';
-import { Assembly, type NewChild } from './rebalance.ts';
+import type { SafetyDecisions } from '../safety-rules.ts';
 import { BranchPass } from './branch-pass.ts';
 import type { Changes } from './changes.ts';
 import { LeafPass } from './leaf-pass.ts';
 import type { Replacement } from './level-pass.ts';
+import { type NewChild, PageRebalancer } from './rebalance.ts';
 
 /**
  * Applies changes until about `maxPages` leaves have been touched or none remain. The result is a
@@ -55,13 +55,13 @@ export function applyChanges(
 function topOf(children: NewChild[], writer: PageWriter): TreeReference {
   let level = children;
   while (level.length > 1) {
-    const assembly = new Assembly(writer, level[0]!.tree.level + 1);
-    assembly.begin(level[0]!.key);
+    const rebalancer = new PageRebalancer(writer, level[0]!.tree.level + 1);
+    rebalancer.begin(level[0]!.key);
     for (const child of level) {
-      assembly.addChild(child);
-      assembly.spill(true);
+      rebalancer.addChild(child);
+      rebalancer.spill(true);
     }
-    level = assembly.finish(true);
+    level = rebalancer.finish(true);
     writer.flush();
   }
   let top = level[0]?.tree ?? EMPTY_TREE;
@@ -69,7 +69,7 @@ function topOf(children: NewChild[], writer: PageWriter): TreeReference {
   while (top.level > 0) {
     const page = loadNode(writer.pager, top.page, top.checksum, top.level);
     if (page.count > 1) break;
-    writer.space.giveUp(top.page);
+    writer.space.free(top.page);
     top = page.child(0);
   }
   return top;

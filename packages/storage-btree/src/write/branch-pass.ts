@@ -36,8 +36,8 @@ export class BranchPass extends LevelPass {
 
   protected override takePage(upper: Uint8Array | undefined): boolean {
     const page = this.takeOld();
-    const { assembly } = this;
-    let at = this.#leaveOut(0, page.count);
+    const { rebalancer: assembly } = this;
+    let at = this.#skipReplaced(0, page.count);
     for (; this.#left === 0 && this.hasWork(); this.#index += 1) {
       const { lower, replaced, children } = this.#replacements[this.#index]!;
       if (upper !== undefined && compareBytes(lower, upper) >= 0) break;
@@ -45,13 +45,13 @@ export class BranchPass extends LevelPass {
       assembly.addRun(page, at, index);
       for (const child of children) assembly.addChild(child);
       this.#left = replaced;
-      at = this.#leaveOut(index, page.count);
+      at = this.#skipReplaced(index, page.count);
     }
     assembly.addRun(page, at, page.count);
     return this.#left > 0;
   }
 
-  #leaveOut(from: number, count: number): number {
+  #skipReplaced(from: number, count: number): number {
     const taken = Math.min(this.#left, count - from);
     this.#left -= taken;
     return from + taken;

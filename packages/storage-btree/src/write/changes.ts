@@ -22,7 +22,7 @@ export interface ChangeCursor {
 }
 
 /** The half-open key range [`gte`, `lt`). */
-export interface EmptiedRange {
+export interface DeletedRange {
   readonly gte: Uint8Array;
   readonly lt: Uint8Array;
 }
@@ -32,11 +32,11 @@ const FIRST = new Uint8Array(0);
 export class Changes {
   readonly cursor: ChangeCursor;
   /** Sorted, and neither overlapping nor adjacent. */
-  readonly #ranges: readonly EmptiedRange[];
+  readonly #ranges: readonly DeletedRange[];
   #index = 0;
   #from: Uint8Array = FIRST;
 
-  constructor(cursor: ChangeCursor, ranges: readonly EmptiedRange[] = []) {
+  constructor(cursor: ChangeCursor, ranges: readonly DeletedRange[] = []) {
     this.cursor = cursor;
     this.#ranges = ranges;
     this.#enter();
@@ -47,7 +47,7 @@ export class Changes {
   }
 
   /** The unprocessed part of the current or next deleted range. */
-  get range(): EmptiedRange | undefined {
+  get range(): DeletedRange | undefined {
     const range = this.#ranges[this.#index];
     return range && { gte: this.#from, lt: range.lt };
   }

@@ -34,7 +34,7 @@ export async function compactFile(context: CompactionContext): Promise<void> {
     const stillAbove = space.usedAbove(limit);
     if (stillAbove === 0 || stillAbove >= above) return;
     above = stillAbove;
-    checkpoints.movePiecesAbove(limit);
+    checkpoints.moveChunksAbove(limit);
     working.replace((tree) => relocate(tree, limit, SLICE_PAGES, pages, writer));
   }
 }

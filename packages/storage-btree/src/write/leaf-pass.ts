@@ -1,7 +1,7 @@
 /** Merges puts, deletes and range deletions into the leaf level. */
 import { compareBytes } from '@ds/storage';
-import { giveUpOutside, writeOutside } from '../pages/overflow.ts';
-import { OUTSIDE, OUTSIDE_BYTES, type Page, pageLimits, tagBytes } from '../pages/page.ts';
+import { freeOverflow, writeOverflow } from '../pages/overflow.ts';
+import { OVERFLOW, OVERFLOW_BYTES, type Page, pageLimits, tagBytes } from '../pages/page.ts';
 import type { PageWriter } from '../pages/page-writer.ts';
 import { single } from '../pages/segment.ts';
 import type { TreeReference } from '../pages/tree-reference.ts';
@@ -35,8 +35,8 @@ export class LeafPass extends LevelPass {
 
   protected override takePage(upper: Uint8Array | undefined): boolean {
     if (this.cursor.page === 0) this.#appendOnly();
-    else if (this.#dropsWhole(upper)) {
-      this.writer.space.giveUp(this.cursor.page);
+    else if (this.#canDropUnread(upper)) {
+      this.writer.space.free(this.cursor.page);
       this.#changes.rangeDoneUpTo(upper);
     } else this.#merge(this.takeOld(), upper);
     return false;
@@ -60,9 +60,9 @@ export class LeafPass extends LevelPass {
    * Whether the leaf can be freed unread: a range covers it, with no point change or overflow
    * value.
    */
-  #dropsWhole(upper: Uint8Array | undefined): boolean {
+  #canDropUnread(upper: Uint8Array | undefined): boolean {
     const changes = this.#changes;
-    if (!changes.hasRangeBefore(upper) || this.cursor.hasOutside) return false;
+    if (!changes.hasRangeBefore(upper) || this.cursor.hasOverflow) return false;
     const { gte, lt } = changes.range!;
     if (compareBytes(gte, this.cursor.lower()) > 0) return false;
     if (upper === undefined || compareBytes(lt, upper) < 0) return false;
@@ -77,7 +77,7 @@ export class LeafPass extends LevelPass {
     let added = 0;
     while (added < MAX_INSERTS_PER_PAGE) {
       if (changes.hasRangeBefore(upper)) {
-        at = this.#emptyRange(page, at, upper);
+        at = this.#deleteRange(page, at, upper);
         continue;
       }
       if (!changes.hasPointBefore(upper)) break;
@@ -85,7 +85,7 @@ export class LeafPass extends LevelPass {
       const found =
         at === page.count ? ~at : page.search(cursor.keyBytes, cursor.keyStart, cursor.keyEnd, at);
       const index = found < 0 ? ~found : found;
-      this.assembly.addRun(page, at, index);
+      this.rebalancer.addRun(page, at, index);
       at = index;
       if (found >= 0) {
         this.#drop(page, index, index + 1);
@@ -95,20 +95,20 @@ export class LeafPass extends LevelPass {
       cursor.next();
     }
     this.isInterrupted = added >= MAX_INSERTS_PER_PAGE;
-    this.assembly.addRun(page, at, page.count);
+    this.rebalancer.addRun(page, at, page.count);
   }
 
   /**
    * Drops the cells that the current range covers and inserts the newer puts within it. Returns the
    * index of the first cell after the range.
    */
-  #emptyRange(page: Page, start: number, upper: Uint8Array | undefined): number {
+  #deleteRange(page: Page, start: number, upper: Uint8Array | undefined): number {
     const changes = this.#changes;
     const { gte, lt } = changes.range!;
-    const first = place(page, gte, start);
-    this.assembly.addRun(page, start, first);
+    const first = insertionIndex(page, gte, start);
+    this.rebalancer.addRun(page, start, first);
     const isOver = upper === undefined || compareBytes(lt, upper) <= 0;
-    const end = isOver ? place(page, lt, first) : page.count;
+    const end = isOver ? insertionIndex(page, lt, first) : page.count;
     this.#drop(page, first, end);
     const bound = isOver ? lt : upper;
     for (; changes.hasPointBefore(bound); changes.cursor.next()) this.#put(false);
@@ -118,11 +118,11 @@ export class LeafPass extends LevelPass {
 
   /** Frees the overflow pages of the removed cells [`from`, `to`). */
   #drop(page: Page, from: number, to: number): void {
-    if (!page.hasOutside) return;
+    if (!page.hasOverflow) return;
     for (let index = from; index < to; index += 1) {
       page.readCell(index);
-      if (page.tag !== OUTSIDE) continue;
-      giveUpOutside(page.bytes, page.valueStart, this.writer.pageBytes, this.writer.space);
+      if (page.tag !== OVERFLOW) continue;
+      freeOverflow(page.bytes, page.valueStart, this.writer.pageBytes, this.writer.space);
     }
   }
 
@@ -134,17 +134,19 @@ export class LeafPass extends LevelPass {
     const length = valueEnd - valueStart;
     if (keyEnd - keyStart + length + tagBytes(length) <= this.#maxCellBytes) {
       const cell = single(keyBytes, keyStart, keyEnd, length, valueBytes, valueStart, valueEnd);
-      this.assembly.addCell(cell);
+      this.rebalancer.addCell(cell);
     } else {
-      const outside = writeOutside(valueBytes.subarray(valueStart, valueEnd), this.writer);
-      this.assembly.addCell(single(keyBytes, keyStart, keyEnd, OUTSIDE, outside, 0, OUTSIDE_BYTES));
+      const reference = writeOverflow(valueBytes.subarray(valueStart, valueEnd), this.writer);
+      this.rebalancer.addCell(
+        single(keyBytes, keyStart, keyEnd, OVERFLOW, reference, 0, OVERFLOW_BYTES),
+      );
     }
-    this.assembly.spill(isAtEnd);
+    this.rebalancer.spill(isAtEnd);
     return 1;
   }
 }
 
-function place(page: Page, key: Uint8Array, from: number): number {
+function insertionIndex(page: Page, key: Uint8Array, from: number): number {
   const found = page.search(key, 0, key.length, from);
   return found < 0 ? ~found : found;
 }

@@ -9,7 +9,7 @@ import { NodeCursor } from '../pages/node-cursor.ts';
 import type { Page } from '../pages/page.ts';
 import type { PageWriter } from '../pages/page-writer.ts';
 import type { TreeReference } from '../pages/tree-reference.ts';
-import { Assembly, type NewChild } from './rebalance.ts';
+import { type NewChild, PageRebalancer } from './rebalance.ts';
 
 /** A run of adjacent old pages, and the new pages that replace it. */
 export interface Replacement {
@@ -20,14 +20,14 @@ export interface Replacement {
 }
 
 /** A page below this fill factor is merged with its right sibling. */
-const LEAST_FILL = 0.5;
+const MIN_FILL = 0.5;
 /** Average fill factor at which no more siblings are added. It drops with each page included. */
-const WANTED_FILL = 0.92;
-const FILL_GIVEN_UP_PER_PAGE = 0.06;
+const TARGET_FILL = 0.92;
+const FILL_DECAY_PER_PAGE = 0.06;
 
 export abstract class LevelPass {
   protected readonly cursor: NodeCursor;
-  protected readonly assembly: Assembly;
+  protected readonly rebalancer: PageRebalancer;
   protected readonly writer: PageWriter;
   /** Set when the current page's remaining changes are left for the next pass. */
   protected isInterrupted = false;
@@ -38,7 +38,7 @@ export abstract class LevelPass {
   constructor(writer: PageWriter, tree: TreeReference, level: number, isAnnounced: boolean) {
     this.writer = writer;
     this.cursor = new NodeCursor(writer.pager, tree, level);
-    this.assembly = new Assembly(writer, level);
+    this.rebalancer = new PageRebalancer(writer, level);
     this.#isAnnounced = isAnnounced;
   }
 
@@ -49,7 +49,7 @@ export abstract class LevelPass {
     while (!this.isInterrupted && this.hasWork() && touched < maxPages) {
       this.seekWork();
       const replacement = this.#replaceSome(maxPages - touched);
-      for (const page of this.#taken.splice(0)) this.writer.pager.giveBack(page);
+      for (const page of this.#taken.splice(0)) this.writer.pager.recycle(page);
       touched += replacement.replaced + replacement.children.length;
       result.push(this.#isAnnounced ? replacement : withoutSplit(replacement));
     }
@@ -72,8 +72,8 @@ export abstract class LevelPass {
   protected takeOld(): Page {
     const { page: id, checksum } = this.cursor;
     const { page, wasCached } = this.writer.pager.take(id, checksum);
-    if (wasCached) this.assembly.keep = true;
-    this.writer.space.giveUp(id);
+    if (wasCached) this.rebalancer.keep = true;
+    this.writer.space.free(id);
     this.#taken.push(page);
     return page;
   }
@@ -82,7 +82,7 @@ export abstract class LevelPass {
    * Replaces the current page, and following siblings while they have changes or improve the fill.
    */
   #replaceSome(maxPages: number): Replacement {
-    const { cursor, assembly } = this;
+    const { cursor, rebalancer: assembly } = this;
     const lower = cursor.lower();
     assembly.begin(lower);
     let replaced = 0;
@@ -92,14 +92,14 @@ export abstract class LevelPass {
       replaced += 1;
       const isAtEnd = upper === undefined;
       if (!isAtEnd) cursor.next();
-      const goesOn =
+      const continues =
         needsNext ||
         (!this.isInterrupted &&
           (!this.#isSettled(replaced) ||
             (replaced + assembly.written < maxPages &&
               !isAtEnd &&
               this.hasWorkBefore(cursor.upper()))));
-      if (isAtEnd || !goesOn) {
+      if (isAtEnd || !continues) {
         return { lower, replaced, children: assembly.finish(isAtEnd) };
       }
       assembly.spill(false);
@@ -107,11 +107,11 @@ export abstract class LevelPass {
   }
 
   #isSettled(replaced: number): boolean {
-    const { pages } = this.assembly;
+    const { pages } = this.rebalancer;
     if (pages === 0) return true;
     const fill = pages / Math.ceil(pages);
-    if (pages <= 1 && fill >= LEAST_FILL) return true;
-    return fill >= WANTED_FILL - FILL_GIVEN_UP_PER_PAGE * replaced;
+    if (pages <= 1 && fill >= MIN_FILL) return true;
+    return fill >= TARGET_FILL - FILL_DECAY_PER_PAGE * replaced;
   }
 }
 

@@ -2,12 +2,13 @@
  * Presents a memtable as a change list: the newest entry of each key in key order, and its range
  * deletions. No key or value is copied.
  */
+import { compareBytes } from '@ds/storage';
 import { type Cursor, FragmentProbe, type Memtable } from '@ds/storage/engine';
+import type { DeletedRange } from './changes.ts';
 import { type ChangeCursor, Changes } from './changes.ts';
-import { emptiedRanges } from './deleted-ranges.ts';
 
 export function changesOf(memtable: Memtable): Changes {
-  const ranges = emptiedRanges([memtable], memtable.lastSequence);
+  const ranges = deletedRanges([memtable], memtable.lastSequence);
   return new Changes(new NewestCursor(memtable), ranges);
 }
 
@@ -65,4 +66,22 @@ class NewestCursor implements ChangeCursor {
     }
     return true;
   }
+}
+
+/**
+ * Merges the ranges deleted up to `sequence` into a sorted list of disjoint, non-adjacent ranges.
+ */
+export function deletedRanges(memtables: readonly Memtable[], sequence: number): DeletedRange[] {
+  const fragments = memtables
+    .flatMap(({ tombstones }) => tombstones.view())
+    .filter(({ sequences }) => sequences.some((each) => each <= sequence))
+    .sort((a, b) => compareBytes(a.start, b.start));
+  const result: { gte: Uint8Array; lt: Uint8Array }[] = [];
+  for (const { start, end } of fragments) {
+    const last = result.at(-1);
+    if (last === undefined || compareBytes(start, last.lt) > 0) {
+      result.push({ gte: start, lt: end });
+    } else if (compareBytes(last.lt, end) < 0) last.lt = end;
+  }
+  return result;
 }

@@ -17,7 +17,14 @@ import { setU48 } from '../pages/numbers.ts';
 import { CHILD_BYTES, PAGE_HEADER_BYTES, type Page, SLOT_BYTES } from '../pages/page.ts';
 import { encodePage } from '../pages/page-encoder.ts';
 import type { PageWriter } from '../pages/page-writer.ts';
-import { copyKey, run, type Segment, sharedWith, single, wholeBytes } from '../pages/segment.ts';
+import {
+  copyKey,
+  run,
+  type Segment,
+  sharedWith,
+  single,
+  uncompressedBytes,
+} from '../pages/segment.ts';
 import type { TreeReference } from '../pages/tree-reference.ts';
 
 /** A new page and the lower bound of its keys. */
@@ -31,7 +38,7 @@ const LOOSE_FILL = 0.9;
 /** Buffered cells, in pages, above which `spill` starts writing. */
 const MAX_PAGES_HELD = 8;
 
-export class Assembly {
+export class PageRebalancer {
   readonly #writer: PageWriter;
   readonly #level: number;
   readonly #capacity: number;
@@ -125,7 +132,7 @@ export class Assembly {
   #add(segment: Segment): void {
     this.#segments.push(segment);
     this.#count += segment.to - segment.from;
-    this.#wholeBytes += wholeBytes(segment, segment.from, segment.to);
+    this.#wholeBytes += uncompressedBytes(segment, segment.from, segment.to);
   }
 
   #setFirst(segment: Segment): void {
@@ -148,10 +155,10 @@ export class Assembly {
     const last = taken[taken.length - 1]!;
     const key = this.#separator();
     const { id, bytes } = this.#writer.begin();
-    const { entries, hasOutside } = encodePage(bytes, this.#level, taken, this.#firstKey, prefix);
+    const { entries, hasOverflow } = encodePage(bytes, this.#level, taken, this.#firstKey, prefix);
     const checksum = this.#writer.finish(id, bytes, this.keep);
     const level = this.#level;
-    this.#children.push({ key, tree: { page: id, checksum, level, entries, hasOutside } });
+    this.#children.push({ key, tree: { page: id, checksum, level, entries, hasOverflow } });
     this.#lastKey = roomFor(this.#lastKey, last);
     this.#lastLength = copyKey(last, last.to - 1, this.#lastKey);
     if (this.#count > 0) this.#setFirst(this.#segments[0]!);
@@ -197,7 +204,7 @@ export class Assembly {
         prefix,
         sharedWith(this.#firstKey, this.#firstLength, segment, to - 1),
       );
-      const wholeThen = whole + wholeBytes(segment, from, to);
+      const wholeThen = whole + uncompressedBytes(segment, from, to);
       const countThen = count + to - from;
       if (wholeThen + countThen * (SLOT_BYTES - shared) + shared > limit) return false;
       prefix = shared;
@@ -242,6 +249,6 @@ function childSegment(key: Uint8Array, tree: TreeReference): Segment {
   const value = new Uint8Array(CHILD_BYTES);
   setU32(value, 0, tree.page);
   setU32(value, 4, tree.checksum);
-  setU48(value, 8, tree.entries * 2 + (tree.hasOutside ? 1 : 0));
+  setU48(value, 8, tree.entries * 2 + (tree.hasOverflow ? 1 : 0));
   return single(key, 0, key.length, CHILD_BYTES, value, 0, CHILD_BYTES);
 }

@@ -9,8 +9,8 @@
 
 import { setU32 } from '@ds/storage/engine';
 import { loadNode } from '../pages/node-cursor.ts';
-import { outsidePages, readOutside, writeOutside } from '../pages/overflow.ts';
-import { CHILD_BYTES, OUTSIDE, type Page } from '../pages/page.ts';
+import { overflowPages, readOverflow, writeOverflow } from '../pages/overflow.ts';
+import { CHILD_BYTES, OVERFLOW, type Page } from '../pages/page.ts';
 import type { PageWriter } from '../pages/page-writer.ts';
 import type { TreeReference } from '../pages/tree-reference.ts';
 import type { PageSource } from '../read/tree-reader.ts';
@@ -46,12 +46,12 @@ class Relocation {
   move(tree: TreeReference): TreeReference {
     const isHigh = tree.page > this.#limit;
     if (tree.page === 0 || !this.#mayMove()) return tree;
-    if (tree.level === 0 && !tree.hasOutside && !isHigh) return tree;
+    if (tree.level === 0 && !tree.hasOverflow && !isHigh) return tree;
     const page = loadNode(this.#source.pager, tree.page, tree.checksum, tree.level);
     const changed = tree.level > 0 ? this.#moveChildren(page) : this.#moveValues(page);
     if (changed === undefined && !isHigh) return tree;
     const { space } = this.#writer;
-    space.giveUp(tree.page);
+    space.free(tree.page);
     const { id, bytes } = this.#writer.begin();
     bytes.set(changed ?? page.bytes);
     setU32(bytes, 4, id);
@@ -81,16 +81,16 @@ class Relocation {
     let bytes: Uint8Array | undefined;
     const { pager, decisions } = this.#source;
     const { space, pageBytes } = this.#writer;
-    for (let index = 0; page.hasOutside && index < page.count && this.#mayMove(); index += 1) {
+    for (let index = 0; page.hasOverflow && index < page.count && this.#mayMove(); index += 1) {
       page.readCell(index);
-      if (page.tag !== OUTSIDE) continue;
+      if (page.tag !== OVERFLOW) continue;
       const { valueStart } = page;
-      const { first, count } = outsidePages(page.bytes, valueStart, pageBytes);
+      const { first, count } = overflowPages(page.bytes, valueStart, pageBytes);
       if (first + count - 1 <= this.#limit || !space.hasRunBelow(first, count)) continue;
-      const value = readOutside(page.bytes, valueStart, pager, decisions);
+      const value = readOverflow(page.bytes, valueStart, pager, decisions);
       bytes ??= page.bytes.slice();
-      bytes.set(writeOutside(value, this.#writer), valueStart);
-      space.giveUp(first, count);
+      bytes.set(writeOverflow(value, this.#writer), valueStart);
+      space.free(first, count);
       this.#left -= count;
     }
     return bytes;

@@ -5,9 +5,9 @@
  * version's pages are not reused while it is current, held by a reader, or reachable by recovery.
  */
 
-import type { SafetyDecisions } from '../safety-rules.ts';
-import type { OpenedData } from '../persistence/data-file.ts';
 import type { TreeReference } from '../pages/tree-reference.ts';
+import type { OpenedData } from '../persistence/data-file.ts';
+import type { SafetyDecisions } from '../safety-rules.ts';
 import { applyChanges } from './apply.ts';
 import type { Changes } from './changes.ts';
 

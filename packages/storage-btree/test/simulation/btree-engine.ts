@@ -3,7 +3,6 @@ import { drawInteger, drawOne, type Random, seededRandom } from '@ds/sim';
 import type { Engine } from '@ds/sim/engines';
 import type { Batch, Entry, FileSystem } from '@ds/storage';
 import { numberIn } from '@ds/storage/engine';
-import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/safety-rules.ts';
 import { DATA_FORMAT, DATA_NAME, LOCK_NAME, LOG_FORMAT } from '../../src/file-names.ts';
 import {
   type BtreeReader,
@@ -14,6 +13,7 @@ import {
   type Transaction,
 } from '../../src/index.ts';
 import { openWithDecisions } from '../../src/open.ts';
+import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/safety-rules.ts';
 import { text, toText } from '../text.ts';
 import { TINY } from '../tiny.ts';
 

@@ -2,17 +2,17 @@
 import { Gaps } from '@ds/storage/engine';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
-import { SAFE_DECISIONS } from '../../src/safety-rules.ts';
-import { openDataFileToRead } from '../../src/persistence/data-file.ts';
 import { openBtreeStore } from '../../src/index.ts';
 import { resolveOptions } from '../../src/options.ts';
 import type { Page } from '../../src/pages/page.ts';
 import { Pager } from '../../src/pages/pager.ts';
 import type { TreeReference } from '../../src/pages/tree-reference.ts';
+import { openDataFileToRead } from '../../src/persistence/data-file.ts';
 import { BufferedCursor } from '../../src/read/buffered-cursor.ts';
-import type { EntryCursor } from '../../src/read/entry-cursor.ts';
+import type { EntryCursor } from '../../src/read/view.ts';
 import { TreeCursor } from '../../src/read/tree-cursor.ts';
 import { getValue, type PageSource } from '../../src/read/tree-reader.ts';
+import { SAFE_DECISIONS } from '../../src/safety-rules.ts';
 import { text } from '../text.ts';
 
 const ENTRIES = 1200;
@@ -27,9 +27,9 @@ const valueText = (n: number): string => `value of ${n}`;
 
 /** As it would be if a page that gives way were always free to be used again. */
 class ForgetfulPager extends Pager {
-  override giveBack(page: Page): void {
-    page.holders = 0;
-    super.giveBack(page);
+  override recycle(page: Page): void {
+    page.pins = 0;
+    super.recycle(page);
   }
 }
 

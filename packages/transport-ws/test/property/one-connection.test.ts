@@ -9,7 +9,7 @@ import { describe, expect, it } from 'vitest';
 import type { RefusalReason } from '../../src/close-reason.ts';
 import type { Authenticated } from '../../src/handshake.ts';
 import { resolveOptions } from '../../src/options.ts';
-import type { Connection } from '../../src/peer-connection.ts';
+import type { PeerConnection } from '../../src/peer-connection.ts';
 import { Peering } from '../../src/peering.ts';
 import { FakeNetwork } from '../support/fake-network.ts';
 import { seededRandom } from '../support/seeded-random.ts';
@@ -19,7 +19,7 @@ type PeeringClass = typeof Peering;
 
 /** Nobody decides: both connections are welcome. */
 class Undecided extends Peering {
-  override admit(connection: Connection, proof: Authenticated): RefusalReason | undefined {
+  override admit(connection: PeerConnection, proof: Authenticated): RefusalReason | undefined {
     const refusal = super.admit(connection, proof);
     return refusal === 'superseded' ? undefined : refusal;
   }
@@ -27,7 +27,7 @@ class Undecided extends Peering {
 
 /** Both decide: each insists on the connection it dialled. */
 class Stubborn extends Peering {
-  override admit(connection: Connection, proof: Authenticated): RefusalReason | undefined {
+  override admit(connection: PeerConnection, proof: Authenticated): RefusalReason | undefined {
     if (this.links()[proof.peer]?.state === 'connecting') return 'superseded';
     return super.admit(connection, proof);
   }

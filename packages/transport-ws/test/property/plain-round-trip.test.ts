@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import type { Codec } from '../../src/codec.ts';
 import { FrameReader } from '../../src/frame-reader.ts';
 import { FrameWriter, MAX_NUMBERED_CHANNELS } from '../../src/frame-writer.ts';
-import { PlainReader } from '../../src/msgpack-reader.ts';
+import { MsgpackReader } from '../../src/msgpack-reader.ts';
 import { codecs } from '../support/codecs.ts';
 
 const text = fc.string({ unit: 'binary', maxLength: 300 }).filter((value) => value.isWellFormed());
@@ -84,7 +84,7 @@ describe.each(pairs)('a message from $from to $to', ({ writing, reading }) => {
       const [sent] = frames(writing, [['c', message]]);
       const frame = reading.allocate(sent!.length);
       frame.set(sent!);
-      const reader = new PlainReader(reading);
+      const reader = new MsgpackReader(reading);
       reader.load(frame);
       expect(reader.read()).toBe('c');
       const start = reader.position;

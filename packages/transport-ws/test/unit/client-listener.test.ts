@@ -264,7 +264,7 @@ describe('a client', () => {
       { maxClients: 0 },
       { maxPerIdentity: Number.POSITIVE_INFINITY },
       { maxQueuedBytes: 10 },
-      { heartbeatMs: 1_000, deadAfterMs: 1_500 },
+      { heartbeatIntervalMs: 1_000, deadAfterMs: 1_500 },
     ]) {
       await expect(openListener('door', options)).rejects.toThrow(RangeError);
     }

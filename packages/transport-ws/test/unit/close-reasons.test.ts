@@ -217,7 +217,7 @@ describe('opening', () => {
       { maxMessageBytes: 0 },
       { maxQueuedBytes: 10 },
       { maxFrameBytes: 100 },
-      { heartbeatMs: 1_000, deadAfterMs: 1_500 },
+      { heartbeatIntervalMs: 1_000, deadAfterMs: 1_500 },
       { peers: { b: 'http://127.0.0.1' } },
       { peers: { b: 'nonsense' } },
       { backoff: { maxMs: Number.POSITIVE_INFINITY } },

@@ -94,7 +94,7 @@ describe('a node that nobody answers', () => {
 
   it('is no problem any more once it is there, and one again later', async () => {
     const { told, onProblem } = listening();
-    const options = { onProblem, heartbeatMs: 5, deadAfterMs: 20 };
+    const options = { onProblem, heartbeatIntervalMs: 5, deadAfterMs: 20 };
     const a = await open('a', { peers: { b: 'ws://127.0.0.1:1' }, ...options });
     await until(() => told.length === 1);
     const b = await open('b');

@@ -43,7 +43,7 @@ function link({ clock = new ManualClock(), maxQueuedBytes = 10_000 } = {}) {
     codec: nodeCodec,
     socket,
     clock,
-    heartbeatMs: 100,
+    heartbeatIntervalMs: 100,
     deadAfterMs: 300,
     maxMessageBytes: 1_000,
     maxQueuedBytes,

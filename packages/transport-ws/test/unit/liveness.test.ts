@@ -22,7 +22,7 @@ function kinds(events: readonly PeerEvent[]): string[] {
 }
 
 async function pair(): Promise<{ a: WebSocketTransport; b: WebSocketTransport; wire: Wire }> {
-  const cluster = new Cluster({ heartbeatMs: 20, deadAfterMs: 100 });
+  const cluster = new Cluster({ heartbeatIntervalMs: 20, deadAfterMs: 100 });
   closers.push(() => cluster.close());
   const a = await cluster.join('a');
   const b = await cluster.join('b');

@@ -2,12 +2,12 @@
 import { describe, expect, it } from 'vitest';
 import { ProtocolError } from '../../src/close-reason.ts';
 import type { Codec } from '../../src/codec.ts';
-import { PlainReader } from '../../src/msgpack-reader.ts';
+import { MsgpackReader } from '../../src/msgpack-reader.ts';
 import { nodeCodec } from '../../src/node-codec.ts';
 import { codecs } from '../support/codecs.ts';
 
 function read(hex: string, codec: Codec = nodeCodec): unknown {
-  const reader = new PlainReader(codec);
+  const reader = new MsgpackReader(codec);
   reader.load(Buffer.from(hex.replaceAll(' ', ''), 'hex'));
   const value = reader.read();
   expect(reader.done).toBe(true);
@@ -75,7 +75,7 @@ describe.each(codecs)('the plain reader on %s refuses', (_host, codec) => {
 
   it('a length beyond the frame before it makes anything of it', () => {
     for (const hex of [`dd 00000100 ${'00'.repeat(255)}`, `df 00000080 ${'a16100'.repeat(80)}`]) {
-      const reader = new PlainReader(codec);
+      const reader = new MsgpackReader(codec);
       reader.load(Buffer.from(hex.replaceAll(' ', ''), 'hex'));
       expect(() => reader.read()).toThrow(ProtocolError);
       expect(reader.position).toBe(5);
@@ -109,7 +109,7 @@ describe.each(codecs)('the plain reader on %s reads', (_host, codec) => {
   });
 
   it('each key as itself, though keys are remembered', () => {
-    const reader = new PlainReader(codec);
+    const reader = new MsgpackReader(codec);
     // The same length, and the same first, middle and last byte.
     for (const key of ['aXbYc', 'aZbWc', 'aXbYc', 'aZbWc', '', 'constructor']) {
       reader.load(

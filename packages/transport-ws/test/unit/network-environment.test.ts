@@ -105,10 +105,10 @@ describe('a node', () => {
   });
 
   it('outlives a proxy that closes connections on which nothing is said', async () => {
-    const a = await open('a', { heartbeatMs: 20 });
+    const a = await open('a', { heartbeatIntervalMs: 20 });
     const proxy = await Wire.open(a.port!, { idleMs: 200 });
     closers.push(() => proxy.close());
-    const b = await open('b', { peers: { a: proxy.url }, heartbeatMs: 20 });
+    const b = await open('b', { peers: { a: proxy.url }, heartbeatIntervalMs: 20 });
     await until(() => [...b.peers()].length === 1);
     const events: string[] = [];
     b.onPeer(({ kind }) => events.push(kind));
@@ -117,7 +117,7 @@ describe('a node', () => {
   });
 
   it('takes a message that needs longer than the silence it would tolerate', async () => {
-    const options = { heartbeatMs: 100, deadAfterMs: 1_000 };
+    const options = { heartbeatIntervalMs: 100, deadAfterMs: 1_000 };
     const a = await open('a', options);
     const slow = await Wire.open(a.port!, { bytesPerMs: 350 });
     closers.push(() => slow.close());

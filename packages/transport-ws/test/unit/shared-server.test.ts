@@ -9,7 +9,7 @@ import type {
   ClientListener,
   ClientListenerOptions,
 } from '../../src/index.ts';
-import { readOpeningRequest } from '../../src/upgrade-request.ts';
+import { readUpgradeRequest } from '../../src/upgrade-request.ts';
 import { openClient, openListener } from '../support/clients.ts';
 import { open as openNode, until } from '../support/cluster.ts';
 
@@ -126,7 +126,7 @@ describe('a door on a server that is shared', () => {
   it('withholds the cookies of a site with https from a page that came by plain http', () => {
     const cookiesFor = (origin: string, proxy: string): object => {
       const headers = { origin, host: 'notes.example', cookie: 'a=1', 'x-forwarded-proto': proxy };
-      return { ...readOpeningRequest({ headers, socket: {} }, []).cookies };
+      return { ...readUpgradeRequest({ headers, socket: {} }, []).cookies };
     };
     expect(cookiesFor('http://notes.example', 'https')).toEqual({});
     expect(cookiesFor('https://notes.example', 'https')).toEqual({ a: '1' });

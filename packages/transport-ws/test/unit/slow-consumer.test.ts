@@ -15,7 +15,7 @@ afterEach(async () => {
 });
 
 it('1,500 unread answers of 1 MB take a few megabytes, for a moment', async () => {
-  const door = await openListener('door', { heartbeatMs: 100, deadAfterMs: 3_000 });
+  const door = await openListener('door', { heartbeatIntervalMs: 100, deadAfterMs: 3_000 });
   closers.push(() => door.close());
   const wire = await Wire.open(door.port);
   closers.push(() => wire.close());
@@ -26,7 +26,7 @@ it('1,500 unread answers of 1 MB take a few megabytes, for a moment', async () =
   serving.serve(() => file);
 
   // Patient, so that it is the door that gives up.
-  const options = { heartbeatMs: 100, deadAfterMs: 60_000 };
+  const options = { heartbeatIntervalMs: 100, deadAfterMs: 60_000 };
   const greedy = openClient('greedy', { door: wire.url }, options);
   closers.push(() => greedy.close());
   const modest = openClient('modest', { door: `ws://127.0.0.1:${door.port}` }, options);

@@ -16,7 +16,7 @@ const channel = { args: () => [`channel ${Math.random()}`, asIs] };
 const common = () => ({
   // Not a plain object: what a clock is made of is its own affair.
   clock: Object.create(systemClock) as typeof systemClock,
-  heartbeatMs: 100,
+  heartbeatIntervalMs: 100,
   deadAfterMs: 300,
   handshakeTimeoutMs: 300,
   maxMessageBytes: 1_000,
@@ -82,6 +82,7 @@ sweepValidation(node, {
     close,
     methods: { ...methods, identityOf: { args: () => ['alice'] } },
   },
+  openClientDoor: 'deprecated alias of openClientListener',
   openClientTransport: {
     args: () => [{ ...client(), ca: 'a certificate' }],
     anyKey: ['0.nodes'],
