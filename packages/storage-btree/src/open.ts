@@ -1,7 +1,7 @@
 /** Opens a store: prepares the directory, takes the lock and runs recovery. */
 
 import { openDirectory } from '@ds/storage';
-import { readBesideWriter, takeLock } from '@ds/storage/engine';
+import { readWhileWriterActive, takeLock } from '@ds/storage/engine';
 import { LOCK_NAME } from './file-names.ts';
 import {
   type BtreeStoreOptions,
@@ -44,7 +44,7 @@ export async function openWithDecisions(
   const resolved = { ...settings, directory };
   // Check before locking, because the lock creates files in a directory that may belong to another
   // program. Recovery checks again under the lock.
-  readBesideWriter(directory, () => checkDirectory(resolved));
+  readWhileWriterActive(directory, () => checkDirectory(resolved));
   const lock = takeLock(fileSystem, `${directory}/${LOCK_NAME}`);
   try {
     return new BtreeStore(resolved, await recover(resolved, lock.id), lock);

@@ -15,7 +15,7 @@ import {
   type StoreStatus,
   type WriteOptions,
 } from '@ds/storage';
-import { Gaps, Health, Pace, readBesideWriter } from '@ds/storage/engine';
+import { DeletedRangeCache, readWhileWriterActive, StoreState, Yielder } from '@ds/storage/engine';
 import { longestKey, type ResolvedOptions } from './options.ts';
 import { type OpenedData, openDataFileToRead } from './persistence/data-file.ts';
 import { replay } from './persistence/recovery.ts';
@@ -32,7 +32,7 @@ import { ViewReader } from './read/view-reader.ts';
 export function openToRead(settings: ResolvedOptions): ReadOnlyBtreeStore {
   const directory = settings.fileSystem.resolve(settings.directory);
   const options = { ...settings, directory };
-  return readBesideWriter(directory, () => {
+  return readWhileWriterActive(directory, () => {
     const data = openDataFileToRead(options);
     return new ReadOnlyBtreeStore(options, data, viewOf(data, options));
   });
@@ -44,7 +44,7 @@ export class ReadOnlyBtreeStore extends ForwardingReader implements KeyValueStor
   readonly #directory: string;
   readonly #limits: Limits;
   readonly #data: OpenedData;
-  readonly #health: Health;
+  readonly #lifecycle: StoreState;
   protected readonly reader: ViewReader;
   readonly #readerWith: (check: () => void) => ViewReader;
   readonly #verify: () => Promise<TreeReport>;
@@ -58,31 +58,31 @@ export class ReadOnlyBtreeStore extends ForwardingReader implements KeyValueStor
     this.#limits = { maxKeyBytes: this.maxKeyBytes, maxValueBytes: this.maxValueBytes };
     this.#directory = options.directory;
     this.#data = data;
-    this.#health = new Health(options.directory, () => {});
+    this.#lifecycle = new StoreState(options.directory, () => {});
     const pages = { pager: data.pager, decisions: options.decisions };
-    const pace = new Pace(options.fileSystem.clock);
+    const yielder = new Yielder(options.fileSystem.clock);
     this.#readerWith = (check) =>
       new ViewReader({
         limits: this.#limits,
         pages,
-        pace,
+        yielder,
         check,
         view: () => view,
         countableView: () => view,
         open: () => ({ view, release: () => {} }),
       });
-    this.reader = this.#readerWith(() => this.#health.checkReadable());
-    this.#verify = () => verifyTree(view.tree, pages, data.writer.space, data.checkpoints, pace);
+    this.reader = this.#readerWith(() => this.#lifecycle.checkReadable());
+    this.#verify = () => verifyTree(view.tree, pages, data.writer.space, data.checkpoints, yielder);
   }
 
   /** The store is immutable, so a snapshot shares its view. */
   snapshot(): BtreeSnapshot {
-    this.#health.checkReadable();
+    this.#lifecycle.checkReadable();
     this.#snapshots += 1;
     return new HeldReader({
       readerWith: (checkHeld) =>
         this.#readerWith(() => {
-          this.#health.checkReadable();
+          this.#lifecycle.checkReadable();
           checkHeld();
         }),
       onRelease: () => {
@@ -93,7 +93,7 @@ export class ReadOnlyBtreeStore extends ForwardingReader implements KeyValueStor
 
   /** Always rejects: with `STORAGE_READ_ONLY`, or with a validation error for an invalid batch. */
   async write(batch: Batch, options?: WriteOptions): Promise<void> {
-    this.#health.checkReadable();
+    this.#lifecycle.checkReadable();
     checkBatch(batch, this.#limits);
     isDurable(options);
     const path = this.#directory;
@@ -108,22 +108,22 @@ export class ReadOnlyBtreeStore extends ForwardingReader implements KeyValueStor
 
   /** Resolves immediately, since there are no writes to sync. */
   async sync(): Promise<void> {
-    this.#health.checkReadable();
+    this.#lifecycle.checkReadable();
   }
 
   /** See `BtreeStore.verify`. The log was already verified during opening. */
   async verify(): Promise<TreeReport> {
-    this.#health.checkReadable();
+    this.#lifecycle.checkReadable();
     return await this.#verify();
   }
 
   status(): StoreStatus {
-    const { state } = this.#health;
+    const { state } = this.#lifecycle;
     return { state, bytes: this.#data.pager.file.size, snapshots: this.#snapshots };
   }
 
   async close(): Promise<void> {
-    this.#health.beginClosing();
+    this.#lifecycle.beginClosing();
     this.#data.pager.close();
   }
 
@@ -137,7 +137,7 @@ function viewOf(data: OpenedData, options: ResolvedOptions): View {
     const { memtables } = replay(data.meta, options);
     const newestFirst = memtables.toReversed();
     const sequence = Number.MAX_SAFE_INTEGER;
-    const gaps = new Gaps(sequence);
+    const gaps = new DeletedRangeCache(sequence);
     return { tree: data.meta.root, memtables: newestFirst, sequence, gaps };
   } catch (error) {
     data.pager.close();

@@ -10,14 +10,14 @@ import {
   checkBatch,
   type Entry,
   isDurable,
-  isShortage,
+  isResourceExhausted,
   type KeyValueStore,
   type Limits,
   type Lock,
   type StorageError,
   type WriteOptions,
 } from '@ds/storage';
-import { GroupCommit, Health, isFull, Pace } from '@ds/storage/engine';
+import { GroupCommit, isFull, StoreState, Yielder } from '@ds/storage/engine';
 import { longestKey, type ResolvedOptions } from './options.ts';
 import { type BackupOptions, openTarget, writeBackup } from './persistence/backup.ts';
 import { Checkpointer } from './persistence/checkpointer.ts';
@@ -49,8 +49,8 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
   readonly #recovered: Recovered;
   readonly #lock: Lock;
   readonly #pages: PageSource;
-  readonly #pace: Pace;
-  readonly #health: Health;
+  readonly #yielder: Yielder;
+  readonly #lifecycle: StoreState;
   readonly #commit: GroupCommit;
   readonly #buffer: WriteBuffer;
   readonly #checkpointer: Checkpointer;
@@ -77,14 +77,14 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
     this.#recovered = recovered;
     this.#lock = lock;
     this.#pages = { pager: data.pager, decisions: options.decisions };
-    this.#pace = new Pace(options.fileSystem.clock);
+    this.#yielder = new Yielder(options.fileSystem.clock);
     this.#writeLock = new WriteLock(options.fileSystem.clock);
-    this.#health = new Health(options.directory, (error) => {
+    this.#lifecycle = new StoreState(options.directory, (error) => {
       this.#commit.reject(error);
       this.#checkpointer.reject(error);
       this.#writeLock.reject(error);
     });
-    const onFailure = (cause: unknown): StorageError => this.#health.fail(cause);
+    const onFailure = (cause: unknown): StorageError => this.#lifecycle.fail(cause);
     const onChange = (): void => {
       this.#view = undefined;
     };
@@ -124,8 +124,8 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
     this.reader = new ViewReader({
       limits: this.#limits,
       pages: this.#pages,
-      pace: this.#pace,
-      check: () => this.#health.checkReadable(),
+      yielder: this.#yielder,
+      check: () => this.#lifecycle.checkReadable(),
       view: () => this.#currentView(),
       countableView: () => this.#countable(),
       open: () => this.#hold(),
@@ -135,7 +135,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
   write(batch: Batch, options?: WriteOptions): Promise<void> {
     let durable: boolean;
     try {
-      this.#health.checkWritable();
+      this.#lifecycle.checkWritable();
       checkBatch(batch, this.#limits);
       durable = isDurable(options);
     } catch (error) {
@@ -149,7 +149,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
   }
 
   snapshot(): BtreeSnapshot {
-    this.#health.checkReadable();
+    this.#lifecycle.checkReadable();
     const { checkpoints } = this.#recovered.data;
     const { view, release } = this.#hold();
     this.#snapshots += 1;
@@ -158,9 +158,9 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
         new ViewReader({
           limits: this.#limits,
           pages: this.#pages,
-          pace: this.#pace,
+          yielder: this.#yielder,
           check: () => {
-            this.#health.checkReadable();
+            this.#lifecycle.checkReadable();
             checkHeld();
           },
           view: () => view,
@@ -171,7 +171,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
       onRelease: () => {
         this.#snapshots -= 1;
         release();
-        if (this.#health.state === 'open') checkpoints.reuse();
+        if (this.#lifecycle.state === 'open') checkpoints.reuse();
       },
     });
   }
@@ -187,7 +187,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
    * @throws {StorageError} `STORAGE_CLOSED`, `STORAGE_FAILED`, `STORAGE_BUSY`
    */
   async begin({ signal }: { readonly signal?: AbortSignal } = {}): Promise<Transaction> {
-    this.#health.checkWritable();
+    this.#lifecycle.checkWritable();
     let transaction: Transaction | undefined;
     const cancel = (): void => transaction?.rollback();
     const end = await this.#writeLock.acquire(
@@ -196,14 +196,14 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
     );
     // The store may have closed after the lock was granted, when there was no transaction to cancel
     // yet.
-    if (this.#health.state !== 'open') end();
-    this.#health.checkWritable();
+    if (this.#lifecycle.state !== 'open') end();
+    this.#lifecycle.checkWritable();
     transaction = new Transaction({
       limits: this.#limits,
       pages: this.#pages,
-      pace: this.#pace,
+      yielder: this.#yielder,
       lastSequence: this.#buffer.lastSequence,
-      check: () => this.#health.checkReadable(),
+      check: () => this.#lifecycle.checkReadable(),
       view: (isForCounting) => (isForCounting ? this.#countable() : this.#currentView()),
       hold: () => this.#hold().release,
       endOfKeys: () => this.#buffer.endOfKeys(),
@@ -228,9 +228,9 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
    * @throws {StorageError} `STORAGE_INVALID_KEY` if the keys are not strictly ascending
    */
   async bulkLoad(entries: Entries, { signal }: BulkLoadOptions = {}): Promise<number> {
-    this.#health.checkWritable();
+    this.#lifecycle.checkWritable();
     const abort = new AbortController();
-    const cancel = (): void => abort.abort(this.#health.closed());
+    const cancel = (): void => abort.abort(this.#lifecycle.closed());
     const end = await this.#writeLock.acquire({ cancel }, signal);
     const signals = [abort.signal, ...(signal ? [signal] : [])];
     const loading = this.#load(entries, AbortSignal.any(signals));
@@ -244,7 +244,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
    * copying the file.
    */
   async checkpoint(): Promise<void> {
-    this.#health.checkWritable();
+    this.#lifecycle.checkWritable();
     await this.#checkpointer.request();
   }
 
@@ -256,12 +256,12 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
    *   `STORAGE_FAILED` or a file system error
    */
   async backup(directory: string, options: BackupOptions = {}): Promise<void> {
-    this.#health.checkWritable();
+    this.#lifecycle.checkWritable();
     options.signal?.throwIfAborted();
     const { fileSystem } = this.#options;
     const { data } = this.#recovered;
     const target = await openTarget(fileSystem, directory);
-    this.#health.checkWritable();
+    this.#lifecycle.checkWritable();
     // Registers as a reader before the checkpoint, so that none of its pages is reused during the
     // copy.
     const { release } = this.#hold();
@@ -279,7 +279,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
    * of all branches, and four syncs.
    */
   async compact({ signal }: { readonly signal?: AbortSignal } = {}): Promise<void> {
-    this.#health.checkWritable();
+    this.#lifecycle.checkWritable();
     const { data, working } = this.#recovered;
     await compactFile({
       data,
@@ -288,7 +288,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
       checkpoint: () => this.#checkpointer.request(),
       check: () => {
         signal?.throwIfAborted();
-        this.#health.checkWritable();
+        this.#lifecycle.checkWritable();
       },
     });
   }
@@ -298,11 +298,11 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
    * @throws {StorageError} `STORAGE_CORRUPT` at the first corruption
    */
   async verify(): Promise<TreeReport> {
-    this.#health.checkReadable();
+    this.#lifecycle.checkReadable();
     const { writer, checkpoints } = this.#recovered.data;
     const { view, release } = this.#hold();
     try {
-      return await verifyTree(view.tree, this.#pages, writer.space, checkpoints, this.#pace);
+      return await verifyTree(view.tree, this.#pages, writer.space, checkpoints, this.#yielder);
     } finally {
       release();
     }
@@ -310,7 +310,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
 
   status(): BtreeStatus {
     return statusOf(this.#recovered, this.#buffer, {
-      state: this.#health.state,
+      state: this.#lifecycle.state,
       snapshots: this.#snapshots,
       syncs: this.#commit.syncs,
     });
@@ -327,20 +327,20 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
 
   async #close(): Promise<void> {
     const { data, log } = this.#recovered;
-    const hadFailed = this.#health.failed;
-    this.#health.beginClosing();
-    this.#writeLock.close(this.#health.closed());
+    const hadFailed = this.#lifecycle.failed;
+    this.#lifecycle.beginClosing();
+    this.#writeLock.close(this.#lifecycle.closed());
     try {
       await this.#loading;
-      await this.#pace.turn;
+      await this.#yielder.turn;
       await this.#commit.idle();
       await this.#checkpointer.idle();
-      if (!this.#health.failed) await this.#finish();
-      if (!this.#health.failed) return;
+      if (!this.#lifecycle.failed) await this.#finish();
+      if (!this.#lifecycle.failed) return;
       // An earlier failure was already reported to the rejected writers. `close` rejects only for a
       // new failure, or if acknowledged writes did not become durable.
       const isMissing = log.syncedSequence < this.#acknowledgedSequence;
-      if (!hadFailed || isMissing) throw this.#health.failure();
+      if (!hadFailed || isMissing) throw this.#lifecycle.failure();
     } finally {
       // Closed this late because the final checkpoint may have reallocated the reserve.
       this.#deleteReserve.reserve.close();
@@ -367,7 +367,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
       // Fails if the directory was removed while the store was open, which loses all data.
       await this.#options.fileSystem.syncDirectory(this.#options.directory);
     } catch (cause) {
-      throw this.#health.fail(cause);
+      throw this.#lifecycle.fail(cause);
     }
   }
 
@@ -379,7 +379,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
       await this.#checkpointer.request();
       return true;
     } catch (error) {
-      if (!isShortage(error)) throw error;
+      if (!isResourceExhausted(error)) throw error;
       await this.#commit.finish();
       return false;
     }
@@ -387,7 +387,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
 
   #apply(batch: Batch, durable: boolean): Promise<void> {
     try {
-      this.#health.checkNotFailed();
+      this.#lifecycle.checkNotFailed();
       if (batch.length > 0) this.#append(batch, durable);
     } catch (error) {
       if (!isFull(error) || this.#writeLock.isHeld) return Promise.reject(error);
@@ -396,14 +396,14 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
     if (durable) return this.#commit.request();
     this.#acknowledgedSequence = this.#buffer.lastSequence;
     if (this.#checkpointer.isRunning) return this.#checkpointer.throttle(batch);
-    return this.#pace.due(batch.length) ?? DONE;
+    return this.#yielder.due(batch.length) ?? DONE;
   }
 
   #append(batch: Batch, durable: boolean): void {
     const { bufferBytes } = this.#options;
     const buffer = this.#buffer;
     // If the disk has no space for the log record, only this batch is rejected.
-    this.#health.guard(() => buffer.append(batch, durable));
+    this.#lifecycle.guard(() => buffer.append(batch, durable));
     if (buffer.active.bytes < bufferBytes) return;
     if (!this.#checkpointer.isRunning) this.#checkpointer.schedule();
     // Bounds memory when callers do not await their writes and so outrun the checkpoint.
@@ -416,12 +416,12 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
       limits: this.#limits,
       signal,
       apply: (changes) => {
-        this.#health.checkNotFailed();
+        this.#lifecycle.checkNotFailed();
         this.#recovered.working.apply(changes);
         this.#buffer.resetDeletedRanges();
       },
       pause: async () => {
-        this.#health.checkNotFailed();
+        this.#lifecycle.checkNotFailed();
         await this.#checkpointer.keepUpWithLoad();
       },
     });
@@ -443,7 +443,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
    * Returns the current view after applying the memtables to the tree, unless the store has failed.
    */
   #countable(): View {
-    if (!this.#health.failed) this.#checkpointer.applyAll();
+    if (!this.#lifecycle.failed) this.#checkpointer.applyAll();
     return this.#currentView();
   }
 

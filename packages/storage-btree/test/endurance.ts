@@ -1,5 +1,5 @@
-/** A long life of this engine: default sizes, and other options each time that it is opened. */
-import { type LifeFigures, type LongLifeOptions, liveLong } from '@ds/sim/engines';
+/** Endurance run at default sizes, with different options on each reopen. */
+import { type EnduranceFigures, type EnduranceOptions, runEndurance } from '@ds/sim/engines';
 import { type BtreeStoreOptions, openBtreeStore } from '../src/index.ts';
 
 const MIB = 1024 * 1024;
@@ -12,9 +12,9 @@ const CHANGES: readonly Partial<BtreeStoreOptions>[] = [
   { cacheBytes: MIB, logPreallocateBytes: 8 * MIB },
 ];
 
-export function longLife(options: Omit<LongLifeOptions, 'open'>): Promise<LifeFigures> {
+export function longLife(options: Omit<EnduranceOptions, 'open'>): Promise<EnduranceFigures> {
   const { directory } = options;
-  return liveLong({
+  return runEndurance({
     ...options,
     open: (fileSystem, life) =>
       openBtreeStore({ directory, fileSystem, ...CHANGES[life % CHANGES.length] }),

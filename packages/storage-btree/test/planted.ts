@@ -1,13 +1,12 @@
 /**
- * The engine with one plausible mistake each, planted by replacing one decision or one call to the
- * file system: the fault points, which see a store from outside, have to notice.
- * `npm run planted -- storage-btree` prints the table.
+ * Mutants of the engine. Each replaces one safety rule or file system call with a plausible bug,
+ * which black-box fault injection must detect. `npm run planted -- storage-btree` prints the table.
  */
 import type { CaughtBug, SoakOptions } from '@ds/sim';
 import {
   alteredFileSystem,
   alteredFiles,
-  huntEngineBugs,
+  findEngineBugs,
   type PlantedEngine,
 } from '@ds/sim/engines';
 import type { File, FileSystem } from '@ds/storage';
@@ -15,22 +14,22 @@ import { SAFE_DECISIONS } from '../src/safety-rules.ts';
 import { btreeEngine, fileKind, type Plant } from './simulation/btree-engine.ts';
 
 export const PLANTS: Readonly<Record<string, Plant>> = {
-  'the head is written before the pages are durable': {
+  'the meta page is written before the pages are durable': {
     decisions: { ...SAFE_DECISIONS, syncsPagesFirst: false },
   },
-  'the head is written before the log that it relies on is durable': {
+  'the meta page is written before its log is durable': {
     decisions: { ...SAFE_DECISIONS, syncsLogFirst: false },
   },
-  'a page is written over while a reader needs it': {
+  'a page is overwritten while a reader needs it': {
     decisions: { ...SAFE_DECISIONS, reusableUpTo: ({ settledVersion }) => settledVersion },
   },
-  'a page is written over while the last checkpoint needs it': {
+  'a page is overwritten while the last checkpoint needs it': {
     decisions: { ...SAFE_DECISIONS, reusableUpTo: ({ oldestReader }) => oldestReader },
   },
   'checksums are not compared': {
     decisions: { ...SAFE_DECISIONS, checksumMatches: () => true },
   },
-  'a split is not told to the page above': {
+  'a split is not propagated to the parent': {
     decisions: { ...SAFE_DECISIONS, announcesSplits: false },
   },
   'the free list is lost when opening': {
@@ -43,12 +42,12 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
       },
     })),
   },
-  'a sync that failed is tried again': {
+  'a failed sync is retried': {
     wrap: withFiles(['log', 'data'], (file) => ({
       datasync: () => file.datasync().catch(() => file.datasync()),
     })),
   },
-  'the log is let go of before the tree is durable': {
+  'the log is released before the tree is durable': {
     wrap: withFiles(['data'], (file) => ({
       datasync: async () => {
         file.datasync().catch(() => {});
@@ -58,7 +57,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   'the directory is never synced': {
     wrap: (inner) => alteredFileSystem(inner, { syncDirectory: async () => {} }),
   },
-  'old records of a log used again are replayed': {
+  'stale records of a recycled log are replayed': {
     decisions: { ...SAFE_DECISIONS, isNextRecord: () => true },
   },
   'a transaction is committed in two halves': {
@@ -84,7 +83,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
 };
 
-/** Files of some kinds, with some of their calls replaced. */
+/** Wraps a file system, overriding some calls on files of the given kinds. */
 function withFiles(
   kinds: readonly string[],
   replaced: (file: File) => Partial<File>,
@@ -101,5 +100,5 @@ export function plantedEngine(plant: Plant): PlantedEngine {
 
 export function run(options: SoakOptions): Promise<{ bugs: CaughtBug[] }> {
   const bugs = Object.entries(PLANTS).map(([name, plant]) => [name, plantedEngine(plant)] as const);
-  return huntEngineBugs(Object.fromEntries(bugs), options);
+  return findEngineBugs(Object.fromEntries(bugs), options);
 }

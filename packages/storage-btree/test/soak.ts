@@ -1,7 +1,7 @@
 /**
- * The long run: `npm run soak -- storage-btree`. Each seed takes some hundred points, every one a
- * workload, a call to the disk and a fault; 50 consecutive seeds take all calls of one workload.
- * A store also lives long on real files, and a real process is killed again and again.
+ * Soak test: `npm run soak -- storage-btree`. Each seed tests a few hundred fault points (workload,
+ * disk call, fault), and 50 consecutive seeds cover all calls of one workload. It also runs the
+ * endurance test on real files and repeatedly kills a real process.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,7 +14,7 @@ import { longLife } from './endurance.ts';
 import { killTrial } from './process/kill-trial.ts';
 import { btreeEngine } from './simulation/btree-engine.ts';
 
-/** The long life: some 700 MB are written beside 10,000 seeds, and as much less beside fewer. */
+/** Scales the endurance run with the seed count: about 700 MB are written for 10,000 seeds. */
 function long(seeds: number): { lives: number; keys: number; operations: number } {
   const size = Math.min(200_000, Math.max(5_000, 20 * seeds));
   return { lives: 30, keys: size, operations: size };

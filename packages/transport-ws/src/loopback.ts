@@ -3,11 +3,13 @@
  * others through the transport's connections.
  */
 import type { Clock, Timer } from '@ds/clock';
-import { 
+import {
   ChannelTable,
-  type ChannelTableOptions,copyPlain, 
-  type NodeId,type SendResult, 
-  } from '@ds/transport';
+  type ChannelTableOptions,
+  copyPlain,
+  type NodeId,
+  type SendResult,
+} from '@ds/transport';
 
 export interface LoopbackTableOptions
   extends Pick<LoopbackOptions, 'clock' | 'maxQueuedBytes'>,
@@ -53,7 +55,6 @@ export class LoopbackTable extends ChannelTable {
     this.#loopback.close();
   }
 }
-
 
 export interface LoopbackOptions {
   readonly clock: Clock;

@@ -6,8 +6,8 @@
  * full disk is detected before a page is partly written. Pages that do not fit on the disk stay in
  * memory, and are read from there, until a checkpoint needs them written.
  */
-import { type File, inTakenRoom, isShortage } from '@ds/storage';
-import { isFull, type Reserve } from '@ds/storage/engine';
+import { type File, isResourceExhausted } from '@ds/storage';
+import { inPreallocatedSpace, isFull, type SpaceReserve } from '@ds/storage/engine';
 
 /** Size of each of the two meta pages. They share no disk sector. */
 export const META_SLOT_BYTES = 4096;
@@ -20,7 +20,7 @@ export class TreeFile {
   readonly #extentBytes: number;
   #size: number;
   /** Released when the disk is full. */
-  reserve: Reserve | undefined;
+  reserve: SpaceReserve | undefined;
   /** Pages held in memory because the disk was full. */
   readonly #waiting = new Map<number, Uint8Array>();
 
@@ -47,7 +47,7 @@ export class TreeFile {
     try {
       this.#ensureAllocated(this.offsetOf(id) + bytes.length);
     } catch (error) {
-      if (!isShortage(error)) throw error;
+      if (!isResourceExhausted(error)) throw error;
       for (let i = 0; i < pages; i += 1) {
         this.#waiting.set(id + i, bytes.slice(i * this.pageBytes, (i + 1) * this.pageBytes));
       }
@@ -103,12 +103,12 @@ export class TreeFile {
     const needed = this.offsetOf(lastId + 1);
     const kept = isFinal || this.reserve?.isMissing ? 0 : this.#extentBytes;
     if (this.#size - needed <= kept) return;
-    inTakenRoom(this.path, () => this.file.truncate(needed));
+    inPreallocatedSpace(this.path, () => this.file.truncate(needed));
     this.#size = needed;
   }
 
   #put(id: number, bytes: Uint8Array): void {
-    inTakenRoom(this.path, () => this.file.write(this.offsetOf(id), bytes));
+    inPreallocatedSpace(this.path, () => this.file.write(this.offsetOf(id), bytes));
   }
 
   #ensureAllocated(end: number): void {

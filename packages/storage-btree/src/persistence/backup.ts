@@ -9,7 +9,7 @@
  * ends.
  */
 import { type FileSystem, openDirectory } from '@ds/storage';
-import { checkUnoccupied } from '@ds/storage/engine';
+import { assertNoForeignFiles } from '@ds/storage/engine';
 import { newDraft, type OpenedData, publish } from './data-file.ts';
 import { encodeMeta, type Meta } from './meta.ts';
 
@@ -61,6 +61,6 @@ export async function writeBackup(
  */
 export async function openTarget(fileSystem: FileSystem, target: string): Promise<string> {
   const directory = await openDirectory(fileSystem, target);
-  checkUnoccupied(fileSystem, directory, 'STORAGE_EXISTS');
+  assertNoForeignFiles(fileSystem, directory, 'STORAGE_EXISTS');
   return directory;
 }

@@ -12,7 +12,8 @@
  * Source: Gray, shadow pages in System R (1981); the two meta pages of LMDB (Chu, 2011).
  */
 
-import { inTakenRoom, StorageError, unlessShortage } from '@ds/storage';
+import { StorageError } from '@ds/storage';
+import { ignoreResourceExhaustion, inPreallocatedSpace } from '@ds/storage/engine';
 import { PAGE_HEADER_BYTES, SPACE_PAGE } from '../pages/page.ts';
 import type { PageWriter } from '../pages/page-writer.ts';
 import { META_SLOT_BYTES } from '../pages/tree-file.ts';
@@ -129,7 +130,7 @@ export class Checkpoints {
       const log = { ...this.#last.log, logNumber: 0 };
       const bytes = encodeMeta({ ...this.#last, version, log });
       for (const slot of [0, META_SLOT_BYTES]) {
-        inTakenRoom(file.path, () => file.write(slot, bytes));
+        inPreallocatedSpace(file.path, () => file.write(slot, bytes));
         await file.datasync();
       }
     });
@@ -154,7 +155,7 @@ export class Checkpoints {
    */
   #serialize(work: () => Promise<void>): Promise<void> {
     const turn = this.#queueTail.then(work);
-    this.#queueTail = turn.catch(unlessShortage);
+    this.#queueTail = turn.catch(ignoreResourceExhaustion);
     // Avoids an unhandled rejection. The caller receives the error through the returned promise.
     this.#queueTail.catch(() => {});
     return turn;
@@ -167,7 +168,7 @@ export class Checkpoints {
     if (syncsPagesFirst) await file.datasync();
     if (syncsLogFirst) await logIsReady();
     this.#settledVersion = this.#durableVersion;
-    inTakenRoom(file.path, () => file.write(0, bytes));
+    inPreallocatedSpace(file.path, () => file.write(0, bytes));
     await file.datasync();
     this.#durableVersion = meta.version;
     this.#last = meta;
@@ -175,7 +176,7 @@ export class Checkpoints {
       this.#lastComplete = meta;
       this.#checkpoints += 1;
     }
-    inTakenRoom(file.path, () => file.write(META_SLOT_BYTES, bytes));
+    inPreallocatedSpace(file.path, () => file.write(META_SLOT_BYTES, bytes));
     this.reuse();
   }
 

@@ -16,8 +16,14 @@
  * I/O failure all requests reject and nothing is retried. After resource exhaustion the waiting
  * requests reject, the data stays in the log, and the next checkpoint retries.
  */
-import { type Batch, isShortage, type StorageError, unlessShortage } from '@ds/storage';
-import { isFull, type LogSegment, type Reserve, type WriteAheadLog } from '@ds/storage/engine';
+import { type Batch, isResourceExhausted, type StorageError } from '@ds/storage';
+import {
+  ignoreResourceExhaustion,
+  isFull,
+  type LogSegment,
+  type SpaceReserve,
+  type WriteAheadLog,
+} from '@ds/storage/engine';
 import type { Changes } from '../write/changes.ts';
 import { changesOf } from '../write/memtable-changes.ts';
 import type { WorkingTree } from '../write/working-tree.ts';
@@ -63,7 +69,7 @@ export interface CheckpointerOptions {
   readonly log: WriteAheadLog;
   readonly buffer: WriteBuffer;
   readonly working: WorkingTree;
-  readonly reserve: Reserve;
+  readonly reserve: SpaceReserve;
   /** The memtable size that triggers a checkpoint. */
   readonly bufferBytes: number;
   /** Marks the store as failed and returns the error to report to writers. */
@@ -191,7 +197,7 @@ export class Checkpointer {
    */
   #abort(cause: unknown): StorageError {
     const { onFailure } = this.#options;
-    if (!isShortage(cause)) return onFailure(cause);
+    if (!isResourceExhausted(cause)) return onFailure(cause);
     const current = this.#current;
     try {
       while (current !== undefined && current.written === undefined) this.#slice(current);
@@ -207,7 +213,7 @@ export class Checkpointer {
     const { usedPages } = data.writer.space;
     const isLarge = Math.max(buffer.active.bytes, usedPages * data.writer.pageBytes) >= bufferBytes;
     if (isLarge && !reserve.isMissing) {
-      await reserve.take().catch(unlessShortage);
+      await reserve.take().catch(ignoreResourceExhaustion);
     }
     const { memtable, segment } = this.#freeze();
     const sequence = buffer.lastSequence;

@@ -9,8 +9,8 @@
  */
 import { type File, type FileSystem, StorageError } from '@ds/storage';
 import {
+  assertNoForeignFiles,
   changed,
-  checkUnoccupied,
   corrupt,
   decodeFileHeader,
   FILE_HEADER_BYTES,
@@ -85,7 +85,7 @@ export function checkDirectory({
   }
   const isOwn = (name: string): boolean =>
     numberIn(name, LOG_FORMAT) !== undefined || numberIn(name, DATA_FORMAT) !== undefined;
-  checkUnoccupied(fileSystem, directory, 'STORAGE_FORMAT', isOwn);
+  assertNoForeignFiles(fileSystem, directory, 'STORAGE_FORMAT', isOwn);
   // A log is created only after `tree.data`, so a log without it means that the file was lost.
   const log = numbersOf(LOG_FORMAT, fileSystem, directory).find(isLog);
   if (log !== undefined) throw corrupt(path, 0, 'the file is missing, but its log exists');

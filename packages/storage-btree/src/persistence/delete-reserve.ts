@@ -11,8 +11,14 @@
  * Cost: two checkpoints and a compaction. If nothing was written since the last attempt, it only
  * checks whether space has been freed externally.
  */
-import { type Batch, unlessShortage } from '@ds/storage';
-import { fileName, isDeletion, isFull, Reserve } from '@ds/storage/engine';
+import type { Batch } from '@ds/storage';
+import {
+  fileName,
+  ignoreResourceExhaustion,
+  isDeletion,
+  isFull,
+  SpaceReserve,
+} from '@ds/storage/engine';
 import { DATA_FORMAT } from '../file-names.ts';
 import type { ResolvedOptions } from '../options.ts';
 import type { WriteLock } from '../transactions/write-lock.ts';
@@ -25,12 +31,12 @@ const TEMPORARY_PAGES = 48;
 const ROUNDS_AFTER_DISK_FULL = 16;
 
 /** Sizes the reserve for one checkpoint of the buffered writes and the following log segment. */
-function reserveFor(options: ResolvedOptions, pageBytes: number): Reserve {
+function reserveFor(options: ResolvedOptions, pageBytes: number): SpaceReserve {
   const { fileSystem, directory, bufferBytes, logPreallocateBytes } = options;
   const forLog = Math.min(2 * logPreallocateBytes, MAX_LOG_RESERVE_BYTES);
   const bytes = 2 * bufferBytes + forLog + TEMPORARY_PAGES * pageBytes;
   const newName = (): string => fileName(DATA_FORMAT, 0);
-  return new Reserve({ fileSystem, directory, bytes, newName }, false);
+  return new SpaceReserve({ fileSystem, directory, bytes, newName }, false);
 }
 
 export interface DeleteReserveContext {
@@ -42,7 +48,7 @@ export interface DeleteReserveContext {
 }
 
 export class DeleteReserve {
-  readonly reserve: Reserve;
+  readonly reserve: SpaceReserve;
   readonly #writeLock: WriteLock;
   readonly #context: DeleteReserveContext;
   readonly #maxPuts: number;
@@ -113,7 +119,7 @@ export class DeleteReserve {
       // The second checkpoint makes the pages freed by the first one reusable.
       await checkpoint();
       await checkpoint();
-      await reserve.take().catch(unlessShortage);
+      await reserve.take().catch(ignoreResourceExhaustion);
       if (reserve.isMissing) await compact();
     }
     this.#triedSequence = sequence;

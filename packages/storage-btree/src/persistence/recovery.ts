@@ -12,7 +12,7 @@
  * On a full disk, steps 3 and 4 are postponed. The store appends to the newest old segment, so
  * reads and deletions remain possible.
  */
-import { clearAway, isShortage } from '@ds/storage';
+import { isResourceExhausted } from '@ds/storage';
 import {
   corrupt,
   fileName,
@@ -20,6 +20,7 @@ import {
   type LogEnd,
   type LogReplay,
   type Memtable,
+  removeBestEffort,
   replayLogs,
   WriteAheadLog,
 } from '@ds/storage/engine';
@@ -63,7 +64,7 @@ async function recoverFrom(data: OpenedData, options: ResolvedOptions): Promise<
   try {
     return await inNewLog(tree, options);
   } catch (error) {
-    if (!isShortage(error)) throw error;
+    if (!isResourceExhausted(error)) throw error;
     if (ends.length > 0) return inOldLogs(tree, ends, options);
     // A cleanly closed store needs no log. Removing the old one frees enough space for a new one.
     removeLogs(options, data.meta.storeId, () => true);
@@ -87,7 +88,7 @@ async function inNewLog(tree: Replayed, options: ResolvedOptions): Promise<Recov
     };
     const logIsReady = (): Promise<void> => log.syncHeader(segment);
     await data.checkpoints.write(working.tree, working.nextVersion(), position, logIsReady);
-    clearAway(() => removeLogs(options, storeId, (number) => number < logNumber));
+    removeBestEffort(() => removeLogs(options, storeId, (number) => number < logNumber));
   } catch (error) {
     log.close();
     throw error;

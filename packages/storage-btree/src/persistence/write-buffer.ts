@@ -11,11 +11,11 @@
  * Invariants: at most one memtable is frozen; sequence numbers increase by one per operation, and
  * are contiguous across segments.
  */
-import { type Batch, isShortage } from '@ds/storage';
+import { type Batch, isResourceExhausted } from '@ds/storage';
 import {
   type BoundedBatch,
   bounded,
-  Gaps,
+  DeletedRangeCache,
   type LogSegment,
   laterKey,
   Memtable,
@@ -58,14 +58,14 @@ export class WriteBuffer {
   #spare: MemtableMemory | undefined;
   #lastSequence: number;
   #logNumber: number;
-  #gaps: Gaps;
+  #gaps: DeletedRangeCache;
   /** The first sequence number of the newest segment. */
   #segmentStart: number;
 
   constructor(options: WriteBufferOptions) {
     this.#options = options;
     this.#lastSequence = options.lastSequence;
-    this.#gaps = new Gaps(options.lastSequence);
+    this.#gaps = new DeletedRangeCache(options.lastSequence);
     this.#logNumber = options.logNumber;
     this.#segmentStart = options.isResumed ? 0 : options.lastSequence + 1;
     this.#active = this.#emptyMemtable();
@@ -93,13 +93,13 @@ export class WriteBuffer {
   }
 
   /** Cache of key ranges known to be fully deleted, which scans can skip. */
-  get gaps(): Gaps {
+  get gaps(): DeletedRangeCache {
     return this.#gaps;
   }
 
   /** Resets that cache after a change that bypassed the log. Existing readers keep the old one. */
   resetDeletedRanges(): void {
-    this.#gaps = new Gaps(this.#lastSequence);
+    this.#gaps = new DeletedRangeCache(this.#lastSequence);
   }
 
   /** Appends a batch to the log and inserts it into the active memtable. */
@@ -141,7 +141,7 @@ export class WriteBuffer {
       if (this.#options.log.current.offset > MAX_SEGMENT_BYTES) this.#beginSegment();
     } catch (error) {
       // Without space for a new segment, keep appending to the current one.
-      if (!isShortage(error)) throw error;
+      if (!isResourceExhausted(error)) throw error;
     }
     this.#retire(this.#active);
     this.#active = this.#emptyMemtable();

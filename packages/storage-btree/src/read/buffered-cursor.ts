@@ -4,7 +4,7 @@
  *
  * Cost per step: one step in the tree or a memtable, and one comparison per memtable.
  */
-import { type Cursor, copyOf, DeadRun, VisibleCursor, viewOf } from '@ds/storage/engine';
+import { type Cursor, copyOf, TombstoneSkipper, VisibleCursor, viewOf } from '@ds/storage/engine';
 import { TreeCursor } from './tree-cursor.ts';
 import type { PageSource } from './tree-reader.ts';
 import type { EntryCursor } from './view.ts';
@@ -14,7 +14,7 @@ export class BufferedCursor implements EntryCursor {
   readonly #view: View;
   readonly #pages: PageSource;
   #entries: VisibleCursor | undefined;
-  #run: DeadRun | undefined;
+  #run: TombstoneSkipper | undefined;
 
   constructor(view: View, pages: PageSource) {
     this.#view = view;
@@ -84,7 +84,7 @@ export class BufferedCursor implements EntryCursor {
     ];
     for (const cursor of cursors) place(cursor);
     this.#entries = new VisibleCursor(cursors, probesOf(this.#view), sequence, isReverse);
-    this.#run = new DeadRun(gaps, sequence, isReverse);
+    this.#run = new TombstoneSkipper(gaps, sequence, isReverse);
     this.#entries.skipDead(this.#run);
   }
 

@@ -14,7 +14,7 @@ import {
   type EntryRange,
   halfOpen,
 } from '@ds/storage';
-import { type Pace, PacedIterator } from '@ds/storage/engine';
+import { type Yielder, YieldingIterator } from '@ds/storage/engine';
 import { BufferedCursor } from './buffered-cursor.ts';
 import { TreeCursor } from './tree-cursor.ts';
 import type { PageSource } from './tree-reader.ts';
@@ -22,7 +22,7 @@ import type { EntryCursor, View } from './view.ts';
 
 export interface RangeSource {
   readonly pages: PageSource;
-  readonly pace: Pace;
+  readonly yielder: Yielder;
   /** @throws {StorageError} `STORAGE_CLOSED` if the reader is closed. */
   check(): void;
   /** Returns the view to scan, whose pages are not reused until `release`. */
@@ -46,7 +46,7 @@ export class Range implements EntryRange {
   }
 
   [Symbol.asyncIterator](): AsyncIterator<Entry> {
-    return new PacedIterator(this[Symbol.iterator](), this.#source.pace);
+    return new YieldingIterator(this[Symbol.iterator](), this.#source.yielder);
   }
 }
 

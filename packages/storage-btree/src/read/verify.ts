@@ -7,7 +7,7 @@
  * the event loop, and checks one fixed tree version.
  */
 import { compareBytes } from '@ds/storage';
-import type { Pace } from '@ds/storage/engine';
+import type { Yielder } from '@ds/storage/engine';
 import { overflowPages, readOverflow } from '../pages/overflow.ts';
 import { OVERFLOW, Page } from '../pages/page.ts';
 import type { TreeReference } from '../pages/tree-reference.ts';
@@ -32,7 +32,7 @@ export async function verifyTree(
   source: PageSource,
   space: SpaceMap,
   checkpoints: Checkpoints,
-  pace: Pace,
+  yielder: Yielder,
 ): Promise<TreeReport> {
   const walk = new Walk(source);
   const used = Array.from({ length: space.end }, (_, id) => space.isUsed(id));
@@ -41,7 +41,7 @@ export async function verifyTree(
     source.pager.read(page.page, page.checksum);
   }
   if (tree.page !== 0) {
-    for (const pages of walk.visit(tree, undefined, undefined)) await pace.due(pages);
+    for (const pages of walk.visit(tree, undefined, undefined)) await yielder.due(pages);
   }
   for (let id = 1; id < used.length; id += 1) {
     if (used[id] === walk.isSeen(id)) continue;

@@ -9,7 +9,7 @@ import {
   type Limits,
   type Reader,
 } from '@ds/storage';
-import type { Pace } from '@ds/storage/engine';
+import type { Yielder } from '@ds/storage/engine';
 import { CountDelta } from './count-delta.ts';
 import { endsOf, Range } from './range.ts';
 import { entryAt, type PageSource, rankOf } from './tree-reader.ts';
@@ -40,7 +40,7 @@ export interface ViewSource {
   readonly limits: Limits;
   readonly pages: PageSource;
   /** Lets long asynchronous scans yield to the event loop. */
-  readonly pace: Pace;
+  readonly yielder: Yielder;
   /** @throws {StorageError} `STORAGE_CLOSED` if the reader is closed. */
   check(): void;
   /** Returns the current view. */

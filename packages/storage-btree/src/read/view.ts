@@ -6,8 +6,8 @@
  */
 import {
   ABSENT,
+  type DeletedRangeCache,
   FragmentProbe,
-  type Gaps,
   type Memtable,
   type TombstoneProbe,
 } from '@ds/storage/engine';
@@ -21,7 +21,7 @@ export interface View {
   /** Memtable operations up to this sequence number are visible. */
   readonly sequence: number;
   /** Cache of key ranges known to be fully deleted, which scans can skip. */
-  readonly gaps: Gaps;
+  readonly gaps: DeletedRangeCache;
 }
 
 /** Returns a copy of the value of `key`. Cost: a search per memtable, then one page per level. */

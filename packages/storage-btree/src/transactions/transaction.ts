@@ -23,8 +23,8 @@ import {
   FIRST_KEY,
   laterKey,
   Memtable,
-  type Pace,
   successor,
+  type Yielder,
 } from '@ds/storage/engine';
 import { ForwardingReader } from '../read/forwarding-reader.ts';
 import type { PageSource } from '../read/tree-reader.ts';
@@ -42,7 +42,7 @@ export interface Savepoint {
 export interface TransactionOptions {
   readonly limits: Limits;
   readonly pages: PageSource;
-  readonly pace: Pace;
+  readonly yielder: Yielder;
   readonly lastSequence: number;
   /** @throws {StorageError} `STORAGE_CLOSED` if the store is closed. */
   check(): void;
@@ -93,7 +93,7 @@ export class Transaction extends ForwardingReader implements Disposable {
     this.reader = new ViewReader({
       limits: options.limits,
       pages: options.pages,
-      pace: options.pace,
+      yielder: options.yielder,
       check: () => this.#check(),
       view: () => this.#viewOver(options.view(false)),
       countableView: () => this.#viewOver(options.view(true)),

@@ -10,7 +10,7 @@
  */
 import { offAbort, onAbort } from '@ds/internal';
 import { type FileSystem, StorageError } from '@ds/storage';
-import { WaitingLine } from '@ds/storage/engine';
+import { FifoQueue } from '@ds/storage/engine';
 
 /** How long a transaction may be idle while other writers wait. */
 const IDLE_TIMEOUT_MS = 30_000;
@@ -32,7 +32,7 @@ export interface Writer {
 
 export class WriteLock {
   readonly #clock: FileSystem['clock'];
-  readonly #waiting = new WaitingLine<Waiting>();
+  readonly #waiting = new FifoQueue<Waiting>();
   #writer: Writer | undefined;
   #timer: { cancel(): void } | undefined;
 

@@ -1,4 +1,4 @@
-/** A tree of a forest is a store like any other; and what forests are for. */
+/** A named tree satisfies the store contract, and a forest is atomic across its trees. */
 import { keyValueStoreConformance } from '@ds/storage/conformance';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
@@ -32,7 +32,7 @@ describe('a tree between two others', () => {
 });
 
 describe('a forest', () => {
-  it('keeps trees apart, counts in each, and finds them again', async () => {
+  it('isolates its trees, counts per tree, and keeps them after reopening', async () => {
     const fileSystem = new MemoryFileSystem();
     const options = { ...TINY, fileSystem, directory: 'd' };
     const forest = await openBtreeForest(options);
@@ -55,7 +55,7 @@ describe('a forest', () => {
     await again.store.verify();
   });
 
-  it('changes several trees in one batch, or in one transaction, or none of them', async () => {
+  it('updates several trees atomically in a batch or transaction', async () => {
     await using forest = await openBtreeForest({
       ...TINY,
       fileSystem: new MemoryFileSystem(),
@@ -84,7 +84,7 @@ describe('a forest', () => {
     expect([a.countRange(), b.countRange()]).toEqual([0, 2]);
   });
 
-  it('gives two new trees two numbers, also when both wait for a transaction', async () => {
+  it('gives new trees distinct ids, even when both wait for a transaction', async () => {
     await using forest = await openBtreeForest({
       ...TINY,
       fileSystem: new MemoryFileSystem(),
@@ -98,7 +98,7 @@ describe('a forest', () => {
     expect(orders.countRange()).toBe(0);
   });
 
-  it('a tree that is dropped and made again holds nothing of before', async () => {
+  it('recreates a dropped tree empty', async () => {
     await using forest = await openBtreeForest({
       ...TINY,
       fileSystem: new MemoryFileSystem(),
@@ -121,7 +121,7 @@ describe('a forest', () => {
     expect(forest.names()).toEqual(['other', 't']);
   });
 
-  it('refuses a tree of another forest, and a name in the place of a tree', async () => {
+  it('rejects a tree of another forest, and a name instead of a tree', async () => {
     const open = (): ReturnType<typeof openBtreeForest> =>
       openBtreeForest({ ...TINY, fileSystem: new MemoryFileSystem(), directory: 'd' });
     await using forest = await open();
@@ -136,7 +136,7 @@ describe('a forest', () => {
     expect(mine.countRange()).toBe(1);
   });
 
-  it('and a single store do not take each other for their own', async () => {
+  it('cannot be opened as a single store, nor a store as a forest', async () => {
     const options = { ...TINY, fileSystem: new MemoryFileSystem(), directory: 'd' };
     await (await openBtreeStore(options)).close();
     await expect(openBtreeForest(options)).rejects.toThrow('open it with openBtreeStore');
@@ -145,7 +145,7 @@ describe('a forest', () => {
     await expect(openBtreeStore(forest)).rejects.toThrow('open it with openBtreeForest');
   });
 
-  it('drops a tree with all that is in it, and its handle with it', async () => {
+  it('deletes the contents of a dropped tree and closes its handle', async () => {
     await using forest = await openBtreeForest({
       ...TINY,
       fileSystem: new MemoryFileSystem(),

@@ -1,4 +1,4 @@
-/** What `killLoop` needs to know of this engine, with its programs built. */
+/** Builds the writer program and describes this engine to `killLoop`. */
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { KillLoopOptions } from '@ds/sim/kill-loop';

@@ -14,7 +14,7 @@ beforeAll(() => {
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-it('loses nothing acknowledged and tears no batch, however often it is killed', async () => {
+it('repeated process kills lose no acknowledged write and tear no batch', async () => {
   const { length: kills, 0: seed = 1 } = seedsFrom(1, 6);
   const result = await killLoop({ ...(await killTrial(folder)), kills, seed });
   expect(result.kills).toBe(kills);

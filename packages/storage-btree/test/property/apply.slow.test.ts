@@ -1,6 +1,6 @@
-/** A tree takes changes in slices of any size, and is whole and right after each. */
+/** Applying changes in slices of any size leaves a valid, correct tree after each slice. */
 import type { Batch, Operation } from '@ds/storage';
-import { bounded, Memtable, Pace } from '@ds/storage/engine';
+import { bounded, Memtable, Yielder } from '@ds/storage/engine';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
@@ -17,7 +17,7 @@ import { text, toText } from '../text.ts';
 import { TINY } from '../tiny.ts';
 import { Model } from './model.ts';
 
-/** Behind all keys that are written here. */
+/** Greater than every key in these tests. */
 const END = new Uint8Array(200).fill(0xff);
 
 function memtableOf(batch: Batch): Memtable {
@@ -30,7 +30,7 @@ function memtableOf(batch: Batch): Memtable {
   return memtable;
 }
 
-/** A file with a tree in it, and what the tree should hold. */
+/** A tree in a file, together with its expected contents. */
 class Subject {
   readonly #data: Awaited<ReturnType<typeof openDataFile>>;
   #tree: TreeReference;
@@ -51,7 +51,7 @@ class Subject {
     );
   }
 
-  /** Takes the batch in slices; returns how many it took. */
+  /** Applies the batch in slices and returns the number of slices. */
   async take(batch: Batch, maxPages: number): Promise<number> {
     const { writer, checkpoints } = this.#data;
     const changes = changesOf(memtableOf(batch));
@@ -82,7 +82,7 @@ class Subject {
   #verify(): ReturnType<typeof verifyTree> {
     const { pager, writer, checkpoints } = this.#data;
     const source = { pager, decisions: SAFE_DECISIONS };
-    return verifyTree(this.#tree, source, writer.space, checkpoints, new Pace(undefined));
+    return verifyTree(this.#tree, source, writer.space, checkpoints, new Yielder(undefined));
   }
 }
 
@@ -108,7 +108,7 @@ const slice = fc.record({
 });
 
 for (const seed of seedsFrom(1, 1)) {
-  it(`in slices a tree takes the same changes as at once (seed ${seed})`, async () => {
+  it(`sliced application gives the same tree as a single pass (seed ${seed})`, async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(slice, { minLength: 1, maxLength: 8 }), async (slices) => {
         const subject = await Subject.open();
@@ -120,7 +120,7 @@ for (const seed of seedsFrom(1, 1)) {
   }, 120_000);
 }
 
-it('a range deleted before thousands of puts empties none of them in a new tree', async () => {
+it('a range deletion does not remove thousands of later puts in an empty tree', async () => {
   const subject = await Subject.open();
   const puts: Batch = Array.from({ length: 9000 }, (_, i) => ({
     type: 'put',
@@ -133,7 +133,7 @@ it('a range deleted before thousands of puts empties none of them in a new tree'
   await subject.check();
 }, 60_000);
 
-it('thousands of changes to one leaf are taken in more than one slice', async () => {
+it('thousands of changes to one leaf are split into several slices', async () => {
   const subject = await Subject.open();
   const numbered = (count: number, mark: string): Batch =>
     Array.from({ length: count }, (_, i) => ({

@@ -1,4 +1,4 @@
-/** Whatever is done to a store, it holds what a sorted array would, and its file is in order. */
+/** Model-based test: after any operations, the store matches a sorted array and passes `verify`. */
 import { type Bounds, compareBytes, withinBounds } from '@ds/storage';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import fc from 'fast-check';
@@ -57,7 +57,7 @@ const step = fc.oneof(
 
 describe('a store and a sorted array', () => {
   for (const seed of seedsFrom(1, 2)) {
-    it(`agree on everything after any steps (seed ${seed})`, async () => {
+    it(`agree after any sequence of operations (seed ${seed})`, async () => {
       await fc.assert(
         fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 40 }), async (steps) => {
           const subject = new Subject();

@@ -1,4 +1,4 @@
-/** What a store should hold, as a sorted array that is replaced by each batch. */
+/** Reference model of a store: a sorted array that each batch replaces. */
 import { type Batch, compareBytes, type Entry, withinBounds } from '@ds/storage';
 
 export class Model {

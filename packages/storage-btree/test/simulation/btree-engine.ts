@@ -1,4 +1,4 @@
-/** The engine as the trials of `@ds/sim/engines` see it, sound or with a mistake planted. */
+/** Adapts the engine, or a mutant of it, to the fault injection of `@ds/sim/engines`. */
 import { drawInteger, drawOne, type Random, seededRandom } from '@ds/sim';
 import type { Engine } from '@ds/sim/engines';
 import type { Batch, Entry, FileSystem } from '@ds/storage';
@@ -17,15 +17,15 @@ import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/safety-rules.ts'
 import { text, toText } from '../text.ts';
 import { TINY } from '../tiny.ts';
 
-/** What is planted: a decision replaced, a file system that forgets something, or nothing. */
+/** A mutation: a replaced safety rule, a faulty file system wrapper, or none. */
 export interface Plant {
   readonly decisions?: SafetyDecisions;
   wrap?(fileSystem: FileSystem): FileSystem;
-  /** In the place of those that write as the engine does. */
+  /** Replaces the engine's normal ways of writing. */
   readonly writers?: Engine<BtreeStore>['writers'];
 }
 
-/** Limits that differ from seed to seed, all of them so small that everything happens often. */
+/** Tiny per-seed limits, so that splits and checkpoints are frequent. */
 function limitsOf(seed: number): Partial<BtreeStoreOptions> {
   const random = seededRandom(seed, 'limits');
   return {
@@ -62,7 +62,7 @@ export function btreeEngine(plant: Plant = {}): Engine<BtreeStore> {
         decisions,
       ),
     fileKind,
-    // Some do not fit into a page.
+    // Some values need overflow pages.
     valueBytes: (random) =>
       random() < 0.1 ? drawInteger(random, 300, 1200) : drawInteger(random, 0, 230),
     verify: (store) => store.verify(),
@@ -108,7 +108,7 @@ function checkCounting(reader: BtreeReader, entries: readonly Entry[]): string |
   return undefined;
 }
 
-/** Rolls back what is not committed. */
+/** Runs work in a transaction and rolls it back unless it was committed. */
 async function inTransaction(
   store: BtreeStore,
   work: (transaction: Transaction) => Promise<void>,
@@ -121,7 +121,7 @@ async function inTransaction(
   }
 }
 
-/** Writes the batch with something before, within or after it that a savepoint takes back. */
+/** Writes the batch interleaved with extra writes that are rolled back to a savepoint. */
 function writeWithDetours(transaction: Transaction, batch: Batch, random: Random): void {
   const detourAt = drawInteger(random, 0, batch.length);
   for (const [index, operation] of batch.entries()) {
@@ -133,7 +133,7 @@ function writeWithDetours(transaction: Transaction, batch: Batch, random: Random
   if (detourAt === batch.length) writeDetour(transaction, random);
 }
 
-/** Leaves nothing behind: what the transaction shows after it is what it has shown before. */
+/** Makes extra writes, rolls them back, and checks that the transaction's view is unchanged. */
 function writeDetour(transaction: Transaction, random: Random): void {
   const savepoint = transaction.savepoint();
   const before = shownBy(transaction);
@@ -145,7 +145,7 @@ function writeDetour(transaction: Transaction, random: Random): void {
     else transaction.put(key, text('taken back'.repeat(drawInteger(random, 1, 60))));
   }
   transaction.rollbackTo(savepoint);
-  if (shownBy(transaction) !== before) throw new Error('a savepoint does not take all back');
+  if (shownBy(transaction) !== before) throw new Error('rollbackTo did not undo all writes');
 }
 
 function shownBy(reader: BtreeReader): string {

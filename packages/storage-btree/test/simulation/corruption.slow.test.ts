@@ -1,5 +1,7 @@
-/** Damage at rest, in every byte of every kind of file: the exact right data, or a report. */
-import { damageEverywhere, type Leaving } from '@ds/sim/engines';
+/**
+ * Corrupts every byte of every kind of file. Reads must return correct data or report corruption.
+ */
+import { corruptEveryByte, type Leaving } from '@ds/sim/engines';
 import { describe, expect, it } from 'vitest';
 import { PLANTS } from '../planted.ts';
 import { btreeEngine } from './btree-engine.ts';
@@ -7,7 +9,7 @@ import { btreeEngine } from './btree-engine.ts';
 const engine = btreeEngine();
 const HEAD_BYTES = 4096;
 
-/** Of the thousands of zeros in the two heads only some. */
+/** Samples the thousands of padding zeros in the two meta pages instead of testing each. */
 function takes(kind: string, position: number): boolean {
   const inHead = position % HEAD_BYTES;
   const isZero = kind === 'data' && position < 2 * HEAD_BYTES && inHead > 128 && inHead < 4090;
@@ -17,11 +19,11 @@ function takes(kind: string, position: number): boolean {
 describe('a flipped bit in any byte', () => {
   for (const leaving of ['closed', 'killed'] satisfies Leaving[]) {
     it(`of a ${leaving} store is reported or harmless`, async () => {
-      const counts = await damageEverywhere(engine, 'flipped bit', { leaving, takes });
+      const counts = await corruptEveryByte(engine, 'flipped bit', { leaving, takes });
       expect(counts['data: reported']).toBeGreaterThan(2000);
-      // Either head may be damaged, as long as the other is whole.
+      // Corruption of one meta page is harmless while the other is intact.
       expect(counts['data: harmless']).toBeGreaterThan(500);
-      // After a clean end the log is needed no more.
+      // After a clean close the log is not needed.
       if (leaving === 'killed') expect(counts['log: reported']).toBeGreaterThan(20);
       else expect(counts['log: reported']).toBe(undefined);
     }, 120_000);
@@ -31,16 +33,16 @@ describe('a flipped bit in any byte', () => {
     const planted = btreeEngine(PLANTS['checksums are not compared']);
     const inPages = (kind: string, position: number): boolean =>
       kind === 'data' && position >= 2 * HEAD_BYTES;
-    await expect(damageEverywhere(planted, 'flipped bit', { takes: inPages })).rejects.toThrow();
+    await expect(corruptEveryByte(planted, 'flipped bit', { takes: inPages })).rejects.toThrow();
   }, 60_000);
 });
 
 describe('a file', () => {
   for (const leaving of ['closed', 'killed'] satisfies Leaving[]) {
-    it(`of a ${leaving} store, cut short anywhere, is reported or harmless`, async () => {
-      // The log of a process that died may end anywhere.
+    it(`of a ${leaving} store, truncated anywhere, is reported or harmless`, async () => {
+      // After a crash, a truncated log cannot be told from a torn tail.
       const isToldApart = (kind: string): boolean => leaving === 'closed' || kind === 'data';
-      const counts = await damageEverywhere(engine, 'cut short', {
+      const counts = await corruptEveryByte(engine, 'cut short', {
         leaving,
         takes: (kind, position) => isToldApart(kind) && position % 29 === 0,
       });
@@ -48,9 +50,9 @@ describe('a file', () => {
     }, 60_000);
   }
 
-  it('that is missing is reported, unless it is a log that nothing needs', async () => {
+  it('that is missing is reported, unless it is an obsolete log', async () => {
     for (const leaving of ['closed', 'killed'] satisfies Leaving[]) {
-      const counts = await damageEverywhere(engine, 'missing', { leaving });
+      const counts = await corruptEveryByte(engine, 'missing', { leaving });
       expect(counts).toMatchObject({ 'data: reported': 1 });
       expect(counts['data: harmless']).toBe(undefined);
     }

@@ -1,9 +1,9 @@
-/** Nothing grows with history alone; `npm run soak` lives longer. */
+/** Resource use does not grow with history. `npm run soak` runs this for longer. */
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 import { longLife } from '../endurance.ts';
 
-it('a store opened with other options each time neither grows nor loses anything', async () => {
+it('a store reopened with varying options neither grows nor loses data', async () => {
   const fileSystem = new MemoryFileSystem();
   const { bytesOnDisk } = await longLife({
     seed: 1,

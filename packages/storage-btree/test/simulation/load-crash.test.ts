@@ -1,6 +1,6 @@
 /**
- * A bulk load of several slices meets a power cut at its calls. What was there before is there
- * after, of what was loaded some first part, and all of it once the load has resolved.
+ * Injects a power loss at the file system calls of a multi-slice bulk load. Earlier data must
+ * survive, with a prefix of the loaded entries, or all of them if the load had resolved.
  */
 import { SimDisk, seededRandom } from '@ds/sim';
 import type { Entry } from '@ds/storage';
@@ -18,7 +18,7 @@ function* loaded(): Generator<Entry> {
   for (let i = 0; i < ENTRIES; i += 1) yield { key: text(`load ${1000 + i}`), value: VALUE };
 }
 
-/** Loads, with a power cut at the call that comes `callIndex` calls after the load began. */
+/** Runs the load with a power loss at its `callIndex`th file system call. */
 async function run(
   seed: number,
   callIndex: number,
@@ -49,7 +49,7 @@ async function run(
 }
 
 for (const seed of seedsFrom(1, 2)) {
-  it(`leaves a first part of it (seed ${seed})`, async () => {
+  it(`leaves a prefix of the entries (seed ${seed})`, async () => {
     const all = ['before', ...[...loaded()].map(({ key }) => toText(key))];
     const { calls, isDone, found } = await run(seed, Number.MAX_SAFE_INTEGER);
     expect(isDone).toBe(true);

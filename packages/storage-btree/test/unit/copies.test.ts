@@ -1,4 +1,4 @@
-/** What makes a store of another's contents, or of a sorted list; and reading one only. */
+/** Bulk loading, backups and read-only stores. */
 import { SimDisk, seededRandom } from '@ds/sim';
 import type { Entry } from '@ds/storage';
 import { MemoryFileSystem } from '@ds/storage/memory';
@@ -20,8 +20,8 @@ async function* later(entries: Iterable<Entry>): AsyncGenerator<Entry, void> {
   for (const each of entries) yield each;
 }
 
-describe('a load of sorted entries', () => {
-  it('fills pages, goes past the log, and is durable when it resolves', async () => {
+describe('a bulk load', () => {
+  it('fills pages, bypasses the log, and is durable when it resolves', async () => {
     const fileSystem = new MemoryFileSystem();
     const store = await openBtreeStore({ ...TINY, fileSystem, directory: 'd' });
     const { logBytesWritten } = store.status();
@@ -37,7 +37,7 @@ describe('a load of sorted entries', () => {
     );
   });
 
-  it('goes between what is there, replaces the same keys, and may come in time', async () => {
+  it('merges with existing entries, overwrites equal keys, and accepts an async source', async () => {
     await using store = await openBtreeStore({
       ...TINY,
       fileSystem: new MemoryFileSystem(),
@@ -59,7 +59,7 @@ describe('a load of sorted entries', () => {
     ]);
   });
 
-  it('refuses keys that do not ascend, wherever they come, and aborts when told to', async () => {
+  it('rejects unsorted keys at any position, and can be aborted', async () => {
     await using store = await openBtreeStore({
       ...TINY,
       fileSystem: new MemoryFileSystem(),
@@ -86,14 +86,14 @@ describe('a load of sorted entries', () => {
   });
 });
 
-describe('a load whose source gives nothing more', () => {
-  /** One entry, and then silence. */
+describe('a bulk load with a stalled source', () => {
+  /** Yields one entry and then stalls. */
   async function* silent(): AsyncGenerator<Entry> {
     yield entry(1);
     await new Promise(() => {});
   }
 
-  it('holds up neither closing nor who aborts it', async () => {
+  it('blocks neither close nor abort', async () => {
     const options = { ...TINY, fileSystem: new MemoryFileSystem(), directory: 'd' };
     const store = await openBtreeStore(options);
     const abort = new AbortController();
@@ -113,7 +113,7 @@ describe('a load whose source gives nothing more', () => {
 });
 
 describe('a backup', () => {
-  it('takes nothing away when a checkpoint fails while it waits for its turn', async () => {
+  it('loses no data if a checkpoint fails while the backup is queued', async () => {
     for (let call = 0; call < 12; call += 1) {
       const disk = new SimDisk({ random: seededRandom(call) });
       const store = await openBtreeStore({
@@ -129,7 +129,7 @@ describe('a backup', () => {
     }
   });
 
-  it('holds what there was, while writing goes on, and opens as a store of its own', async () => {
+  it('is consistent under concurrent writes and opens as a separate store', async () => {
     const fileSystem = new MemoryFileSystem();
     await using store = await openBtreeStore({ ...TINY, fileSystem, directory: 'd' });
     const random = seededRandom(1);
@@ -145,13 +145,13 @@ describe('a backup', () => {
     for (let round = 80; round < 120; round += 1) await write(round);
     await using copy = await openBtreeStore({ ...TINY, fileSystem, directory: 'copy' });
     await copy.verify();
-    // It is of a moment between the call and its end.
+    // The backup reflects some moment between its start and its end.
     expect(contents(copy).length).toBeGreaterThanOrEqual(before.length);
     await expect(store.backup('copy')).rejects.toMatchObject({ code: 'STORAGE_EXISTS' });
     expect(store.status().heldByOldestReaderBytes).toBe(0);
   });
 
-  it('that was cut short does not open', async () => {
+  it('that is incomplete does not open', async () => {
     const fileSystem = new MemoryFileSystem();
     await using store = await openBtreeStore({ ...TINY, fileSystem, directory: 'd' });
     await store.bulkLoad(Array.from({ length: 500 }, (_, i) => entry(i)));
@@ -176,8 +176,8 @@ function listed(fileSystem: MemoryFileSystem): string[] {
   return fileSystem.list('.').includes('copy') ? fileSystem.list('copy') : [];
 }
 
-describe('a store opened for reading only', () => {
-  it('holds what the files hold, the log included, and changes none of them', async () => {
+describe('a read-only store', () => {
+  it('shows the contents of the tree and log, and modifies no file', async () => {
     const fileSystem = new MemoryFileSystem();
     const store = await openBtreeStore({
       ...TINY,
@@ -194,7 +194,7 @@ describe('a store opened for reading only', () => {
       { type: 'put', key: text('a'), value: text('first') },
     ]);
     await store.sync();
-    // The mark behind the last group comes in its own turn.
+    // The log's sync marker for the last group commit is written a few microtasks later.
     for (let turn = 0; turn < 20; turn += 1) await undefined;
     const expected = contents(store);
     const filesBefore = filesOf(fileSystem);
@@ -220,7 +220,7 @@ describe('a store opened for reading only', () => {
     await store.close();
   });
 
-  it('is not made where there is none', async () => {
+  it('is not created if it does not exist', async () => {
     const fileSystem = new MemoryFileSystem();
     fileSystem.mkdir('d');
     const opening = openBtreeStore({ fileSystem, directory: 'd', readOnly: true });

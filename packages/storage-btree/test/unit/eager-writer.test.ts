@@ -1,4 +1,4 @@
-/** Somebody writes a lot and waits for nothing. */
+/** A writer that never awaits its writes. */
 import { cpSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import { openBtreeStore } from '../../src/index.ts';
 const MIB = 1024 * 1024;
 const WRITES = 100;
 
-it('leaves logs that can be read back, however much is written at once', async () => {
+it('a burst of unawaited writes leaves logs that can be recovered', async () => {
   const scratch = mkdtempSync(join(tmpdir(), 'ds-eager-'));
   const [running, killed] = [join(scratch, 'running'), join(scratch, 'killed')];
   const open = (directory: string): ReturnType<typeof openBtreeStore> =>
@@ -20,7 +20,7 @@ it('leaves logs that can be read back, however much is written at once', async (
     const written = Array.from({ length: WRITES }, (_, i) =>
       store.write([{ type: 'put', key: Uint8Array.of(i % 5), value: value.fill(i) }]),
     );
-    // As a crash at this moment would leave it.
+    // Copy the files as a crash at this moment would leave them.
     cpSync(running, killed, { recursive: true });
     const logs = readdirSync(killed).filter((name) => name.includes('log'));
     const sizes = logs.map((name) => statSync(join(killed, name)).size);

@@ -1,4 +1,4 @@
-/** A store that has filled its disk: deleting gives the room back, and nothing hangs. */
+/** On a disk that the store has filled, deletions reclaim space and no call hangs. */
 import { drawInteger, seededRandom } from '@ds/sim';
 import { type Batch, StorageError } from '@ds/storage';
 import { MemoryFileSystem } from '@ds/storage/memory';
@@ -31,7 +31,7 @@ async function filled() {
   return { store, count, open };
 }
 
-/** Writes until the disk is full; returns how many puts were taken. */
+/** Writes until the disk is full and returns the number of accepted puts. */
 async function fill(store: BtreeStore, next: (i: number) => Batch): Promise<number> {
   for (let count = 0; ; count += 1) {
     const end = await endOf(store.write(next(count)));
@@ -61,7 +61,7 @@ it('everything can be deleted key by key, and written again', async () => {
 });
 
 describe('written in random order, each key can be deleted too', () => {
-  // What a sequential load has packed full is split by the first puts in between.
+  // A sequential load packs pages full, so the first puts between its keys split them.
   for (const [name, loaded] of [
     ['from the beginning', 0],
     ['after a load', 1_700],
@@ -93,7 +93,7 @@ describe('written in random order, each key can be deleted too', () => {
   }
 });
 
-it('deleting a range gives its room back, also after opening again', async () => {
+it('a range deletion reclaims space, even after reopening', async () => {
   for (const isOpenedAgain of [false, true]) {
     const { store, count, open } = await filled();
     const most = { type: 'deleteRange', lt: key(Math.floor(count * 0.9)) } as const;
@@ -103,7 +103,7 @@ it('deleting a range gives its room back, also after opening again', async () =>
   }
 });
 
-it('a backup for which there is no room leaves nothing behind', async () => {
+it('a backup that fills the disk removes its partial copy', async () => {
   const fileSystem = new MemoryFileSystem({ maxBytes: 600_000 });
   const store = await openBtreeStore({ ...OPTIONS, directory: 'd', fileSystem });
   for (let i = 0; i < 1_400; i += 1) await store.write(put(i));

@@ -1,7 +1,7 @@
 /**
- * Stores written by every released version of the format open for ever.
+ * Stores written in the released format version must stay readable.
  *
- * The files lie in test/golden/. To write those of a folder that is not there yet:
+ * The files are in test/golden/. To write a missing folder:
  * `DS_WRITE_GOLDEN=1 npx vitest run packages/storage-btree/test/unit/golden.test.ts`
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -13,14 +13,14 @@ import { text, toText } from '../text.ts';
 const OPTIONS = { directory: 'd', pageBytes: 1024, extentBytes: 0, logPreallocateBytes: 0 };
 const FOLDER = new URL('../golden/v2/', import.meta.url);
 
-/** Enough for branches, values of all lengths, and one that does not fit into a page. */
+/** Enough entries for branch pages, values of many lengths, and one overflow value. */
 const contents = (): [string, string][] =>
   Array.from({ length: 90 }, (_, i) => [
     `key ${String(i).padStart(3, '0')}`,
     i === 44 ? 'large '.repeat(400) : i % 7 === 0 ? '' : `value ${i} `.repeat((i % 40) + 1),
   ]);
 
-it('opens what version 2 wrote, tree and log', async () => {
+it('opens the tree and log of format version 2', async () => {
   if (process.env.DS_WRITE_GOLDEN && !existsSync(FOLDER)) await writeGolden();
   const fileSystem = new MemoryFileSystem();
   fileSystem.mkdir('d');
@@ -39,7 +39,7 @@ it('opens what version 2 wrote, tree and log', async () => {
   await store.verify();
 });
 
-/** The first part of it in the tree, the rest and a deleted range in the log. */
+/** Writes a store with some entries in the tree, and the rest and a range deletion in the log. */
 async function writeGolden(): Promise<void> {
   const fileSystem = new MemoryFileSystem();
   const store = await openBtreeStore({ ...OPTIONS, fileSystem });

@@ -1,4 +1,4 @@
-/** The text dump says what is there, and where it is damaged, and reads on behind it. */
+/** The text dump lists the contents, marks corruption, and continues past it. */
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 import { openBtreeStore } from '../../src/index.ts';
@@ -25,13 +25,13 @@ async function made(): Promise<MemoryFileSystem> {
 
 const OPTIONS = { directory: 'd', entries: true };
 
-it('shows heads, pages, entries and what is in the log alone', async () => {
+it('shows meta pages, tree pages, entries and log records', async () => {
   const lines = [...inspect({ ...OPTIONS, fileSystem: await made() })];
   const dump = lines.join('\n');
-  expect(lines.filter((line) => /head at byte/.test(line)).length).toBe(2);
+  expect(lines.filter((line) => /meta page at byte/.test(line)).length).toBe(2);
   expect(dump).toMatch(/page \d+: branch of level 1, \d+ cells/);
   expect(lines.filter((line) => /^ +"key \d+" "value \d+"$/.test(line)).length).toBe(59);
-  expect(dump).toContain('"large" 900 bytes in pages of their own');
+  expect(dump).toContain('"large" 900 bytes in overflow pages');
   expect(dump).toMatch(/"new" @\d+ "in the log"/);
   expect(dump).toMatch(/from "a" up to "b" deleted @\d+/);
   expect(dump).not.toContain('!');
@@ -39,7 +39,7 @@ it('shows heads, pages, entries and what is in the log alone', async () => {
   expect(brief.length).toBeLessThan(lines.length / 2);
 });
 
-it('tells of a damaged page and shows the others', async () => {
+it('reports a corrupt page and shows the others', async () => {
   const fileSystem = await made();
   const whole = [...inspect({ ...OPTIONS, fileSystem })];
   const leaf = whole.find((line) => /page \d+: leaf/.test(line))!;

@@ -1,4 +1,4 @@
-/** What nobody needs durable may wait in memory; a process that is killed then loses its latest. */
+/** With `logBufferBytes`, a process crash may lose the latest non-durable writes. */
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 import { openBtreeStore } from '../../src/index.ts';
@@ -6,7 +6,7 @@ import { openBtreeStore } from '../../src/index.ts';
 const directory = 'd';
 const value = new Uint8Array(100);
 
-/** What is on the disk when the process is killed now. */
+/** Copies the files as a process crash at this moment would leave them. */
 function killed(fileSystem: MemoryFileSystem): MemoryFileSystem {
   const copy = new MemoryFileSystem();
   copy.mkdir(directory);
@@ -20,7 +20,9 @@ function killed(fileSystem: MemoryFileSystem): MemoryFileSystem {
   return copy;
 }
 
-/** How many of the keys 0, 1, 2 and so on are there; no other may be. */
+/**
+ * Returns the length of the surviving prefix of keys 0, 1, 2..., and checks that it has no gaps.
+ */
 async function kept(fileSystem: MemoryFileSystem): Promise<number> {
   await using store = await openBtreeStore({ fileSystem, directory });
   const keys = Array.from(store.range(), ({ key }) => key[0]!);
@@ -28,7 +30,7 @@ async function kept(fileSystem: MemoryFileSystem): Promise<number> {
   return keys.length;
 }
 
-it('keeps what is synced, and of the rest a prefix that ends less than the buffer ago', async () => {
+it('a crash keeps all synced writes and loses less than the buffer size', async () => {
   const fileSystem = new MemoryFileSystem();
   await using store = await openBtreeStore({ fileSystem, directory, logBufferBytes: 1_000 });
   const put = (key: number, durable = false): Promise<void> =>
@@ -45,7 +47,7 @@ it('keeps what is synced, and of the rest a prefix that ends less than the buffe
   expect(await kept(killed(fileSystem))).toBe(100);
 });
 
-it('leaves no gap when the log goes on in another file while some of it waits', async () => {
+it('leaves no gap when the log rotates with buffered records', async () => {
   const fileSystem = new MemoryFileSystem();
   const sizes = { logBufferBytes: 2_000, bufferBytes: 4_096 };
   await using store = await openBtreeStore({ fileSystem, directory, ...sizes });
@@ -55,7 +57,7 @@ it('leaves no gap when the log goes on in another file while some of it waits', 
   }
 });
 
-it('hands each write over at once unless told otherwise', async () => {
+it('writes each record to the file immediately by default', async () => {
   const fileSystem = new MemoryFileSystem();
   await using store = await openBtreeStore({ fileSystem, directory });
   await store.write([{ type: 'put', key: Uint8Array.of(0), value }]);

@@ -1,4 +1,4 @@
-/** What a directory may look like, and what opening it says. */
+/** Opening directories in various states. */
 
 import { crc32, StorageError } from '@ds/storage';
 import { setU32 } from '@ds/storage/engine';
@@ -19,7 +19,7 @@ async function codeOf(opening: Promise<unknown>): Promise<string> {
 const SLOTS = [0, 4096];
 
 describe('opening', () => {
-  it('refuses a second owner, and lets one in after the first has closed', async () => {
+  it('rejects a second owner until the first has closed', async () => {
     const options = { fileSystem: new MemoryFileSystem(), directory: 'd' };
     const store = await openBtreeStore(options);
     expect(await codeOf(openBtreeStore(options))).toBe('STORAGE_LOCKED');
@@ -27,14 +27,14 @@ describe('opening', () => {
     expect(await codeOf(openBtreeStore(options))).toBe('opened');
   });
 
-  it('refuses a directory that is a file', async () => {
+  it('rejects a directory path that is a file', async () => {
     const fileSystem = new MemoryFileSystem();
     fileSystem.open('d', { mode: 'create' }).close();
     const code = await codeOf(openBtreeStore({ fileSystem, directory: 'd' }));
     expect(code).toBe('STORAGE_NOT_A_DIRECTORY');
   });
 
-  it('refuses foreign and newer files by name, and damages nothing', async () => {
+  it('rejects foreign and newer files, names them, and modifies nothing', async () => {
     const fileSystem = new MemoryFileSystem();
     const options = { fileSystem, directory: 'd' };
     const store = await openBtreeStore(options);
@@ -55,7 +55,7 @@ describe('opening', () => {
     expect(toText(again.get(text('k'))!)).toBe('v');
   });
 
-  it('mends one damaged head by the other', async () => {
+  it('repairs a corrupt meta page from the other copy', async () => {
     for (const damaged of SLOTS) {
       const fileSystem = new MemoryFileSystem();
       const options = { fileSystem, directory: 'd' };
@@ -71,7 +71,7 @@ describe('opening', () => {
     }
   });
 
-  it('calls a file that has become empty damaged, and not that of somebody else', async () => {
+  it('reports an emptied data file as corrupt, not foreign', async () => {
     const fileSystem = new MemoryFileSystem();
     const options = { fileSystem, directory: 'd' };
     await (await openBtreeStore(options)).close();
@@ -84,7 +84,7 @@ describe('opening', () => {
     }
   });
 
-  it('goes on with the size of page that the file was made with', async () => {
+  it('keeps the page size that the file was created with', async () => {
     const fileSystem = new MemoryFileSystem();
     await (await openBtreeStore({ fileSystem, directory: 'd', pageBytes: 1024 })).close();
     await using store = await openBtreeStore({ fileSystem, directory: 'd', pageBytes: 4096 });
@@ -92,7 +92,7 @@ describe('opening', () => {
     expect(store.maxKeyBytes).toBe(232);
   });
 
-  it('refuses settings out of range', async () => {
+  it('rejects options out of range', async () => {
     const options = { fileSystem: new MemoryFileSystem(), directory: 'd' };
     for (const bad of [
       { pageBytes: 1000 },
@@ -105,10 +105,10 @@ describe('opening', () => {
       await expect(openBtreeStore({ ...options, ...bad })).rejects.toThrow(RangeError);
     }
     const nowhere = openBtreeStore({ ...options, directory: '' });
-    await expect(nowhere).rejects.toThrow('directory has to be a non-empty string');
+    await expect(nowhere).rejects.toThrow('directory must be a non-empty string');
   });
 
-  it('takes a value of 64 MiB and gives it back, also after opening again', async () => {
+  it('stores a 64 MiB value across a reopen', async () => {
     const fileSystem = new MemoryFileSystem();
     const value = new Uint8Array(64 * 1024 * 1024).fill(7);
     value[12_345_678] = 9;

@@ -1,5 +1,5 @@
-/** A page's memory serves another page only when nobody reads it any more. */
-import { Gaps } from '@ds/storage/engine';
+/** A page's buffer is recycled only when the page is not pinned. */
+import { DeletedRangeCache } from '@ds/storage/engine';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
 import { openBtreeStore } from '../../src/index.ts';
@@ -9,23 +9,23 @@ import { Pager } from '../../src/pages/pager.ts';
 import type { TreeReference } from '../../src/pages/tree-reference.ts';
 import { openDataFileToRead } from '../../src/persistence/data-file.ts';
 import { BufferedCursor } from '../../src/read/buffered-cursor.ts';
-import type { EntryCursor } from '../../src/read/view.ts';
 import { TreeCursor } from '../../src/read/tree-cursor.ts';
 import { getValue, type PageSource } from '../../src/read/tree-reader.ts';
+import type { EntryCursor } from '../../src/read/view.ts';
 import { SAFE_DECISIONS } from '../../src/safety-rules.ts';
 import { text } from '../text.ts';
 
 const ENTRIES = 1200;
 const PAGE_BYTES = 512;
-/** Fewer pages than a path of the tree and its neighbours have: whatever is read gives way soon. */
+/** Smaller than a root-to-leaf path plus siblings, so every page is evicted quickly. */
 const CACHED_PAGES = 3;
-/** More than a leaf has entries. */
+/** More than the number of entries in a leaf. */
 const STEPS_BETWEEN_READS = 61;
 
 const keyOf = (n: number): Uint8Array => text(`key-${String(n).padStart(4, '0')}`);
 const valueText = (n: number): string => `value of ${n}`;
 
-/** As it would be if a page that gives way were always free to be used again. */
+/** A mutant that recycles evicted pages even if they are pinned. */
 class ForgetfulPager extends Pager {
   override recycle(page: Page): void {
     page.pins = 0;
@@ -56,9 +56,8 @@ async function open(Kind: typeof Pager): Promise<Opened> {
 }
 
 /**
- * Goes over all entries again and again, reading other pages at some of them, each time at others:
- * a page may give way while the cursor is in it, or only when it has left. Returns how many views
- * were wrong.
+ * Scans all entries repeatedly, forcing evictions at different positions in each scan, both while
+ * the cursor is on a page and just after it has left. Returns the number of incorrect views.
  */
 function wrongViews(
   cursorIn: (tree: TreeReference, pages: PageSource) => EntryCursor,
@@ -98,9 +97,9 @@ function wrongViewsReadingFrom(
   return wrong;
 }
 
-/** As a range does it while there is something in the write buffer. */
+/** A merging cursor, as a range uses when the write buffer is not empty. */
 function merged(tree: TreeReference, pages: PageSource): BufferedCursor {
-  const [sequence, gaps] = [Number.MAX_SAFE_INTEGER, new Gaps(0)];
+  const [sequence, gaps] = [Number.MAX_SAFE_INTEGER, new DeletedRangeCache(0)];
   return new BufferedCursor({ tree, memtables: [], sequence, gaps }, pages);
 }
 
@@ -108,20 +107,20 @@ describe('the page under a cursor', () => {
   for (const isReverse of [false, true]) {
     const way = isReverse ? 'backwards' : 'forwards';
 
-    it(`stays as it is while others are read in its place, ${way}`, async () => {
+    it(`stays intact when it is evicted, ${way}`, async () => {
       const opened = await open(Pager);
       const inTree = (tree: TreeReference, pages: PageSource) => new TreeCursor(tree, pages);
       expect(wrongViews(inTree, opened, isReverse)).toBe(0);
       expect(wrongViews(merged, opened, isReverse)).toBe(0);
     });
 
-    it(`shows another's entries where nobody is asked who holds it, ${way} (planted)`, async () => {
+    it(`shows another page's entries if pins are ignored, ${way} (planted)`, async () => {
       const opened = await open(ForgetfulPager);
       let isCaught = false;
       try {
         isCaught = wrongViews(merged, opened, isReverse) > 0;
       } catch {
-        // A path of other pages ends soon, or leads to what is found damaged.
+        // A recycled branch page ends the scan early or is reported as corrupt.
         isCaught = true;
       }
       expect(isCaught).toBe(true);
@@ -129,8 +128,8 @@ describe('the page under a cursor', () => {
   }
 });
 
-describe('pages that have given way', () => {
-  it('serve those that are read next, so that a long range takes no new memory', async () => {
+describe('evicted pages', () => {
+  it('are recycled, so a long range allocates no pages', async () => {
     const { tree, pages } = await open(Pager);
     const memories = new Set<ArrayBufferLike>();
     const cursor = new TreeCursor(tree, pages);

@@ -1,4 +1,4 @@
-/** Room on the disk, or files that may be open, run out for a while. */
+/** Temporary exhaustion of disk space or file descriptors. */
 import { SimDisk, seededRandom } from '@ds/sim';
 import { compareBytes, type KeyValueStore, StorageError } from '@ds/storage';
 import { describe, expect, it } from 'vitest';
@@ -17,7 +17,7 @@ const key = (i: number): Uint8Array => encoder.encode(`key ${String((i * 7919) %
 const value = (i: number): Uint8Array => encoder.encode(`value ${i}`.repeat(9));
 const codeOf = (error: unknown): unknown => (error instanceof StorageError ? error.code : error);
 
-/** Writes until one is refused; returns how many were not, and the code of that one. */
+/** Writes until a write is rejected. Returns the number accepted and the error code. */
 async function writeUntilRefused(store: KeyValueStore, most: number): Promise<[number, unknown]> {
   for (let i = 0; i < most; i += 1) {
     const batch = [{ type: 'put', key: key(i), value: value(i) }] as const;
@@ -35,8 +35,8 @@ function expectRecords(store: KeyValueStore, count: number): void {
   expect(wrong).toEqual([]);
 }
 
-describe('a shortage', () => {
-  it('of space refuses a write and changes nothing; with room again all goes on', async () => {
+describe('exhaustion', () => {
+  it('of disk space rejects a write without effect, and writes resume once space is free', async () => {
     const disk = new SimDisk({ random: seededRandom(1), capacityBytes: 200_000 });
     const open = (): ReturnType<typeof openBtreeStore> =>
       openBtreeStore({ ...SMALL, directory: 'd', fileSystem: disk.fileSystem() });
@@ -59,7 +59,7 @@ describe('a shortage', () => {
     expectRecords(again, count + 500);
   });
 
-  it('of space does not keep a store from opening, nor from being emptied', async () => {
+  it('of disk space prevents neither opening nor deleting', async () => {
     const disk = new SimDisk({ random: seededRandom(4), capacityBytes: 200_000 });
     const open = (): ReturnType<typeof openBtreeStore> =>
       openBtreeStore({ ...SMALL, directory: 'd', fileSystem: disk.fileSystem() });
@@ -80,7 +80,7 @@ describe('a shortage', () => {
     await last.close();
   });
 
-  it('of space at the end leaves what was written in the log', async () => {
+  it('of disk space at close leaves the writes in the log', async () => {
     const disk = new SimDisk({ random: seededRandom(2), capacityBytes: 200_000 });
     const options = { ...SMALL, directory: 'd' };
     const store = await openBtreeStore({ ...options, fileSystem: disk.fileSystem() });
@@ -91,7 +91,7 @@ describe('a shortage', () => {
     expectRecords(again, count);
   });
 
-  it('of files that may be open is sat out', async () => {
+  it('of file descriptors is survived', async () => {
     const fileSystem = new SimDisk({ random: seededRandom(3) }).fileSystem();
     const open = fileSystem.open.bind(fileSystem);
     let isShort = false;

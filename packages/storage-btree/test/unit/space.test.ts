@@ -1,4 +1,4 @@
-/** How the file is filled, reused and given back. */
+/** Page fill, page reuse and file truncation. */
 import { seededRandom } from '@ds/sim';
 import type { Operation } from '@ds/storage';
 import { MemoryFileSystem } from '@ds/storage/memory';
@@ -17,7 +17,7 @@ function puts(numbers: readonly number[]): Operation[] {
   }));
 }
 
-/** Writes `numbers`, so many in a batch, with a checkpoint after each. */
+/** Writes `numbers` in batches of `size`, with a checkpoint after each. */
 async function load(store: BtreeStore, numbers: readonly number[], size: number): Promise<void> {
   for (let i = 0; i < numbers.length; i += size) {
     await store.write(puts(numbers.slice(i, i + size)));
@@ -36,7 +36,7 @@ function shuffled(count: number, seed: number): number[] {
 }
 
 describe('the pages', () => {
-  it('are full after a load in key order, and nearly so after one in any other', async () => {
+  it('are full after a sequential load, and nearly full after a random one', async () => {
     const inOrder = await openBtreeStore({ ...OPTIONS, fileSystem: new MemoryFileSystem() });
     await load(
       inOrder,
@@ -49,7 +49,7 @@ describe('the pages', () => {
     expect((await atRandom.verify()).leafFill).toBeGreaterThan(0.8);
   });
 
-  it('are joined when they have become too empty', async () => {
+  it('are merged when they underflow', async () => {
     const store = await openBtreeStore({ ...OPTIONS, fileSystem: new MemoryFileSystem() });
     await load(store, shuffled(5000, 2), 250);
     const { leaves } = await store.verify();
@@ -70,7 +70,7 @@ describe('the pages', () => {
 });
 
 describe('the file', () => {
-  it('does not grow while the same keys are written again and again', async () => {
+  it('does not grow when the same keys are overwritten', async () => {
     const store = await openBtreeStore({ ...OPTIONS, fileSystem: new MemoryFileSystem() });
     await load(store, shuffled(2000, 4), 100);
     const { bytes } = store.status();
@@ -79,14 +79,14 @@ describe('the file', () => {
     await store.verify();
   });
 
-  it('stays not much longer than its pages while changes fall everywhere', async () => {
+  it('stays close to the size of its used pages under random writes', async () => {
     const fileSystem = new MemoryFileSystem();
     const options = { ...OPTIONS, fileSystem, bufferBytes: 128 * 1024 };
     const store = await openBtreeStore(options);
     const numbers = shuffled(20_000, 9);
     for (let i = 0; i < numbers.length; i += 100)
       await store.write(puts(numbers.slice(i, i + 100)));
-    // The same keys again: every checkpoint makes every leaf anew.
+    // Overwrite the same keys, so that every checkpoint rewrites every leaf.
     for (let i = 0; i < numbers.length; i += 100)
       await store.write(puts(numbers.slice(i, i + 100)));
     const longest = fileSystem.open('d/tree.data', { mode: 'read' }).size();
@@ -97,7 +97,7 @@ describe('the file', () => {
     expect(size).toBeLessThan(8192 + usedPages * 1024 * 1.2);
   });
 
-  it('grows under a reader, which status tells, and shrinks when the reader has gone', async () => {
+  it('grows while a reader is open, as status reports, and shrinks after its release', async () => {
     const store = await openBtreeStore({ ...OPTIONS, fileSystem: new MemoryFileSystem() });
     await load(store, shuffled(2000, 5), 100);
     const snapshot = store.snapshot();
@@ -112,7 +112,7 @@ describe('the file', () => {
     await store.verify();
   });
 
-  it('is as short as its pages when everything is deleted and the store closed', async () => {
+  it('shrinks to its used pages after deleting everything and closing', async () => {
     const fileSystem = new MemoryFileSystem();
     const store = await openBtreeStore({ ...OPTIONS, fileSystem });
     await load(store, shuffled(2000, 6), 100);
@@ -124,7 +124,7 @@ describe('the file', () => {
     expect(size).toBeLessThan(8192 + 8 * 1024);
   });
 
-  it('is as short as its pages after compacting, and everything is there', async () => {
+  it('shrinks to its used pages after compaction, with no data lost', async () => {
     const fileSystem = new MemoryFileSystem();
     const store = await openBtreeStore({ ...OPTIONS, fileSystem });
     await load(store, shuffled(4000, 7), 200);
@@ -133,7 +133,7 @@ describe('the file', () => {
       await store.write([{ type: 'put', ...large(n) }]);
       await store.checkpoint();
     }
-    // Holes everywhere: most of the large values, and a part of the rest, go.
+    // Fragment the file by deleting most overflow values and some other entries.
     const gone = Array.from({ length: 36 }, (_, n) => {
       return { type: 'delete' as const, key: large(n).key };
     });
@@ -161,7 +161,7 @@ describe('the file', () => {
     expect((await again.verify()).entries).toBe(before.length + 1);
   });
 
-  it('stops compacting when told to, and is none the worse for it', async () => {
+  it('stays valid when compaction is aborted', async () => {
     const store = await openBtreeStore({ ...OPTIONS, fileSystem: new MemoryFileSystem() });
     await load(store, shuffled(2000, 8), 200);
     const reason = new Error('enough');

@@ -1,4 +1,4 @@
-/** Transactions: seen by nobody until they commit, and by all at once then. */
+/** Transactions are isolated until commit and then visible atomically. */
 import { ManualClock } from '@ds/clock/memory';
 import { SimDisk, seededRandom } from '@ds/sim';
 import { MemoryFileSystem } from '@ds/storage/memory';
@@ -18,7 +18,7 @@ function keysOf(store: Pick<BtreeStore, 'range'>): string {
 const put = (key: string) => ({ type: 'put' as const, key: text(key), value: text(`of ${key}`) });
 
 describe('a transaction', () => {
-  it('sees what it writes, and nobody else does before it commits', async () => {
+  it('reads its own writes, which are invisible to others until commit', async () => {
     await using store = await open();
     await store.write([put('a'), put('b'), put('c')]);
     const transaction = await store.begin();
@@ -38,7 +38,7 @@ describe('a transaction', () => {
     before.release();
   });
 
-  it('commits what its work wrote, and takes it back when the work fails', async () => {
+  it('commits if its callback returns and rolls back if it throws', async () => {
     await using store = await open();
     const result = await store.transact((transaction) => {
       transaction.put(text('a'), text('1'));
@@ -54,7 +54,7 @@ describe('a transaction', () => {
     await store.write([put('b')]);
   });
 
-  it('that is forgotten holds others back for a while, and not for ever', async () => {
+  it('that is abandoned blocks other writers only until the idle timeout', async () => {
     const clock = new ManualClock();
     await using store = await open(Object.assign(new MemoryFileSystem(), { clock }));
     const forgotten = await store.begin();
@@ -73,7 +73,7 @@ describe('a transaction', () => {
     expect([keysOf(store), clock.pendingTimers]).toEqual(['c', 0]);
   });
 
-  it('that waited and was aborted after closing takes nobody else along', async () => {
+  it('that is aborted while queued, after close, does not dequeue another writer', async () => {
     const fileSystem = new MemoryFileSystem();
     const store = await open(fileSystem);
     const abort = new AbortController();
@@ -88,7 +88,7 @@ describe('a transaction', () => {
     expect(keysOf(again)).toBe('a');
   });
 
-  it('that gets its turn as the store closes loses no write that waits behind it', async () => {
+  it('that gets the lock during close loses no write queued behind it', async () => {
     const fileSystem = new MemoryFileSystem();
     const store = await open(fileSystem);
     const first = await store.begin();
@@ -100,7 +100,7 @@ describe('a transaction', () => {
     expect(keysOf(again)).toBe('a');
   });
 
-  it('leaves nothing behind when it is rolled back, or dropped by its block', async () => {
+  it('has no effect after rollback or disposal', async () => {
     await using store = await open();
     await store.write([put('a')]);
     {
@@ -117,7 +117,7 @@ describe('a transaction', () => {
     await expect(second.commit()).rejects.toMatchObject({ code: 'STORAGE_CLOSED' });
   });
 
-  it('goes back to a savepoint, and not forward again', async () => {
+  it('rolls back to a savepoint, which invalidates later savepoints', async () => {
     await using store = await open();
     const transaction = await store.begin();
     transaction.put(text('a'), text('1'));
@@ -136,7 +136,7 @@ describe('a transaction', () => {
     expect(keysOf(store)).toBe('a c');
   });
 
-  it('has other writers wait, in the order in which they came', async () => {
+  it('queues other writers in FIFO order', async () => {
     await using store = await open();
     const first = await store.begin();
     const order: string[] = [];
@@ -156,7 +156,7 @@ describe('a transaction', () => {
     expect(keysOf(store)).toBe('f w');
   });
 
-  it('is not waited for by who gives up, and not begun again', async () => {
+  it('that is aborted while queued never begins', async () => {
     await using store = await open();
     const first = await store.begin();
     const abort = new AbortController();
@@ -169,7 +169,7 @@ describe('a transaction', () => {
     expect(keysOf(store)).toBe('a');
   });
 
-  it('is rolled back when the store closes, and what waited for it is written', async () => {
+  it('is rolled back on close, and queued batches are still written', async () => {
     const fileSystem = new MemoryFileSystem();
     const store = await open(fileSystem);
     const transaction = await store.begin();
@@ -184,7 +184,7 @@ describe('a transaction', () => {
     expect(keysOf(again)).toBe('kept');
   });
 
-  it('shows a range as it was when it began, whatever it writes meanwhile', async () => {
+  it('keeps an open range stable under its own writes', async () => {
     await using store = await open();
     await store.write([put('a'), put('c'), put('e')]);
     using transaction = await store.begin();
@@ -199,7 +199,7 @@ describe('a transaction', () => {
     expect(keysOf(transaction)).toBe('a a+ c c+ d d+ e+');
   });
 
-  it('is there whole or not at all after a power cut', async () => {
+  it('is atomic across a power loss', async () => {
     const counts = new Set<number>();
     for (let seed = 1; seed <= 40; seed += 1) {
       const disk = new SimDisk({ random: seededRandom(seed) });

@@ -1,4 +1,4 @@
-/** The browser entry in a real Chromium, against a door of this process. */
+/** Runs the browser entry in a real Chromium against a client listener in this process. */
 import { existsSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -19,12 +19,12 @@ if (executablePath === undefined && process.env.CI === 'true') {
   throw new Error('The browser entry is tested in Chromium: install it, or set CHROMIUM_PATH.');
 }
 
-/** What the page runs: echoes every message, and keeps what happens to its connection. */
+/** The page's script, which echoes every message and records connection events. */
 const PROGRAM = `
   import { openBrowserTransport } from '@ds/transport-ws/browser';
   globalThis.connect = (self, url, token) => {
     const transport = openBrowserTransport({
-      self, nodes: { door: url }, token, backoff: { initialMs: 5, maxMs: 50 },
+      self, nodes: { listener: url }, token, backoff: { initialMs: 5, maxMs: 50 },
     });
     const events = [];
     transport.onPeer(({ kind, incarnation }) => events.push(kind + ' ' + incarnation));
@@ -52,7 +52,7 @@ declare const page: {
 declare function connect(self: string, url: string, token: string): void;
 
 describe.skipIf(executablePath === undefined)('a page in Chromium', () => {
-  let door: ClientListener;
+  let listener: ClientListener;
   let wire: Wire;
   let browser: Browser;
   let tab: Page;
@@ -62,15 +62,15 @@ describe.skipIf(executablePath === undefined)('a page in Chromium', () => {
   const complaints: string[] = [];
 
   beforeAll(async () => {
-    door = await openListener('door');
-    wire = await Wire.open(door.port);
-    echo = door.channel('echo', (plain) => plain);
+    listener = await openListener('listener');
+    wire = await Wire.open(listener.port);
+    echo = listener.channel('echo', (plain) => plain);
     echo.onMessage((_, message) => received.push(message));
     const { code } = await bundle(PROGRAM);
     server.on('request', (request, response) => {
       const isCode = request.url === '/main.js';
       const type = isCode ? 'text/javascript' : 'text/html';
-      // Nothing here needs more than this; eval, for one, is forbidden.
+      // A strict Content-Security-Policy, which forbids eval among other things.
       const sources = `script-src 'self'; connect-src ${wire.url}; img-src data:`;
       const policy = `default-src 'none'; ${sources}`;
       response.writeHead(200, { 'content-type': type, 'content-security-policy': policy });
@@ -90,19 +90,19 @@ describe.skipIf(executablePath === undefined)('a page in Chromium', () => {
 
   afterAll(async () => {
     await browser?.close();
-    await door?.close();
+    await listener?.close();
     await wire?.close();
     server.close();
   });
 
-  it('shows its token and comes up', async () => {
+  it('authenticates with its token and connects', async () => {
     await tab.evaluate((url) => connect('alice/1', url, 'token of alice'), wire.url);
-    await until(() => [...door.peers()].length === 1, 'the page');
-    expect([...door.peers()]).toEqual(['alice/1']);
-    expect(door.identityOf('alice/1')).toBe('alice');
+    await until(() => [...listener.peers()].length === 1, 'the page');
+    expect([...listener.peers()]).toEqual(['alice/1']);
+    expect(listener.identityOf('alice/1')).toBe('alice');
   });
 
-  it('sends back plain data of every kind as it came', async () => {
+  it('echoes every kind of plain data unchanged', async () => {
     for (const message of MESSAGES) expect(echo.send('alice/1', message)).toBe('queued');
     await until(() => received.length === MESSAGES.length, 'every echo');
     for (const [i, message] of MESSAGES.entries()) {
@@ -110,27 +110,27 @@ describe.skipIf(executablePath === undefined)('a page in Chromium', () => {
     }
   });
 
-  it('comes back after the connection is cut, with a larger incarnation', async () => {
+  it('reconnects with a larger incarnation after the connection is cut', async () => {
     wire.cut();
-    await until(() => [...door.peers()].length === 0, 'the loss');
-    expect(await tab.evaluate(() => page.echo.send('door', 'lost'))).toBe('unreachable');
+    await until(() => [...listener.peers()].length === 0, 'the loss');
+    expect(await tab.evaluate(() => page.echo.send('listener', 'lost'))).toBe('unreachable');
     wire.heal();
-    await until(() => [...door.peers()].length === 1, 'the return');
+    await until(() => [...listener.peers()].length === 1, 'the return');
     await tab.waitForFunction(() => page.events.length === 3);
     expect(await tab.evaluate(() => page.events)).toEqual(['up 1', 'down 1', 'up 2']);
   });
 
-  it('saturates rather than hoards, and hears of room', async () => {
+  it('applies backpressure and emits a drain event', async () => {
     received.length = 0;
     const { accepted, drained } = await tab.evaluate(async () => {
       const body = new Uint8Array(60_000);
       let sent = 0;
-      while (sent < 5_000 && page.echo.send('door', [sent, body]) === 'queued') sent += 1;
+      while (sent < 5_000 && page.echo.send('listener', [sent, body]) === 'queued') sent += 1;
       const { echo } = page as unknown as {
         echo: { onDrain(listener: () => void): void };
       };
       await new Promise<void>((resolve) => echo.onDrain(resolve));
-      return { accepted: sent, drained: page.echo.send('door', ['room']) };
+      return { accepted: sent, drained: page.echo.send('listener', ['room']) };
     });
     expect(accepted).toBeGreaterThan(10);
     expect(accepted).toBeLessThan(100);
@@ -142,12 +142,14 @@ describe.skipIf(executablePath === undefined)('a page in Chromium', () => {
     ]);
   });
 
-  it('tells the node when it closes, and why it is refused', async () => {
+  it('notifies the node on close, and reports why it was rejected', async () => {
     await tab.evaluate(() => page.transport.close());
-    await until(() => [...door.peers()].length === 0, 'the end');
+    await until(() => [...listener.peers()].length === 0, 'the end');
     await tab.evaluate((url) => connect('alice/2', url, 'guessed'), wire.url);
-    await tab.waitForFunction(() => page.transport.status().links.door?.problem === 'wrong-token');
-    expect(door.status().refused['wrong-token']).toBeGreaterThan(0);
+    await tab.waitForFunction(
+      () => page.transport.status().links.listener?.problem === 'wrong-token',
+    );
+    expect(listener.status().refused['wrong-token']).toBeGreaterThan(0);
     await tab.evaluate(() => page.transport.close());
     expect(complaints).toEqual([]);
   });

@@ -1,11 +1,11 @@
-/** What the browser entry adds to a page. */
+/** Bundle size budget of the browser entry. */
 import { gzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { bundle } from '../support/bundle.ts';
 
 const BUDGET_BYTES = 11_500;
 
-it(`a page pays at most ${BUDGET_BYTES} bytes for the browser entry, minified and zipped`, async () => {
+it(`the browser entry is at most ${BUDGET_BYTES} bytes, minified and gzipped`, async () => {
   const { code, complaints } = await bundle(
     `import { openBrowserTransport } from '@ds/transport-ws/browser';
      globalThis.open = openBrowserTransport;`,

@@ -1,4 +1,6 @@
-/** The suite between a client and nodes: once with the client as the one that is looked at most. */
+/**
+ * Runs the conformance suite between a client and nodes, with the client as sender and as receiver.
+ */
 import { transportConformance } from '@ds/transport/conformance';
 import { describe, expect, it } from 'vitest';
 import { ClientNetwork } from '../support/clients.ts';

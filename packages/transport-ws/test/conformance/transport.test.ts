@@ -2,10 +2,10 @@ import { transportConformance } from '@ds/transport/conformance';
 import { describe, expect, it } from 'vitest';
 import { Cluster } from '../support/cluster.ts';
 
-describe('nodes that know each other from the start', () => {
+describe('nodes with static peers', () => {
   transportConformance({ describe, it, expect, create: () => new Cluster() });
 });
 
-describe('nodes that are told of each other while they run', () => {
+describe('nodes with peers added at runtime', () => {
   transportConformance({ describe, it, expect, create: () => new Cluster({ told: true }) });
 });

@@ -1,4 +1,4 @@
-/** Hostile frames at the door for clients, from strangers and from those with a token. */
+/** Fuzzes the client listener from unauthenticated and authenticated clients. */
 import { describe, expect, it } from 'vitest';
 import {
   MAX_TOKEN_BYTES,
@@ -15,20 +15,20 @@ import { openClient, openListener } from '../support/clients.ts';
 import { until } from '../support/cluster.ts';
 import { HostileFrames } from '../support/hostile-frames.ts';
 import { HostileHandshakes } from '../support/hostile-handshakes.ts';
-import { Uninvited } from '../support/unauthenticated.ts';
+import { ScriptedClient } from '../support/unauthenticated.ts';
 
 const HANDSHAKES = 20_000;
-const STRANGERS = 400;
+const UNAUTHENTICATED_PEERS = 400;
 const FRAMES = 400;
 
-/** An honest client talks with the door without end; `stop` tells how often. */
-function befriended(door: ClientListener): { stop(): Promise<number> } {
-  const friend = openClient('friend', { door: `ws://127.0.0.1:${door.port}` });
-  return conversation(door, friend, 'mallory');
+/** Keeps an honest client exchanging messages with the listener. `stop` returns the round count. */
+function withHonestTraffic(listener: ClientListener): { stop(): Promise<number> } {
+  const friend = openClient('friend', { listener: `ws://127.0.0.1:${listener.port}` });
+  return conversation(listener, friend, 'mallory');
 }
 
-describe('the handshake of clients', { timeout: 120_000 }, () => {
-  it(`reads each of ${HANDSHAKES} hostile frames within its limits, or refuses it`, () => {
+describe('the client handshake', { timeout: 120_000 }, () => {
+  it(`parses or rejects each of ${HANDSHAKES} hostile frames within its limits`, () => {
     const seed = Number(process.env.DS_FIRST_SEED ?? 1);
     const hostile = new HostileHandshakes(seed);
     let [taken, refused] = [0, 0];
@@ -37,7 +37,7 @@ describe('the handshake of clients', { timeout: 120_000 }, () => {
       for (const read of [
         () => expect(Buffer.byteLength(readHello(frame).name)).toBeLessThanOrEqual(128),
         () => expect(Buffer.byteLength(readToken(frame))).toBeLessThanOrEqual(MAX_TOKEN_BYTES),
-        () => readChallenge(frame, 'door'),
+        () => readChallenge(frame, 'listener'),
         () => readWelcome(frame),
       ]) {
         try {
@@ -49,63 +49,63 @@ describe('the handshake of clients', { timeout: 120_000 }, () => {
         }
       }
     }
-    // No frame is of two kinds.
+    // At most one parser accepts each frame.
     expect(taken).toBeLessThanOrEqual(HANDSHAKES);
     expect(taken).toBeGreaterThan(HANDSHAKES / 10);
     expect(refused).toBeGreaterThan(HANDSHAKES * 3);
   });
 });
 
-describe('a door under attack', { timeout: 120_000 }, () => {
-  it(`lets none of ${STRANGERS} strangers in, counts them, and reads none`, async () => {
+describe('a client listener under attack', { timeout: 120_000 }, () => {
+  it(`rejects and counts ${UNAUTHENTICATED_PEERS} unauthenticated clients, and delivers none of their messages`, async () => {
     const asked: string[] = [];
-    const door = await openClientListener({
-      self: 'door',
+    const listener = await openClientListener({
+      self: 'listener',
       listen: { port: 0 },
       authenticate: (token) => {
         asked.push(token);
         return token === 'token of friend' ? { id: 'friend' } : undefined;
       },
     });
-    const { stop } = befriended(door);
-    await until(() => [...door.peers()].length === 1);
+    const { stop } = withHonestTraffic(listener);
+    await until(() => [...listener.peers()].length === 1);
     const seed = Number(process.env.DS_FIRST_SEED ?? 1);
     const hostile = new HostileHandshakes(seed);
-    for (let i = 0; i < STRANGERS; i += 1) {
-      const before = refusals(door);
-      const stranger = await attacker(door.port);
-      // Until it is closed: two frames are all that an honest one would send.
+    for (let i = 0; i < UNAUTHENTICATED_PEERS; i += 1) {
+      const before = refusals(listener);
+      const stranger = await attacker(listener.port);
+      // Send until the listener closes the connection. An honest client would send only two frames.
       let open = true;
       void stranger.closed.then(() => (open = false));
       for (let sent = 0; open && sent < 3; sent += 1) stranger.send(hostile.next());
       await stranger.closed;
-      expect(refusals(door), `replay with seed ${seed}`).toBe(before + 1);
+      expect(refusals(listener), `replay with seed ${seed}`).toBe(before + 1);
     }
-    expect([...door.peers()]).toEqual(['friend']);
-    expect(door.status().dropped).toEqual({ rejected: 0, noChannel: 0 });
+    expect([...listener.peers()]).toEqual(['friend']);
+    expect(listener.status().dropped).toEqual({ rejected: 0, noChannel: 0 });
     expect(await stop()).toBeGreaterThan(100);
   });
 
-  it(`closes and counts a client with a token for what it deserves, ${FRAMES} times`, async () => {
-    const door = await openListener('door');
-    const { stop } = befriended(door);
+  it(`disconnects an authenticated client with the right reason for ${FRAMES} hostile frames`, async () => {
+    const listener = await openListener('listener');
+    const { stop } = withHonestTraffic(listener);
     const seed = Number(process.env.DS_FIRST_SEED ?? 1);
     const hostile = new HostileFrames(seed);
     for (let sent = 0; sent < FRAMES; ) {
-      const mallory = await Uninvited.connect(door.port);
+      const mallory = await ScriptedClient.connect(listener.port);
       expect(await mallory.enter()).toBe(true);
-      const judged = judge(door.maxMessageBytes);
-      const before = door.status().refused;
-      // A frame that happens to be plain data must close nothing: the next one is tried.
+      const judged = judge(listener.maxMessageBytes);
+      const before = listener.status().refused;
+      // A frame that happens to be valid must not close the connection, so send another.
       for (let verdict: RefusalReason | undefined; verdict === undefined; sent += 1) {
         const { bytes } = hostile.next();
         verdict = judged(bytes);
         mallory.send(bytes);
         if (verdict === undefined) continue;
         expect(await mallory.closed, `replay with seed ${seed}`).toBe(CLOSE_CODES[verdict]);
-        expect(door.status().refused).toEqual({ ...before, [verdict]: before[verdict] + 1 });
+        expect(listener.status().refused).toEqual({ ...before, [verdict]: before[verdict] + 1 });
       }
-      await until(() => ![...door.peers()].includes('mallory'), 'the attacker is gone');
+      await until(() => ![...listener.peers()].includes('mallory'), 'the attacker is gone');
     }
     expect(await stop()).toBeGreaterThan(100);
   });

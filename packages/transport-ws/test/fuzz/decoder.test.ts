@@ -1,4 +1,4 @@
-/** 100,000 hostile frames against the reader: each is refused, or was plain data after all. */
+/** Fuzzes the frame reader with 100,000 frames. Each must be rejected or decode to plain data. */
 import { measurePlain } from '@ds/transport';
 import { Unpackr } from 'msgpackr';
 import { describe, expect, it } from 'vitest';
@@ -25,7 +25,7 @@ const frameReader =
       },
     }).read(frame);
 
-/** What one would write without thinking: msgpackr reads the frame. */
+/** The naive alternative, which decodes the frame with msgpackr. */
 const msgpackrReader: Read = (frame, deliver) => {
   const values = new Unpackr({ useRecords: false }).unpackMultiple(frame) ?? [];
   for (let i = 0; i < values.length; i += 2) deliver(String(values[i]), values[i + 1]);
@@ -34,7 +34,7 @@ const msgpackrReader: Read = (frame, deliver) => {
 interface Outcome {
   readonly refused: number;
   readonly delivered: number;
-  /** What went wrong, with the kind of frame that did it. */
+  /** Each violation, labelled with the kind of frame that caused it. */
   readonly violations: readonly string[];
 }
 
@@ -59,17 +59,17 @@ function attack(read: Read, seed: number, frames: number): Outcome {
 }
 
 describe.each(codecs)('the frame reader on %s', (_host, codec) => {
-  it(`refuses or reads as plain data each of ${FRAMES} hostile frames`, () => {
+  it(`rejects or decodes to plain data each of ${FRAMES} hostile frames`, () => {
     const seed = Number(process.env.DS_FIRST_SEED ?? 1);
     const { refused, violations } = attack(frameReader(codec), seed, FRAMES);
     expect(violations, `replay with seed ${seed}`).toEqual([]);
-    // Of the kinds above only flipped bits and random bytes can come out as plain data.
+    // Only bit flips and random bytes can produce a valid frame by chance.
     expect(refused).toBeGreaterThan(FRAMES * 0.8);
     expect(Object.getPrototypeOf({})).toBe(Object.prototype);
     expect('x' in {}).toBe(false);
   });
 
-  it('reads every honest frame', () => {
+  it('accepts every valid frame', () => {
     const honest = new HostileFrames(7);
     for (let i = 0; i < 2_000; i += 1) {
       let delivered = 0;
@@ -80,7 +80,7 @@ describe.each(codecs)('the frame reader on %s', (_host, codec) => {
 });
 
 describe('msgpackr as a reader', () => {
-  it('is caught at hostile frames', () => {
+  it('fails the same fuzz test', () => {
     const { violations } = attack(msgpackrReader, 1, 3_000);
     expect(violations.length).toBeGreaterThan(100);
   });

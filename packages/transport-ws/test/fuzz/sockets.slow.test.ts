@@ -1,6 +1,6 @@
 /**
- * Hostile frames over real sockets, from a stranger and from a node that holds the key, while two
- * honest nodes talk.
+ * Sends hostile frames over real sockets, with and without the key, while two honest nodes exchange
+ * messages.
  */
 import { describe, expect, it } from 'vitest';
 import { CLOSE_CODES } from '../../src/close-reason.ts';
@@ -11,18 +11,21 @@ import { open, until } from '../support/cluster.ts';
 import { HostileFrames } from '../support/hostile-frames.ts';
 
 const FRAMES = 1_500;
-const STRANGERS = 700;
+const UNAUTHENTICATED_PEERS = 700;
 
-/** Two nodes that answer each other without end; `stop` tells how often. */
-async function befriended(): Promise<{ victim: WebSocketTransport; stop(): Promise<number> }> {
+/** Starts two nodes that exchange messages continuously. `stop` returns the round count. */
+async function withHonestTraffic(): Promise<{
+  victim: WebSocketTransport;
+  stop(): Promise<number>;
+}> {
   const victim = await open('victim', { maxHandshakes: 64 });
   const friend = await open('friend', { peers: { victim: `ws://127.0.0.1:${victim.port}` } });
   return { victim, ...conversation(victim, friend, 'attacker') };
 }
 
 describe('a node under attack', { timeout: 120_000 }, () => {
-  it(`closes and counts a node with the key for what it deserves, ${FRAMES} times`, async () => {
-    const { victim, stop } = await befriended();
+  it(`disconnects an authenticated node with the right reason for ${FRAMES} hostile frames`, async () => {
+    const { victim, stop } = await withHonestTraffic();
     const seed = Number(process.env.DS_FIRST_SEED ?? 1);
     const hostile = new HostileFrames(seed);
     for (let sent = 0; sent < FRAMES; ) {
@@ -30,7 +33,7 @@ describe('a node under attack', { timeout: 120_000 }, () => {
       expect(await node.authenticate({ peer: 'victim' })).toBe(true);
       const judged = judge(victim.maxMessageBytes);
       const before = victim.status().refused;
-      // A frame that happens to be plain data must close nothing: the next one is tried.
+      // A frame that happens to be valid must not close the connection, so send another.
       for (let verdict: RefusalReason | undefined; verdict === undefined; sent += 1) {
         const { bytes } = hostile.next();
         verdict = judged(bytes);
@@ -44,12 +47,12 @@ describe('a node under attack', { timeout: 120_000 }, () => {
     expect(await stop()).toBeGreaterThan(100);
   });
 
-  it(`closes and counts ${STRANGERS} strangers with hostile frames, and reads none`, async () => {
-    const { victim, stop } = await befriended();
+  it(`rejects and counts ${UNAUTHENTICATED_PEERS} unauthenticated peers, and delivers none of their messages`, async () => {
+    const { victim, stop } = await withHonestTraffic();
     const seed = Number(process.env.DS_FIRST_SEED ?? 1);
     const hostile = new HostileFrames(seed);
     const { dropped } = victim.status();
-    for (let i = 0; i < STRANGERS; i += 1) {
+    for (let i = 0; i < UNAUTHENTICATED_PEERS; i += 1) {
       const before = refusals(victim);
       const stranger = await attacker(victim.port!);
       stranger.send(hostile.next().bytes);

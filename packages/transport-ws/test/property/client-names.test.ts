@@ -1,14 +1,14 @@
-/** No client can pass for another. */
+/** No client can impersonate another. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { mayUseName } from '../../src/client-handshake.ts';
 
-// Few letters, so that one is often the beginning of another.
+// A small alphabet, so that one identity is often a prefix of another.
 const letters = fc.constantFrom('a', 'b', 'é');
 const identity = fc.string({ unit: letters, minLength: 1, maxLength: 3 });
 const name = fc.string({ unit: fc.oneof(letters, fc.constant('/')), minLength: 1, maxLength: 6 });
 
-/** Whether some name is open to two identities, or an identity's own is closed to it. */
+/** Whether two identities can claim one name, or an identity cannot claim its own. */
 function confuses(decide: typeof mayUseName): boolean {
   return fc.check(
     fc.property(identity, identity, name, (one, other, borne) => {
@@ -20,11 +20,11 @@ function confuses(decide: typeof mayUseName): boolean {
 }
 
 describe('the name of a client', () => {
-  it('is open to one identity, and each has its own', () => {
+  it('can be claimed by only one identity, and each identity can claim its own', () => {
     expect(confuses(mayUseName)).toBe(false);
   });
 
-  it('would not be if the decision were made carelessly', () => {
+  it('can be stolen under a naive check (planted)', () => {
     const beginsWith: typeof mayUseName = (borne, id) => borne.startsWith(id);
     const anywhere: typeof mayUseName = (borne, id) => borne.split('/').includes(id);
     const onlyItself: typeof mayUseName = (borne, id) => borne === id;

@@ -1,6 +1,6 @@
 /**
- * Two nodes that dial each other, through every order of events a seed can choose, with and without
- * connections that break on one side or both.
+ * Simultaneous open under seeded interleavings, with and without one-sided and two-sided connection
+ * failures.
  */
 import { ManualClock } from '@ds/clock/memory';
 import type { PeerEvent } from '@ds/transport';
@@ -17,7 +17,7 @@ import { seededRandom } from '../support/seeded-random.ts';
 const DEAD_AFTER_MS = 3_000;
 type PeeringClass = typeof Peering;
 
-/** Nobody decides: both connections are welcome. */
+/** A mutant without a tie-break, which accepts both connections. */
 class Undecided extends Peering {
   override admit(connection: PeerConnection, proof: Authenticated): RefusalReason | undefined {
     const refusal = super.admit(connection, proof);
@@ -25,7 +25,7 @@ class Undecided extends Peering {
   }
 }
 
-/** Both decide: each insists on the connection it dialled. */
+/** A mutant in which both nodes prefer their own outbound connection. */
 class Stubborn extends Peering {
   override admit(connection: PeerConnection, proof: Authenticated): RefusalReason | undefined {
     if (this.links()[proof.peer]?.state === 'connecting') return 'superseded';
@@ -33,7 +33,7 @@ class Stubborn extends Peering {
   }
 }
 
-/** Never says which connection it lost. */
+/** A mutant that never reports its lost session. */
 class Silent extends Peering {
   override lostSession(): string {
     return '00'.repeat(32);
@@ -78,12 +78,12 @@ class Pair {
     for (const node of this.#shuffled()) node.start();
   }
 
-  /** Lets everything under way happen, in an order the seed chooses. */
+  /** Runs all pending events in a seeded order. */
   drain(limit = 10_000): void {
     for (let i = 0; i < limit && this.network.step(this.#random()); i += 1);
   }
 
-  /** Some steps, then perhaps a fault. */
+  /** Runs a few steps, then may inject a fault. */
   trouble(): void {
     this.drain(Math.floor(this.#random() * 12));
     const { sockets } = this.network;
@@ -95,7 +95,7 @@ class Pair {
     else if (kind < 0.8) this.#tell(this.#random() < 0.5 ? ['a', 'b'] : ['b', 'a']);
   }
 
-  /** One node hears something new about the other: another address, or that it is no member. */
+  /** Changes one node's entry for the other: a new address, or removal. */
   #tell([self, other]: readonly [string, string]): void {
     const news = this.#random();
     if (news < 0.3) this.nodes[self]!.removePeer(other);
@@ -109,7 +109,7 @@ class Pair {
     }
   }
 
-  /** The session both nodes are connected by, if they agree. */
+  /** Returns the session id, if both nodes agree on it. */
   agreed(): string | undefined {
     const [a, b] = [this.nodes.a!.connected('b'), this.nodes.b!.connected('a')];
     return a && a.session === b?.session ? a.session : undefined;
@@ -121,7 +121,7 @@ class Pair {
   }
 }
 
-/** Whether two nodes that dial each other get one connection, at once and without a flutter. */
+/** Checks that a simultaneous open gives one connection, immediately and without flapping. */
 function meetsOnce(PeeringUnderTest: PeeringClass): fc.RunDetails<[number]> {
   return fc.check(
     fc.property(fc.nat(), (seed) => {
@@ -138,7 +138,7 @@ function meetsOnce(PeeringUnderTest: PeeringClass): fc.RunDetails<[number]> {
   );
 }
 
-/** Whether a connection of which one side lost hold is replaced well before the other is dead. */
+/** Checks that a half-open connection is replaced well before `deadAfterMs`. */
 function recovers(PeeringUnderTest: PeeringClass): fc.RunDetails<[number]> {
   return fc.check(
     fc.property(fc.nat(), (seed) => {
@@ -157,24 +157,24 @@ function recovers(PeeringUnderTest: PeeringClass): fc.RunDetails<[number]> {
 }
 
 describe('two nodes that dial each other', () => {
-  it('get exactly one connection, whatever the order of events', () => {
+  it('get exactly one connection in every interleaving', () => {
     expect(fc.defaultReportMessage(meetsOnce(Peering))).toBeUndefined();
     expect(meetsOnce(Undecided).failed).toBe(true);
     expect(meetsOnce(Stubborn).failed).toBe(true);
   });
 
-  it('get a new one at once when only one of them noticed the loss', () => {
+  it('reconnect immediately when only one of them noticed the loss', () => {
     expect(fc.defaultReportMessage(recovers(Peering))).toBeUndefined();
     expect(recovers(Silent).failed).toBe(true);
   });
 
-  it('say nothing of a dial that gave way, also after others have failed', () => {
+  it('do not report a superseded dial, even after earlier failures', () => {
     fc.assert(
       fc.property(fc.nat(), (seed) => {
         const pair = new Pair(Peering, seed);
         const { a, b } = pair.nodes;
         let isUp = false;
-        // One failure more would be told.
+        // One more failure would be reported.
         pair.network.listen('ws://b', (socket) => (isUp ? b!.arrived(socket) : socket.destroy()));
         a!.start();
         while (pair.network.dials < 7) pair.run(10);
@@ -189,7 +189,7 @@ describe('two nodes that dial each other', () => {
     );
   });
 
-  it('agree on one connection after any trouble, with growing incarnations', () => {
+  it('agree on one connection after any faults, with increasing incarnations', () => {
     fc.assert(
       fc.property(fc.nat(), (seed) => {
         const pair = new Pair(Peering, seed);

@@ -1,4 +1,4 @@
-/** What one node writes the other reads as the same plain data, at the size that was measured. */
+/** Messages round-trip between all codecs, and their encoded size equals `measurePlain`. */
 import { measurePlain } from '@ds/transport';
 import { sameMessage } from '@ds/transport/conformance';
 import fc from 'fast-check';
@@ -40,7 +40,7 @@ function frames(codec: Codec, messages: Messages): Uint8Array[] {
   return written;
 }
 
-/** What arrives at `codec`: frames in fresh bytes of the kind its sockets make. */
+/** Decodes copies of the frames, in the buffer type that `codec`'s sockets produce. */
 function read(codec: Codec, written: readonly Uint8Array[]): [channel: string, message: unknown][] {
   const received: [string, unknown][] = [];
   const reader = new FrameReader({
@@ -52,7 +52,7 @@ function read(codec: Codec, written: readonly Uint8Array[]): [channel: string, m
     const frame = codec.allocate(sent.length);
     frame.set(sent);
     reader.read(frame);
-    // A socket may use its buffers again: nothing delivered may lie in them.
+    // A socket may reuse its buffers, so delivered messages must not alias them.
     frame.fill(0xff);
   }
   return received;
@@ -79,7 +79,7 @@ describe.each(pairs)('a message from $from to $to', ({ writing, reading }) => {
     );
   });
 
-  it('takes the bytes that measurePlain counted', () => {
+  it('has the size that measurePlain reported', () => {
     for (const message of fc.sample(plain, 1_000)) {
       const [sent] = frames(writing, [['c', message]]);
       const frame = reading.allocate(sent!.length);
@@ -93,7 +93,7 @@ describe.each(pairs)('a message from $from to $to', ({ writing, reading }) => {
     }
   });
 
-  it('arrives also when there are more channels than numbers', () => {
+  it('arrives even when the channel numbers are exhausted', () => {
     const count = MAX_NUMBERED_CHANNELS + 50;
     const once = Array.from({ length: count }, (_, i) => [`channel ${i}`, i] as const);
     const messages = [...once, ...once];
@@ -102,7 +102,7 @@ describe.each(pairs)('a message from $from to $to', ({ writing, reading }) => {
     );
   });
 
-  it('larger than a slab travels alone, and smaller ones around it keep their order', () => {
+  it('larger than a slab gets its own frame, in order with smaller ones', () => {
     const messages = [10, 200_000, 10, 60_000, 60_000, 10].map(
       (length, i) => ['c', new Uint8Array(length).fill(i)] as const,
     );
@@ -131,8 +131,8 @@ describe.each(pairs)('a message from $from to $to', ({ writing, reading }) => {
   });
 });
 
-describe('a message on its way out', () => {
-  it('is the same bytes whichever host writes it', () => {
+describe('an outgoing message', () => {
+  it('is encoded identically by both codecs', () => {
     for (const message of fc.sample(plain, 1_000)) {
       const [[, first], ...others] = codecs.map(([host, codec]) => [
         host,

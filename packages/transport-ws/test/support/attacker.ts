@@ -1,4 +1,4 @@
-/** A node under a test's control: speaks the handshake by hand, then sends whatever it is told. */
+/** A scripted node that performs the handshake step by step and then sends arbitrary frames. */
 import { randomBytes } from 'node:crypto';
 import { WebSocket } from 'ws';
 import { DialerHandshake, NO_SESSION } from '../../src/handshake.ts';
@@ -18,7 +18,7 @@ export class Attacker {
   #wake = (): void => {};
   #isClosed = false;
 
-  /** Connects as a WebSocket; says nothing yet. */
+  /** Opens the WebSocket without sending anything. */
   constructor(port: number) {
     this.ws = new WebSocket(`ws://127.0.0.1:${port}`, { perMessageDeflate: false });
     this.ws.on('error', () => {});
@@ -51,7 +51,7 @@ export class Attacker {
     this.ws.send(frame);
   }
 
-  /** Goes through the handshake up to READY; false when it was refused. */
+  /** Performs the handshake up to READY. Returns false if it was rejected. */
   async authenticate({
     self = 'attacker',
     peer,

@@ -1,8 +1,8 @@
-/** Bundles for a page, from sources, as a user's vite would make them from what is published. */
+/** Bundles the sources for a browser with vite, as a user would bundle the published package. */
 import { fileURLToPath } from 'node:url';
 import { build } from 'vite';
 
-/** The program in `main` as one minified module; `complaints` is what vite warned of. */
+/** Bundles `main` into one minified module. `complaints` lists vite's warnings. */
 export async function bundle(main: string): Promise<{ code: string; complaints: string[] }> {
   const complaints: string[] = [];
   const warn = (text: string): void => void complaints.push(text);
@@ -37,6 +37,6 @@ export async function bundle(main: string): Promise<{ code: string; complaints: 
     },
   });
   const [made] = [output].flat();
-  if (made === undefined || !('output' in made)) throw new Error('vite made nothing');
+  if (made === undefined || !('output' in made)) throw new Error('vite produced no output');
   return { code: made.output[0].code, complaints };
 }

@@ -1,4 +1,4 @@
-/** Honest ones, who must notice nothing of an attack, and what one node counts of it. */
+/** Honest traffic that an attack must not disturb, and an oracle for the expected close reasons. */
 import type { Transport } from '@ds/transport';
 import { expect } from 'vitest';
 import { ProtocolError } from '../../src/close-reason.ts';
@@ -10,8 +10,7 @@ import { until } from './cluster.ts';
 type Honest = Transport & { close(): Promise<void> };
 
 /**
- * Lets `friend` and `victim` answer each other without end. `stop` closes both, and tells how often
- * they did.
+ * Keeps `friend` and `victim` exchanging messages. `stop` closes both and returns the round count.
  */
 export function conversation(
   victim: Honest,
@@ -42,7 +41,9 @@ export function conversation(
   };
 }
 
-/** What a reader makes of hostile frames, on its own. Undefined for one that is plain data. */
+/**
+ * Returns an oracle that gives the close reason for a frame, or undefined if the frame is valid.
+ */
 export function judge(maxMessageBytes: number): (frame: Buffer) => RefusalReason | undefined {
   const reader = new FrameReader({ codec: nodeCodec, maxMessageBytes, deliver: () => true });
   return (frame) => {

@@ -1,6 +1,6 @@
 /**
- * A certificate that was made for these tests alone, for 127.0.0.1, ::1 and localhost, signed by
- * itself. Valid until 2120. Its key is public: it protects nothing.
+ * A self-signed test certificate for 127.0.0.1, ::1 and localhost, valid until 2120. Its key is
+ * public, so it must not be used outside tests.
  */
 export const CERTIFICATE = `-----BEGIN CERTIFICATE-----
 MIIBdjCCARugAwIBAgIBATAKBggqhkjOPQQDAjASMRAwDgYDVQQDDAdkcyB0ZXN0

@@ -1,4 +1,6 @@
-/** Client doors and clients on real loopback sockets, through wires that tests can cut. */
+/**
+ * Client listeners and clients on loopback sockets, connected through proxies that tests can cut.
+ */
 import type { Channel, NodeId, PeerEvent, Transport, TransportStatus } from '@ds/transport';
 import { WebSocket } from 'ws';
 import {
@@ -18,7 +20,7 @@ import { Wire } from './wire.ts';
 /** The browser's API over Node's sockets. */
 export const NodeWebSocket: WebSocketConstructor = WebSocket as unknown as WebSocketConstructor;
 
-/** Here a token is `token of` and the identity it belongs to. */
+/** Test tokens are `token of ` followed by the identity. */
 export function tokenOf(identity: string): string {
   return `token of ${identity}`;
 }
@@ -56,8 +58,8 @@ export function openClient(
 }
 
 /**
- * A node with two doors as one transport: for the third node of the conformance suite, which has to
- * be connected with a client and with a node. It forwards and judges nothing.
+ * Combines a listener and a client into one transport. The conformance suite's third node needs
+ * this to connect to both a client and a node. It only delegates.
  */
 class TwoListeners implements Transport {
   readonly self: NodeId;
@@ -71,14 +73,19 @@ class TwoListeners implements Transport {
   }
 
   channel<M>(name: string, decode: (plain: unknown) => M): Channel<M> {
-    const [one, other] = this.#doors.map((door) => ({ door, channel: door.channel(name, decode) }));
+    const [one, other] = this.#doors.map((clientListener) => ({
+      clientListener,
+      channel: clientListener.channel(name, decode),
+    }));
     const all = [one!, other!];
     const both = <T>(call: (channel: Channel<M>) => T): T[] =>
       all.map(({ channel }) => call(channel));
     return {
       name,
       send: (to, message) =>
-        (all.find(({ door }) => [...door.peers()].includes(to)) ?? one!).channel.send(to, message),
+        (
+          all.find(({ clientListener }) => [...clientListener.peers()].includes(to)) ?? one!
+        ).channel.send(to, message),
       onDrain: (listener) => {
         const stops = both((channel) => channel.onDrain(listener));
         return () => stops.forEach((stop) => void stop());
@@ -93,11 +100,11 @@ class TwoListeners implements Transport {
   }
 
   peers(): Iterable<NodeId> {
-    return this.#doors.flatMap((door) => [...door.peers()]);
+    return this.#doors.flatMap((clientListener) => [...clientListener.peers()]);
   }
 
   onPeer(listener: (event: PeerEvent) => void): () => void {
-    const stops = this.#doors.map((door) => door.onPeer(listener));
+    const stops = this.#doors.map((clientListener) => clientListener.onPeer(listener));
     return () => stops.forEach((stop) => void stop());
   }
 
@@ -106,7 +113,7 @@ class TwoListeners implements Transport {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.#doors.map((door) => door.close()));
+    await Promise.all(this.#doors.map((clientListener) => clientListener.close()));
   }
 }
 
@@ -147,22 +154,22 @@ export class ClientNetwork {
   async #open(id: NodeId): Promise<Transport> {
     const onHandlerError = (error: unknown): void => void this.handlerErrors.push(error);
     if (id === this.#client) {
-      // It dials nodes that join later, too: their wires lead nowhere until then.
+      // The client also dials nodes that join later. Their proxies have no target until then.
       const nodes: Record<NodeId, string> = {};
       for (const node of ['a', 'b', 'c'].filter((other) => other !== id)) {
         nodes[node] = (await this.#wire(node)).url;
       }
       return openClient(id, nodes, { onHandlerError });
     }
-    const door = await openListener(id, { onHandlerError });
-    (await this.#wire(id)).lead(door.port);
-    if (id !== 'c') return door;
+    const clientListener = await openListener(id, { onHandlerError });
+    (await this.#wire(id)).lead(clientListener.port);
+    if (id !== 'c') return clientListener;
     const other = this.#client === 'a' ? 'b' : 'a';
     const url = (await this.#wire(other)).url;
-    return new TwoListeners(door, openClient('c', { [other]: url }, { onHandlerError }));
+    return new TwoListeners(clientListener, openClient('c', { [other]: url }, { onHandlerError }));
   }
 
-  /** The wire to the door of `node`. */
+  /** Returns the proxy in front of `node`'s listener. */
   async #wire(node: NodeId): Promise<Wire> {
     let wire = this.#wires.get(node);
     if (wire === undefined) {

@@ -1,4 +1,4 @@
-/** Nodes on real loopback sockets, each link through a wire that tests can cut. */
+/** Nodes on loopback sockets, each link through a proxy that tests can cut. */
 import type { NodeId } from '@ds/transport';
 import {
   openWebSocketTransport,
@@ -9,18 +9,18 @@ import { Wire } from './wire.ts';
 
 export const KEY: Uint8Array = new Uint8Array(32).fill(7);
 
-/** Waits for real sockets, without a fixed time. */
-export async function until(holds: () => boolean, what = 'what was waited for'): Promise<void> {
+/** Polls until `holds` is true. */
+export async function until(holds: () => boolean, what = 'the awaited condition'): Promise<void> {
   for (let i = 0; i < 10_000; i += 1) {
     if (holds()) return;
-    // Most things happen within a few turns of the loop; the rest waits for timers.
+    // Most conditions hold within a few event-loop ticks. After that, wait for timers.
     if (i < 100) await new Promise((resolve) => setImmediate(resolve));
     else await settle();
   }
   throw new Error(`${what} did not happen`);
 }
 
-/** One pass of real sockets and timers. */
+/** Lets pending socket events and timers run. */
 export function settle(): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, 1));
 }
@@ -41,7 +41,7 @@ export function open(
 }
 
 export interface ClusterOptions extends Partial<WebSocketTransportOptions> {
-  /** Nodes that are there are told of one that joins, which knows nobody. */
+  /** If true, a joining node has no peers, and the existing nodes dial it after `setPeer`. */
   readonly told?: boolean;
 }
 

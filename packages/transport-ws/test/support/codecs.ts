@@ -1,4 +1,4 @@
-/** What writes and reads frames where: the tests judge both alike. */
+/** The codec of each platform. The tests run against both. */
 import { browserCodec } from '../../src/browser-codec.ts';
 import type { Codec } from '../../src/codec.ts';
 import { nodeCodec } from '../../src/node-codec.ts';

@@ -1,6 +1,6 @@
 /**
- * A network whose every step a test chooses: frames and endings wait in one queue per direction
- * until they are picked. For interleavings that real sockets show once in a million runs.
+ * A network that a test steps manually. Frames and close events wait in one queue per direction,
+ * which makes rare interleavings reproducible.
  */
 import type { FrameSocket, SocketEvents } from '../../src/frame-socket.ts';
 import type { Listening } from '../../src/server-socket.ts';
@@ -37,12 +37,12 @@ export class FakeSocket implements FrameSocket {
     this.#end('destroyed', 'reset');
   }
 
-  /** The wire breaks: each end notices when its inbox comes to it. */
+  /** Breaks the connection. Each end notices after its queued frames. */
   break(): void {
     for (const side of [this, this.other]) side?.inbox.push(() => side.#closed('broken'));
   }
 
-  /** Only this end notices; the other hears nothing more. */
+  /** Makes the connection half-open: only this end notices the failure. */
   breakHere(): void {
     if (this.other) this.other.other = undefined;
     this.other = undefined;
@@ -70,10 +70,10 @@ export class FakeNetwork {
   readonly #listeners = new Map<string, (socket: FrameSocket) => void>();
   #nonce = 0;
   dials = 0;
-  /** What people were told to mend. */
+  /** The warnings logged for the operator. */
   readonly warned: string[] = [];
 
-  /** What stands for the real network at every node. */
+  /** The `Network` to inject into each node. */
   get port(): Network {
     return {
       randomBytes: (length) => Buffer.alloc(length, `nonce ${(this.#nonce += 1)} `),
@@ -87,7 +87,7 @@ export class FakeNetwork {
     this.#listeners.set(url, connected);
   }
 
-  /** Does one thing that waits, chosen by `draw` in [0, 1); false when nothing waits. */
+  /** Delivers one pending event, chosen by `draw` in [0, 1). Returns false if none is pending. */
   step(draw: number): boolean {
     const busy = this.sockets.filter(({ inbox }) => inbox.length > 0);
     const socket = busy[Math.floor(draw * busy.length)];

@@ -1,4 +1,4 @@
-/** Frames nobody should send: an endless, seeded supply for the fuzzers. */
+/** Seeded generator of malformed frames for the fuzz tests. */
 import { Packr } from 'msgpackr';
 import { FrameWriter } from '../../src/frame-writer.ts';
 import { nodeCodec } from '../../src/node-codec.ts';
@@ -24,7 +24,7 @@ export class HostileFrames {
     return { kind, bytes: make() };
   }
 
-  /** A frame as an honest node would send it. */
+  /** Returns a valid frame. */
   valid(): Buffer {
     const frames: Uint8Array[] = [];
     const writer = new FrameWriter(nodeCodec, (frame) => frames.push(frame));
@@ -89,7 +89,7 @@ export class HostileFrames {
     return Buffer.concat([Buffer.from('a178', 'hex'), message]);
   }
 
-  /** msgpackr reads this as "define record 0x40 with these fields", and makes a function of it. */
+  /** msgpackr treats this as a definition of record 0x40, and compiles a function from it. */
   #recordDefinition(): Buffer {
     return Buffer.from('d4724092a161a1620102', 'hex');
   }

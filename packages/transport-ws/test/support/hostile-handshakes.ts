@@ -1,4 +1,4 @@
-/** Frames of the clients' handshake that nobody should send: an endless, seeded supply. */
+/** Seeded generator of malformed client handshake frames. */
 import {
   writeChallenge,
   writeHello,
@@ -37,7 +37,7 @@ export class HostileHandshakes {
     const makers = [
       () => writeHello('x'.repeat(1 + this.#below(128)), this.#bytes(16)),
       () => writeHello('é\u{1f600}', this.#bytes(16)),
-      () => writeChallenge('door'),
+      () => writeChallenge('listener'),
       () => writeToken('t'.repeat(1 + this.#below(4_096))),
       () => writeWelcome(),
     ];

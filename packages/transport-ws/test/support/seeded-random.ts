@@ -1,6 +1,6 @@
-/** Numbers in [0, 1) that follow from a seed: xorshift32 (Marsaglia, "Xorshift RNGs", 2003). */
+/** Seeded RNG for [0, 1): xorshift32 (Marsaglia, "Xorshift RNGs", 2003). */
 export function seededRandom(seed: number): () => number {
-  // Spread, so that neighbouring seeds part at once; never 0, where xorshift would stay.
+  // Mixes the seed so that adjacent seeds diverge, and avoids 0, a fixed point of xorshift.
   let state = Math.imul(seed + 1, 0x9e3779b1) | 1;
   return () => {
     state ^= state << 13;

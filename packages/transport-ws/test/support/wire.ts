@@ -1,10 +1,10 @@
-/** A wire that tests can cut: forwards TCP connections to a port of this machine. */
+/** A loopback TCP proxy with fault injection. */
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 
 export interface WireOptions {
-  /** Ends what has been silent for so long. */
+  /** Closes connections that are idle for this long. */
   readonly idleMs?: number;
-  /** How much gets through to the target. @default as much as there is */
+  /** Bandwidth limit towards the target. @default unlimited */
   readonly bytesPerMs?: number;
 }
 
@@ -15,7 +15,7 @@ export class Wire {
   readonly #frozen = new WeakSet<readonly [Socket, Socket]>();
   #mode: 'forward' | 'refuse' = 'forward';
 
-  /** Port 0 leads nowhere, until {@link lead}. */
+  /** With `targetPort` 0, the proxy has no target until {@link lead} sets one. */
   static async open(targetPort: number, options: WireOptions = {}): Promise<Wire> {
     const wire = new Wire(targetPort, options);
     await new Promise<void>((resolve) => wire.#server.listen(0, '127.0.0.1', resolve));
@@ -37,7 +37,7 @@ export class Wire {
         socket.setTimeout(idleMs, () => socket.destroy());
         socket.on('error', () => {});
         socket.on('close', () => {
-          // A frozen connection does not tell one side that the other has closed it.
+          // A frozen connection does not propagate a close to the other side.
           if (this.#frozen.has(pair) && !(near.destroyed && far.destroyed)) return;
           this.#pairs.delete(pair);
           near.destroy();
@@ -66,7 +66,7 @@ export class Wire {
     this.#targetPort = targetPort;
   }
 
-  /** Resets what is connected and refuses what comes. */
+  /** Resets existing connections and rejects new ones. */
   cut(): void {
     this.#mode = 'refuse';
     for (const [near, far] of this.#pairs) {
@@ -79,7 +79,7 @@ export class Wire {
     this.#mode = 'forward';
   }
 
-  /** Forwards nothing more on what is connected, tells neither side, and refuses what comes. */
+  /** Silently stops forwarding on existing connections, and rejects new ones. */
   freeze(): void {
     this.#mode = 'refuse';
     for (const pair of this.#pairs) {
@@ -92,7 +92,7 @@ export class Wire {
     }
   }
 
-  /** Takes nothing more from the side that was dialled; what is sent to it goes on. */
+  /** Stops reading from the target, but keeps forwarding to it. */
   deafen(): void {
     for (const [near, far] of this.#pairs) {
       far.unpipe(near);
@@ -106,7 +106,7 @@ export class Wire {
   }
 }
 
-/** Forwards at the speed of a slow line. */
+/** Forwards with a bandwidth limit. */
 async function trickle(from: Socket, to: Socket, bytesPerMs: number): Promise<void> {
   try {
     for await (const chunk of from) {
@@ -116,6 +116,6 @@ async function trickle(from: Socket, to: Socket, bytesPerMs: number): Promise<vo
       }
     }
   } catch {
-    // One side has gone; the other hears it by its own socket.
+    // One side has closed. The other side's socket reports that separately.
   }
 }

@@ -4,15 +4,15 @@ import type { ClientHandshakeInfo } from '../../src/index.ts';
 import { openClient, openListener } from '../support/clients.ts';
 import { until } from '../support/cluster.ts';
 
-it('the second argument of authenticate is both a signal and the opening request', async () => {
+it('the second argument of authenticate is both a signal and the upgrade request', async () => {
   const seen: AbortSignal[] = [];
-  await using door = await openListener('door', {
+  await using listener = await openListener('listener', {
     authenticate: (_token: string, signal: AbortSignal) => {
       seen.push(signal);
       return new Promise(() => {});
     },
   });
-  await using client = openClient('alice', { door: `ws://127.0.0.1:${door.port}` }, {});
+  await using client = openClient('alice', { listener: `ws://127.0.0.1:${listener.port}` }, {});
   await until(() => seen.length > 0);
   const signal = seen[0]!;
   const { address, signal: field } = { ...(signal as AbortSignal & ClientHandshakeInfo) };

@@ -1,4 +1,4 @@
-/** Who is turned away, why, and that nobody else notices. Over real sockets. */
+/** Each reason for rejecting a peer, over real sockets, without effect on other peers. */
 import { randomBytes } from 'node:crypto';
 import { request } from 'node:http';
 import { connect } from 'node:net';
@@ -24,7 +24,7 @@ function url(node: WebSocketTransport): string {
   return `ws://127.0.0.1:${node.port}`;
 }
 
-/** The reasons counted so far, without those at 0. */
+/** Returns the non-zero rejection counts. */
 function refused(node: WebSocketTransport): Partial<Record<RefusalReason, number>> {
   const counts = Object.entries(node.status().refused).filter(([, count]) => count > 0);
   return Object.fromEntries(counts);
@@ -34,8 +34,8 @@ afterEach(async () => {
   for (const node of opened.splice(0)) await node.close();
 });
 
-describe('a node refuses', () => {
-  it('one that holds another key, and never comes up with it', async () => {
+describe('a node rejects', () => {
+  it('a peer with another key, and never reports it as up', async () => {
     const a = await open('a');
     const b = await open('b', { peers: { a: url(a) }, key: new Uint8Array(32).fill(8) });
     await until(() => (refused(a)['wrong-key'] ?? 0) > 2);
@@ -44,21 +44,21 @@ describe('a node refuses', () => {
     expect(Object.keys(refused(a))).toEqual(['wrong-key']);
   });
 
-  it('to say anything under the key to one that has not proved it', async () => {
+  it('an unauthenticated peer without sending it a proof', async () => {
     const a = await open('a');
     const node = await attacker(a.port!);
     expect(await node.authenticate({ peer: 'a', key: randomBytes(32) })).toBe(false);
     expect(await node.closed).toBe(4004);
   });
 
-  it('one that dialled the wrong address', async () => {
+  it('a peer that dialled the wrong address', async () => {
     const a = await open('a');
     const b = await open('b', { peers: { c: url(a) } });
     await until(() => b.status().links.c?.problem === 'wrong-node');
     expect(refused(a)['wrong-node']).toBeGreaterThan(0);
   });
 
-  it('itself, found under the name of another', async () => {
+  it('a connection to itself under another id', async () => {
     const probe = await open('probe');
     const port = probe.port!;
     await probe.close();
@@ -67,14 +67,14 @@ describe('a node refuses', () => {
     expect([...a.peers()]).toEqual([]);
   });
 
-  it('one it does not accept', async () => {
+  it('a peer for which accept returns false', async () => {
     const a = await open('a', { accept: (id) => id !== 'b' });
     await open('b', { peers: { a: url(a) } });
     await until(() => (refused(a)['not-accepted'] ?? 0) > 0);
     expect([...a.peers()]).toEqual([]);
   });
 
-  it('everybody while accept throws, and shows the error', async () => {
+  it('all peers while accept throws, and reports the error', async () => {
     const errors: unknown[] = [];
     const a = await open('a', {
       accept: () => {
@@ -88,7 +88,7 @@ describe('a node refuses', () => {
     expect(errors).toMatchObject([{ message: 'a bug in accept' }]);
   });
 
-  it('a second living node of the same name, and keeps the first', async () => {
+  it('a second live node with the same id, and keeps the first', async () => {
     const a = await open('a');
     const first = await open('b', { peers: { a: url(a) } });
     await until(() => [...first.peers()].length === 1);
@@ -100,7 +100,7 @@ describe('a node refuses', () => {
     await until(() => [...second.peers()].length === 1);
   });
 
-  it('another version, another protocol, and a handshake out of turn', async () => {
+  it('another version, another protocol, and out-of-order handshake frames', async () => {
     const a = await open('a');
     const frames: [RefusalReason, Buffer][] = [
       ['wrong-version', Buffer.concat([Buffer.from('DSWS\u0002\u0001'), Buffer.alloc(60)])],
@@ -118,7 +118,7 @@ describe('a node refuses', () => {
     }
   });
 
-  it('to hear more than a kilobyte from a stranger', async () => {
+  it('more than a kilobyte before authentication', async () => {
     const a = await open('a');
     const node = await attacker(a.port!);
     node.send(Buffer.alloc(100_000));
@@ -126,7 +126,7 @@ describe('a node refuses', () => {
     expect(refused(a)).toEqual({ 'too-large': 1 });
   });
 
-  it('what is not a WebSocket', async () => {
+  it('a connection that is not a WebSocket', async () => {
     const a = await open('a');
     const status = await new Promise((resolve) => {
       request({ port: a.port, host: '127.0.0.1' }, (response) =>
@@ -141,7 +141,7 @@ describe('a node refuses', () => {
     expect(refused(a)).toEqual({ 'not-a-websocket': 2 });
   });
 
-  it('strangers who take their time, and more of them than maxHandshakes', async () => {
+  it('slow handshakes, and more of them than maxHandshakes', async () => {
     const clock = new ManualClock();
     const a = await open('a', { clock, maxHandshakes: 2, handshakeTimeoutMs: 100 });
     const silent = await attacker(a.port!);
@@ -171,7 +171,7 @@ describe('a node refuses', () => {
     first.ws.terminate();
   });
 
-  it('text, even where its bytes would make a frame', async () => {
+  it('a text frame, even if its bytes are a valid frame', async () => {
     const a = await open('a');
     const received: unknown[] = [];
     a.channel('x', (plain) => plain).onMessage((_, message) => received.push(message));
@@ -200,7 +200,7 @@ describe('a node refuses', () => {
 });
 
 describe('opening', () => {
-  it('rejects when the port is taken or cannot be had', async () => {
+  it('rejects if the port is in use or cannot be bound', async () => {
     const a = await open('a');
     await expect(open('b', { listen: { port: a.port! } })).rejects.toMatchObject({
       code: 'WS_TRANSPORT_PORT_IN_USE',
@@ -210,7 +210,7 @@ describe('opening', () => {
     });
   });
 
-  it('refuses options without bounds or sense', async () => {
+  it('rejects unbounded or inconsistent options', async () => {
     for (const options of [
       { key: KEY.subarray(0, 15) },
       { maxQueuedBytes: Number.POSITIVE_INFINITY },

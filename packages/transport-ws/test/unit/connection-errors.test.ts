@@ -1,4 +1,4 @@
-/** Silence is the worst error message: why there is no connection reaches the people who wait. */
+/** The reason for a failed connection reaches both the operator and waiting callers. */
 import { connect } from 'node:net';
 import { systemClock } from '@ds/clock';
 import { Requests, type TransportError } from '@ds/transport';
@@ -21,7 +21,7 @@ afterEach(async () => {
   for (const one of opened.splice(0)) await one.close();
 });
 
-/** What is told, as `peer: reason`. */
+/** Records reported errors as `peer: reason`. */
 function listening(): { told: string[]; onProblem: (problem: WebSocketTransportError) => void } {
   const told: string[] = [];
   return { told, onProblem: ({ peer, reason }) => told.push(`${peer}: ${reason}`) };
@@ -45,36 +45,43 @@ async function failureOf(transport: Awaited<ReturnType<typeof open>>, peer: stri
   );
 }
 
-describe('a node that is refused', () => {
+describe('a node that is rejected', () => {
   it.each([
     ['another key', 'b', { key: new Uint8Array(32) }, 'wrong-key'],
     ['a wrong name', 'c', {}, 'wrong-node'],
-    ['no room left', 'b', {}, 'too-many-connections'],
-  ])('for %s tells both sides once, and whoever waits', async (_, name, options, reason) => {
-    const [there, here] = [listening(), listening()];
-    const b = await open('b', { maxConnections: 1, onProblem: there.onProblem });
-    if (reason === 'too-many-connections') {
-      const first = await open('first', { peers: { b: url(b) } });
-      await until(() => [...first.peers()].length === 1);
-    }
-    const a = await open('a', { peers: { [name]: url(b) }, onProblem: here.onProblem, ...options });
-    await until(() => here.told.length > 0, 'the refusal');
-    const error = await failureOf(a, name);
-    expect(error).toMatchObject({
-      code: 'REQUEST_UNREACHABLE',
-      cause: { code: 'WS_TRANSPORT_NOT_CONNECTED', peer: name, reason },
-    });
-    expect(error.message).toContain((error.cause as Error).message);
-    await until(() => b.status().refused[reason as 'wrong-key'] > 5);
-    expect(here.told).toEqual([`${name}: ${reason}`]);
-    // Only who has proved its name is called by it.
-    const proved = reason === 'too-many-connections' ? 'a' : undefined;
-    expect(there.told).toEqual([`${proved}: ${reason}`]);
-  });
+    ['the connection limit', 'b', {}, 'too-many-connections'],
+  ])(
+    'for %s is reported once on each side, and to waiting callers',
+    async (_, name, options, reason) => {
+      const [there, here] = [listening(), listening()];
+      const b = await open('b', { maxConnections: 1, onProblem: there.onProblem });
+      if (reason === 'too-many-connections') {
+        const first = await open('first', { peers: { b: url(b) } });
+        await until(() => [...first.peers()].length === 1);
+      }
+      const a = await open('a', {
+        peers: { [name]: url(b) },
+        onProblem: here.onProblem,
+        ...options,
+      });
+      await until(() => here.told.length > 0, 'the refusal');
+      const error = await failureOf(a, name);
+      expect(error).toMatchObject({
+        code: 'REQUEST_UNREACHABLE',
+        cause: { code: 'WS_TRANSPORT_NOT_CONNECTED', peer: name, reason },
+      });
+      expect(error.message).toContain((error.cause as Error).message);
+      await until(() => b.status().refused[reason as 'wrong-key'] > 5);
+      expect(here.told).toEqual([`${name}: ${reason}`]);
+      // Only an authenticated peer is named in the error.
+      const proved = reason === 'too-many-connections' ? 'a' : undefined;
+      expect(there.told).toEqual([`${proved}: ${reason}`]);
+    },
+  );
 });
 
-describe('a node that nobody answers', () => {
-  it('is told of after some attempts, since the other may just be starting', async () => {
+describe('an unreachable peer', () => {
+  it('is reported only after several attempts, since it may be starting', async () => {
     const { told, onProblem } = listening();
     const a = await open('a', { peers: { b: 'ws://127.0.0.1:1' }, onProblem });
     await until(() => a.status().links.b!.failures === 3);
@@ -87,12 +94,12 @@ describe('a node that nobody answers', () => {
     );
     const stranger = await failureOf(a, 'sever');
     expect((stranger.cause as Error).message).toBe(
-      'no address is known for "sever", and it does not dial',
+      'no address is known for "sever", and it has not connected',
     );
     expect(a.problemWith('a')).toBeUndefined();
   });
 
-  it('is no problem any more once it is there, and one again later', async () => {
+  it('has no error while connected, and is reported again after a later failure', async () => {
     const { told, onProblem } = listening();
     const options = { onProblem, heartbeatIntervalMs: 5, deadAfterMs: 20 };
     const a = await open('a', { peers: { b: 'ws://127.0.0.1:1' }, ...options });
@@ -108,45 +115,45 @@ describe('a node that nobody answers', () => {
   });
 });
 
-describe('a client that is refused', () => {
-  it('reads why on its console, and the door on its own', async () => {
+describe('a client that is rejected', () => {
+  it('is logged with the reason on both sides', async () => {
     const lines = vi.spyOn(console, 'warn').mockImplementation(() => {});
-    const door = await openListener('door', { onProblem: undefined as never });
-    opened.push(door);
+    const listener = await openListener('listener', { onProblem: undefined as never });
+    opened.push(listener);
     const page = openClient(
       'alice',
-      { door: url(door) },
+      { listener: url(listener) },
       { token: 'guessed', onProblem: undefined as never },
     );
     opened.push(page);
-    await until(() => door.status().refused['wrong-token'] > 3);
+    await until(() => listener.status().refused['wrong-token'] > 3);
     expect(lines.mock.calls.flat().sort()).toEqual([
-      `@ds/transport-ws: no connection with "door" at ${url(door)}: nobody has that token`,
-      '@ds/transport-ws: refused a connection: nobody has that token',
+      `@ds/transport-ws: no connection with "listener" at ${url(listener)}: authentication failed: unknown token`,
+      '@ds/transport-ws: refused a connection: authentication failed: unknown token',
     ]);
-    expect(page.problemWith('door')).toMatchObject({ reason: 'wrong-token' });
+    expect(page.problemWith('listener')).toMatchObject({ reason: 'wrong-token' });
     expect(page.problemWith('other')).toMatchObject({ reason: undefined });
   });
 
-  it('is not one that only opened a connection, as browsers do in advance', async () => {
+  it('is not reported if it only opened a connection, as a browser preconnect does', async () => {
     const { told, onProblem } = listening();
-    const door = await openListener('door', { onProblem, handshakeTimeoutMs: 20 });
-    opened.push(door);
-    const spare = connect(door.port, '127.0.0.1');
+    const listener = await openListener('listener', { onProblem, handshakeTimeoutMs: 20 });
+    opened.push(listener);
+    const spare = connect(listener.port, '127.0.0.1');
     spare.on('error', () => {});
-    await until(() => door.status().refused['handshake-timeout'] === 1);
+    await until(() => listener.status().refused['handshake-timeout'] === 1);
     expect(told).toEqual([]);
     spare.destroy();
   });
 
-  it('finds out that a listener of problems has thrown', async () => {
+  it('passes an error thrown by onProblem to onHandlerError', async () => {
     const errors: unknown[] = [];
-    const door = await openListener('door');
-    opened.push(door);
+    const listener = await openListener('listener');
+    opened.push(listener);
     const bug = new Error('a bug in onProblem');
     const page = openClient(
       'alice',
-      { door: url(door) },
+      { listener: url(listener) },
       {
         token: 'guessed',
         onHandlerError: (error) => errors.push(error),
@@ -161,7 +168,7 @@ describe('a client that is refused', () => {
   });
 });
 
-it('the option ca is named where it can help, and not where a certificate names another host', () => {
+it('the ca option is suggested for an untrusted certificate, but not for a host name mismatch', () => {
   const why = (problem: string): string =>
     notConnected('a', 'wss://a.example', { problem, reason: undefined }).message;
   expect(why('self-signed certificate')).toContain('see the option ca');

@@ -1,4 +1,4 @@
-/** The programs under examples/ run to their end. */
+/** The programs under examples/ run to completion. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 
 afterEach(() => {
@@ -7,7 +7,7 @@ afterEach(() => {
 });
 
 describe('the example', () => {
-  it('two-nodes asks, is answered, and notices the loss', async () => {
+  it('two-nodes gets a response, then an error after the server closes', async () => {
     const log = vi.spyOn(console, 'log').mockImplementation(() => {});
     await import('../../examples/two-nodes.ts');
     expect(log.mock.calls.flat()[0]).toBe('HELLO, client-1!');

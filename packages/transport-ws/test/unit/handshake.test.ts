@@ -1,4 +1,4 @@
-/** The handshake admits those who hold the key, whatever the others replay or reflect. */
+/** The handshake admits only holders of the key, and resists replay and reflection. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ProtocolError } from '../../src/close-reason.ts';
@@ -26,7 +26,7 @@ function listener(Listener: ListenerClass = ListenerHandshake): ListenerHandshak
   return new Listener({ self: 'b', key: KEY, instance: fresh(16), nonce: fresh(32) });
 }
 
-/** Believes every proof. */
+/** A mutant that accepts every proof. */
 class Credulous extends ListenerHandshake {
   #hello: Buffer = Buffer.alloc(0);
   override greeted(bytes: Buffer): Buffer {
@@ -43,14 +43,14 @@ class Credulous extends ListenerHandshake {
   }
 }
 
-/** Challenges everybody with the same nonce. */
+/** A mutant that reuses its nonce. */
 class Predictable extends ListenerHandshake {
   constructor(options: ConstructorParameters<typeof ListenerHandshake>[0]) {
     super({ ...options, nonce: Buffer.alloc(32, 9), instance: Buffer.alloc(16, 9) });
   }
 }
 
-/** Each tries to get in without the key, after having overheard one honest handshake. */
+/** Attacks without the key, each given the frames of one eavesdropped handshake. */
 const attacks: Record<string, (victim: ListenerHandshake, overheard: Buffer[]) => unknown> = {
   'guessing the key': (victim) => {
     const attacker = dialer({ key: Buffer.alloc(32, 2) });
@@ -110,7 +110,7 @@ function breaks(Listener: ListenerClass): string[] {
 }
 
 describe('the handshake', () => {
-  it('lets two that hold the key know each other, and agree on a session', () => {
+  it('mutually authenticates two key holders and gives them the same session id', () => {
     const [a, b] = [dialer(), listener()];
     const lost = 'ab'.repeat(32);
     const proof = b.proved(a.challenged(b.greeted(a.hello()), lost));
@@ -119,13 +119,13 @@ describe('the handshake', () => {
     expect(a.session).not.toBe('');
   });
 
-  it('lets nobody else in', () => {
+  it('resists every attack that the mutants fall for', () => {
     expect(breaks(ListenerHandshake)).toEqual([]);
     expect(breaks(Credulous).length).toBeGreaterThan(3);
     expect(breaks(Predictable)).toEqual(['replaying what was overheard']);
   });
 
-  it('is not fooled by its own proof, reflected', () => {
+  it('rejects a reflected proof', () => {
     const [a, b] = [dialer(), listener()];
     const proof = a.challenged(b.greeted(a.hello()), NO_SESSION);
     const reflected = Buffer.from(proof.subarray(0, 38));
@@ -134,7 +134,7 @@ describe('the handshake', () => {
     expect(() => a.accepted(reflected)).toThrow(ProtocolError);
   });
 
-  it('answers any bytes with a refusal, never another error', () => {
+  it('throws only ProtocolError on arbitrary input', () => {
     fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 400 }),
@@ -163,7 +163,7 @@ describe('the handshake', () => {
     );
   });
 
-  it('keeps its frames small, also with the longest names', () => {
+  it('stays within the frame size limit with the longest node ids', () => {
     const long = dialer({ self: 'é'.repeat(64), peer: 'x'.repeat(128) });
     expect(long.hello().length).toBeLessThanOrEqual(MAX_HANDSHAKE_FRAME_BYTES);
   });

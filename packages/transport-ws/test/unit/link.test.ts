@@ -1,11 +1,13 @@
-/** Batching, heartbeats, the dead timer and back-pressure, on a clock moved by hand. */
+/** Batching, heartbeats, failure detection and backpressure, on a manual clock. */
 import { ManualClock } from '@ds/clock/memory';
 import { describe, expect, it } from 'vitest';
 import { Link } from '../../src/link.ts';
 import { nodeCodec } from '../../src/node-codec.ts';
 import { FakeSocket } from '../support/fake-network.ts';
 
-/** A socket that lets go of what was sent only when told, as TLS does a little later. */
+/**
+ * A socket that completes writes only on request, like TLS, which completes them asynchronously.
+ */
 class SlowSocket extends FakeSocket {
   readonly #waiting: { bytes: number; sent: (() => void) | undefined }[] = [];
 
@@ -26,7 +28,7 @@ class SlowSocket extends FakeSocket {
 
 const FRAME_HEADER_BYTES = 2;
 
-/** A page in the background: time goes by, and no timer fires. */
+/** The clock of a background tab: time advances, but timers do not fire. */
 class BackgroundClock extends ManualClock {
   elapsedMs = 0;
 
@@ -56,7 +58,7 @@ function link({ clock = new ManualClock(), maxQueuedBytes = 10_000 } = {}) {
 }
 
 describe('a link', () => {
-  it('gives up a peer that takes nothing, and no other', () => {
+  it('disconnects a peer that reads nothing, but not one that reads slowly', () => {
     const { clock, socket, told, subject } = link();
     const hear = (ms: number): void => {
       for (let elapsed = 0; elapsed < ms; elapsed += 100) {
@@ -74,7 +76,7 @@ describe('a link', () => {
     expect(told[0]).toBe('stuck');
   });
 
-  it('sends in one frame what one tick sends', () => {
+  it('batches the messages of one tick into one frame', () => {
     const { clock, socket, subject } = link();
     for (let i = 0; i < 50; i += 1) expect(subject.submit('c', i, 1)).toBe('queued');
     expect(socket.sent).toEqual([]);
@@ -88,7 +90,7 @@ describe('a link', () => {
     expect(there.received).toEqual([...Array(50).keys(), 'later']);
   });
 
-  it('sends a heartbeat when it has nothing to say, and only then', () => {
+  it('sends a heartbeat only when idle', () => {
     const { clock, socket, subject } = link();
     clock.advance(100);
     expect(socket.sent.map(({ length }) => length)).toEqual([0]);
@@ -101,7 +103,7 @@ describe('a link', () => {
     expect(socket.sent.length).toBe(3);
   });
 
-  it('stays up while nobody says anything', () => {
+  it('stays up while both sides are idle', () => {
     const clock = new ManualClock();
     const [a, b] = [link({ clock }), link({ clock })];
     for (let ms = 0; ms < 3_000; ms += 10) {
@@ -117,7 +119,7 @@ describe('a link', () => {
     expect([...a.told, ...b.told]).toEqual([]);
   });
 
-  it('makes up for a heartbeat whose timer is late as soon as it hears anything', () => {
+  it('sends an overdue heartbeat as soon as it receives a frame', () => {
     const clock = new BackgroundClock();
     const { socket, subject } = link({ clock });
     for (const [atMs, heartbeats] of [
@@ -133,7 +135,7 @@ describe('a link', () => {
     }
   });
 
-  it('calls a peer dead after deadAfterMs of silence, and not before', () => {
+  it('declares a peer dead after deadAfterMs of silence, and not before', () => {
     const { clock, socket, told, subject } = link();
     clock.advance(250);
     socket.letGo();
@@ -144,9 +146,9 @@ describe('a link', () => {
     expect(told).toEqual(['silent']);
   });
 
-  it('hears what arrived while this process was busy before it calls a peer dead', () => {
+  it('reads input that arrived during a pause before declaring a peer dead', () => {
     const { clock, socket, told, subject } = link();
-    // The input lies behind the timer that judges: it is read in the same instant, just later.
+    // The input is queued for the same instant as the liveness timer, but after it.
     clock.setTimer(300, () => subject.receive(Buffer.alloc(0)));
     clock.advance(300);
     socket.letGo();
@@ -155,7 +157,7 @@ describe('a link', () => {
     expect(told).toEqual(['silent']);
   });
 
-  it('says saturated before maxQueuedBytes is exceeded, and drained when half is free', () => {
+  it('returns saturated at maxQueuedBytes, and emits drained at half of it', () => {
     const { clock, socket, told, subject } = link({ maxQueuedBytes: 2_000 });
     const body = new Uint8Array(500);
     let queued = 0;
@@ -170,7 +172,7 @@ describe('a link', () => {
     expect(subject.submit('c', body, 503)).toBe('queued');
   });
 
-  it('gathers what a turn brings in one frame, unless it is told to send now', () => {
+  it('sends the batched messages immediately on flush', () => {
     const { clock, socket, subject } = link();
     for (let i = 0; i < 3; i += 1) subject.submit('c', i, 1);
     expect(socket.sent.length).toBe(0);
@@ -187,7 +189,7 @@ describe('a link', () => {
     expect(socket.sent.length).toBe(3);
   });
 
-  it('sends what waits when it stops, and then is unreachable and leaves no timer', () => {
+  it('flushes on stop, and is then unreachable with no timer left', () => {
     const { clock, socket, subject } = link();
     subject.submit('c', 'last words', 11);
     subject.stop();

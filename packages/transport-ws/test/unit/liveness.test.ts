@@ -1,4 +1,4 @@
-/** Connections that are lost in every way there is, over real sockets. */
+/** Connection loss and reconnection over real sockets. */
 import type { PeerEvent } from '@ds/transport';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { WebSocketTransport } from '../../src/index.ts';
@@ -47,7 +47,7 @@ describe('a connection', () => {
     }
   });
 
-  it('that falls silent is down after deadAfterMs on both sides, and is replaced', async () => {
+  it('that goes silent is dropped on both sides after deadAfterMs, and replaced', async () => {
     const { a, b, wire } = await pair();
     const [atA, atB] = [watched(a), watched(b)];
     const problems: unknown[] = [];
@@ -66,7 +66,7 @@ describe('a connection', () => {
     await until(() => kinds(atA).at(-1) === 'up' && kinds(atB).at(-1) === 'up', 'the return');
   });
 
-  it('between nodes that dial each other is one, on the wire too', async () => {
+  it('between nodes that dial each other uses exactly one socket', async () => {
     const { a, b, wires } = await dialEachOther();
     const onTheWire = (): number => wires.reduce((sum, wire) => sum + wire.connections, 0);
     for (let round = 0; round < 10; round += 1) {
@@ -89,7 +89,7 @@ describe('a connection', () => {
     }
   });
 
-  it('comes back when a node is closed and another of its name starts', async () => {
+  it('is re-established when a node restarts under the same id', async () => {
     const a = await open('a');
     closers.push(() => a.close());
     const events = watched(a);
@@ -103,7 +103,7 @@ describe('a connection', () => {
     expect(a.status().refused['duplicate-id']).toBe(0);
   });
 
-  it('delivers what was queued before an orderly close', async () => {
+  it('delivers queued messages before a graceful close', async () => {
     const { a, b } = await pair();
     const received: unknown[] = [];
     a.channel('c', (plain) => plain).onMessage((_, message) => received.push(message));
@@ -114,7 +114,7 @@ describe('a connection', () => {
     expect(received).toEqual([...Array(100).keys()]);
   });
 
-  it('may be closed from inside its own events', async () => {
+  it('may be closed from within its own event listeners', async () => {
     const { a, b } = await pair();
     let closed: Promise<void> | undefined;
     a.onPeer(() => {
@@ -127,7 +127,7 @@ describe('a connection', () => {
   });
 });
 
-/** Two nodes on ports that each knew before either was open. */
+/** Opens two nodes that are each configured with the other's address in advance. */
 async function dialEachOther() {
   const wires: Wire[] = [];
   const ports = await Promise.all(['a', 'b'].map(freePort));

@@ -1,4 +1,4 @@
-/** Nodes that come, move and leave while the others run. */
+/** Adding, moving and removing peers at runtime. */
 import { afterEach, describe, expect, it } from 'vitest';
 import type { WebSocketTransport } from '../../src/index.ts';
 import { open as openNode, until } from '../support/cluster.ts';
@@ -24,12 +24,12 @@ afterEach(async () => {
 });
 
 describe('a node', () => {
-  it('that joins needs to know one member, and that member needs not know it', async () => {
+  it("that joins needs only one member's address, and need not be listed there", async () => {
     const [a, b] = [await open('a'), await open('b')];
     a.setPeer('b', url(b));
     const joining = await open('c', { peers: { a: url(a) } });
     await until(() => peersOf(a).length === 2 && peersOf(joining).length === 1, 'first contact');
-    // The contact can answer, and tells the other members where the new one listens.
+    // The contacted member can reply, and passes the new node's address to the other members.
     expect(a.channel('x', String).send('c', 'welcome')).toBe('queued');
     b.setPeer('c', url(joining));
     await until(() => peersOf(joining).length === 2, 'the other member');
@@ -40,7 +40,7 @@ describe('a node', () => {
     ]);
   });
 
-  it('that moved is dialled at its new address at once, also while it is being dialled', async () => {
+  it('that moved is dialled at its new address immediately, even during a dial', async () => {
     const patient = { backoff: { initialMs: 60_000, maxMs: 60_000 } };
     const a = await open('a', { ...patient, peers: { b: 'ws://127.0.0.1:1' } });
     await until(() => a.status().links.b?.failures === 1, 'a failed dial');
@@ -54,7 +54,7 @@ describe('a node', () => {
     expect(a.status().links.b).toMatchObject({ state: 'up', url: url(moved) });
   });
 
-  it('keeps its connection when it is told what it knows', async () => {
+  it('keeps its connection when setPeer changes nothing', async () => {
     const [a, b] = [await open('a'), await open('b')];
     a.setPeer('b', url(b));
     await until(() => peersOf(a).length === 1 && peersOf(b).length === 1);
@@ -62,12 +62,12 @@ describe('a node', () => {
     for (const node of [a, b]) node.onPeer(({ kind }) => events.push(kind));
     a.setPeer('b', url(b));
     a.setPeer('a', url(a));
-    // Its own dial has no part in the connection that a opened.
+    // Setting an address for `a` does not affect the connection that `a` opened.
     b.setPeer('a', url(a));
     expect([peersOf(a), peersOf(b), events]).toEqual([['b'], ['a'], []]);
   });
 
-  it('that was removed gets what was sent, is not dialled again, and may come back', async () => {
+  it('that was removed receives queued messages, is not redialled, and may reconnect', async () => {
     const [a, b] = [await open('a'), await open('b')];
     a.setPeer('b', url(b));
     await until(() => peersOf(a).length === 1 && peersOf(b).length === 1);
@@ -84,7 +84,7 @@ describe('a node', () => {
     a.removePeer('nobody');
   });
 
-  it('refuses addresses that are none, and hears nothing after its end', async () => {
+  it('rejects invalid addresses, and ignores peer changes after close', async () => {
     const a = await open('a');
     for (const address of ['http://b', 'b:7300', 'ws://::1:7300', 'ws://b/#part']) {
       expect(() => a.setPeer('b', address)).toThrow(/ws:\/\/10.0.0.1:7300/);

@@ -1,4 +1,4 @@
-/** What the reader refuses, byte by byte, and what it reads. */
+/** Accepted and rejected MessagePack encodings, given as bytes. */
 import { describe, expect, it } from 'vitest';
 import { ProtocolError } from '../../src/close-reason.ts';
 import type { Codec } from '../../src/codec.ts';
@@ -61,19 +61,19 @@ const refused: Record<string, string> = {
   'a map of 4 Gi entries': 'df ffffffff a161 00',
 };
 
-describe.each(codecs)('the plain reader on %s refuses', (_host, codec) => {
+describe.each(codecs)('the MessagePack reader on %s rejects', (_host, codec) => {
   for (const [name, hex] of Object.entries(refused)) {
     it(name, () => expect(reasonOf(hex, codec)).toBe('bad-frame'));
   }
 
-  it('nesting beyond 64 levels, in arrays and in maps, and takes 64', () => {
+  it('more than 64 levels of arrays or maps, but accepts 64', () => {
     expect(reasonOf(`${'91'.repeat(64)} 00`, codec)).toMatch('no refusal');
     expect(reasonOf(`${'91'.repeat(65)} 00`, codec)).toBe('too-deep');
     expect(reasonOf(`${'81a161'.repeat(65)} 00`, codec)).toBe('too-deep');
     expect(reasonOf('91'.repeat(1_000_000), codec)).toBe('too-deep');
   });
 
-  it('a length beyond the frame before it makes anything of it', () => {
+  it('a length beyond the frame before allocating for it', () => {
     for (const hex of [`dd 00000100 ${'00'.repeat(255)}`, `df 00000080 ${'a16100'.repeat(80)}`]) {
       const reader = new MsgpackReader(codec);
       reader.load(Buffer.from(hex.replaceAll(' ', ''), 'hex'));
@@ -83,8 +83,8 @@ describe.each(codecs)('the plain reader on %s refuses', (_host, codec) => {
   });
 });
 
-describe.each(codecs)('the plain reader on %s reads', (_host, codec) => {
-  it('a replacement character that was sent as such', () => {
+describe.each(codecs)('the MessagePack reader on %s decodes', (_host, codec) => {
+  it('a literal replacement character', () => {
     expect(read('a3 efbfbd', codec)).toBe('\ufffd');
     expect(read(`ae ${'61'.repeat(11)} efbfbd`, codec)).toBe(`${'a'.repeat(11)}\ufffd`);
   });
@@ -108,7 +108,7 @@ describe.each(codecs)('the plain reader on %s reads', (_host, codec) => {
     ]);
   });
 
-  it('each key as itself, though keys are remembered', () => {
+  it('keys correctly when they collide in the key cache', () => {
     const reader = new MsgpackReader(codec);
     // The same length, and the same first, middle and last byte.
     for (const key of ['aXbYc', 'aZbWc', 'aXbYc', 'aZbWc', '', 'constructor']) {

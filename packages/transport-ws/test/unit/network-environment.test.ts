@@ -1,4 +1,4 @@
-/** What people have around their nodes: IPv6, certificates of their own, proxies, busy ports. */
+/** Deployment conditions: IPv6, self-signed certificates, proxies and slow links. */
 import { createServer as createHttpsServer } from 'node:https';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { afterEach, describe, expect, it, vi } from 'vitest';
@@ -32,7 +32,7 @@ describe('a node', () => {
     await expect(openNode('c', { listen: { host, port: a.port! } })).rejects.toThrow(/is taken/);
   });
 
-  it('speaks TLS on a server with a certificate of its own, to those who trust it', async () => {
+  it('uses TLS on a shared server with a self-signed certificate, for peers that trust it', async () => {
     const server = createHttpsServer({ cert: CERTIFICATE, key: CERTIFICATE_KEY });
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     closers.push(() => new Promise((resolve) => server.close(resolve)));
@@ -45,11 +45,11 @@ describe('a node', () => {
     expect(wary.status().links.a?.problem).toMatch(/self-signed certificate/);
     expect(wary.problemWith('a')?.message).toMatch(/see the option ca/);
 
-    const door = await openListener('door', { listen: { server, path: '/door' } });
-    closers.push(() => door.close());
+    const listener = await openListener('listener', { listen: { server, path: '/listener' } });
+    closers.push(() => listener.close());
     const client = openClientTransport({
       self: 'alice',
-      nodes: { door: `${url}/door` },
+      nodes: { listener: `${url}/listener` },
       token: tokenOf('alice'),
       ca: Buffer.from(CERTIFICATE),
     });
@@ -57,7 +57,7 @@ describe('a node', () => {
     await until(() => [...client.peers()].length === 1, 'the client');
   });
 
-  it('speaks TLS on a port of its own, and asks at each connection what to show', async () => {
+  it('uses TLS on a dedicated port, and reloads the certificate for each connection', async () => {
     const errors: unknown[] = [];
     let [asked, fails] = [0, false];
     const tls = () => {
@@ -67,14 +67,14 @@ describe('a node', () => {
     };
     const onHandlerError = (error: unknown) => void errors.push(error);
     const a = await open('a', { listen: { host: '127.0.0.1', port: 0, tls }, onHandlerError });
-    const door = await openListener('a', { listen: { server: a.server!, path: '/door' } });
-    closers.push(() => door.close());
+    const listener = await openListener('a', { listen: { server: a.server!, path: '/listener' } });
+    closers.push(() => listener.close());
     const url = `wss://127.0.0.1:${a.port}`;
     await open('b', { peers: { a: url }, ca: CERTIFICATE });
     await until(() => [...a.peers()].includes('b'), 'the connection');
     const before = asked;
     fails = true;
-    const nodes = { a: `${url}/door` };
+    const nodes = { a: `${url}/listener` };
     const client = openClientTransport({
       ...{ self: 'alice', nodes, token: tokenOf('alice'), ca: CERTIFICATE },
     });
@@ -87,7 +87,7 @@ describe('a node', () => {
     expect([...a.peers()]).toEqual(['b']);
   });
 
-  it('shows a certificate to a server that asks for one, and takes a new one at the next dial', async () => {
+  it('presents a client certificate for mutual TLS, and reloads it on the next dial', async () => {
     const tls = { cert: CERTIFICATE, key: CERTIFICATE_KEY, ca: CERTIFICATE };
     const server = createHttpsServer({ ...tls, requestCert: true, rejectUnauthorized: true });
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -104,7 +104,7 @@ describe('a node', () => {
     expect([...a.peers()]).toEqual(['b']);
   });
 
-  it('outlives a proxy that closes connections on which nothing is said', async () => {
+  it('stays connected through a proxy that closes idle connections', async () => {
     const a = await open('a', { heartbeatIntervalMs: 20 });
     const proxy = await Wire.open(a.port!, { idleMs: 200 });
     closers.push(() => proxy.close());
@@ -116,7 +116,7 @@ describe('a node', () => {
     expect(events).toEqual([]);
   });
 
-  it('takes a message that needs longer than the silence it would tolerate', async () => {
+  it('receives a message whose transfer takes longer than deadAfterMs', async () => {
     const options = { heartbeatIntervalMs: 100, deadAfterMs: 1_000 };
     const a = await open('a', options);
     const slow = await Wire.open(a.port!, { bytesPerMs: 350 });
@@ -132,7 +132,7 @@ describe('a node', () => {
     expect([received, events]).toEqual([[700_000], []]);
   });
 
-  it('closes at once while it is connecting, whatever the other side does', async () => {
+  it('closes immediately while connecting, regardless of the other side', async () => {
     const taken: Socket[] = [];
     const deaf = createServer((socket) => taken.push(socket));
     await new Promise<void>((resolve) => deaf.listen(0, '127.0.0.1', resolve));
@@ -148,7 +148,7 @@ describe('a node', () => {
     vi.useFakeTimers({ toFake: ['setTimeout'] });
     const closed = Promise.all([node.close(), client.close()]).finally(() => vi.useRealTimers());
     await expect(closed).resolves.toHaveLength(2);
-    // Closed in the very turn in which it was opened.
+    // Closed in the same tick in which it was opened.
     const hasty = await openNode('a', { peers: { b: url } });
     await hasty.close();
   });

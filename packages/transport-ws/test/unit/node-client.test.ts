@@ -1,4 +1,4 @@
-/** A client that is a program: the same as a page, on Node's sockets. */
+/** The client transport on Node's sockets. */
 import { afterEach, expect, it } from 'vitest';
 import { openClientTransport } from '../../src/index.ts';
 import { CERTIFICATE, CERTIFICATE_KEY } from '../support/certificate.ts';
@@ -9,18 +9,18 @@ afterEach(async () => {
   for (const close of closers.splice(0)) await close();
 });
 
-it('messages go both ways, and the node knows whose they are', async () => {
-  const door = await openListener('a');
-  const nodes = { a: `ws://127.0.0.1:${door.port}` };
+it("messages flow both ways, and the listener knows the sender's identity", async () => {
+  const listener = await openListener('a');
+  const nodes = { a: `ws://127.0.0.1:${listener.port}` };
   const client = openClientTransport({ self: 'alice/1', nodes, token: tokenOf('alice') });
   closers.push(
     () => client.close(),
-    () => door.close(),
+    () => listener.close(),
   );
   const text = (plain: unknown): string => String(plain);
-  const doorChannel = door.channel('chat', text);
-  doorChannel.onMessage((from, message) => {
-    doorChannel.send(from, `${door.identityOf(from)} said ${message}`);
+  const listenerChannel = listener.channel('chat', text);
+  listenerChannel.onMessage((from, message) => {
+    listenerChannel.send(from, `${listener.identityOf(from)} said ${message}`);
   });
   const chat = client.channel('chat', text);
   const answer = new Promise((resolve) => chat.onMessage((_from, message) => resolve(message)));
@@ -30,22 +30,22 @@ it('messages go both ways, and the node knows whose they are', async () => {
   expect(await answer).toBe('alice said hello');
 });
 
-it('says why it is not connected, as a node does', async () => {
+it('reports why it is not connected, as a node does', async () => {
   const tls = () => ({ cert: CERTIFICATE, key: CERTIFICATE_KEY });
-  const door = await openListener('a', { listen: { port: 0, tls } });
-  const nodes = { a: `wss://127.0.0.1:${door.port}` };
+  const listener = await openListener('a', { listen: { port: 0, tls } });
+  const nodes = { a: `wss://127.0.0.1:${listener.port}` };
   const client = openClientTransport({ self: 'alice', nodes, token: tokenOf('alice') });
   closers.push(
     () => client.close(),
-    () => door.close(),
+    () => listener.close(),
   );
   const why = () => client.problemWith('a')?.message;
   await expect.poll(why).toMatch(/self-signed certificate; see the option ca/);
 });
 
-it('a token that is nobody’s is refused, and the client says so', async () => {
-  const door = await openListener('a');
-  const nodes = { a: `ws://127.0.0.1:${door.port}` };
+it('an unknown token is rejected, and the client reports it', async () => {
+  const listener = await openListener('a');
+  const nodes = { a: `ws://127.0.0.1:${listener.port}` };
   const refused = new Promise<void>((resolve) => {
     const client = openClientTransport({
       self: 'mallory',
@@ -56,7 +56,7 @@ it('a token that is nobody’s is refused, and the client says so', async () => 
     });
     closers.push(
       () => client.close(),
-      () => door.close(),
+      () => listener.close(),
     );
     const look = (): void => {
       if (client.status().links.a?.problem === 'wrong-token') resolve();
@@ -65,6 +65,6 @@ it('a token that is nobody’s is refused, and the client says so', async () => 
     look();
   });
   await refused;
-  expect(door.status().refused['wrong-token']).toBeGreaterThan(0);
-  expect([...door.peers()]).toEqual([]);
+  expect(listener.status().refused['wrong-token']).toBeGreaterThan(0);
+  expect([...listener.peers()]).toEqual([]);
 });

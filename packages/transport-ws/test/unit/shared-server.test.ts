@@ -1,4 +1,4 @@
-/** A door as a guest on the HTTP server that also serves the page. */
+/** A client listener on the HTTP server that also serves the page. */
 import { createServer, type Server } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -35,12 +35,12 @@ async function doorOn(
   path: string | undefined,
   options: Partial<ClientListenerOptions> = {},
 ): Promise<ClientListener> {
-  const door = await openListener('door', { listen: { server, path }, ...options });
-  closers.push(() => door.close());
-  return door;
+  const listener = await openListener('listener', { listen: { server, path }, ...options });
+  closers.push(() => listener.close());
+  return listener;
 }
 
-/** A page at `url`, whose browser sends `headers`. */
+/** Opens a client at `url` that sends `headers`, as a browser would. */
 function page(
   url: string,
   headers: Record<string, string> = {},
@@ -51,12 +51,12 @@ function page(
       super(to, { headers });
     }
   } as unknown as WebSocketConstructor;
-  const transport = openClient('alice', { door: url }, { WebSocket: Browser, ...options });
+  const transport = openClient('alice', { listener: url }, { WebSocket: Browser, ...options });
   closers.push(() => transport.close());
   return transport;
 }
 
-/** The first line of the answer to a request for a WebSocket. */
+/** Sends an upgrade request and returns the status line of the response. */
 function ask(port: number, path: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const tcp = connect(port, '127.0.0.1');
@@ -73,29 +73,29 @@ function ask(port: number, path: string): Promise<string> {
   });
 }
 
-describe('a door on a server that is shared', () => {
-  it('lets a page come back after a restart, by the cookie that its browser sends', async () => {
+describe('a client listener on a shared server', () => {
+  it('re-authenticates a browser by its cookie after a restart', async () => {
     const authenticate: ClientListenerOptions['authenticate'] = (token, { cookies }) =>
       token === '' && cookies.session === 's1' ? { id: 'alice' } : undefined;
     const first = await serve();
-    const before = await doorOn(first, '/door', { authenticate });
+    const before = await doorOn(first, '/listener', { authenticate });
     const port = portOf(first);
     expect(before.port).toBe(port);
     const headers = { cookie: 'theme=dark; session=s1' };
-    const alice = page(`ws://127.0.0.1:${port}/door`, headers, { token: '' });
+    const alice = page(`ws://127.0.0.1:${port}/listener`, headers, { token: '' });
     await until(() => [...alice.peers()].length === 1, 'the connection');
     expect(await (await fetch(`http://127.0.0.1:${port}`)).text()).toBe('the page');
     await before.close();
     await new Promise((resolve) => first.close(resolve));
     await until(() => [...alice.peers()].length === 0, 'the loss');
-    await doorOn(await serve(port), '/door', { authenticate });
+    await doorOn(await serve(port), '/listener', { authenticate });
     await until(() => [...alice.peers()].length === 1, 'the return');
   });
 
-  it('withholds cookies from pages of other sites, unless they are trusted', async () => {
+  it('withholds cookies from other origins, unless they are trusted', async () => {
     const openings: ClientHandshakeInfo[] = [];
     const server = await serve();
-    const url = `ws://127.0.0.1:${portOf(server)}/door?from=link`;
+    const url = `ws://127.0.0.1:${portOf(server)}/listener?from=link`;
     await doorOn(server, undefined, {
       origins: ['https://ours.example'],
       authenticate: (_token, opening) => {
@@ -113,7 +113,7 @@ describe('a door on a server that is shared', () => {
     for (const origin of [undefined, own, 'https://ours.example']) {
       const { url: asked, headers, cookies, address } = await seen(origin);
       expect([asked, address, headers.cookie]).toEqual([
-        ...['/door?from=link', '127.0.0.1', 'a=1; a=2; b'],
+        ...['/listener?from=link', '127.0.0.1', 'a=1; a=2; b'],
       ]);
       expect({ ...cookies }).toEqual({ a: '1' });
     }
@@ -123,7 +123,7 @@ describe('a door on a server that is shared', () => {
     }
   });
 
-  it('withholds the cookies of a site with https from a page that came by plain http', () => {
+  it('withholds the cookies of an https site from an http page', () => {
     const cookiesFor = (origin: string, proxy: string): object => {
       const headers = { origin, host: 'notes.example', cookie: 'a=1', 'x-forwarded-proto': proxy };
       return { ...readUpgradeRequest({ headers, socket: {} }, []).cookies };
@@ -133,7 +133,7 @@ describe('a door on a server that is shared', () => {
     expect(cookiesFor('http://notes.example', 'http')).toEqual({ a: '1' });
   });
 
-  it('shares it with others, and leaves no request without an answer', async () => {
+  it('coexists with other listeners, and responds to every upgrade request', async () => {
     const server = await serve();
     const [one, two] = [await doorOn(server, '/one'), await doorOn(server, '/two')];
     const port = portOf(server);
@@ -152,25 +152,28 @@ describe('a door on a server that is shared', () => {
     expect(two.port).toBe(port);
   });
 
-  it('bounds strangers there too', async () => {
+  it('limits unauthenticated connections', async () => {
     const server = await serve();
-    const door = await doorOn(server, '/door', { maxHandshakes: 1, handshakeTimeoutMs: 50 });
-    const url = `ws://127.0.0.1:${portOf(server)}/door`;
+    const listener = await doorOn(server, '/listener', {
+      maxHandshakes: 1,
+      handshakeTimeoutMs: 50,
+    });
+    const url = `ws://127.0.0.1:${portOf(server)}/listener`;
     const closes = [new WebSocket(url), new WebSocket(url)].map((stranger) => {
       stranger.on('error', () => {});
       return new Promise((resolve) => stranger.on('close', resolve));
     });
     await Promise.all(closes);
-    expect(door.status().refused).toMatchObject({
+    expect(listener.status().refused).toMatchObject({
       'too-many-handshakes': 1,
       'handshake-timeout': 1,
     });
   });
 
-  it('keeps no connection to those whom it has turned away', async () => {
+  it('destroys the socket of a rejected request', async () => {
     const server = await serve();
-    await doorOn(server, '/door');
-    // Never closes his end, and goes on sending.
+    await doorOn(server, '/listener');
+    // This client never closes its side and keeps sending.
     const stranger = connect({ port: portOf(server), host: '127.0.0.1', allowHalfOpen: true });
     stranger.on('error', () => {});
     stranger.write('GET /nowhere HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\n');
@@ -183,7 +186,7 @@ describe('a door on a server that is shared', () => {
     stranger.destroy();
   });
 
-  it('serves nodes of a cluster as well', async () => {
+  it('can also serve cluster nodes', async () => {
     const server = await serve();
     const a = await openNode('a', { listen: { server, path: '/cluster' } });
     closers.push(() => a.close());
@@ -192,12 +195,14 @@ describe('a door on a server that is shared', () => {
     await until(() => [...a.peers()].length === 1, 'the connection');
   });
 
-  it('shares the port of a node, whose limits on strangers are not for the door', async () => {
+  it("shares a node's port without being subject to the node's handshake limits", async () => {
     const limits = { maxHandshakes: 1, handshakeTimeoutMs: 100 };
     const a = await openNode('a', limits);
     closers.push(() => a.close());
-    const door = await openListener('door', { listen: { server: a.server!, path: '/clients' } });
-    closers.push(() => door.close());
+    const listener = await openListener('listener', {
+      listen: { server: a.server!, path: '/clients' },
+    });
+    closers.push(() => listener.close());
     const b = await openNode('b', { peers: { a: `ws://127.0.0.1:${a.port}` } });
     closers.push(() => b.close());
     await until(() => [...a.peers()].length === 1, 'the node');
@@ -206,6 +211,6 @@ describe('a door on a server that is shared', () => {
     alice.onPeer(({ kind }) => events.push(kind));
     await until(() => events.length === 1, 'the client');
     await new Promise((resolve) => setTimeout(resolve, 2 * limits.handshakeTimeoutMs));
-    expect([events, [...door.peers()], [...a.peers()]]).toEqual([['up'], ['alice'], ['b']]);
+    expect([events, [...listener.peers()], [...a.peers()]]).toEqual([['up'], ['alice'], ['b']]);
   });
 });

@@ -14,7 +14,7 @@ const listener = { args: () => [() => {}] };
 const channel = { args: () => [`channel ${Math.random()}`, asIs] };
 
 const common = () => ({
-  // Not a plain object: what a clock is made of is its own affair.
+  // Not a plain object, so that the sweep does not mutate the clock's fields.
   clock: Object.create(systemClock) as typeof systemClock,
   heartbeatIntervalMs: 100,
   deadAfterMs: 300,

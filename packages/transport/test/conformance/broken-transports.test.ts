@@ -1,4 +1,6 @@
-/** The suite can fail: for each rule of the port, a transport that breaks it is caught there. */
+/**
+ * Mutation test of the conformance suite: for each rule, it must catch a transport that breaks it.
+ */
 import { runSuite } from '@ds/clock/conformance';
 import { describe, expect, it } from 'vitest';
 import { transportConformance } from '../../src/conformance.ts';
@@ -8,7 +10,7 @@ import { memoryNetworkUnderTest } from './memory-network.ts';
 type Breaks = (transport: Transport) => Transport;
 
 const broken: Record<string, Breaks> = {
-  'rule 1: sends what is not plain data': channels((channel) => ({
+  'rule 1: sends values that are not plain data': channels((channel) => ({
     send: (to, message) => {
       try {
         return channel.send(to, message);
@@ -20,26 +22,26 @@ const broken: Record<string, Breaks> = {
   'rule 1: turns bytes into arrays': decoding((plain) =>
     plain instanceof Uint8Array ? [...plain] : plain,
   ),
-  'rule 1: loses the kind of bigints': decoding((plain) =>
+  'rule 1: converts bigints to another type': decoding((plain) =>
     typeof plain === 'bigint' ? Number(plain) : plain,
   ),
-  'rule 1: takes messages of any size': channels((channel) => ({
+  'rule 1: accepts messages of any size': channels((channel) => ({
     send: (to, message) => {
       const large = message instanceof Uint8Array && message.length > 1_000_000;
       return channel.send(to, large ? message.subarray(0, 1_000) : message);
     },
   })),
-  'rule 2: claims to reach strangers': channels((channel) => ({
+  'rule 2: accepts messages for unknown peers': channels((channel) => ({
     send: (to, message) => (to === 'nobody' ? 'queued' : channel.send(to, message)),
   })),
-  'rule 2: never says that it is full': channels((channel) => ({
+  'rule 2: never returns saturated': channels((channel) => ({
     send: (to, message) => {
       const result = channel.send(to, message);
       return result === 'saturated' ? 'queued' : result;
     },
   })),
-  'rule 2: never announces room': channels(() => ({ onDrain: () => () => {} })),
-  'rule 2: forgets on a new connection who waits for room': (transport) => {
+  'rule 2: never fires onDrain': channels(() => ({ onDrain: () => () => {} })),
+  'rule 2: does not fire onDrain after a reconnect': (transport) => {
     const silent = channels((channel) => ({
       onDrain: (listener) => {
         let cut = false;
@@ -52,7 +54,7 @@ const broken: Record<string, Breaks> = {
     return silent(transport);
   },
   'rule 3: shares objects with the receiver': shareObjects(),
-  'rule 4: delivers to itself at once': deliverAtOnce(),
+  'rule 4: delivers to itself synchronously': deliverAtOnce(),
   'rule 5: delivers twice': channels((channel) => ({
     onMessage: (handle) =>
       channel.onMessage((from, message) => {
@@ -76,7 +78,7 @@ const broken: Record<string, Breaks> = {
   })),
   'rule 6: delivers without decoding': (transport) =>
     override(transport, { channel: (name) => transport.channel(name, (plain) => plain as never) }),
-  'rule 6: does not count what decode rejects': (transport) =>
+  'rule 6: does not count rejected messages': (transport) =>
     override(transport, {
       status: () => ({ ...transport.status(), dropped: { rejected: 0, noChannel: 0 } }),
     }),
@@ -96,18 +98,19 @@ const broken: Record<string, Breaks> = {
       return () => {};
     },
   })),
-  'rule 8: keeps one incarnation for ever': (transport) =>
+  'rule 8: never increases the incarnation': (transport) =>
     override(transport, {
       onPeer: (listener) => transport.onPeer((event) => listener({ ...event, incarnation: 1 })),
     }),
-  'rule 8: does not tell that a peer is lost': (transport) =>
+  'rule 8: does not report a lost peer': (transport) =>
     override(transport, {
       onPeer: (listener) => transport.onPeer((event) => event.kind === 'up' && listener(event)),
     }),
   'rule 8: counts itself among its peers': (transport) =>
     override(transport, { peers: () => [...transport.peers(), transport.self] }),
-  'rule 9: goes on after close': (transport) => override(transport, { close: async () => {} }),
-  'rule 9: does not say that it is closed': channels(() => ({ isClosed: () => false })),
+  'rule 9: keeps working after close': (transport) =>
+    override(transport, { close: async () => {} }),
+  'rule 9: does not report that it is closed': channels(() => ({ isClosed: () => false })),
   'rule 9: cannot be closed twice': (transport) => {
     let closed = false;
     return override(transport, {
@@ -118,11 +121,11 @@ const broken: Record<string, Breaks> = {
       },
     });
   },
-  'rule 11: opens a channel that drops every message in silence': (transport) =>
+  'rule 11: opens a channel that silently drops every message': (transport) =>
     override(transport, {
       channel: (name, decode) => transport.channel(name, decode ?? (asIs as never)),
     }),
-  'rule 11: takes a handler that can never be called': channels((channel) => ({
+  'rule 11: accepts a handler that is not callable': channels((channel) => ({
     onMessage: (handle) => (handle ? channel.onMessage(handle) : () => {}),
   })),
   'rule 10: a handler that throws is the last one called': channels((channel) => ({
@@ -150,12 +153,12 @@ describe('the conformance suite catches a transport that', () => {
     });
   }
 
-  it('and passes one that keeps them all', async () => {
+  it('and passes one that follows all rules', async () => {
     expect(await failures((transport) => transport)).toEqual([]);
   });
 });
 
-/** The tests that fail, of those whose title begins with `rule`. */
+/** Returns the failing tests among those whose title starts with `rule`. */
 async function failures(breaks: Breaks, rule = ''): Promise<string[]> {
   const results = await runSuite(
     (runner) => transportConformance({ ...runner, create: () => memoryNetworkUnderTest(breaks) }),

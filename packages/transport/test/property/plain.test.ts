@@ -53,13 +53,13 @@ describe('plain data', () => {
     );
   });
 
-  it('is nothing else, and the error names the path', () => {
+  it('excludes all other values, and the error names the path', () => {
     for (const { message } of unplainMessages) {
       expect(() => measurePlain(message)).toThrow(/plain data/);
       expect(() => copyPlain(message)).toThrow(/plain data/);
     }
     expect(() => measurePlain({ a: [1, { b: undefined }] })).toThrow(
-      'a message is plain data, but message.a[1].b is undefined',
+      'a message must be plain data, but message.a[1].b is undefined',
     );
   });
 });
@@ -72,7 +72,7 @@ function sharesNothing(a: unknown, b: unknown): boolean {
   );
 }
 
-/** A plain reading of the MessagePack specification, to hold the measure against. */
+/** A reference encoder written from the MessagePack specification, to check `measurePlain`. */
 function encode(value: unknown): number[] {
   const text = new TextEncoder();
   const size = (n: number, bytes: number): number[] =>

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { MemoryNetwork } from '../../src/memory.ts';
 
 describe('the in-memory network', () => {
-  it('refuses a name that is taken, and frees it on close', async () => {
+  it('rejects a node id that is in use, and frees it on close', async () => {
     const network = new MemoryNetwork();
     const first = network.join('a');
     expect(() => network.join('a')).toThrow(
@@ -13,7 +13,7 @@ describe('the in-memory network', () => {
     await network.join('a').close();
   });
 
-  it('refuses names that are empty, too long or malformed', () => {
+  it('rejects node ids that are empty, too long or malformed', () => {
     const network = new MemoryNetwork();
     for (const id of ['', 'x'.repeat(129), 'é'.repeat(65), '\ud800']) {
       expect(() => network.join(id)).toThrow(RangeError);
@@ -24,7 +24,7 @@ describe('the in-memory network', () => {
     }
   });
 
-  it('delivers after the latency, and loses what a cut catches on its way', () => {
+  it('delivers after the latency, and drops messages in flight on a cut', () => {
     const clock = new ManualClock();
     const network = new MemoryNetwork({ clock, latencyMs: 10 });
     const [a, b] = [network.join('a'), network.join('b')];
@@ -44,7 +44,7 @@ describe('the in-memory network', () => {
     expect(received).toEqual([1, 3]);
   });
 
-  it('stops delivering at once when a handler cuts the link', () => {
+  it('stops delivering immediately when a handler cuts the link', () => {
     const clock = new ManualClock();
     const network = new MemoryNetwork({ clock });
     const [a, b] = [network.join('a'), network.join('b')];
@@ -60,7 +60,7 @@ describe('the in-memory network', () => {
     expect(received).toEqual([1]);
   });
 
-  it('loses by a cut only what came over that link', () => {
+  it('drops only the messages of the link that was cut', () => {
     const clock = new ManualClock();
     const network = new MemoryNetwork({ clock });
     const [a, b, c] = [network.join('a'), network.join('b'), network.join('c')];

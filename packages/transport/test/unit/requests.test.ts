@@ -5,7 +5,7 @@ import { MemoryNetwork } from '../../src/memory.ts';
 import type { Transport } from '../../src/transport.ts';
 
 describe('requests', () => {
-  it('are answered by the peer that was asked', async () => {
+  it('resolve with the response of their destination', async () => {
     const scene = new Scene();
     scene.b.serve((from, question) => `${from} asked ${question}`);
     const answer = scene.a.request('b', 'why', { timeoutMs: 100 });
@@ -16,7 +16,7 @@ describe('requests', () => {
     expect(scene.clock.pendingTimers).toBe(0);
   });
 
-  it('time out, and the one who serves is told', async () => {
+  it('time out and abort the handler', async () => {
     const scene = new Scene();
     const served = scene.serveForever();
     const answer = scene.a.request('b', 'slow', { timeoutMs: 100 });
@@ -30,7 +30,7 @@ describe('requests', () => {
     await expect(late).rejects.toMatchObject({ code: 'REQUEST_TIMED_OUT' });
   });
 
-  it('given up before the handler looks at its signal show it aborted', async () => {
+  it('cancelled before the handler reads its signal give it an aborted signal', async () => {
     const scene = new Scene();
     let context: { signal: AbortSignal } | undefined;
     scene.b.serve((_from, _request, given) => {
@@ -44,7 +44,7 @@ describe('requests', () => {
     expect(context?.signal.aborted).toBe(true);
   });
 
-  it('can be given up, and the one who serves is told', async () => {
+  it('can be cancelled, which aborts the handler', async () => {
     const scene = new Scene();
     const served = scene.serveForever();
     const controller = new AbortController();
@@ -58,7 +58,7 @@ describe('requests', () => {
     await expect(given).rejects.toBe('changed my mind');
   });
 
-  it('fail with the code and message of what the handler threw', async () => {
+  it("fail with the code and message of the handler's error", async () => {
     const scene = new Scene();
     scene.b.serve(() => {
       throw Object.assign(new Error('no such thing'), { code: 'NOT_THERE' });
@@ -68,7 +68,7 @@ describe('requests', () => {
     expect(failure.message).toContain('no such thing');
   });
 
-  it('fail when the answer cannot be sent', async () => {
+  it('fail if the response cannot be sent', async () => {
     const scene = new Scene();
     scene.b.serve(() => undefined as never);
     const failure = await scene.failure(scene.a.request('b', 'x', { timeoutMs: 100 }));
@@ -78,7 +78,7 @@ describe('requests', () => {
     });
   });
 
-  it('are refused where nobody serves, where too many run, and when malformed', async () => {
+  it('are rejected without a handler, beyond maxServing, and when malformed', async () => {
     const scene = new Scene({ maxServing: 1 });
     expect((await scene.failure(scene.a.request('b', 'x', { timeoutMs: 9 }))).code).toBe(
       'REQUEST_REFUSED',
@@ -93,7 +93,7 @@ describe('requests', () => {
     expect((await scene.failure(malformed)).code).toBe('REQUEST_REFUSED');
   });
 
-  it('to strangers and beyond maxPending are not sent', async () => {
+  it('to unknown peers and beyond maxPending are not sent', async () => {
     const scene = new Scene({ maxPending: 1 });
     await expect(scene.a.request('x', '', { timeoutMs: 9 })).rejects.toMatchObject({
       code: 'REQUEST_UNREACHABLE',
@@ -123,7 +123,7 @@ describe('requests', () => {
     });
   });
 
-  it('survive a transport that is closed under them', async () => {
+  it('tolerate their transport being closed first', async () => {
     const scene = new Scene();
     let answer: (text: string) => void = () => {};
     scene.b.serve(() => new Promise((resolve) => (answer = resolve)));
@@ -139,7 +139,7 @@ describe('requests', () => {
     expect(scene.b.status().serving).toBe(0);
   });
 
-  it('are settled once, by the node that was asked, whatever else arrives', async () => {
+  it('settle once, ignoring duplicate responses and other senders', async () => {
     const scene = new Scene();
     const forger = scene.network.join('c').channel('questions', (plain) => plain);
     const seen: unknown[] = [];
@@ -167,7 +167,7 @@ describe('requests', () => {
     expect(scene.transports[0]!.status().dropped.rejected).toBe(4);
   });
 
-  it('of one id are served once, however often they arrive', () => {
+  it('that are duplicated run the handler once', () => {
     const scene = new Scene();
     const served = scene.serveForever();
     const doubler = scene.network.join('c').channel('questions', (plain) => plain);
@@ -198,7 +198,7 @@ class Scene {
     this.b = make(this.transports[1]!);
   }
 
-  /** Serves without ever answering; returns the signals handed to the handler. */
+  /** Serves requests without responding. Returns the signals passed to the handler. */
   serveForever(): AbortSignal[] {
     const signals: AbortSignal[] = [];
     const never: RequestHandler<string, string> = (_from, _request, context) => {

@@ -4,7 +4,7 @@ import * as transport from '../../src/index.ts';
 import * as memory from '../../src/memory.ts';
 
 const { MemoryNetwork } = memory;
-// Ports are somebody's own objects, with more in them than is asked for.
+// Ports are implemented by users and may have extra members.
 const clock = ['0.clock'];
 const asIs = (plain: unknown): unknown => plain;
 const listener = { args: () => [() => {}] };

@@ -1,4 +1,6 @@
-/** Requests and answers that find no connection or no room: nobody is left with a bare timeout. */
+/**
+ * Requests and responses that meet a disconnected peer or backpressure fail with a specific cause.
+ */
 import { ManualClock } from '@ds/clock/memory';
 import { describe, expect, it } from 'vitest';
 import { Requests, type RequestsOptions, TransportError } from '../../src/index.ts';
@@ -33,7 +35,7 @@ class Scene {
   }
 }
 
-/** A transport that knows why `b` is not there. */
+/** Wraps a transport so that `problemWith` returns `problem`. */
 function knowing(transport: Transport, problem: Error): Transport {
   return Object.assign(Object.create(transport), {
     channel: transport.channel.bind(transport),
@@ -49,8 +51,8 @@ function failure(answer: Promise<unknown>): Promise<TransportError> {
   );
 }
 
-describe('a request that may wait', () => {
-  it('is sent when its peer is there, as it was when it was made', async () => {
+describe('a request with wait: true', () => {
+  it('is sent with its original body when the peer connects', async () => {
     const scene = new Scene();
     const asking = scene.questions('a');
     const question = { words: ['why'] };
@@ -67,7 +69,7 @@ describe('a request that may wait', () => {
     expect([asking.status().pending, scene.clock.pendingTimers, late]).toEqual([0, 0, []]);
   });
 
-  it('is sent when there is room, in its turn', async () => {
+  it('is sent in FIFO order when the connection drains', async () => {
     const scene = new Scene();
     const [asking, serving] = [scene.questions('a'), scene.questions('b')];
     const served: unknown[] = [];
@@ -81,7 +83,7 @@ describe('a request that may wait', () => {
     expect(served).toEqual(Array.from({ length: 20 }, (_, n) => n));
   });
 
-  it('ends in the reason why its peer was never there', async () => {
+  it('fails with the connection error if the peer never connects', async () => {
     const scene = new Scene();
     const problem = new Error("'b' holds another key");
     const asking = scene.questions('a', { transport: knowing(scene.network.join('a'), problem) });
@@ -116,7 +118,7 @@ describe('a request that may wait', () => {
 });
 
 describe('a timeout', () => {
-  it('names the commonest cause: nobody has such requests on the other side', async () => {
+  it('hints at a missing channel if the peer has never responded', async () => {
     const scene = new Scene();
     const asking = scene.questions('a');
     const other = scene.network.join('b');
@@ -136,8 +138,8 @@ describe('a timeout', () => {
   });
 });
 
-describe('answers that are not read', () => {
-  it('wait within their bound; the others end in an error at once', async () => {
+describe('responses to a slow consumer', () => {
+  it('are queued up to maxHeldBytes, and the rest fail immediately', async () => {
     const scene = new Scene();
     const asking = scene.questions('a');
     const serving = scene.questions('b', { maxHeldBytes: 2 * QUEUE_BYTES });
@@ -155,7 +157,7 @@ describe('answers that are not read', () => {
     await scene.settle();
     const results = await settled;
     const answered = results.filter(({ status }) => status === 'fulfilled').length;
-    // What the connection took, and what waited behind it.
+    // Responses accepted by the connection, plus those queued behind them.
     expect(answered).toBeGreaterThanOrEqual(9);
     expect(answered + lostResponses).toBe(100);
     for (const result of results) {
@@ -166,7 +168,7 @@ describe('answers that are not read', () => {
     expect(serving.status().heldBytes).toBe(0);
   });
 
-  it('are forgotten with their asker', async () => {
+  it('are discarded when the caller disconnects', async () => {
     const scene = new Scene();
     const asking = scene.questions('a');
     const serving = scene.questions('b');
