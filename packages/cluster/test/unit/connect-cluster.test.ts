@@ -45,10 +45,10 @@ it('who is refused learns at once why, and what to do', async () => {
     return error.message;
   };
   const wrongToken = await refused({ members, token: KEY });
-  expect(wrongToken).toContain(`"a" at ${members.a}/clients: nobody has that token`);
+  expect(wrongToken).toContain(`"a" at ${members.a}/clients: authentication failed: unknown token`);
   expect(wrongToken).toContain('opened with the same token');
   const wrongName = await refused({ members: { b: members.a }, token: TOKEN });
-  expect(wrongName).toContain('a node of another name listens at that address');
+  expect(wrongName).toContain('a node with another id listens at that address');
   const noDoor = await refused({ members: { a: await open() }, token: TOKEN });
   expect(noDoor).toContain('opened with the same token');
 });
