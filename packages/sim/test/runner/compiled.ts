@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 
 const PACKAGES = fileURLToPath(new URL('../../../', import.meta.url));
-const MEMBERS = ['arguments', 'clock', 'transport', 'storage', 'sim'];
+const MEMBERS = ['internal', 'clock', 'transport', 'storage', 'sim'];
 
 interface Source {
   readonly '@ds/source'?: string;

@@ -20,7 +20,7 @@ export function compile(): Compiled {
   const directory = mkdtempSync(join(tmpdir(), 'ds-storage-compiled-'));
   writeFileSync(join(directory, 'package.json'), '{ "type": "module" }');
   strip('storage', directory);
-  for (const member of ['arguments', 'clock']) {
+  for (const member of ['internal', 'clock']) {
     const home = join(directory, 'node_modules/@ds', member);
     mkdirSync(home, { recursive: true });
     writeFileSync(join(home, 'package.json'), '{ "type": "module", "exports": "./index.js" }');
