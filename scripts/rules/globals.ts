@@ -24,7 +24,7 @@ const ALLOWED = [
   // The worker entry of an engine.
   /^packages\/storage-\w+\/src\/(\w+\/)?([\w-]+-)?worker\.ts$/,
   // The simulator lets promises settle between two events, and keeps hosted code from the globals.
-  /^packages\/sim\/src\/kernel\/(scheduler|real-world)\.ts$/,
+  /^packages\/sim\/src\/kernel\/(scheduler|determinism-guard)\.ts$/,
   // Its runner for worker threads, the program of these threads, its integration with vitest, and
   // the loop that kills real processes.
   /^packages\/sim\/src\/(workers|worker|vitest|kill-loop)\.ts$/,

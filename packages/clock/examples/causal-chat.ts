@@ -1,6 +1,6 @@
 /**
- * Three people chat over a network that keeps no order. Nobody sees an answer before its question,
- * and everybody knows when a message has reached all.
+ * A three-member chat over a network that reorders messages. Causal delivery shows each question
+ * before its answer, and causal stability reports which messages have reached every member.
  */
 import { CausalDelivery, CausalStability, type VersionVector } from '@ds/clock';
 
@@ -48,7 +48,7 @@ const [ada, bob, eve] = PEOPLE.map((name) => new Chat(name)) as [Chat, Chat, Cha
 const question = ada.say('tea?');
 bob.hear(question);
 const answer = bob.say('yes!');
-eve.hear(answer); // too early: it waits for the question
+eve.hear(answer); // arrives early, so it is buffered until the question arrives
 eve.hear(question);
 const thanks = eve.say('me too');
 for (const message of [thanks, answer]) ada.hear(message);

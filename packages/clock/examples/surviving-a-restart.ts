@@ -1,13 +1,13 @@
 /**
- * Timestamps and ids that keep increasing across a restart, also when the machine's clock has been
- * set back meanwhile: the clock persists how far it may go, and the next run starts above that.
+ * Keeps timestamps and ids increasing across a restart, even if the wall clock was set back. The
+ * clock persists an upper bound on its timestamps, and the next run starts above that bound.
  */
 import { formatTimestamp, HybridLogicalClock, SortableIds } from '@ds/clock';
 import { ManualClock } from '@ds/clock/memory';
 
 const AHEAD_MS = 10_000;
 
-// Stands for a file that is synced before `persist` resolves.
+// Stands in for a file that is synced before `persist` resolves.
 const disk = { boundMs: 0 };
 const persist = async (boundMs: number): Promise<void> => {
   disk.boundMs = boundMs;
@@ -18,7 +18,7 @@ async function run(wallMs: number): Promise<string> {
     clock: new ManualClock({ wallMs }),
     startAboveMs: disk.boundMs,
   });
-  // Again, well before the bound is reached, for as long as the process lives.
+  // A real process repeats this periodically, well before it reaches the bound.
   await clock.extendUpperBound(persist, AHEAD_MS);
   console.log(`wall ${wallMs / 1_000} s: ${formatTimestamp(clock.now())}`);
   return new SortableIds({ clock }).next();

@@ -1,17 +1,16 @@
 /**
- * A clock that knows how wrong it may be: `now()` is an interval that holds the true time.
+ * A clock with bounded uncertainty, like Spanner's TrueTime: `now()` returns an interval that
+ * contains the true time.
  *
- * It starts from a measurement (an interval, taken at one reading of the monotonic clock) and lets
- * the interval drift apart by `maxDriftPpm` as time passes. Each new measurement is intersected
- * with what the old ones have become: both hold the true time, so what they share does. Later steps
- * of the wall clock do not matter, because it is not read again.
+ * The interval starts from a measurement and widens by `maxDriftPpm` as monotonic time passes. Each
+ * new measurement is intersected with it, since both contain the true time. The wall clock is read
+ * only once, so later steps have no effect.
  *
- * Invariants, if each measurement held the true time and the drift is within its bound: `now()`
- * holds the true time; after `commitWait(t)` the true time is past `t`, on every machine.
- * Cost: O(1).
+ * Invariants, provided that the measurements are correct and the drift is within its bound: `now()`
+ * contains the true time, and after `commitWait(t)` the true time is past `t`. Cost: O(1).
  *
- * Source: J. Corbett et al., "Spanner: Google's Globally-Distributed Database", 2012, sections 3
- * and 4.1.2; the measurement over a network is F. Cristian's, 1989.
+ * Sources: J. Corbett et al., "Spanner: Google's Globally-Distributed Database", 2012, sections 3
+ * and 4.1.2; F. Cristian, 1989, for measurement over a network.
  */
 import { assertArgument, checkNames } from '@ds/internal';
 import { BOTH, type Causality, causalityOf, LESS, MORE } from './causality.ts';
@@ -20,7 +19,7 @@ import { ClockError } from './errors.ts';
 import { systemClock } from './system.ts';
 import { checkSignal, sleep } from './wait.ts';
 
-/** The true time, in ms since 1970, lies somewhere from `earliestMs` to `latestMs`. */
+/** Inclusive bounds on the true time, in ms since the Unix epoch. */
 export interface TimeInterval {
   readonly earliestMs: number;
   readonly latestMs: number;
@@ -29,15 +28,15 @@ export interface TimeInterval {
 export interface BoundedClockOptions {
   /** @default systemClock */
   readonly clock?: Clock;
-  /** The first measurement: by how much the wall clock may be wrong when the clock is created. */
+  /** Maximum error of the wall clock when this clock is created. */
   readonly uncertaintyMs: number;
-  /** How much the monotonic clock may run fast or slow, in millionths. @default 200 */
+  /** Maximum drift of the monotonic clock, in parts per million. @default 200 */
   readonly maxDriftPpm?: number;
-  /** `now()` throws when the uncertainty to either side is larger than this. @default Infinity */
+  /** `now()` throws if half the interval's width exceeds this. @default Infinity */
   readonly maxUncertaintyMs?: number;
 }
 
-/** An answer of a time server, and when we asked and heard it by our own `monotonic()`. */
+/** A time server's response, with the local `monotonic()` times of request and response. */
 export interface TimeMeasurement extends TimeInterval {
   readonly askedAtMs: number;
   readonly heardAtMs: number;
@@ -60,7 +59,9 @@ export class BoundedClock {
       areFinite(uncertaintyMs, maxDriftPpm) && typeof maxUncertaintyMs === 'number';
     const isBounded = areNumbers && uncertaintyMs >= 0 && maxUncertaintyMs > 0;
     if (!(isBounded && maxDriftPpm >= 0 && maxDriftPpm < 1e6)) {
-      throw new RangeError('uncertaintyMs is finite, maxDriftPpm from 0 to under a million');
+      throw new RangeError(
+        'uncertaintyMs must be finite and >= 0, maxUncertaintyMs > 0, maxDriftPpm in [0, 1e6)',
+      );
     }
     this.#clock = clock;
     this.#drift = maxDriftPpm / 1e6;
@@ -71,7 +72,7 @@ export class BoundedClock {
     this.#latestMs = wallMs + uncertaintyMs;
   }
 
-  /** @throws {ClockError} `CLOCK_UNCERTAIN` over `maxUncertaintyMs`. */
+  /** @throws {ClockError} `CLOCK_UNCERTAIN` if the uncertainty exceeds `maxUncertaintyMs` */
   now(): TimeInterval {
     const interval = this.#at(this.#clock.monotonic());
     const uncertaintyMs = (interval.latestMs - interval.earliestMs) / 2;
@@ -82,22 +83,21 @@ export class BoundedClock {
     return interval;
   }
 
-  /** Whether `timeMs` has passed for certain. */
+  /** Whether `timeMs` has definitely passed. */
   isPast(timeMs: number): boolean {
     return this.now().earliestMs > checkTime(timeMs);
   }
 
-  /** Whether `timeMs` is yet to come for certain. */
+  /** Whether `timeMs` has definitely not arrived yet. */
   isFuture(timeMs: number): boolean {
     return this.now().latestMs < checkTime(timeMs);
   }
 
   /**
-   * Takes in the answer of a time server: at some moment between question and answer, the true time
-   * was within the interval that the server gave.
-   * @throws {ClockError} `CLOCK_DISJOINT` when the answer contradicts the earlier measurements. The
-   * clock then stays as it was. One of the two is wrong: ask other servers, or start with a new
-   * clock.
+   * Narrows the interval with a time server's response. The server's interval must have contained
+   * the true time at some moment between the request and the response.
+   * @throws {ClockError} `CLOCK_DISJOINT` if the response contradicts earlier measurements. The
+   *   clock is unchanged. Query other servers, or create a new clock.
    */
   synchronize(measurement: TimeMeasurement): void {
     const { askedAtMs, heardAtMs, earliestMs, latestMs } = measurement ?? {};
@@ -106,7 +106,7 @@ export class BoundedClock {
       askedAtMs <= heardAtMs && heardAtMs <= nowMs && earliestMs <= latestMs;
     if (!(areFinite(askedAtMs, heardAtMs, earliestMs, latestMs) && isOrdered())) {
       throw new RangeError(
-        'a measurement needs askedAtMs <= heardAtMs <= now, and earliestMs <= latestMs',
+        'a measurement must have askedAtMs <= heardAtMs <= now and earliestMs <= latestMs',
       );
     }
     const known = this.#at(nowMs);
@@ -117,7 +117,7 @@ export class BoundedClock {
     if (earliest > latest) {
       const measured = `${measuredEarliestMs} to ${measuredLatestMs}`;
       const expected = `${known.earliestMs} to ${known.latestMs}`;
-      throw new ClockError('CLOCK_DISJOINT', `measured ${measured}, known was ${expected}`);
+      throw new ClockError('CLOCK_DISJOINT', `measured ${measured}, but expected ${expected}`);
     }
     this.#measuredAtMs = nowMs;
     this.#earliestMs = earliest;
@@ -125,9 +125,9 @@ export class BoundedClock {
   }
 
   /**
-   * Resolves when `timeMs` is past for certain. A transaction that takes `now().latestMs` as its
-   * timestamp and then waits for it here is visible to nobody before that time has come.
-   * @throws the signal's reason, `CLOCK_UNCERTAIN`
+   * Resolves once `timeMs` has definitely passed. A transaction that uses `now().latestMs` as its
+   * timestamp and awaits this before it becomes visible is externally consistent.
+   * @throws the signal's reason, or `CLOCK_UNCERTAIN`
    */
   async commitWait(timeMs: number, signal?: AbortSignal): Promise<void> {
     checkSignal(signal);
@@ -135,8 +135,7 @@ export class BoundedClock {
     for (;;) {
       const leftMs = checkTime(timeMs) - this.now().earliestMs;
       if (leftMs < 0) return;
-      // `earliestMs` grows by (1 - drift) per millisecond. It has to pass `timeMs`, not only reach
-      // it.
+      // `earliestMs` advances by (1 - drift) per millisecond and must strictly exceed `timeMs`.
       await sleep(this.#clock, leftMs / (1 - this.#drift) + 2 ** -10, signal);
     }
   }
@@ -155,18 +154,21 @@ function areFinite(...values: readonly number[]): boolean {
 }
 
 function checkTime(timeMs: number): number {
-  assertArgument(typeof timeMs === 'number', 'a time is a number of ms since 1970');
+  assertArgument(typeof timeMs === 'number', 'timeMs must be a number');
   return timeMs;
 }
 
 /**
- * Whether what happened in `a` was before what happened in `b` for certain. Intervals that share a
- * moment are concurrent, unless both are one and the same moment.
+ * Orders two intervals. Overlapping intervals are concurrent, unless both are the same single
+ * instant.
  */
 export function compareIntervals(a: TimeInterval, b: TimeInterval): Causality {
   for (const interval of [a, b]) {
     const { earliestMs, latestMs } = interval ?? {};
-    assertArgument(areFinite(earliestMs, latestMs), 'an interval has earliestMs and latestMs');
+    assertArgument(
+      areFinite(earliestMs, latestMs),
+      'an interval must have earliestMs and latestMs',
+    );
   }
   if (a.latestMs < b.earliestMs) return causalityOf(LESS);
   if (b.latestMs < a.earliestMs) return causalityOf(MORE);

@@ -7,7 +7,7 @@
 import { assertArgument, ByteReader, ByteWriter } from '@ds/internal';
 import { ClockError } from './errors.ts';
 
-/** Without `ignoreBOM` a text would read the same with and without a byte order mark. */
+/** `ignoreBOM` keeps a leading byte order mark, so that distinct encodings decode differently. */
 const UTF_8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 export class ClockWriter extends ByteWriter {
@@ -22,7 +22,7 @@ export class ClockWriter extends ByteWriter {
   }
 
   blob(value: Uint8Array): void {
-    assertArgument(value instanceof Uint8Array, 'a value has to be encoded as a Uint8Array');
+    assertArgument(value instanceof Uint8Array, 'a value must be encoded as a Uint8Array');
     this.integer(value.length);
     this.bytes(value);
   }
@@ -33,10 +33,10 @@ export class ClockReader extends ByteReader {
 
   /** @param format the expected first byte: kind and version */
   constructor(bytes: Uint8Array, format: number) {
-    assertArgument(bytes instanceof Uint8Array, 'what is decoded has to be a Uint8Array');
+    assertArgument(bytes instanceof Uint8Array, 'bytes must be a Uint8Array');
     super(bytes);
     this.#length = bytes.length;
-    if (this.byte() !== format) this.refuse('another format or version', 0);
+    if (this.byte() !== format) this.fail('unknown format or version', 0);
   }
 
   get #at(): number {
@@ -44,46 +44,47 @@ export class ClockReader extends ByteReader {
   }
 
   /**
-   * Reads how many items follow. Each takes at least `bytesEach` bytes, which limits the number.
+   * Reads an item count, and checks it against the limit and the remaining input at `bytesEach` per
+   * item.
    */
-  count(most: number, bytesEach: number): number {
+  count(max: number, bytesEach: number): number {
     const start = this.#at;
     const count = this.integer();
-    if (count > most || count * bytesEach > this.remaining) {
-      this.refuse(`${count} elements are too many`, start);
+    if (count > max || count * bytesEach > this.remaining) {
+      this.fail(`${count} elements are too many`, start);
     }
     return count;
   }
 
-  /** Well-formed text of 1 to `mostBytes` bytes. */
-  string(mostBytes: number): string {
+  /** Reads a non-empty, well-formed UTF-8 string of bounded length. */
+  string(maxBytes: number): string {
     const start = this.#at;
-    const bytes = this.blob(mostBytes);
+    const bytes = this.blob(maxBytes);
     try {
       const text = UTF_8.decode(bytes);
-      return text === '' ? this.refuse('an empty string', start) : text;
+      return text === '' ? this.fail('an empty string', start) : text;
     } catch {
-      return this.refuse('a string that is not UTF-8', start);
+      return this.fail('a string that is not UTF-8', start);
     }
   }
 
-  /** As {@link string}; strings in a list ascend strictly by their UTF-16 code units. */
-  stringAfter(last: string, mostBytes: number): string {
+  /** Like {@link string}, but the result must sort strictly after `last` by UTF-16 code units. */
+  stringAfter(last: string, maxBytes: number): string {
     const start = this.#at;
-    const text = this.string(mostBytes);
-    return text > last ? text : this.refuse(`${JSON.stringify(text)} out of order`, start);
+    const text = this.string(maxBytes);
+    return text > last ? text : this.fail(`${JSON.stringify(text)} out of order`, start);
   }
 
-  /** A view of the next bytes, at most `mostBytes`. */
-  blob(mostBytes: number): Uint8Array {
-    return this.bytes(this.count(mostBytes, 1));
+  /** Reads a length-prefixed byte string of bounded length, as a view of the input. */
+  blob(maxBytes: number): Uint8Array {
+    return this.bytes(this.count(maxBytes, 1));
   }
 
-  refuse(problem: string, at?: number): never {
+  fail(problem: string, at?: number): never {
     throw this.error(problem, at);
   }
 
   protected override error(problem: string, at: number = this.#at): Error {
-    return new ClockError('CLOCK_MALFORMED', `these bytes are no clock: ${problem}, at byte ${at}`);
+    return new ClockError('CLOCK_MALFORMED', `malformed clock encoding: ${problem}, at byte ${at}`);
   }
 }

@@ -1,14 +1,13 @@
 /**
- * The set of known updates, which may have gaps: a version vector, and the dots of single updates
- * beyond it that arrived early. When a gap closes, its dots move into the vector.
+ * Causal context: a set of updates that may have gaps. It consists of a version vector and a dot
+ * cloud ("loose" dots) of updates received out of order. Dots move into the vector as gaps close.
  *
- * Replicas that exchange deltas keep one: an element that was seen and is absent now has been
- * removed, so no tombstone is needed to say it.
+ * Delta-state CRDTs use it in place of tombstones: an element whose dot is in the context but which
+ * is absent from the state has been removed.
  *
- * Invariant: no loose dot is covered by the vector or next to it. Cost: `covers` and `add` O(log n)
- * for n replicas; `merge` and `compare` O(n + loose dots).
- * Source: P. S. Almeida, A. Shoker, C. Baquero, "Delta State Replicated Data Types", 2018,
- * section 7.2.
+ * Invariant: no loose dot is covered by the vector or contiguous with it. Cost for n replicas:
+ * `covers` and `add` O(log n); `merge` and `compare` O(n + loose dots). Source: P. S. Almeida, A.
+ * Shoker, C. Baquero, "Delta State Replicated Data Types", 2018, section 7.2.
  */
 import { assertSameCopy } from '@ds/internal';
 import { type Causality, causalityOf, LESS, MORE } from './causality.ts';
@@ -17,29 +16,26 @@ import { ClockError } from './errors.ts';
 import { checkCounter, checkReplicaId } from './replica-id.ts';
 import { checkVector, VersionVector } from './version-vector.ts';
 
-/** The most dots that wait for a gap to close. */
+/** Maximum size of the dot cloud. */
 export const MAX_LOOSE_DOTS: number = 2 ** 20;
 
-/**
- * Methods change it in place. Use {@link CausalContext.clone} to keep one that others go on
- * changing.
- */
+/** A mutable causal context. Use {@link CausalContext.clone} to take a snapshot. */
 export class CausalContext {
   readonly #vector: VersionVector;
   readonly #loose = new Map<string, Set<number>>();
   #looseCount = 0;
 
-  /** @param vector what is known without gaps; copied */
+  /** @param vector the initial contiguous updates; it is copied */
   constructor(vector: VersionVector = new VersionVector()) {
     this.#vector = checkVector(vector).clone();
   }
 
-  /** What is known without gaps, as a copy. */
+  /** A copy of the contiguous part. */
   get vector(): VersionVector {
     return this.#vector.clone();
   }
 
-  /** The dots that wait for a gap to close, in no order. */
+  /** Yields the dots beyond the contiguous part, in no particular order. */
   *loose(): IterableIterator<Dot> {
     for (const [id, counters] of this.#loose) for (const counter of counters) yield { id, counter };
   }
@@ -49,27 +45,27 @@ export class CausalContext {
   }
 
   /**
-   * Adds the next update of our own replica and returns its dot.
-   * @throws {ClockError} `CLOCK_AMNESIA` when later updates of `id` are known already: our replica
-   * has lost its state.
+   * Adds the next update of the local replica `id` and returns its dot.
+   * @throws {ClockError} `CLOCK_AMNESIA` if the context has a gap for `id`, which means that the
+   *   replica has lost state
    */
   next(id: string): Dot {
     if (this.#loose.has(id)) {
-      const gap = `updates of ${JSON.stringify(id)} are known whose predecessors are not`;
+      const gap = `the updates of ${JSON.stringify(id)} have a gap`;
       throw new ClockError('CLOCK_AMNESIA', `${gap}: its state was lost`);
     }
     return { id, counter: this.#vector.increment(id) };
   }
 
   /**
-   * Adds one update; returns whether it is new.
-   * @throws {ClockError} `CLOCK_LIMIT` for more than a million loose dots.
+   * Adds one update and returns whether it is new.
+   * @throws {ClockError} `CLOCK_LIMIT` beyond 2^20 loose dots
    */
   add(id: string, counter: number): boolean {
     if (this.covers(id, checkCounter(counter))) return false;
     if (counter === this.#vector.get(id) + 1) {
       this.#vector.advance(id, counter);
-      this.#close(id);
+      this.#compact(id);
       return true;
     }
     if (this.#looseCount >= MAX_LOOSE_DOTS) {
@@ -82,7 +78,7 @@ export class CausalContext {
     return true;
   }
 
-  /** Adds all that `other` knows; returns whether anything is new. */
+  /** Adds all updates of `other` and returns whether any was new. */
   merge(other: CausalContext): boolean {
     checkContext(other);
     let changed = this.#vector.merge(other.#vector);
@@ -91,7 +87,7 @@ export class CausalContext {
     return changed;
   }
 
-  /** Whether what is known here is part of what `other` knows, or the other way round. */
+  /** Compares the two sets of updates by inclusion. */
   compare(other: CausalContext): Causality {
     checkContext(other);
     let seen = 0;
@@ -127,11 +123,11 @@ export class CausalContext {
     const known = this.#vector.get(id);
     for (const counter of loose) if (counter <= known) loose.delete(counter);
     this.#looseCount -= before - loose.size;
-    this.#close(id);
+    this.#compact(id);
   }
 
-  /** Moves the loose dots of `id` that come next into the vector. */
-  #close(id: string): void {
+  /** Compacts the context by moving the now contiguous dots of `id` into the vector. */
+  #compact(id: string): void {
     const loose = this.#loose.get(id);
     if (!loose) return;
     const before = loose.size;

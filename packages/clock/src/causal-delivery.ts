@@ -1,14 +1,14 @@
 /**
- * Holds messages back until all that could have caused them has been delivered, so that nobody
- * sees an answer before its question, whatever the network does.
+ * Causal delivery: buffers each message until all its causal dependencies have been delivered,
+ * regardless of network reordering and duplication.
  *
- * A message carries the vector of its sending: the sender's own entry numbers it, the others say
- * what the sender had delivered. A message that cannot be delivered yet waits at one update that is
- * missing, and is looked at again when that has been delivered.
+ * Each message carries a vector. The sender's entry is the message's sequence number, and the other
+ * entries are the messages that the sender had delivered. A buffered message is indexed by one
+ * missing dependency, and is re-examined when that one is delivered.
  *
- * Invariants: each message is delivered once; before it, everything in its vector. Memory: at most
- * `maxHeld` messages, `maxHeldPerSender` of one sender. Cost: O(n) for each missing update that a
- * message waits for, at most n for n senders.
+ * Invariant: each message is delivered at most once, after everything in its vector. Memory: at
+ * most `maxHeld` messages, and `maxHeldPerSender` per sender. Cost for n senders: O(n) per missing
+ * dependency, of which a message has at most n.
  *
  * Source: K. Birman, A. Schiper, P. Stephenson, "Lightweight Causal and Atomic Group Multicast",
  * 1991.
@@ -18,20 +18,20 @@ import { MAX_REPLICAS } from './replica-id.ts';
 import type { DotRange } from './version-vector.ts';
 import { checkVector, VersionVector } from './version-vector.ts';
 
-/** `held`: waits here. `full` and `invalid`: not accepted; after `full` it has to be sent again. */
+/** `held` means buffered. `full` and `invalid` mean rejected; after `full`, resend the message. */
 export type Receipt = 'delivered' | 'held' | 'duplicate' | 'full' | 'invalid';
 
 export interface CausalDeliveryOptions<M> {
   /**
-   * Called for each message in causal order. When it throws, `receive` throws the same error. The
-   * message still counts as delivered; messages that waited for it are delivered with the next one.
+   * Called for each message in causal order. If it throws, `receive` rethrows. The message still
+   * counts as delivered, and its dependents are delivered along with the next message.
    */
   readonly deliver: (message: M, sender: string, vector: VersionVector) => void;
-  /** What has been delivered before a restart. @default nothing */
+  /** The messages delivered before a restart. @default none */
   readonly delivered?: VersionVector;
-  /** @default 10,000 */
+  /** Maximum number of buffered messages. @default 10,000 */
   readonly maxHeld?: number;
-  /** @default a tenth of `maxHeld` */
+  /** Maximum number of buffered messages per sender. @default a tenth of `maxHeld` */
   readonly maxHeldPerSender?: number;
 }
 
@@ -47,7 +47,7 @@ export class CausalDelivery<M> {
   readonly #delivered: VersionVector;
   readonly #maxHeld: number;
   readonly #maxHeldPerSender: number;
-  // The messages that wait for an update, by its dot; and the numbers that are held of each sender.
+  // Buffered messages by the dot of a missing dependency, and their sequence numbers by sender.
   readonly #waiting = new Map<string, Held<M>[]>();
   readonly #held = new Map<string, Set<number>>();
   #heldCount = 0;
@@ -57,7 +57,7 @@ export class CausalDelivery<M> {
   constructor(options: CausalDeliveryOptions<M>) {
     checkNames('CausalDelivery', options, 'deliver delivered maxHeld maxHeldPerSender');
     const { deliver, delivered = new VersionVector(), maxHeld = 10_000 } = options;
-    assertArgument(typeof deliver === 'function', 'deliver has to be a function');
+    assertArgument(typeof deliver === 'function', 'deliver must be a function');
     checkLimit(maxHeld);
     const { maxHeldPerSender = Math.ceil(maxHeld / 10) } = options;
     checkLimit(maxHeldPerSender);
@@ -67,27 +67,27 @@ export class CausalDelivery<M> {
     this.#maxHeldPerSender = maxHeldPerSender;
   }
 
-  /** How many messages wait. */
+  /** Number of buffered messages. */
   get held(): number {
     return this.#heldCount;
   }
 
-  /** What has been delivered, as a copy: to persist, and to send along with the next message. */
+  /** A copy of the delivered vector, to persist or to attach to the next message. */
   get delivered(): VersionVector {
     return this.#delivered.clone();
   }
 
   /**
-   * Takes a message in, and delivers it and all that waited for it as far as possible. Messages
-   * that `deliver` itself passes to `receive` are delivered after it returns.
-   * @param vector kept, not copied: must not change any more
+   * Delivers or buffers a message, then delivers all messages that it unblocks. Messages that
+   * `deliver` passes to `receive` are delivered after that call of `deliver` returns.
+   * @param vector retained without copying, so the caller must not modify it afterwards
    */
   receive(sender: string, vector: VersionVector, message: M): Receipt {
     const number = checkVector(vector).get(sender);
     if (number === 0) return 'invalid';
     const numbers = this.#held.get(sender);
     if (this.#delivered.covers(sender, number) || numbers?.has(number)) return 'duplicate';
-    // Checked now, so that no message is refused later, in the middle of a release.
+    // Check the replica limit now, so that delivering a buffered message cannot fail on it later.
     const isKnown = numbers || this.#delivered.get(sender);
     if (!isKnown && this.#delivered.size + this.#held.size >= MAX_REPLICAS) return 'full';
     const arrived = { sender, number, vector, message };
@@ -106,7 +106,7 @@ export class CausalDelivery<M> {
     return 'held';
   }
 
-  /** The updates that are known to exist and are not here: what to ask others for. */
+  /** Returns the dependencies that are neither delivered nor buffered, to request from peers. */
   missing(): DotRange[] {
     const known = new VersionVector();
     for (const waiting of this.#waiting.values()) {
@@ -136,7 +136,7 @@ export class CausalDelivery<M> {
     }
   }
 
-  /** Looks again at the messages that waited for this one. */
+  /** Re-examines the messages that were waiting for this one. */
   #release({ sender, number }: Held<M>): void {
     const dot = dotKey(sender, number);
     const waiting = this.#waiting.get(dot) ?? [];
@@ -157,7 +157,7 @@ export class CausalDelivery<M> {
     else this.#waiting.set(dot, [held]);
   }
 
-  /** One update that has to be delivered before this message, if there is any. */
+  /** Returns the key of one undelivered dependency of the message, if any. */
   #missing({ sender, vector }: Held<M>): string | undefined {
     for (const [id, counter] of vector) {
       const needed = id === sender ? counter - 1 : counter;
@@ -166,7 +166,7 @@ export class CausalDelivery<M> {
     return undefined;
   }
 
-  /** The parts of a range that are not held. */
+  /** Removes the buffered messages from a range. */
   #withoutHeld({ id, from, to }: DotRange): DotRange[] {
     const numbers = [...(this.#held.get(id) ?? []), to + 1].sort((a, b) => a - b);
     const parts: DotRange[] = [];
@@ -180,7 +180,8 @@ export class CausalDelivery<M> {
 }
 
 function checkLimit(limit: number): void {
-  if (!(Number.isFinite(limit) && limit > 0)) throw new RangeError('maxHeld: over 0, finite');
+  if (!(Number.isFinite(limit) && limit > 0))
+    throw new RangeError('maxHeld must be finite and > 0');
 }
 
 function dotKey(id: string, counter: number): string {

@@ -1,18 +1,17 @@
 /**
- * Which updates every member is known to have: nobody will send anything concurrent to them any
- * more, so what was kept only to judge concurrency (tombstones, contexts) can go.
+ * Causal stability: tracks the updates that every member is known to have. No concurrent update can
+ * arrive after that point, so their metadata (tombstones, contexts) can be garbage-collected.
  *
- * A row per member holds the largest vector that it was heard with; the stable vector is the
- * smallest counter of each column.
+ * A matrix clock holds the latest vector observed from each member. The stable vector is the
+ * minimum of each column.
  *
- * Invariants: the stable vector never goes back; an update of which one member has not been heard
- * is not stable. So a silent member holds everything up until it is removed, and a removed member
- * must not come back with its old state. A new member begins with the state of an existing one, and
- * so has all stable updates. Cost: `observe` O(n) for n members, `stable` O(n^2) after something
- * new was heard, else O(1).
+ * Invariants: the stable vector never decreases, and an update is stable only after every member
+ * has reported it. A silent member therefore blocks stability until it is removed, and a removed
+ * member must not rejoin with its old state. A new member must start from an existing member's
+ * state. Cost for n members: `observe` O(n); `stable` O(n^2) after a change and cached otherwise.
  *
- * Source: C. Baquero, P. S. Almeida, A. Shoker, "Making Operation-Based CRDTs Operation-Based",
- * 2014, section 4; the rows are a matrix clock: G. Wuu, A. Bernstein, 1984.
+ * Sources: C. Baquero, P. S. Almeida, A. Shoker, "Making Operation-Based CRDTs Operation-Based",
+ * 2014, section 4; G. Wuu, A. Bernstein, 1984, for matrix clocks.
  */
 import { checkList } from '@ds/internal';
 import { ClockError } from './errors.ts';
@@ -24,7 +23,7 @@ export class CausalStability {
   readonly #stable = new VersionVector();
   #isCurrent = true;
 
-  /** @param members all who may still send updates, this replica included */
+  /** @param members all replicas that may still send updates, including this one */
   constructor(members: Iterable<string>) {
     for (const member of checkList(members)) this.add(member);
   }
@@ -34,9 +33,8 @@ export class CausalStability {
   }
 
   /**
-   * Adds a member, which must have all updates that are stable now. Does nothing for an existing
-   * one.
-   * @throws {ClockError} `CLOCK_LIMIT` for more than 65,536 members.
+   * Adds a member, which must already have all stable updates. Does nothing if it is a member.
+   * @throws {ClockError} `CLOCK_LIMIT` beyond 65,536 members
    */
   add(member: string): void {
     if (this.#rows.has(member)) return;
@@ -47,14 +45,15 @@ export class CausalStability {
     this.#rows.set(checkReplicaId(member), this.#stable.clone());
   }
 
-  /** Removes a member. Updates that only this member held up become stable. */
+  /** Removes a member. Updates that only this member lacked become stable. */
   remove(member: string): void {
     if (this.#rows.delete(member)) this.#isCurrent = false;
   }
 
   /**
-   * Takes in what `member` is known to have: the vector of a message of its own, or ours for us.
-   * @returns whether anything was new; the vector of a stranger changes nothing
+   * Records that `member` has the updates in `vector`. Pass the vector of each message received,
+   * and the local vector for the local member.
+   * @returns whether anything was new; vectors of non-members are ignored
    */
   observe(member: string, vector: VersionVector): boolean {
     const changed = this.#rows.get(member)?.merge(checkVector(vector)) ?? false;
@@ -68,7 +67,7 @@ export class CausalStability {
     return this.#stable.covers(id, counter);
   }
 
-  /** The updates that every member is known to have, as a copy. */
+  /** A copy of the vector of updates that every member is known to have. */
   get stable(): VersionVector {
     this.#refresh();
     return this.#stable.clone();

@@ -1,43 +1,42 @@
 /**
- * The time port: everything a protocol may know about time.
+ * The Clock port, a protocol's only source of time.
  *
- * Two readings, because they answer different questions. `now` is for people and for stamps
- * that leave the machine; it may jump. `monotonic` is for measuring and for deadlines; it never
- * goes back, and its zero means nothing.
+ * `now` is the wall clock, for display and for timestamps that leave the process; it may jump.
+ * `monotonic` is for durations and deadlines; it never decreases and has an arbitrary origin.
  */
 
 import { assertArgument, got } from '@ds/internal';
 
 /** A pending call set by {@link Clock.setTimer}. */
 export interface Timer {
-  /** Prevents the call. Does nothing after the call, or after an earlier `cancel`. */
+  /** Cancels the timer. Does nothing if it has already fired or been cancelled. */
   cancel(): void;
 }
 
 /**
- * Where time comes from.
+ * A source of time and timers.
  *
- * Rules every clock keeps, checked by `@ds/clock/conformance`:
- * 1. `monotonic` never goes back. `now` may.
- * 2. A timer fires once, at or after `monotonic() + delayMs`, never inside `setTimer`.
- * 3. Timers fire in the order of their deadlines; equal deadlines in the order they were set.
- * 4. A cancelled timer never fires, also when it is cancelled by another timer of the same instant.
- * 5. A callback that throws does not keep later timers from firing.
- * 6. A delay that is negative or not finite is a `RangeError`. Any other delay is kept exactly,
- *    however long.
+ * Every implementation must obey these rules, which `@ds/clock/conformance` checks:
+ * 1. `monotonic` never decreases. `now` may.
+ * 2. A timer fires once, at or after `monotonic() + delayMs`, and never inside `setTimer`.
+ * 3. Timers fire in deadline order, and in creation order for equal deadlines.
+ * 4. A cancelled timer never fires, even if another timer cancels it at the same instant.
+ * 5. A callback that throws does not prevent later timers from firing.
+ * 6. A negative or non-finite delay throws a `RangeError`. Any other delay is honoured, however
+ *    long.
  */
 export interface Clock {
-  /** Milliseconds since 1970 by the wall clock. May jump in either direction. */
+  /** Wall-clock time in ms since the Unix epoch. May jump in either direction. */
   now(): number;
   /**
-   * Milliseconds, with a fraction, from an arbitrary start. Never goes back. Means nothing to
-   * another process, or to this one after a restart: what is stored or sent is `now()`.
+   * Fractional milliseconds since an arbitrary origin; never decreases. The value is meaningless in
+   * another process or after a restart, so store or send `now()` instead.
    */
   monotonic(): number;
   /**
-   * Calls `fire` once after `delayMs`. A delay of 0 means as soon as the work at hand and pending
-   * input are done. A pending timer of the system clock keeps a Node process alive.
-   * @throws {RangeError} for a delay that is negative or not finite.
+   * Calls `fire` once after `delayMs`. With a delay of 0, it runs after the current task and
+   * pending I/O. A pending timer of the system clock keeps a Node process alive.
+   * @throws {RangeError} if the delay is negative or not finite
    */
   setTimer(delayMs: number, fire: () => void): Timer;
 }
@@ -50,13 +49,13 @@ export function checkDelay(delayMs: number): number {
   return delayMs;
 }
 
-/** As {@link checkDelay}, for a whole call of `setTimer`. */
+/** Validates both arguments of `setTimer` and returns `delayMs`. */
 export function checkTimer(delayMs: number, fire: () => void): number {
-  assertArgument(typeof fire === 'function', 'a timer needs a function to call');
+  assertArgument(typeof fire === 'function', 'fire must be a function');
   return checkDelay(delayMs);
 }
 
-/** Refuses anything but a clock. Everything that takes a clock as an option calls this. */
+/** Validates a `clock` option. */
 export function checkClock(clock: Pick<Clock, 'now'>): void {
-  assertArgument(typeof clock?.now === 'function', 'clock has to be a Clock, such as systemClock');
+  assertArgument(typeof clock?.now === 'function', 'clock must be a Clock, such as systemClock');
 }

@@ -1,9 +1,9 @@
 /**
- * Does a clock keep the rules of the port? Run it on your own:
- * `clockConformance({ describe, it, expect, create })`.
+ * Conformance suite for the Clock port. Run it on your implementation with `clockConformance({
+ * describe, it, expect, create })`.
  *
- * Nothing here waits for a fixed time: `settle` is called until what a rule promises has happened,
- * so the same suite judges a clock that runs by itself and one that must be moved by hand.
+ * The suite polls with `settle` instead of sleeping for fixed times, so it works for both real and
+ * manually advanced clocks.
  */
 import { checkFunctions } from '@ds/internal';
 import type { Clock } from './clock.ts';
@@ -13,11 +13,11 @@ export { type Expectation, runSuite, type TestResult, type TestRunner } from './
 
 export interface ClockUnderTest {
   readonly clock: Clock;
-  /** Lets a little time pass: a few ms of real time, or one step of a clock moved by hand. */
+  /** Lets a little time pass: a few ms of real time, or one step of a manual clock. */
   settle(): void | Promise<void>;
   /**
-   * Catches what timer callbacks throw from here on; calling the result ends that. For a clock
-   * whose callbacks run under the host, that is the host's uncaught errors.
+   * Collects errors thrown by timer callbacks until `stop` is called. For a clock that uses host
+   * timers, these are the host's uncaught errors.
    */
   catchErrors(): { readonly errors: unknown[]; stop(): void };
 }
@@ -110,7 +110,7 @@ export function clockConformance(options: ClockConformance): void {
       }
     });
 
-    it('rule 6: impossible delays are refused, and long ones do not fire early', async () => {
+    it('rule 6: invalid delays are rejected, and long ones do not fire early', async () => {
       const subject = await create();
       for (const delayMs of [-1, Number.NaN, Number.POSITIVE_INFINITY]) {
         let thrown: unknown;

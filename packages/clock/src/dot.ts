@@ -1,8 +1,8 @@
 import { assertArgument } from '@ds/internal';
 
 /**
- * The name of one update: the `counter`-th of replica `id`. No two updates share a dot. So a dot
- * names one update, while a version vector means "all updates up to this one".
+ * The unique id of one update: the `counter`-th of replica `id`. Unlike a version vector entry, it
+ * does not include the replica's earlier updates.
  */
 export interface Dot {
   readonly id: string;
@@ -14,7 +14,7 @@ export function equalDots(a: Dot, b: Dot): boolean {
   return a.counter === b.counter && a.id === b.id;
 }
 
-/** A total order, by counter and then by id: a number as `sort` wants it. */
+/** A total order by counter and then by id, suitable for `sort`. */
 export function compareDots(a: Dot, b: Dot): number {
   checkDots(a, b);
   if (a.counter !== b.counter) return a.counter - b.counter;
@@ -25,5 +25,5 @@ export function compareDots(a: Dot, b: Dot): number {
 function checkDots(a: Dot, b: Dot): void {
   const areNamed = typeof a?.id === 'string' && typeof b?.id === 'string';
   const areCounted = typeof a?.counter === 'number' && typeof b?.counter === 'number';
-  assertArgument(areNamed && areCounted, 'a dot has an id, a string, and a counter, a number');
+  assertArgument(areNamed && areCounted, 'a dot must have a string id and a numeric counter');
 }

@@ -1,13 +1,13 @@
 /**
- * The clock of one version of a value: a dot that names the write, and the vector of what its
- * writer had read. A version replaces another exactly if its writer had read the other.
+ * The clock of one version of a value: a dot that identifies the write, and the version vector
+ * (context) that its client had read. A version supersedes another exactly if its context covers
+ * the other's dot.
  *
- * A plain version vector cannot say this: the second of two writes that were sent to one server
- * without reading each other would seem to replace the first.
+ * A plain per-server version vector cannot express this: of two concurrent writes to one server,
+ * the second would appear to supersede the first.
  *
- * Invariant: the context never covers the dot. Cost: `compare` is two lookups, whatever the size.
- * Source: N. Preguiça et al., "Dotted Version Vectors: Logical Clocks for Optimistic Replication",
- * 2010.
+ * Invariant: the context never covers the dot. Cost: `compare` takes two lookups. Source: N.
+ * Preguiça et al., "Dotted Version Vectors: Logical Clocks for Optimistic Replication", 2010.
  */
 
 import { assertSameCopy } from '@ds/internal';
@@ -27,13 +27,12 @@ export class DottedVersionVector {
   }
 
   /**
-   * The clock of a write at server `id`.
-   *
-   * @param context what the writer had read: the {@link join} of the version it read, or an empty
-   * vector for one that has read nothing
+   * Creates the clock of a write at server `id`.
+   * @param context the {@link join} of the version that the client read, or an empty vector for a
+   *   blind write
    * @param stored the clock of the version that the server holds
-   * @throws {ClockError} `CLOCK_AMNESIA` when the writer has read writes of this server that the
-   * server has no record of.
+   * @throws {ClockError} `CLOCK_AMNESIA` if the context includes writes of this server that the
+   *   server has no record of
    */
   static write(
     id: string,
@@ -45,23 +44,21 @@ export class DottedVersionVector {
     const last = stored?.counterOf(id) ?? 0;
     if (stored && context.get(id) > last) {
       const read = `the writer has read write ${context.get(id)} of ${JSON.stringify(id)}`;
-      throw new ClockError('CLOCK_AMNESIA', `${read}, which itself knows of ${last}`);
+      throw new ClockError('CLOCK_AMNESIA', `${read}, whose own counter is only ${last}`);
     }
     const counter = nextCounter(Math.max(last, context.get(id)));
     return new DottedVersionVector({ id: checkReplicaId(id), counter }, context.clone());
   }
 
-  /**
-   * From its parts. @throws {RangeError} for a context that covers the dot.
-   */
+  /** Creates a clock from its parts. @throws {RangeError} if the context covers the dot */
   static from({ id, counter }: Dot, context: VersionVector): DottedVersionVector {
     if (checkContext(context).covers(checkReplicaId(id), checkCounter(counter))) {
-      throw new RangeError('no writer has read its own write: the context covers the dot');
+      throw new RangeError('the context must not cover the dot');
     }
     return new DottedVersionVector({ id, counter }, context.clone());
   }
 
-  /** What the writer had read, as a copy. */
+  /** A copy of the vector that the writer had read. */
   get context(): VersionVector {
     return this.#context.clone();
   }
@@ -72,14 +69,16 @@ export class DottedVersionVector {
     return dot.id === id ? dot.counter : this.#context.get(id);
   }
 
-  /** What a reader of this version has read: the context of its next write. */
+  /** Returns the context plus the dot, which a reader passes to its next write. */
   join(): VersionVector {
     const read = this.context;
     read.advance(this.dot.id, this.dot.counter);
     return read;
   }
 
-  /** `before` when the writer of `other` had read this version, so that `other` replaces it. */
+  /**
+   * Returns `before` if `other` supersedes this version, that is, if its writer had read this one.
+   */
   compare(other: DottedVersionVector): Causality {
     checkVersion(other);
     if (equalDots(this.dot, other.dot)) return 'equal';

@@ -1,11 +1,10 @@
 /**
- * The compact binary encodings, byte by byte in docs/format.md. (Interval tree clocks are bits:
- * interval-tree-code.ts. Hybrid timestamps are eight bytes: hybrid-timestamp.ts.)
+ * Binary encodings of the clocks, specified in docs/format.md. Interval tree clocks are in
+ * interval-tree-codec.ts, and hybrid timestamps in hybrid-timestamp.ts.
  *
- * They are functions and not methods, so that a bundle that does not encode does not contain them.
- * Each value has one encoding. Decoders accept bytes from anybody: they throw a `ClockError`
- * `CLOCK_MALFORMED` for everything that the encoder would not write. The first byte is the kind in
- * its high half, the version in its low one.
+ * These are functions instead of methods so that bundlers can drop them. Each value has one
+ * canonical encoding. Decoders are safe on untrusted input and throw `CLOCK_MALFORMED` for anything
+ * else. The first byte holds the kind in its high nibble and the version in its low nibble.
  */
 import { assertArgument } from '@ds/internal';
 import { ClockReader, ClockWriter } from './bytes.ts';
@@ -41,7 +40,7 @@ export function decodeVersionVector(bytes: Uint8Array): VersionVector {
   for (let left = reader.count(MAX_REPLICAS, 3); left > 0; left -= 1) {
     const id = reader.stringAfter(last, MAX_ID_BYTES);
     const counter = reader.integer();
-    if (counter === 0) reader.refuse('an entry without updates');
+    if (counter === 0) reader.fail('an entry without updates');
     entries.push([id, counter]);
     last = id;
   }
@@ -77,18 +76,18 @@ export function decodeDottedVersionVector(bytes: Uint8Array): DottedVersionVecto
   const reader = new ClockReader(bytes, DOTTED_VERSION_VECTOR);
   const dot = { id: reader.string(MAX_ID_BYTES), counter: reader.integer() };
   const context = decodeVersionVector(reader.blob(bytes.length));
-  if (context.covers(dot.id, dot.counter)) reader.refuse('a dot that its context covers');
+  if (context.covers(dot.id, dot.counter)) reader.fail('a dot that its context covers');
   reader.finish();
   return DottedVersionVector.from(dot, context);
 }
 
-/** @param encodeValue the bytes of one value */
+/** @param encodeValue serializes one value */
 export function encodeSiblingSet<V>(
   set: SiblingSet<V>,
   encodeValue: (value: V) => Uint8Array,
 ): Uint8Array {
   checkSiblings(set);
-  assertArgument(typeof encodeValue === 'function', 'encodeValue has to be a function');
+  assertArgument(typeof encodeValue === 'function', 'encodeValue must be a function');
   const writer = new ClockWriter(SIBLING_SET);
   writer.integer(set.entries.length);
   for (const { id, counter, values } of set.entries) {
@@ -100,12 +99,12 @@ export function encodeSiblingSet<V>(
   return writer.take();
 }
 
-/** @param decodeValue reads one value from its bytes, a view, and throws when they are not valid */
+/** @param decodeValue parses one value from a view of its bytes, and throws if they are invalid */
 export function decodeSiblingSet<V>(
   bytes: Uint8Array,
   decodeValue: (bytes: Uint8Array) => V,
 ): SiblingSet<V> {
-  assertArgument(typeof decodeValue === 'function', 'decodeValue has to be a function');
+  assertArgument(typeof decodeValue === 'function', 'decodeValue must be a function');
   const reader = new ClockReader(bytes, SIBLING_SET);
   const entries: SiblingEntry<V>[] = [];
   let last = '';
@@ -114,7 +113,7 @@ export function decodeSiblingSet<V>(
     const id = reader.stringAfter(last, MAX_ID_BYTES);
     const counter = reader.integer();
     const count = reader.count(Math.min(counter, MAX_SIBLINGS - siblings), 1);
-    if (counter === 0) reader.refuse('an entry without writes');
+    if (counter === 0) reader.fail('an entry without writes');
     const values = Array.from({ length: count }, () => decodeValue(reader.blob(bytes.length)));
     entries.push({ id, counter, values });
     last = id;
@@ -159,13 +158,13 @@ export function decodeCausalContext(bytes: Uint8Array): CausalContext {
     const id = reader.stringAfter(last, MAX_ID_BYTES);
     last = id;
     const dots = reader.count(left, 1);
-    if (dots === 0) reader.refuse('an id without dots');
+    if (dots === 0) reader.fail('an id without dots');
     let counter = vector.get(id);
     for (let i = 0; i < dots; i += 1) {
       const gap = reader.integer();
       counter += gap + 1;
       if (i + gap === 0 || counter > Number.MAX_SAFE_INTEGER)
-        reader.refuse('a dot that is not loose');
+        reader.fail('a dot that is not loose');
       context.add(id, counter);
     }
     left -= dots;

@@ -1,6 +1,6 @@
 import { CodedError } from '@ds/internal';
 
-/** What can go wrong with a clock, by code; the README has a heading for each. */
+/** Error codes of this package. docs/errors.md describes each. */
 export type ClockErrorCode =
   | 'CLOCK_MALFORMED'
   | 'CLOCK_LIMIT'
@@ -12,7 +12,7 @@ export type ClockErrorCode =
   | 'CLOCK_DISJOINT'
   | 'CLOCK_UNCERTAIN';
 
-/** The error of every clock here; match on `code`. */
+/** The error class of this package. Match on `code`. */
 export class ClockError extends CodedError<ClockErrorCode> {
   protected static override readonly codePrefix = 'CLOCK_';
   override readonly name = 'ClockError';

@@ -1,27 +1,25 @@
 /**
- * Timestamps close to the wall clock that respect cause and effect, whatever the wall clock does.
+ * Hybrid logical clock (HLC): timestamps that respect causality and stay close to the wall clock.
  *
- * Invariants, within one run, and across restarts that use the persisted upper bound:
- * 1. Timestamps strictly increase, also when the wall clock stands still or steps back.
- * 2. The timestamp of a receipt is greater than that of the message.
- * 3. `wallMs` is never behind the wall clock at the call, and never ahead of the fastest wall clock
- *    whose timestamps were accepted, at most `maxOffsetMs` ahead of ours.
- * 4. No timestamp has a `wallMs` above the persisted upper bound, where there is one. So a restart
- *    that begins above that bound issues nothing twice, however far the wall has stepped back.
- * 5. A call that throws issues nothing and leaves the clock where it was.
+ * Invariants, within one process and across restarts that use the persisted upper bound:
+ * 1. Timestamps strictly increase, even if the wall clock stalls or steps back.
+ * 2. The timestamp of a receive event is greater than that of the message.
+ * 3. `wallMs` is never behind the local wall clock, and never ahead of the fastest wall clock whose
+ *    timestamps were accepted, which is at most `maxOffsetMs` ahead of the local one.
+ * 4. `wallMs` never exceeds the persisted upper bound, if any. A restart that begins above that
+ *    bound therefore repeats no timestamp, however far the wall clock has stepped back.
+ * 5. A call that throws issues no timestamp and does not advance the clock.
  *
- * When the count passes 16 bits it carries into the wall time, so every timestamp fits 64 bits.
+ * The logical counter carries into the wall time at 16 bits, so every timestamp fits in 64 bits.
  *
- * Jumps of the wall clock. After a step back, timestamps are less close to the wall clock for a
- * while: the count goes on until the wall clock has caught up. A step forward is worse: timestamps
- * from the future remain, and other nodes follow them. With `refuseForwardJumps` such a reading
- * throws and is not used. The clock works again when the wall clock is back, or when `refresh` has
- * accepted the new time. A long pause between two calls is no jump: the monotonic clock has moved
- * as well. (Where it stands still while a machine sleeps, waking up looks like one.)
+ * After a backward jump of the wall clock, the counter advances until the wall clock catches up. A
+ * forward jump is worse, because future timestamps persist and spread to other nodes. With
+ * `refuseForwardJumps`, calls throw until the wall clock returns or `refresh` accepts the new time.
+ * A long pause between calls is not a jump, because the monotonic clock advances too. A resume from
+ * suspend does look like one if the monotonic clock stops during suspend.
  *
- * Cost: `now` O(1): one reading of the wall clock and one small object.
- * Source: S. Kulkarni et al., 2014, figure 5; the rules on offsets, jumps and bounds are those of
- * CockroachDB's hlc package.
+ * Cost: `now` is O(1), with one wall-clock read and one small allocation. Sources: S. Kulkarni et
+ * al., 2014, figure 5; CockroachDB's hlc package for the rules on offsets, jumps and bounds.
  */
 import { assertArgument, checkNames, got } from '@ds/internal';
 import { type Clock, checkClock } from './clock.ts';
@@ -38,28 +36,28 @@ export interface HybridLogicalClockOptions {
   /** @default systemClock */
   readonly clock?: Pick<Clock, 'now' | 'monotonic'>;
   /**
-   * How far wall clocks may differ. Remote timestamps further ahead are refused; a step back by
-   * more than a tenth of it is counted as a jump, and so is one forward by half of it. 0 turns all
-   * of this off. @default 500
+   * Maximum clock skew between nodes. Remote timestamps further ahead are rejected. A backward step
+   * of over a tenth of it, or a forward step of half of it, counts as a jump. 0 disables these
+   * checks. @default 500
    */
   readonly maxOffsetMs?: number;
-  /** Whether a reading after a jump forward throws. @default false */
+  /** Throws `CLOCK_FORWARD_JUMP` instead of following a forward jump. @default false */
   readonly refuseForwardJumps?: boolean;
-  /** The bound that the last run has persisted: all timestamps will be above it. */
+  /** The upper bound persisted by the previous run. All timestamps will exceed it. @default none */
   readonly startAboveMs?: number;
-  /** The bound that is persisted now: no timestamp will be above it. 0 is none. @default 0 */
+  /** The currently persisted upper bound, which no timestamp will exceed; 0 for none. @default 0 */
   readonly upperBoundMs?: number;
 }
 
 const OPTIONS = 'clock maxOffsetMs refuseForwardJumps startAboveMs upperBoundMs';
 
 export interface HybridLogicalClockStatus {
-  /** How far the last timestamp is ahead of the wall clock's last reading. */
+  /** How far the last timestamp is ahead of the last wall-clock reading. */
   readonly aheadMs: number;
   readonly backwardJumps: number;
   readonly forwardJumps: number;
   readonly refusedRemotes: number;
-  /** `Infinity` when there is none. */
+  /** `Infinity` if there is no bound. */
   readonly upperBoundMs: number;
 }
 
@@ -71,7 +69,7 @@ export class HybridLogicalClock {
   #wallMs: number;
   #logical = MAX_LOGICAL;
   #physicalMs = 0;
-  // The wall clock's lead over the monotonic one, when both were last read together.
+  // Wall time minus monotonic time when both were last read together.
   #leadMs = 0;
   #upperBoundMs: number;
   #extending = false;
@@ -84,10 +82,7 @@ export class HybridLogicalClock {
     const { clock = systemClock, maxOffsetMs = 500, refuseForwardJumps = false } = options;
     const { startAboveMs = -1, upperBoundMs = 0 } = options;
     checkClock(clock);
-    assertArgument(
-      typeof refuseForwardJumps === 'boolean',
-      'refuseForwardJumps has to be true or false',
-    );
+    assertArgument(typeof refuseForwardJumps === 'boolean', 'refuseForwardJumps must be a boolean');
     const areNumbers = [maxOffsetMs, startAboveMs, upperBoundMs].every(isNumber);
     if (!(areNumbers && maxOffsetMs >= 0 && startAboveMs >= -1 && upperBoundMs >= 0)) {
       throw new RangeError('maxOffsetMs, startAboveMs and upperBoundMs must not be negative');
@@ -102,7 +97,7 @@ export class HybridLogicalClock {
   }
 
   /**
-   * The timestamp of a local event, or of the sending of a message.
+   * Returns the timestamp of a local or send event.
    * @throws {ClockError} `CLOCK_FORWARD_JUMP`, `CLOCK_ABOVE_BOUND`
    */
   now(): HybridTimestamp {
@@ -110,9 +105,9 @@ export class HybridLogicalClock {
   }
 
   /**
-   * The timestamp of the receipt of a message, greater than `remote` and all of ours.
-   * @throws {ClockError} `CLOCK_REMOTE_AHEAD`, `CLOCK_MALFORMED` for what is no timestamp, and as
-   * {@link now}.
+   * Returns the timestamp of a receive event, greater than `remote` and all earlier local ones.
+   * @throws {ClockError} `CLOCK_REMOTE_AHEAD`, `CLOCK_MALFORMED` if `remote` is out of range, and
+   *   the errors of {@link now}
    */
   receive(remote: HybridTimestamp): HybridTimestamp {
     checkTimestamp(remote);
@@ -124,8 +119,8 @@ export class HybridLogicalClock {
   }
 
   /**
-   * Makes all later timestamps greater than `remote`, without an event of our own.
-   * @throws {ClockError} as {@link receive}.
+   * Advances the clock so that later timestamps exceed `remote`, without issuing a timestamp.
+   * @throws {ClockError} the errors of {@link receive}
    */
   update(remote: HybridTimestamp): void {
     checkTimestamp(remote);
@@ -136,17 +131,17 @@ export class HybridLogicalClock {
     this.#logical = remote.logical;
   }
 
-  /** Accepts the wall clock as it is now: earlier jumps no longer count as jumps. */
+  /** Accepts the current wall-clock time as correct, which clears a detected forward jump. */
   refresh(): void {
     this.#physicalMs = Math.floor(this.#clock.now());
     this.#leadMs = this.#physicalMs - this.#clock.monotonic();
   }
 
   /**
-   * Persists an upper bound `aheadMs` from now, and then allows timestamps up to it. Call it again
-   * well before timestamps reach the bound, and wait for each call to end before the next. When
-   * `persist` fails, the bound stays what it was. It never goes back: timestamps up to it may be
-   * issued while `persist` is under way.
+   * Persists an upper bound `aheadMs` in the future, then allows timestamps up to it. Call it again
+   * well before the bound is reached, and do not overlap calls. If `persist` fails, the bound is
+   * unchanged. The bound never decreases, because timestamps up to the old bound may be issued
+   * while `persist` is pending.
    * @returns the new bound
    */
   async extendUpperBound(
@@ -154,7 +149,7 @@ export class HybridLogicalClock {
     aheadMs: number,
   ): Promise<number> {
     if (!(isNumber(aheadMs) && aheadMs >= 0)) {
-      throw new RangeError(`a bound lies ahead by a number of ms, ${got(aheadMs)}`);
+      throw new RangeError(`aheadMs must be a number >= 0, ${got(aheadMs)}`);
     }
     const wantedMs = Math.max(this.#readPhysical(), this.#wallMs) + aheadMs;
     const isBounded = this.#upperBoundMs < Number.POSITIVE_INFINITY;
@@ -163,7 +158,7 @@ export class HybridLogicalClock {
     return boundMs;
   }
 
-  /** Persists 0, then does without a bound. */
+  /** Persists 0, then removes the upper bound. */
   removeUpperBound(persist: (boundMs: number) => void | Promise<void>): Promise<void> {
     return this.#setUpperBound(persist, 0);
   }
@@ -178,7 +173,7 @@ export class HybridLogicalClock {
     };
   }
 
-  /** The smallest timestamp that is after the given one and not behind the wall clock. */
+  /** Issues the smallest timestamp that follows the given one and is not behind the wall clock. */
   #issue(physicalMs: number, wallMs: number, logical: number): HybridTimestamp {
     const isNewWall = physicalMs > wallMs;
     const carries = !isNewWall && logical >= MAX_LOGICAL_IN_64_BITS;
@@ -193,12 +188,12 @@ export class HybridLogicalClock {
   #readPhysical(): number {
     const physicalMs = Math.floor(this.#clock.now());
     const step = physicalMs - this.#physicalMs;
-    if (step < 0 || step >= this.#forwardJumpMs) this.#judgeStep(physicalMs, step);
+    if (step < 0 || step >= this.#forwardJumpMs) this.#detectJump(physicalMs, step);
     this.#physicalMs = physicalMs;
     return physicalMs;
   }
 
-  #judgeStep(physicalMs: number, step: number): void {
+  #detectJump(physicalMs: number, step: number): void {
     const leadMs = physicalMs - this.#clock.monotonic();
     if (-step > this.#maxOffsetMs / 10) this.#backwardJumps += 1;
     if (step > 0 && leadMs - this.#leadMs >= this.#forwardJumpMs) {
@@ -218,7 +213,7 @@ export class HybridLogicalClock {
   #checkRemote({ wallMs, logical }: HybridTimestamp, physicalMs: number): void {
     const isCount = Number.isInteger(logical) && logical >= 0 && logical <= MAX_LOGICAL;
     if (!(Number.isSafeInteger(wallMs) && wallMs >= 0 && isCount)) {
-      throw new ClockError('CLOCK_MALFORMED', `${wallMs},${logical} is no hybrid timestamp`);
+      throw new ClockError('CLOCK_MALFORMED', `invalid hybrid timestamp ${wallMs},${logical}`);
     }
     if (wallMs - physicalMs > this.#maxOffsetMs) {
       this.#refusedRemotes += 1;
@@ -237,8 +232,8 @@ export class HybridLogicalClock {
     persist: (boundMs: number) => void | Promise<void>,
     boundMs: number,
   ): Promise<void> {
-    assertArgument(typeof persist === 'function', 'persist has to be a function');
-    if (this.#extending) throw new TypeError('the upper bound is being persisted already');
+    assertArgument(typeof persist === 'function', 'persist must be a function');
+    if (this.#extending) throw new TypeError('the upper bound is already being persisted');
     this.#extending = true;
     try {
       await persist(boundMs);

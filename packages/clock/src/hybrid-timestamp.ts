@@ -1,61 +1,62 @@
 /**
- * Timestamps of a hybrid logical clock: wall time, and a count for events of the same wall time.
+ * Hybrid logical clock timestamps: a wall time plus a logical counter that orders events with the
+ * same wall time.
  *
- * They are plain values. Their order is total over the timestamps of one clock and respects cause
- * and effect across clocks. Nothing here allocates but what it returns.
+ * They are plain values, totally ordered for one clock and consistent with causality across clocks.
+ * These functions allocate only their results.
  *
- * In 64 bits: 48 of wall time (ms since 1970, until the year 10889), 16 of the count. As eight
- * big-endian bytes they sort as the timestamps do.
+ * The 64-bit form has 48 bits of wall time (ms since the Unix epoch, up to the year 10889) and 16
+ * bits of counter. Its big-endian bytes sort in timestamp order.
  *
- * Source: S. Kulkarni et al., "Logical Physical Clocks and Consistent Snapshots in Globally
- * Distributed Databases", 2014; the steps up and down are those of CockroachDB's hlc package.
+ * Sources: S. Kulkarni et al., "Logical Physical Clocks and Consistent Snapshots in Globally
+ * Distributed Databases", 2014; CockroachDB's hlc package for the next and previous operations.
  */
 import { assertArgument, got } from '@ds/internal';
 import { ClockError } from './errors.ts';
 
 export interface HybridTimestamp {
-  /** Whole milliseconds since 1970. */
+  /** Integer milliseconds since the Unix epoch. */
   readonly wallMs: number;
-  /** Counts the events of one wall time: 0 to 2^31 - 1. */
+  /** Logical counter within one wall time, from 0 to 2^31 - 1. */
   readonly logical: number;
 }
 
-/** The largest count that any timestamp has. */
+/** Maximum logical counter of any timestamp. */
 export const MAX_LOGICAL: number = 2 ** 31 - 1;
-/** The largest wall time that fits 64 bits beside its count. */
+/** Maximum wall time of the 64-bit form. */
 export const MAX_WALL_MS: number = 2 ** 48 - 1;
-/** The largest count that fits 64 bits beside its wall time. */
+/** Maximum logical counter of the 64-bit form. */
 export const MAX_LOGICAL_IN_64_BITS: number = 2 ** 16 - 1;
 
-/** Refuses anything but a timestamp. Costs nothing once the JIT compiler knows the types. */
+/** Checks the shape of a timestamp. The JIT compiler removes the check once it knows the types. */
 export function checkTimestamp(timestamp: HybridTimestamp): HybridTimestamp {
   const isOne = typeof timestamp?.wallMs === 'number' && typeof timestamp.logical === 'number';
-  assertArgument(isOne, 'a hybrid timestamp has two numbers, wallMs and logical');
+  assertArgument(isOne, 'a hybrid timestamp must have numbers wallMs and logical');
   return timestamp;
 }
 
-/** Before (negative), equal (0) or after (positive), as `sort` wants it. */
+/** Returns a negative number, 0 or a positive number, suitable for `sort`. */
 export function compareTimestamps(a: HybridTimestamp, b: HybridTimestamp): number {
   try {
     const order = a.wallMs === b.wallMs ? a.logical - b.logical : a.wallMs - b.wallMs;
     if (!Number.isNaN(order)) return order;
   } catch {
-    // The checks below say what is wrong. To check first would take as long as the comparison.
+    // The checks below report the error. Validating first would double the cost of a comparison.
   }
   return checkTimestamp(a).wallMs - checkTimestamp(b).wallMs;
 }
 
-/** The later of both, `a` itself when they are equal. */
+/** Returns the later timestamp, or `a` if they are equal. */
 export function laterTimestamp(a: HybridTimestamp, b: HybridTimestamp): HybridTimestamp {
   return compareTimestamps(b, a) > 0 ? b : a;
 }
 
-/** The earlier of both, `a` itself when they are equal. */
+/** Returns the earlier timestamp, or `a` if they are equal. */
 export function earlierTimestamp(a: HybridTimestamp, b: HybridTimestamp): HybridTimestamp {
   return compareTimestamps(b, a) < 0 ? b : a;
 }
 
-/** The smallest timestamp after this one. */
+/** Returns the smallest timestamp after this one. */
 export function nextTimestamp(timestamp: HybridTimestamp): HybridTimestamp {
   const { wallMs, logical } = checkTimestamp(timestamp);
   return logical < MAX_LOGICAL
@@ -64,8 +65,8 @@ export function nextTimestamp(timestamp: HybridTimestamp): HybridTimestamp {
 }
 
 /**
- * The largest timestamp before this one.
- * @throws {RangeError} for the first timestamp of all.
+ * Returns the largest timestamp before this one.
+ * @throws {RangeError} for the zero timestamp
  */
 export function previousTimestamp(timestamp: HybridTimestamp): HybridTimestamp {
   const { wallMs, logical } = checkTimestamp(timestamp);
@@ -75,9 +76,9 @@ export function previousTimestamp(timestamp: HybridTimestamp): HybridTimestamp {
 }
 
 /**
- * Some timestamp before this one whose count is small: a step of the count where there is one,
- * else the start of the wall time before.
- * @throws {RangeError} for the first timestamp of all.
+ * Like {@link previousTimestamp}, but if the counter is 0, returns the previous wall time with
+ * counter 0 instead of the maximum counter.
+ * @throws {RangeError} for the zero timestamp
  */
 export function floorPreviousTimestamp(timestamp: HybridTimestamp): HybridTimestamp {
   const { wallMs, logical } = checkTimestamp(timestamp);
@@ -86,39 +87,39 @@ export function floorPreviousTimestamp(timestamp: HybridTimestamp): HybridTimest
     : { wallMs: wallBefore(wallMs), logical: 0 };
 }
 
-/** The start of the next wall time. */
+/** Returns the next wall time with counter 0. */
 export function nextWall(timestamp: HybridTimestamp): HybridTimestamp {
   return { wallMs: checkTimestamp(timestamp).wallMs + 1, logical: 0 };
 }
 
 /**
- * The start of the wall time before.
- * @throws {RangeError} for wall time 0.
+ * Returns the previous wall time with counter 0.
+ * @throws {RangeError} for wall time 0
  */
 export function previousWall(timestamp: HybridTimestamp): HybridTimestamp {
   return { wallMs: wallBefore(checkTimestamp(timestamp).wallMs), logical: 0 };
 }
 
-/** In 64 bits, in the same order. @throws {RangeError} for a timestamp that does not fit. */
+/** Packs a timestamp into 64 bits, preserving order. @throws {RangeError} if it does not fit */
 export function timestampToBigInt(timestamp: HybridTimestamp): bigint {
   checkFits(timestamp);
   return (BigInt(timestamp.wallMs) << 16n) | BigInt(timestamp.logical);
 }
 
-/** @throws {ClockError} `CLOCK_MALFORMED` for what is no unsigned number of 64 bits. */
+/** @throws {ClockError} `CLOCK_MALFORMED` unless `bits` is an unsigned 64-bit integer */
 export function timestampFromBigInt(bits: bigint): HybridTimestamp {
-  assertArgument(typeof bits === 'bigint', `a timestamp is made from a bigint, ${got(bits)}`);
+  assertArgument(typeof bits === 'bigint', `bits must be a bigint, ${got(bits)}`);
   if (BigInt.asUintN(64, bits) !== bits) throw malformed(`${bits} has more than 64 bits`);
   return { wallMs: Number(bits >> 16n), logical: Number(bits & 0xffffn) };
 }
 
 /**
- * Writes eight bytes at `offset`, which sort as the timestamps do. Without allocation.
- * @throws {RangeError} for a timestamp that does not fit, or too little room.
+ * Writes eight order-preserving bytes at `offset`, without allocating.
+ * @throws {RangeError} if the timestamp does not fit in 64 bits, or the buffer is too short
  */
 export function writeTimestamp(timestamp: HybridTimestamp, into: Uint8Array, offset = 0): void {
   checkFits(timestamp);
-  checkPlace(into, offset);
+  checkBuffer(into, offset);
   if (!(offset >= 0 && offset + 8 <= into.length)) {
     throw new RangeError(`a timestamp takes 8 bytes: ${into.length} from ${offset} on are too few`);
   }
@@ -135,9 +136,9 @@ export function writeTimestamp(timestamp: HybridTimestamp, into: Uint8Array, off
   into[offset + 7] = logical;
 }
 
-/** @throws {ClockError} `CLOCK_MALFORMED` where there are no eight bytes. */
+/** @throws {ClockError} `CLOCK_MALFORMED` if fewer than eight bytes remain at `offset` */
 export function readTimestamp(from: Uint8Array, offset = 0): HybridTimestamp {
-  checkPlace(from, offset);
+  checkBuffer(from, offset);
   if (!(offset >= 0 && offset + 8 <= from.length)) {
     throw malformed(`a timestamp takes 8 bytes, and there are ${from.length - offset}`);
   }
@@ -147,9 +148,9 @@ export function readTimestamp(from: Uint8Array, offset = 0): HybridTimestamp {
   return { wallMs: high * 2 ** 32 + low, logical: at(6) * 2 ** 8 + at(7) };
 }
 
-function checkPlace(bytes: Uint8Array, offset: number): void {
-  const isPlace = bytes instanceof Uint8Array && Number.isInteger(offset);
-  assertArgument(isPlace, 'a place for a timestamp is a Uint8Array and an offset, a whole number');
+function checkBuffer(bytes: Uint8Array, offset: number): void {
+  const isValid = bytes instanceof Uint8Array && Number.isInteger(offset);
+  assertArgument(isValid, 'bytes must be a Uint8Array and offset an integer');
 }
 
 function wallBefore(wallMs: number): number {

@@ -1,17 +1,18 @@
 /**
- * A version vector for processes that come and go, without names: each holds a share of the
- * interval from 0 to 1, can give half of it to a newcomer, and gives it back when it leaves.
+ * Interval tree clock: causality tracking for a changing set of processes without global ids. Each
+ * process owns a share of the interval [0, 1), forks it for a new process, and joins it into
+ * another when it retires.
  *
- * A stamp is an id (which parts of the interval are ours) and events (how many events each part of
- * the interval has seen). Both are binary trees that simplify themselves, so the size follows the
- * number of processes that there are now, not of all that ever were.
+ * A stamp is an id tree (the owned share) and an event tree (an event count for each part of the
+ * interval). Both are normalized, so their size depends on the current number of processes instead
+ * of all that ever existed.
  *
- * Stamps are values: every operation returns new ones. After `fork` and `join` the old ones must
- * not be used any more, for a share belongs to one process at a time.
+ * Stamps are immutable. Do not reuse the inputs of `fork` or `join`, because a share must have one
+ * owner at a time.
  *
- * Invariants: the trees are in normal form (no (0, 0) or (1, 1) in an id; no (n, m, m) in events,
- * and one child's base is 0), so equal stamps have equal encodings. Cost: O(nodes) for everything;
- * `compare` does not allocate.
+ * Invariant: the trees are in normal form, so equal stamps have equal encodings. An id contains no
+ * (0, 0) or (1, 1); an event tree contains no (n, m, m), and one child of each node has base 0.
+ * Cost: O(tree nodes) per operation; `compare` does not allocate.
  *
  * Source: P. S. Almeida, C. Baquero, V. Fonte, "Interval Tree Clocks: A Logical Clock for Dynamic
  * Systems", 2008, section 5.
@@ -19,63 +20,63 @@
 import { assertSameCopy } from '@ds/internal';
 import { type Causality, causalityOf } from './causality.ts';
 import {
+  compareEvents,
   type Events,
   eventsAfter,
   type Id,
   joinEvents,
-  seenBetween,
   splitId,
   sumIds,
 } from './interval-tree.ts';
 
 export class IntervalTreeClock {
-  /** Which parts of the interval are ours, as the paper writes it: `[[1, 0], 0]`. */
+  /** The id tree in the paper's notation, such as `[[1, 0], 0]`. */
   readonly id: Id;
-  /** How many events each part has seen, as the paper writes it: `[0, 1, 0]`. */
+  /** The event tree in the paper's notation, such as `[0, 1, 0]`. */
   readonly events: Events;
 
-  /** Use {@link seed} and {@link fork}: trees from elsewhere have to be in normal form. */
+  /** Prefer {@link seed} and {@link fork}. Trees passed here must be in normal form. */
   constructor(id: Id, events: Events) {
     this.id = id;
     this.events = events;
   }
 
-  /** The first process of all: the whole interval, and no event. Make one, fork the others. */
+  /** Returns the initial stamp, which owns the whole interval. Create one and fork all others. */
   static seed(): IntervalTreeClock {
     return new IntervalTreeClock(1, 0);
   }
 
-  /** Whether this stamp has no share, and so can only be compared and joined. */
+  /** Whether the stamp owns no share, and so cannot record events. */
   get isAnonymous(): boolean {
     return this.id === 0;
   }
 
   /**
-   * Splits our share in two: one for us, one for a newcomer. Both have seen the same.
-   * @throws {ClockError} `CLOCK_LIMIT` when the share was split 256 times in a row.
+   * Splits the share into two stamps with the same causal history.
+   * @throws {ClockError} `CLOCK_LIMIT` after 256 nested splits
    */
   fork(): [ours: IntervalTreeClock, newcomer: IntervalTreeClock] {
     const [left, right] = splitId(this.id);
     return [new IntervalTreeClock(left, this.events), new IntervalTreeClock(right, this.events)];
   }
 
-  /** What to send along with a message: all that was seen, and no share. */
+  /** Returns an anonymous stamp with the same history, to attach to a message. */
   peek(): IntervalTreeClock {
     return new IntervalTreeClock(0, this.events);
   }
 
   /**
-   * After one more event of ours.
-   * @throws {RangeError} for an anonymous stamp. {@link ClockError} `CLOCK_EXHAUSTED`
+   * Returns the stamp after one local event.
+   * @throws {RangeError} if the stamp is anonymous
+   * @throws {ClockError} `CLOCK_EXHAUSTED`
    */
   event(): IntervalTreeClock {
     return new IntervalTreeClock(this.id, eventsAfter(this.id, this.events));
   }
 
   /**
-   * All that either has seen, and both shares: a message's stamp into ours, or a process that
-   * leaves into one that stays.
-   * @throws {ClockError} `CLOCK_AMNESIA` when both hold the same share: one of them is a copy.
+   * Merges histories and shares, to receive a message or to absorb a retiring process.
+   * @throws {ClockError} `CLOCK_AMNESIA` if the shares overlap, which means that a stamp was reused
    */
   join(other: IntervalTreeClock): IntervalTreeClock {
     checkStamp(other);
@@ -83,13 +84,13 @@ export class IntervalTreeClock {
     return new IntervalTreeClock(id, joinEvents(this.events, other.events));
   }
 
-  /** Whether what was seen here is part of what `other` has seen, or the other way round. */
+  /** Compares the causal histories of the two stamps. */
   compare(other: IntervalTreeClock): Causality {
     checkStamp(other);
-    return causalityOf(seenBetween(this.events, 0, other.events, 0));
+    return causalityOf(compareEvents(this.events, 0, other.events, 0));
   }
 
-  /** The stamp as the paper writes it: `[[1, 0], [0, 1, 0]]`. */
+  /** Returns the stamp in the paper's notation, such as `[[1, 0], [0, 1, 0]]`. */
   toJSON(): [id: Id, events: Events] {
     return [this.id, this.events];
   }

@@ -1,9 +1,9 @@
 /**
- * Stamps of interval tree clocks as bits, in the paper's own code: among a few processes a stamp
- * takes three or four bytes. See docs/format.md.
+ * The paper's bit encoding of interval tree clocks, specified in docs/format.md. With a few
+ * processes, a stamp takes three or four bytes.
  *
- * Decoding takes bytes from anybody: it reads trees in normal form only, at most 256 deep, with
- * sums up to 2^53 - 1, and nothing but zeros after them.
+ * The decoder is safe on untrusted input. It accepts only trees in normal form, at most 256 deep,
+ * with counts up to 2^53 - 1 and zero padding.
  *
  * Source: P. S. Almeida, C. Baquero, V. Fonte, "Interval Tree Clocks", 2008.
  */
@@ -14,7 +14,7 @@ import { checkStamp, IntervalTreeClock } from './interval-tree-clock.ts';
 
 const FORMAT = 0x31;
 
-/** One encoding for each stamp. */
+/** Returns the canonical encoding of a stamp. */
 export function encodeIntervalTreeClock(stamp: IntervalTreeClock): Uint8Array {
   const { id, events } = checkStamp(stamp);
   const bits = new BitWriter();
@@ -24,10 +24,10 @@ export function encodeIntervalTreeClock(stamp: IntervalTreeClock): Uint8Array {
   return bits.finish();
 }
 
-/** @throws {ClockError} `CLOCK_MALFORMED` for anything but what the encoder makes. */
+/** @throws {ClockError} `CLOCK_MALFORMED` unless `bytes` is a canonical encoding */
 export function decodeIntervalTreeClock(bytes: Uint8Array): IntervalTreeClock {
   const bits = new BitReader(bytes);
-  if (bits.read(8) !== FORMAT) bits.refuse('another format or version');
+  if (bits.read(8) !== FORMAT) bits.fail('unknown format or version');
   const id = readId(bits, 0);
   const events = readEvents(bits, 0, Number.MAX_SAFE_INTEGER);
   bits.end();
@@ -48,11 +48,11 @@ function writeId(bits: BitWriter, id: Id): void {
 function readId(bits: BitReader, depth: number): Id {
   const kind = bits.read(2);
   if (kind === 0) return bits.read(1) === 1 ? 1 : 0;
-  if (depth === MAX_DEPTH) return bits.refuse('an id that is too deep');
+  if (depth === MAX_DEPTH) return bits.fail('an id that is too deep');
   const left = kind === 1 ? 0 : readId(bits, depth + 1);
   const right = kind === 2 ? 0 : readId(bits, depth + 1);
   const isNormal = kind === 1 ? right !== 0 : left !== 0 && (kind === 2 || right !== 0);
-  if (!isNormal || (left === 1 && right === 1)) bits.refuse('an id that is not in normal form');
+  if (!isNormal || (left === 1 && right === 1)) bits.fail('an id that is not in normal form');
   return [left, right] satisfies IdPair;
 }
 
@@ -77,25 +77,25 @@ function writeEvents(bits: BitWriter, events: Events): void {
   if (right !== 0) writeEvents(bits, right);
 }
 
-/** @param most how much the whole tree may add up to, from here on down */
-function readEvents(bits: BitReader, depth: number, most: number): Events {
-  if (bits.read(1) === 1) return readCount(bits, most);
-  if (depth === MAX_DEPTH) return bits.refuse('events that are too deep');
+/** @param max upper limit on the sum of counts along any path of this subtree */
+function readEvents(bits: BitReader, depth: number, max: number): Events {
+  if (bits.read(1) === 1) return readCount(bits, max);
+  if (depth === MAX_DEPTH) return bits.fail('events that are too deep');
   let shape = bits.read(2);
   let base = 0;
   if (shape === 3) {
     shape = bits.read(1) === 1 ? 2 : bits.read(1);
-    if (bits.read(1) !== 1) bits.refuse('a base that is no count');
-    base = readCount(bits, most);
-    if (base === 0) bits.refuse('a base that is written although it is 0');
+    if (bits.read(1) !== 1) bits.fail('a base that is not a count');
+    base = readCount(bits, max);
+    if (base === 0) bits.fail('an explicit base of 0');
   }
-  const left = shape === 0 ? 0 : readEvents(bits, depth + 1, most - base);
-  const right = shape === 1 ? 0 : readEvents(bits, depth + 1, most - base);
-  if (!isNormal(shape, left, right)) bits.refuse('events that are not in normal form');
+  const left = shape === 0 ? 0 : readEvents(bits, depth + 1, max - base);
+  const right = shape === 1 ? 0 : readEvents(bits, depth + 1, max - base);
+  if (!isNormal(shape, left, right)) bits.fail('events that are not in normal form');
   return [base, left, right] satisfies EventNode;
 }
 
-/** An absent child is 0. If there are two children, one of them has base 0, and they differ. */
+/** Checks normal form: an encoded child is never 0, and one of two children has base 0. */
 function isNormal(shape: number, left: Events, right: Events): boolean {
   if (shape === 0) return right !== 0;
   if (shape === 1) return left !== 0;
@@ -105,7 +105,7 @@ function isNormal(shape: number, left: Events, right: Events): boolean {
   );
 }
 
-/** Numbers are coded in groups of 4, 8, 16 ...; one bit for each group says whether to go on. */
+/** Writes a variable-length count. Each 1 bit skips a range of 4, 8, 16, ... values. */
 function writeCount(bits: BitWriter, count: number): void {
   let rest = count;
   let width = 2;
@@ -118,23 +118,23 @@ function writeCount(bits: BitWriter, count: number): void {
   bits.write(rest, width);
 }
 
-function readCount(bits: BitReader, most: number): number {
+function readCount(bits: BitReader, max: number): number {
   let sum = 0;
   let width = 2;
   while (bits.read(1) === 1) {
     sum += 2 ** width;
     width += 1;
-    if (sum > most) bits.refuse('a count that is too large');
+    if (sum > max) bits.fail('a count that is too large');
   }
   const count = sum + bits.read(width);
-  return count > most ? bits.refuse('a count that is too large') : count;
+  return count > max ? bits.fail('a count that is too large') : count;
 }
 
 class BitWriter {
   readonly #bytes: number[] = [];
   #filled = 8;
 
-  /** The lowest `width` bits of `value`, the highest of them first. */
+  /** Writes the lowest `width` bits of `value`, most significant first. */
   write(value: number, width: number): void {
     for (let at = width - 1; at >= 0; at -= 1) {
       if (this.#filled === 8) {
@@ -157,7 +157,7 @@ class BitReader {
   #at = 0;
 
   constructor(bytes: Uint8Array) {
-    assertArgument(bytes instanceof Uint8Array, 'what is decoded has to be a Uint8Array');
+    assertArgument(bytes instanceof Uint8Array, 'bytes must be a Uint8Array');
     this.#bytes = bytes;
   }
 
@@ -165,7 +165,7 @@ class BitReader {
     let value = 0;
     for (let i = 0; i < width; i += 1) {
       const byte = this.#bytes[this.#at >> 3];
-      if (byte === undefined) return this.refuse('they end too early');
+      if (byte === undefined) return this.fail('unexpected end of input');
       value = value * 2 + ((byte >> (7 - (this.#at & 7))) & 1);
       this.#at += 1;
     }
@@ -174,13 +174,13 @@ class BitReader {
 
   end(): void {
     const isLast = (this.#at + 7) >> 3 === this.#bytes.length;
-    if (!isLast || this.read(-this.#at & 7) !== 0) this.refuse('something follows after the end');
+    if (!isLast || this.read(-this.#at & 7) !== 0) this.fail('trailing data');
   }
 
-  refuse(what: string): never {
+  fail(what: string): never {
     throw new ClockError(
       'CLOCK_MALFORMED',
-      `these bytes are no stamp: ${what}, at bit ${this.#at}`,
+      `malformed interval tree clock: ${what}, at bit ${this.#at}`,
     );
   }
 }

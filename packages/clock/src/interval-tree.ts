@@ -1,17 +1,17 @@
 /**
- * The two trees of an interval tree clock and their operations, rule by rule as in the paper.
+ * The id and event trees of an interval tree clock, with operations that follow the paper's rules.
  *
- * An id is 0 (none of this part), 1 (all of it) or a pair for both halves. Events are a number for
- * the whole part, or that number and what the halves have on top of it. Trees are never changed.
+ * An id is 0 (not owned), 1 (owned) or a pair for the two halves of an interval. An event tree is a
+ * count, or a base count plus a subtree for each half. Trees are immutable.
  *
- * Invariant: normal form, see interval-tree-clock.ts; depth at most 256, which bounds recursion.
- * Source: P. S. Almeida, C. Baquero, V. Fonte, 2008, section 5.
+ * Invariants: normal form (see interval-tree-clock.ts), and a depth of at most 256, which bounds
+ * recursion. Source: P. S. Almeida, C. Baquero, V. Fonte, 2008, section 5.
  */
 import { BOTH, LESS, MORE } from './causality.ts';
 import { ClockError } from './errors.ts';
 import { nextCounter } from './replica-id.ts';
 
-/** The most halvings from the whole interval to a part. */
+/** Maximum depth of a tree. */
 export const MAX_DEPTH = 256;
 
 export type Id = 0 | 1 | IdPair;
@@ -26,7 +26,7 @@ export function idPair(left: Id, right: Id): Id {
 export function splitId(id: Id, depth = 0): [Id, Id] {
   if (id === 0) return [0, 0];
   if (depth === MAX_DEPTH) {
-    throw new ClockError('CLOCK_LIMIT', `a share can be split ${MAX_DEPTH} times in a row`);
+    throw new ClockError('CLOCK_LIMIT', `a share can be split at most ${MAX_DEPTH} times`);
   }
   if (id === 1)
     return [
@@ -58,7 +58,7 @@ export function sumIds(a: Id, b: Id): Id {
   if (a === 0) return b;
   if (b === 0) return a;
   if (a === 1 || b === 1) {
-    throw new ClockError('CLOCK_AMNESIA', 'both stamps hold the same share: one of them is a copy');
+    throw new ClockError('CLOCK_AMNESIA', 'the stamps own overlapping shares: one was reused');
   }
   return idPair(sumIds(a[0], b[0]), sumIds(a[1], b[1]));
 }
@@ -72,30 +72,30 @@ function lifted(events: Events, by: number): Events {
   return typeof events === 'number' ? events + by : [events[0] + by, events[1], events[2]];
 }
 
-/** A node in normal form: the smaller child's base moves into its own. */
+/** Builds a normalized event node by lifting the children's minimum into the base. */
 export function eventNode(base: number, left: Events, right: Events): Events {
   if (typeof left === 'number' && left === right) return base + left;
   const least = Math.min(baseOf(left), baseOf(right));
   return [base + least, lifted(left, -least), lifted(right, -least)];
 }
 
-/** The largest number of events that any part has seen. */
-function most(events: Events): number {
+/** Returns the maximum event count over the interval. */
+function maxCount(events: Events): number {
   if (typeof events === 'number') return events;
-  return events[0] + Math.max(most(events[1]), most(events[2]));
+  return events[0] + Math.max(maxCount(events[1]), maxCount(events[2]));
 }
 
-/** Whether some part of `a` is LESS or MORE than that of `b`, each on top of its base. */
-export function seenBetween(a: Events, baseA: number, b: Events, baseB: number): number {
+/** Compares two event trees, each offset by its base, and returns the LESS and MORE flags. */
+export function compareEvents(a: Events, baseA: number, b: Events, baseB: number): number {
   if (typeof a === 'number' && typeof b === 'number') {
     const difference = baseA + a - (baseB + b);
     return difference === 0 ? 0 : difference < 0 ? LESS : MORE;
   }
-  // A number stands for the same number in both halves.
+  // A leaf has the same count in both halves.
   const lowA = typeof a === 'number' ? baseA : baseA + a[0];
   const lowB = typeof b === 'number' ? baseB : baseB + b[0];
-  const left = seenBetween(half(a, 1), lowA, half(b, 1), lowB);
-  return left === BOTH ? BOTH : left | seenBetween(half(a, 2), lowA, half(b, 2), lowB);
+  const left = compareEvents(half(a, 1), lowA, half(b, 1), lowB);
+  return left === BOTH ? BOTH : left | compareEvents(half(a, 2), lowA, half(b, 2), lowB);
 }
 
 function half(events: Events, side: 1 | 2): Events {
@@ -112,31 +112,28 @@ export function joinEvents(a: Events, b: Events): Events {
   return eventNode(base, joinedLeft, joinEvents(right, lifted(otherRight, by)));
 }
 
-/**
- * The events after one more event of `id`. The tree is simplified where possible, and grows if not.
- */
+/** Records one event for `id`. Simplifies the tree if possible (fill), and otherwise grows it. */
 export function eventsAfter(id: Id, events: Events): Events {
-  if (id === 0) throw new RangeError('a stamp without a share has no events: fork one that has');
+  if (id === 0)
+    throw new RangeError('an anonymous stamp cannot record events; fork one that has a share');
   const filled = fill(id, events);
   const result = filled === events ? grow(id, events, 0).events : filled;
-  if (most(result) > Number.MAX_SAFE_INTEGER) nextCounter(Number.MAX_SAFE_INTEGER);
+  if (maxCount(result) > Number.MAX_SAFE_INTEGER) nextCounter(Number.MAX_SAFE_INTEGER);
   return result;
 }
 
-/**
- * Raises the parts that are entirely ours, if that simplifies the tree; else returns the same tree.
- */
+/** The paper's fill: raises owned parts where that simplifies the tree, or returns it unchanged. */
 function fill(id: Id, events: Events): Events {
   if (id === 0 || typeof events === 'number') return events;
-  if (id === 1) return most(events);
+  if (id === 1) return maxCount(events);
   const [base, left, right] = events;
   let [filledLeft, filledRight] = [left, right];
   if (id[0] === 1) {
     filledRight = fill(id[1], right);
-    filledLeft = Math.max(most(left), baseOf(filledRight));
+    filledLeft = Math.max(maxCount(left), baseOf(filledRight));
   } else if (id[1] === 1) {
     filledLeft = fill(id[0], left);
-    filledRight = Math.max(most(right), baseOf(filledLeft));
+    filledRight = Math.max(maxCount(right), baseOf(filledLeft));
   } else {
     filledLeft = fill(id[0], left);
     filledRight = fill(id[1], right);
@@ -145,10 +142,10 @@ function fill(id: Id, events: Events): Events {
   return isSame ? events : eventNode(base, filledLeft, filledRight);
 }
 
-/** A new node costs more than any depth. */
+/** Cost of adding a node. It exceeds any depth, so incrementing an existing node is preferred. */
 const NODE_COST = MAX_DEPTH * 2;
 
-/** Adds one event where it makes the tree grow least. */
+/** The paper's grow: adds one event where it enlarges the tree least. */
 function grow(id: Id, events: Events, depth: number): { events: Events; cost: number } {
   if (typeof events === 'number') {
     if (id === 1) return { events: nextCounter(events), cost: depth };
@@ -161,6 +158,6 @@ function grow(id: Id, events: Events, depth: number): { events: Events; cost: nu
   if (onLeft && (!onRight || onLeft.cost < onRight.cost)) {
     return { events: eventNode(events[0], onLeft.events, events[2]), cost: onLeft.cost };
   }
-  if (!onRight) throw new RangeError('an id in normal form has a share');
+  if (!onRight) throw new RangeError('the id is not in normal form');
   return { events: eventNode(events[0], events[1], onRight.events), cost: onRight.cost };
 }

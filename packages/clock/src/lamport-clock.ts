@@ -1,12 +1,12 @@
 /**
- * A count that respects cause and effect: what could have caused an event has a smaller timestamp.
- * With the process's id behind the count no two events are equal, and the order is total.
+ * Lamport clock: a counter that gives each event a larger timestamp than its causes. Breaking ties
+ * by process id makes the order total.
  *
- * It cannot detect concurrency: one of two timestamps is smaller, even if neither event could have
- * caused the other. Use a {@link VectorClock} for that.
+ * It cannot detect concurrency, because concurrent events are ordered too. Use a
+ * {@link VectorClock} for that.
  *
- * Invariant: `time` never goes back, and no two timestamps of one clock are equal. Cost: O(1).
- * Source: L. Lamport, "Time, Clocks, and the Ordering of Events in a Distributed System", 1978.
+ * Invariant: `time` strictly increases with each event. Cost: O(1). Source: L. Lamport, "Time,
+ * Clocks, and the Ordering of Events in a Distributed System", 1978.
  */
 import { assertArgument, checkNames } from '@ds/internal';
 import { ClockError } from './errors.ts';
@@ -16,17 +16,17 @@ const DEFAULT_MAX_ADVANCE = 2 ** 40;
 
 export interface LamportTimestamp {
   readonly time: number;
-  /** The process that took the timestamp. */
+  /** The process that issued the timestamp. */
   readonly id: string;
 }
 
 export interface LamportClockOptions {
-  /** This process: 1 to 128 bytes, unlike all others. */
+  /** Unique id of this process, 1 to 128 bytes. */
   readonly id: string;
   /** The last time before a restart. @default 0 */
   readonly time?: number;
   /**
-   * How far a remote timestamp may be ahead, so that no single message can use up the clock.
+   * Maximum lead of a remote timestamp, so that one message cannot exhaust the counter.
    * @default 2^40
    */
   readonly maxAdvance?: number;
@@ -45,14 +45,14 @@ export class LamportClock {
     this.#maxAdvance = checkCounter(maxAdvance);
   }
 
-  /** The time of the last event: what has to outlive a restart. */
+  /** Time of the last event. Persist it to resume after a restart. */
   get time(): number {
     return this.#time;
   }
 
   /**
-   * The timestamp of a local event, or of the sending of a message.
-   * @throws {ClockError} `CLOCK_EXHAUSTED` after 2^53 - 1 events.
+   * Returns the timestamp of a local or send event.
+   * @throws {ClockError} `CLOCK_EXHAUSTED` after 2^53 - 1 events
    */
   tick(): LamportTimestamp {
     this.#time = nextCounter(this.#time);
@@ -60,8 +60,8 @@ export class LamportClock {
   }
 
   /**
-   * The timestamp of the receipt of a message: after all of our events, and after `remote`.
-   * @throws {ClockError} `CLOCK_REMOTE_AHEAD`, and then the clock is as it was.
+   * Returns the timestamp of a receive event, greater than `remote` and all earlier local ones.
+   * @throws {ClockError} `CLOCK_REMOTE_AHEAD`, leaving the clock unchanged
    */
   receive(remote: LamportTimestamp): LamportTimestamp {
     const { time } = checkLamport(remote);
@@ -74,7 +74,7 @@ export class LamportClock {
   }
 }
 
-/** The total order: by time, then by id. A number as `sort` wants it. */
+/** A total order by time and then by id, suitable for `sort`. */
 export function compareLamport(a: LamportTimestamp, b: LamportTimestamp): number {
   checkLamport(a);
   checkLamport(b);
@@ -83,9 +83,9 @@ export function compareLamport(a: LamportTimestamp, b: LamportTimestamp): number
   return a.id < b.id ? -1 : 1;
 }
 
-/** Refuses anything but a timestamp. Costs nothing once the JIT compiler knows the types. */
+/** Checks the shape of a timestamp. The JIT compiler removes the check once it knows the types. */
 export function checkLamport(timestamp: LamportTimestamp): LamportTimestamp {
   const isOne = typeof timestamp?.time === 'number' && typeof timestamp.id === 'string';
-  assertArgument(isOne, 'a Lamport timestamp has a time, a number, and an id, a string');
+  assertArgument(isOne, 'a Lamport timestamp must have a numeric time and a string id');
   return timestamp;
 }

@@ -1,15 +1,15 @@
 /**
- * A clock that stands still until it is told to move: for tests of anything that takes a `Clock`.
+ * A manually advanced clock, for testing code that takes a `Clock`.
  *
- * Invariants: readings change only inside `advance` and `setWall`; while a timer's callback runs,
- * `monotonic()` is exactly that timer's deadline. Cost: O(log n) per timer set and fired.
+ * Invariants: readings change only in `advance` and `setWall`. During a timer's callback,
+ * `monotonic()` equals its deadline exactly. Cost: O(log n) per timer.
  */
 import { assertArgument, checkNames, got } from '@ds/internal';
 import { type Clock, checkDelay, checkTimer, type Timer } from './clock.ts';
 import { systemClock } from './system.ts';
 
 export interface ManualClockOptions {
-  /** The wall clock's first reading, in ms since 1970. @default 0 */
+  /** Initial wall-clock time, in ms since the Unix epoch. @default 0 */
   readonly wallMs?: number;
 }
 
@@ -20,7 +20,7 @@ interface Pending extends Timer {
   cancelled: boolean;
 }
 
-/** Time that only {@link ManualClock.advance} moves. */
+/** A clock that moves only when {@link ManualClock.advance} is called. */
 export class ManualClock implements Clock {
   readonly #heap: Pending[] = [];
   #monotonicMs = 0;
@@ -42,12 +42,12 @@ export class ManualClock implements Clock {
     return this.#monotonicMs;
   }
 
-  /** How many timers are set and neither fired nor cancelled. */
+  /** Number of timers that have neither fired nor been cancelled. */
   get pendingTimers(): number {
     return this.#live;
   }
 
-  /** When the next timer is due, by `monotonic()`; `Infinity` when none is set. */
+  /** Monotonic time of the next timer, or `Infinity` if there is none. */
   get nextDeadline(): number {
     this.#dropCancelled();
     return this.#heap[0]?.deadline ?? Number.POSITIVE_INFINITY;
@@ -72,14 +72,13 @@ export class ManualClock implements Clock {
   }
 
   /**
-   * Moves both readings on by `byMs` and fires, in order, every timer that comes due on the way,
-   * including those that fired timers set. Promises do not run inside: use {@link run} for code
-   * that awaits. Timers that throw do not stop the others; their errors
-   * are thrown together afterwards.
-   * @throws {RangeError} for a step that is negative or not finite.
+   * Advances both readings by `byMs` and fires the due timers in order, including timers set by
+   * their callbacks. Microtasks do not run in between; use {@link run} for asynchronous code.
+   * Errors from callbacks are rethrown after all due timers have fired.
+   * @throws {RangeError} if `byMs` is negative or not finite
    */
   advance(byMs: number): void {
-    if (this.#advancing) throw new Error('advance was called from inside a timer it fired');
+    if (this.#advancing) throw new Error('advance must not be called from inside a timer');
     const target = this.#monotonicMs + checkDelay(byMs);
     const errors: unknown[] = [];
     this.#advancing = true;
@@ -101,8 +100,8 @@ export class ManualClock implements Clock {
   }
 
   /**
-   * As {@link advance}, but lets every promise run before, between and after the timers: for code
-   * that awaits between them. Takes a turn of the host's event loop per deadline.
+   * Like {@link advance}, but drains microtasks before, between and after the timers. Takes one
+   * event-loop iteration per deadline.
    */
   async run(byMs: number): Promise<void> {
     const target = this.#monotonicMs + checkDelay(byMs);
@@ -115,9 +114,9 @@ export class ManualClock implements Clock {
     await hostTurn();
   }
 
-  /** Lets the wall clock jump to `wallMs`; timers and `monotonic` do not notice. */
+  /** Sets the wall clock to `wallMs`. Timers and `monotonic` are unaffected. */
   setWall(wallMs: number): void {
-    assertArgument(Number.isFinite(wallMs), `the wall clock shows a finite number, ${got(wallMs)}`);
+    assertArgument(Number.isFinite(wallMs), `wallMs must be a finite number, ${got(wallMs)}`);
     this.#wallMs = wallMs;
   }
 
@@ -131,7 +130,7 @@ export class ManualClock implements Clock {
   }
 }
 
-/** All promises that can run have run when this resolves. */
+/** Resolves after the microtask queue has drained. */
 function hostTurn(): Promise<void> {
   return new Promise((resolve) => {
     systemClock.setTimer(0, resolve);

@@ -1,11 +1,11 @@
-/** Names of replicas, nodes and processes: the same rule as for the nodes of a transport. */
+/** Validation of replica ids and counters. Ids follow the same rule as transport node ids. */
 import { got } from '@ds/internal';
 import { ClockError } from './errors.ts';
 
-/** The longest name, in bytes of UTF-8. */
+/** Maximum length of an id, in UTF-8 bytes. */
 export const MAX_ID_BYTES = 128;
 
-/** The most replicas that one vector names. This limits its memory. */
+/** Maximum number of replicas in a vector, which bounds its memory. */
 export const MAX_REPLICAS: number = 2 ** 16;
 
 /**
@@ -14,9 +14,11 @@ export const MAX_REPLICAS: number = 2 ** 16;
  */
 export function checkReplicaId(id: string): string {
   const isText = typeof id === 'string' && id !== '' && id.isWellFormed();
-  // A UTF-16 code unit takes three bytes at most: short ids need not be encoded to be measured.
+  // A UTF-16 code unit takes at most three bytes, so short ids need no exact measurement.
   if (!isText || (id.length > 42 && new TextEncoder().encode(id).length > MAX_ID_BYTES)) {
-    throw new RangeError(`a replica's id is a well-formed string of 1 to ${MAX_ID_BYTES} bytes`);
+    throw new RangeError(
+      `a replica's id must be a well-formed string of 1 to ${MAX_ID_BYTES} bytes`,
+    );
   }
   return id;
 }
@@ -27,18 +29,18 @@ export function checkReplicaId(id: string): string {
  */
 export function checkCounter(counter: number): number {
   if (!Number.isSafeInteger(counter) || counter < 0) {
-    throw new RangeError(`a counter is an integer from 0 to 2^53 - 1, ${got(counter)}`);
+    throw new RangeError(`a counter must be an integer from 0 to 2^53 - 1, ${got(counter)}`);
   }
   return counter;
 }
 
 /**
- * The counter after `counter`.
- * @throws {ClockError} `CLOCK_EXHAUSTED` at 2^53 - 1.
+ * Returns `counter + 1`.
+ * @throws {ClockError} `CLOCK_EXHAUSTED` at 2^53 - 1
  */
 export function nextCounter(counter: number): number {
   if (counter >= Number.MAX_SAFE_INTEGER) {
-    throw new ClockError('CLOCK_EXHAUSTED', 'the counter has reached 2^53 - 1 and cannot go on');
+    throw new ClockError('CLOCK_EXHAUSTED', 'the counter has reached 2^53 - 1; use a new id');
   }
   return counter + 1;
 }

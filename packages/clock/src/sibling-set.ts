@@ -1,15 +1,15 @@
 /**
- * The versions of one value that no write has replaced, under one clock for all of them: a dotted
- * version vector set.
+ * Dotted version vector set (DVVSet): the concurrent versions (siblings) of one value under a
+ * single clock.
  *
- * For each server the set holds how many writes it has taken, and the values of the latest of them
- * that are still siblings. So the clock has an entry per server, not per client and not per
- * sibling, and a write by someone who has read all siblings replaces them all.
+ * For each server, the set holds its write count and the values of its latest writes that have not
+ * been superseded. The clock therefore grows with the number of servers, not of clients or
+ * siblings. A write whose context covers all siblings replaces them all.
  *
- * Sets are values: every operation returns a new one. Invariants: entries ascend strictly by id;
- * an entry has at most as many values as writes. Cost: O(servers + siblings) for everything.
+ * Sets are immutable. Invariants: entries are strictly sorted by id, and an entry has no more
+ * values than writes. Cost: O(servers + siblings) per operation.
  *
- * Source: N. Preguiça et al., "Dotted Version Vectors", 2010; R. Gonçalves, P. S. Almeida et al.,
+ * Sources: N. Preguiça et al., "Dotted Version Vectors", 2010; R. Gonçalves, P. S. Almeida et al.,
  * "Concise Server-Wide Causality Management for Eventually Consistent Data Stores", 2015.
  */
 import { assertArgument, assertSameCopy, checkList } from '@ds/internal';
@@ -18,22 +18,19 @@ import { ClockError } from './errors.ts';
 import { checkCounter, checkReplicaId, MAX_REPLICAS, nextCounter } from './replica-id.ts';
 import { checkVector, VersionVector } from './version-vector.ts';
 
-/**
- * The most siblings of one value. Without a limit, clients that write and never read would add
- * siblings for ever.
- */
+/** Maximum siblings per value. Without a limit, blind writes would add siblings indefinitely. */
 export const MAX_SIBLINGS = 1_024;
 
-/** The writes that one server has taken: their count, and the siblings among them. */
+/** One server's write count, and those of its writes that are still siblings. */
 export interface SiblingEntry<V> {
   readonly id: string;
   readonly counter: number;
-  /** The newest first: `values[i]` is of the write `counter - i`. */
+  /** Newest first: `values[i]` belongs to write number `counter - i`. */
   readonly values: readonly V[];
 }
 
 export class SiblingSet<V> {
-  /** By ascending id. */
+  /** Sorted by id. */
   readonly entries: readonly SiblingEntry<V>[];
 
   private constructor(entries: readonly SiblingEntry<V>[]) {
@@ -45,14 +42,14 @@ export class SiblingSet<V> {
   }
 
   /**
-   * From entries with distinct ids, as {@link entries} gives them.
-   * @throws {RangeError} for entries that no set has.
+   * Creates a set from entries with distinct ids, as returned by {@link entries}.
+   * @throws {RangeError} if an entry is inconsistent or duplicated
    */
   static from<V>(entries: Iterable<SiblingEntry<V>>): SiblingSet<V> {
     for (const entry of checkList(entries)) {
       assertArgument(
         Array.isArray(entry?.values),
-        'an entry has an id, a counter and an array of values',
+        'an entry must have an id, a counter and an array of values',
       );
       checkReplicaId(entry.id);
       checkCounter(entry.counter);
@@ -61,26 +58,28 @@ export class SiblingSet<V> {
     for (const [i, { id, counter, values }] of sorted.entries()) {
       const isCount = counter > 0 && counter >= values.length;
       if (!isCount || id === sorted[i - 1]?.id) {
-        throw new RangeError(`no set has the entry ${JSON.stringify(id)} with ${counter} writes`);
+        throw new RangeError(
+          `invalid or duplicate entry ${JSON.stringify(id)} with ${counter} writes`,
+        );
       }
     }
     return new SiblingSet(sorted);
   }
 
-  /** All siblings, by server, the newest of each first. */
+  /** All siblings, ordered by server and then newest first. */
   get values(): V[] {
     return this.entries.flatMap(({ values }) => values);
   }
 
-  /** What a reader of all siblings has read: the context of its next write. */
+  /** Returns the context that a reader of all siblings passes to its next write. */
   join(): VersionVector {
     return VersionVector.from(this.entries.map(({ id, counter }) => [id, counter]));
   }
 
   /**
-   * After a write at server `id` by someone who has read `context`, an empty vector for one who
-   * has read nothing. What was read is replaced, what was not stays a sibling.
-   * @throws {ClockError} `CLOCK_LIMIT` for more than 1,024 siblings.
+   * Returns the set after a write at server `id`. The write supersedes the versions that `context`
+   * covers; the others remain as siblings. Pass an empty vector for a blind write.
+   * @throws {ClockError} `CLOCK_LIMIT` beyond 1,024 siblings
    */
   write(id: string, value: V, context: VersionVector): SiblingSet<V> {
     checkReplicaId(id);
@@ -98,8 +97,8 @@ export class SiblingSet<V> {
   }
 
   /**
-   * Merges what two servers hold: a sibling stays unless the other server has replaced it.
-   * @throws {ClockError} `CLOCK_LIMIT` for more than 1,024 siblings.
+   * Merges the sets of two servers, keeping the siblings that neither has superseded.
+   * @throws {ClockError} `CLOCK_LIMIT` beyond 1,024 siblings
    */
   sync(other: SiblingSet<V>): SiblingSet<V> {
     checkSiblings(other);
@@ -116,7 +115,7 @@ export class SiblingSet<V> {
     return SiblingSet.#limited(merged);
   }
 
-  /** Whether the writes here are part of `other`'s, or the other way round. */
+  /** Compares the write histories of the two sets by inclusion. */
   compare(other: SiblingSet<V>): Causality {
     checkSiblings(other);
     let seen = 0;
@@ -151,13 +150,13 @@ function byId(a: { readonly id: string }, b: { readonly id: string }): number {
   return a.id < b.id ? -1 : 1;
 }
 
-/** Which of two lists goes on: the first (negative), the second (positive), or both (0). */
+/** Chooses which list a merge advances: the first (negative), second (positive) or both (0). */
 function orderOf(a: { readonly id: string } | undefined, b: typeof a): number {
   if (a === undefined) return 1;
   return b === undefined ? -1 : byId(a, b);
 }
 
-/** Of one server's writes, keeps those that neither side has replaced. */
+/** Merges two entries of one server, keeping the writes that neither has superseded. */
 function mergeEntries<V>(ours: SiblingEntry<V>, theirs: SiblingEntry<V>): SiblingEntry<V> {
   const newer = ours.counter >= theirs.counter ? ours : theirs;
   const older = newer === ours ? theirs : ours;

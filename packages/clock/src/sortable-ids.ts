@@ -1,16 +1,15 @@
 /**
- * Unique ids that sort by the time at which they were made: UUIDs of version 7.
+ * Time-ordered unique ids in UUIDv7 format.
  *
- * The time and the count come from a hybrid logical clock, so ids of one source strictly increase,
- * also when the wall clock stands still or steps back; and if a node passes the timestamps that it
- * receives to that clock, its next id is greater than theirs. The 58 bits after them are drawn once
- * for each source, so ids of two sources differ even if both read the same time.
+ * The time and counter come from a hybrid logical clock, so one generator's ids increase even if
+ * the wall clock stalls or steps back. If the node feeds received timestamps to that clock, its
+ * next id also exceeds those. The remaining 58 bits are chosen randomly once per generator.
  *
- * Invariants: no source makes an id twice; ids of one source ascend, as strings and as bytes. Two
- * sources collide only if they drew the same bits: with n sources of one moment, one chance in
- * 2^59 / n^2. Ids are not secret: whoever has seen one can guess others. Cost: O(1).
+ * Invariant: one generator's ids strictly increase, as strings and as bytes. Two generators can
+ * collide only if their random bits are equal, which has probability n^2 / 2^59 among n concurrent
+ * generators. Ids are predictable, so do not use them as secrets. Cost: O(1).
  *
- * Source: RFC 9562, sections 5.7 and 6.2 (method 1, a counter of 16 bits).
+ * Source: RFC 9562, sections 5.7 and 6.2 (method 1, with a 16-bit counter).
  */
 import { assertArgument, checkNames } from '@ds/internal';
 import { ClockError } from './errors.ts';
@@ -18,12 +17,9 @@ import { HybridLogicalClock } from './hybrid-logical-clock.ts';
 import type { HybridTimestamp } from './hybrid-timestamp.ts';
 
 export interface SortableIdsOptions {
-  /**
-   * Pass the clock that everything else in this process takes its timestamps from. @default one of
-   * its own
-   */
+  /** The hybrid logical clock that the rest of the process uses. @default a new one */
   readonly clock?: Pick<HybridLogicalClock, 'now'>;
-  /** A number in [0, 1). @default Math.random */
+  /** Returns a number in [0, 1). @default Math.random */
   readonly random?: () => number;
 }
 
@@ -31,7 +27,7 @@ const UUID = /^([0-9a-f]{8})-([0-9a-f]{4})-7([0-9a-f]{3})-([89ab][0-9a-f]{3})-[0
 
 export class SortableIds {
   readonly #clock: Pick<HybridLogicalClock, 'now'>;
-  // The last 58 bits: 10 behind the count, and 48.
+  // The 58 random bits: 10 that follow the counter, and the final 48.
   readonly #low: number;
   readonly #tail: string;
   #wallMs = -1;
@@ -40,12 +36,12 @@ export class SortableIds {
   constructor(options: SortableIdsOptions = {}) {
     checkNames('SortableIds', options, 'clock random');
     const { clock = new HybridLogicalClock(), random = Math.random } = options;
-    assertArgument(typeof clock?.now === 'function', 'clock has to be a HybridLogicalClock');
-    assertArgument(typeof random === 'function', 'random has to be a function');
+    assertArgument(typeof clock?.now === 'function', 'clock must be a HybridLogicalClock');
+    assertArgument(typeof random === 'function', 'random must be a function');
     this.#clock = clock;
     const bits = (count: number): number => {
       const draw = random();
-      assertArgument(draw >= 0 && draw < 1, 'random has to return numbers from 0 to under 1');
+      assertArgument(draw >= 0 && draw < 1, 'random must return numbers in [0, 1)');
       return Math.floor(draw * 2 ** count);
     };
     this.#low = bits(10);
@@ -53,8 +49,8 @@ export class SortableIds {
   }
 
   /**
-   * The next id, of 36 characters.
-   * @throws {ClockError} what the clock's `now` throws
+   * Returns the next id, 36 characters long.
+   * @throws {ClockError} the errors of the clock's `now`
    */
   next(): string {
     const { wallMs, logical } = this.#clock.now();
@@ -70,14 +66,17 @@ export class SortableIds {
 }
 
 /**
- * When an id was made: hand it to `receive` or `update` of a clock, and later ids are greater.
- * @throws {ClockError} `CLOCK_MALFORMED` for what is no id in small letters.
+ * Extracts an id's timestamp. Pass it to a clock's `receive` or `update` to make later ids greater.
+ * @throws {ClockError} `CLOCK_MALFORMED` unless `id` is a lowercase UUIDv7
  */
 export function timestampOfId(id: string): HybridTimestamp {
-  assertArgument(typeof id === 'string', 'an id is a string');
+  assertArgument(typeof id === 'string', 'id must be a string');
   const parts = UUID.exec(id);
   if (parts === null) {
-    throw new ClockError('CLOCK_MALFORMED', `${JSON.stringify(id.slice(0, 60))} is no such id`);
+    throw new ClockError(
+      'CLOCK_MALFORMED',
+      `${JSON.stringify(id.slice(0, 60))} is not a lowercase UUIDv7`,
+    );
   }
   const [, high = '', low = '', count = '', rest = ''] = parts;
   const logical = Number.parseInt(count, 16) * 16 + ((Number.parseInt(rest, 16) >> 10) & 0xf);

@@ -1,16 +1,15 @@
 /**
- * The machine's own clock: the one file of this package that touches global time.
+ * The Clock port on the host's real time. No other file in this package reads global time.
  *
- * Timers keep a Node process alive until they fire or are cancelled, as `setTimeout` does.
- * Cost: one host timer per pending timer; a delay of 0 takes the host's immediate queue, since
- * `setTimeout(0)` waits a millisecond in Node and four in browsers.
+ * Pending timers keep a Node process alive, like `setTimeout`. Cost: one host timer each. A delay
+ * of 0 uses `setImmediate`, because `setTimeout(0)` waits 1 ms in Node and up to 4 ms in browsers.
  */
 import { type Clock, checkTimer, type Timer } from './clock.ts';
 
-// A host timer holds its delay in 31 bits. Longer delays are waited for in steps.
+// Host timers overflow beyond 31 bits, so longer delays are split into several timers.
 const MAX_HOST_DELAY_MS = 2 ** 31 - 1;
 
-/** Time as this machine tells it. */
+/** The host's wall clock, monotonic clock and timers. */
 export const systemClock: Clock = {
   now: () => Date.now(),
   monotonic: () => performance.now(),
@@ -27,7 +26,7 @@ function setDelayedTimer(delayMs: number, fire: () => void): Timer {
   const wait = (leftMs: number): void => {
     host = setTimeout(expire, Math.min(Math.ceil(leftMs), MAX_HOST_DELAY_MS));
   };
-  // Hosts round delays, so a timer can come up to a millisecond early: wait again for the rest.
+  // Host timers can fire up to a millisecond early due to rounding, so wait for the remainder.
   const expire = (): void => {
     const leftMs = deadline - performance.now();
     if (leftMs > 0) wait(leftMs);
@@ -42,7 +41,7 @@ function setImmediateTimer(fire: () => void): Timer {
     const host = setImmediate(fire);
     return { cancel: () => clearImmediate(host) };
   }
-  // Browsers have no immediate queue; a message to oneself is the nearest thing to it.
+  // Browsers lack `setImmediate`; a MessageChannel is the closest equivalent.
   let pending = true;
   const { port1, port2 } = new MessageChannel();
   port1.onmessage = () => {

@@ -1,6 +1,6 @@
 /**
- * The little that a conformance suite asks of a test runner, so that it runs under any: Vitest,
- * Jest, node:test with an `expect`, or {@link runSuite}, which needs none.
+ * The minimal test runner interface that conformance suites need. Vitest, Jest, node:test with an
+ * `expect`, and {@link runSuite} all satisfy it.
  */
 import { assertArgument } from '@ds/internal';
 
@@ -18,20 +18,20 @@ export interface Expectation {
 
 export interface TestResult {
   readonly title: string;
-  /** What the test threw; absent when it passed. */
+  /** The error that the test threw; absent if it passed. */
   readonly error?: unknown;
 }
 
 /**
- * Runs a suite without a test runner, one test after the other, and tells what became of each.
- * It is how the suites themselves are judged: a broken implementation must fail the rule it breaks.
+ * Runs a suite sequentially without a test framework and returns each test's result. It is used to
+ * test the suites themselves: a broken implementation must fail the rule that it breaks.
  */
 export async function runSuite(
   define: (runner: TestRunner) => void,
   isWanted: (title: string) => boolean = () => true,
 ): Promise<TestResult[]> {
-  assertArgument(typeof define === 'function', 'define has to be a function');
-  assertArgument(typeof isWanted === 'function', 'isWanted has to be a function');
+  assertArgument(typeof define === 'function', 'define must be a function');
+  assertArgument(typeof isWanted === 'function', 'isWanted must be a function');
   const tests: { title: string; test: () => void | Promise<void> }[] = [];
   define({
     describe: (_, defineTests) => defineTests(),

@@ -1,22 +1,22 @@
 /**
- * Hybrid timestamps as text, the two ways in which CockroachDB writes them: for people
- * `1718000000.123,7` (seconds, then the count), and as a decimal number `1718000000123.0000000007`
- * (wall time, then the count in ten digits), which databases keep in a DECIMAL column.
+ * The two text formats that CockroachDB uses for hybrid timestamps: `1718000000.123,7` (seconds and
+ * counter) for display, and `1718000000123.0000000007` (wall time and ten-digit counter) for
+ * DECIMAL columns.
  */
 import { assertArgument } from '@ds/internal';
 import { ClockError } from './errors.ts';
 import { checkTimestamp, type HybridTimestamp, MAX_LOGICAL } from './hybrid-timestamp.ts';
 
 /**
- * The unit of `wallMs`, for clocks that do not count milliseconds. Numbers are exact up to 2^53:
- * microseconds since 1970 until the year 2255, nanoseconds only for 104 days.
+ * The unit of `wallMs`, for clocks that do not count milliseconds. Numbers are exact up to 2^53,
+ * which is the year 2255 in microseconds but only 104 days in nanoseconds.
  */
 export type WallUnit = 'ms' | 'us' | 'ns';
 
 const DIGITS: Record<WallUnit, number> = { ms: 3, us: 6, ns: 9 };
 const DECIMAL_DIGITS = 10;
 
-/** Seconds with the fraction that the unit has, and the count: `1.234,5`, `0,0`. */
+/** Formats a timestamp as fractional seconds and counter: `1.234,5`, `0,0`. */
 export function formatTimestamp(timestamp: HybridTimestamp, unit: WallUnit = 'ms'): string {
   const { wallMs, logical } = checkTimestamp(timestamp);
   const digits = digitsOf(unit);
@@ -26,47 +26,47 @@ export function formatTimestamp(timestamp: HybridTimestamp, unit: WallUnit = 'ms
 }
 
 /**
- * Reads what {@link formatTimestamp} writes; the fraction and the count may be absent.
+ * Parses the output of {@link formatTimestamp}. The fraction and counter are optional.
  * @throws {ClockError} `CLOCK_MALFORMED`
  */
 export function parseTimestamp(text: string, unit: WallUnit = 'ms'): HybridTimestamp {
-  assertArgument(typeof text === 'string', 'a timestamp is read from a string');
+  assertArgument(typeof text === 'string', 'text must be a string');
   const digits = digitsOf(unit);
   const parts = /^(-?)(\d+)(?:\.(\d+))?(?:,(-?\d+))?$/.exec(text);
-  const [, sign, seconds = '', fraction = '', logical = '0'] = parts ?? refuse(text);
-  if (fraction.length > digits) refuse(text);
+  const [, sign, seconds = '', fraction = '', logical = '0'] = parts ?? throwMalformed(text);
+  if (fraction.length > digits) throwMalformed(text);
   const wall = Number(seconds + fraction.padEnd(digits, '0'));
   return checked(sign === '-' ? -wall : wall, Number(logical), text);
 }
 
-/** The wall time, and the count in ten decimals: `1718000000123.0000000007`. */
+/** Formats a timestamp as wall time and ten-digit counter: `1718000000123.0000000007`. */
 export function formatDecimalTimestamp(timestamp: HybridTimestamp): string {
   const { wallMs, logical } = checkTimestamp(timestamp);
   return `${wallMs}.${String(logical).padStart(DECIMAL_DIGITS, '0')}`;
 }
 
 /**
- * Reads what {@link formatDecimalTimestamp} writes, also with trailing zeros left out.
+ * Parses the output of {@link formatDecimalTimestamp}. Trailing zeros are optional.
  * @throws {ClockError} `CLOCK_MALFORMED`
  */
 export function parseDecimalTimestamp(text: string): HybridTimestamp {
-  assertArgument(typeof text === 'string', 'a timestamp is read from a string');
-  const [, wall, count = ''] = /^(\d+)(?:\.(\d{1,10}))?$/.exec(text) ?? refuse(text);
+  assertArgument(typeof text === 'string', 'text must be a string');
+  const [, wall, count = ''] = /^(\d+)(?:\.(\d{1,10}))?$/.exec(text) ?? throwMalformed(text);
   return checked(Number(wall), Number(count.padEnd(DECIMAL_DIGITS, '0')), text);
 }
 
 function digitsOf(unit: WallUnit): number {
-  assertArgument(Object.keys(DIGITS).includes(unit), 'the unit has to be ms, us or ns');
+  assertArgument(Object.keys(DIGITS).includes(unit), 'unit must be ms, us or ns');
   return DIGITS[unit];
 }
 
 function checked(wallMs: number, logical: number, text: string): HybridTimestamp {
-  if (!Number.isSafeInteger(wallMs) || Math.abs(logical) > MAX_LOGICAL) refuse(text);
-  // Adding 0 makes 0 of -0.
+  if (!Number.isSafeInteger(wallMs) || Math.abs(logical) > MAX_LOGICAL) throwMalformed(text);
+  // Adding 0 converts -0 to 0.
   return { wallMs: wallMs + 0, logical: logical + 0 };
 }
 
-function refuse(text: string): never {
+function throwMalformed(text: string): never {
   const shown = text.length > 60 ? `${text.slice(0, 60)}...` : text;
-  throw new ClockError('CLOCK_MALFORMED', `${JSON.stringify(shown)} is no hybrid timestamp`);
+  throw new ClockError('CLOCK_MALFORMED', `invalid hybrid timestamp ${JSON.stringify(shown)}`);
 }

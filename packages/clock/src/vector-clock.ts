@@ -1,11 +1,11 @@
 /**
- * Timestamps that tell cause from coincidence: one event is before another exactly if its vector
- * is, and two vectors are concurrent exactly if neither event could have caused the other.
+ * Vector clock: one event happened before another exactly if its vector is smaller, and two events
+ * are concurrent exactly if their vectors are incomparable.
  *
- * Invariants: a process's own entry counts its events; no other process advances it. Timestamps
- * are copies, so that a clock that goes on does not change them. Cost: O(n) for n processes.
- * Source: C. Fidge, "Timestamps in Message-Passing Systems That Preserve the Partial Ordering",
- * 1988; F. Mattern, "Virtual Time and Global States of Distributed Systems", 1989.
+ * Invariants: a process's own entry counts its events, and no other process advances it. Returned
+ * timestamps are copies, which later events do not modify. Cost: O(n) for n processes. Sources: C.
+ * Fidge, "Timestamps in Message-Passing Systems That Preserve the Partial Ordering", 1988; F.
+ * Mattern, "Virtual Time and Global States of Distributed Systems", 1989.
  */
 import { checkNames } from '@ds/internal';
 import { ClockError } from './errors.ts';
@@ -13,9 +13,9 @@ import { checkReplicaId } from './replica-id.ts';
 import { checkVector, VersionVector } from './version-vector.ts';
 
 export interface VectorClockOptions {
-  /** This process: 1 to 128 bytes, unlike all others. */
+  /** Unique id of this process, 1 to 128 bytes. */
   readonly id: string;
-  /** The last timestamp before a restart: without it, events would be named twice. */
+  /** The last timestamp before a restart. Without it, counters would be reused. */
   readonly resume?: VersionVector;
 }
 
@@ -30,28 +30,28 @@ export class VectorClock {
     this.#vector = checkVector(resume).clone();
   }
 
-  /** The timestamp of the last event: what has to outlive a restart. */
+  /** Timestamp of the last event. Persist it to resume after a restart. */
   get timestamp(): VersionVector {
     return this.#vector.clone();
   }
 
-  /** The timestamp of a local event, or of the sending of a message. */
+  /** Returns the timestamp of a local or send event. */
   tick(): VersionVector {
     this.#vector.increment(this.id);
     return this.timestamp;
   }
 
   /**
-   * The timestamp of the receipt of a message: after all of our events, and after `remote`.
-   * @throws {ClockError} `CLOCK_AMNESIA` for a remote that has seen events of ours that we have
-   * not, `CLOCK_LIMIT` for too many processes. The clock is then as it was.
+   * Returns the timestamp of a receive event, after `remote` and all earlier local events.
+   * @throws {ClockError} `CLOCK_AMNESIA` if `remote` includes events of this process that this
+   *   clock lacks, or `CLOCK_LIMIT` for too many processes. The clock is then unchanged.
    */
   receive(remote: VersionVector): VersionVector {
     checkVector(remote);
     const [ours, theirs] = [this.#vector.get(this.id), remote.get(this.id)];
     if (theirs > ours) {
       const seen = `the remote has seen event ${theirs} of ${JSON.stringify(this.id)}`;
-      throw new ClockError('CLOCK_AMNESIA', `${seen}, which itself knows of ${ours}`);
+      throw new ClockError('CLOCK_AMNESIA', `${seen}, whose own counter is only ${ours}`);
     }
     this.#vector.merge(remote);
     return this.tick();

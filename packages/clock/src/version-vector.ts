@@ -1,16 +1,14 @@
 /**
- * Which updates are known: for each replica, how many of its updates, counted from its first.
+ * Version vector: for each replica, the number of consecutive updates known from it.
  *
- * Ids are kept sorted beside their counters. The list of ids is never changed, only replaced, and
- * copies share it: vectors of one group soon hold the very same list, and comparing two of them is
- * then a loop over numbers. When two lists are found to be equal, one of them takes the place of
- * the other. A vector made from entries, such as one that was received, uses the list of the vector
- * made before it if both are equal.
+ * A vector is a sorted, immutable id array with a parallel counter array. Id arrays are shared by
+ * clones, by vectors found to have equal ids, and by consecutively decoded vectors with equal ids.
+ * Vectors of one cluster therefore soon share one array, and comparing them is a loop over numbers.
  *
- * Invariants: ids ascend strictly by UTF-16 code units; every counter is from 1 to 2^53 - 1, for a
- * replica without updates is absent. Cost, for n replicas: `get`, `covers`, `increment` O(log n),
- * a new replica O(n), `compare` and `merge` O(n). `compare` never allocates, `merge` only where the
- * lists of ids are not yet one.
+ * Invariants: ids are strictly sorted by UTF-16 code units. Counters range from 1 to 2^53 - 1; a
+ * replica without updates has no entry. Cost for n replicas: `get`, `covers` and `increment` O(log
+ * n); adding a replica, `compare` and `merge` O(n). `compare` never allocates, and `merge` only if
+ * the id arrays are not shared yet.
  *
  * Source: D. S. Parker et al., "Detection of Mutual Inconsistency in Distributed Systems", 1983.
  */
@@ -19,27 +17,24 @@ import { BOTH, type Causality, causalityOf, LESS, MORE } from './causality.ts';
 import { ClockError } from './errors.ts';
 import { checkCounter, checkReplicaId, MAX_REPLICAS, nextCounter } from './replica-id.ts';
 
-/** The list of every empty vector. */
-const NOBODY: readonly string[] = [];
-/** The list of the vector last made from entries. */
-let latest = NOBODY;
+/** The id array shared by all empty vectors. */
+const NO_IDS: readonly string[] = [];
+/** The id array of the last vector built by `from`, which the next one reuses if it is equal. */
+let latest = NO_IDS;
 
-/** Consecutive updates of one replica: counters `from` to `to`, both included. */
+/** Consecutive updates of one replica, with counters `from` to `to` inclusive. */
 export interface DotRange {
   readonly id: string;
   readonly from: number;
   readonly to: number;
 }
 
-/**
- * Methods change it in place. Use {@link VersionVector.clone} to keep one that others go on
- * changing.
- */
+/** A mutable version vector. Use {@link VersionVector.clone} to take a snapshot. */
 export class VersionVector implements Iterable<[id: string, counter: number]> {
-  #ids: readonly string[] = NOBODY;
+  #ids: readonly string[] = NO_IDS;
   #counters: number[] = [];
 
-  /** From entries in any order; of several for one id the largest counts. */
+  /** Creates a vector from entries in any order. For a repeated id, the largest counter wins. */
   static from(entries: Iterable<readonly [id: string, counter: number]>): VersionVector {
     const vector = new VersionVector();
     const largest = new Map<string, number>();
@@ -55,12 +50,12 @@ export class VersionVector implements Iterable<[id: string, counter: number]> {
     return vector;
   }
 
-  /** How many replicas have updates here. */
+  /** Number of replicas with at least one update. */
   get size(): number {
     return this.#ids.length;
   }
 
-  /** How many updates of `id` are known: 0 for a stranger. */
+  /** Returns the counter of `id`, or 0 for an unknown replica. */
   get(id: string): number {
     return this.#counters[this.#find(id)] ?? 0;
   }
@@ -81,9 +76,9 @@ export class VersionVector implements Iterable<[id: string, counter: number]> {
   }
 
   /**
-   * Adds all updates of `id` up to `counter`; returns whether any is new.
-   * @throws {ClockError} `CLOCK_LIMIT` for more than 65,536 replicas.
-   * @throws {RangeError} for an id or a counter that is none.
+   * Adds all updates of `id` up to `counter` and returns whether any was new.
+   * @throws {ClockError} `CLOCK_LIMIT` beyond 65,536 replicas
+   * @throws {RangeError} if the id or counter is invalid
    */
   advance(id: string, counter: number): boolean {
     const at = this.#find(id);
@@ -100,9 +95,9 @@ export class VersionVector implements Iterable<[id: string, counter: number]> {
     return true;
   }
 
-  /** Whether the updates here are part of `other`'s, or the other way round. */
+  /** Compares the two sets of updates by inclusion. */
   compare(other: VersionVector): Causality {
-    if (this.#ids !== checkVector(other).#ids) return this.#compareUnalike(other);
+    if (this.#ids !== checkVector(other).#ids) return this.#compareWithDifferentIds(other);
     const [ours, theirs] = [this.#counters, other.#counters];
     let seen = 0;
     for (let i = 0; i < ours.length; i += 1) {
@@ -112,10 +107,10 @@ export class VersionVector implements Iterable<[id: string, counter: number]> {
     return causalityOf(seen);
   }
 
-  /** Adds what `other` knows, the larger counter of each; returns whether anything is new. */
+  /** Takes the pointwise maximum in place and returns whether this vector changed. */
   merge(other: VersionVector): boolean {
     checkVector(other);
-    if (this.#ids !== other.#ids) return this.#mergeUnalike(other);
+    if (this.#ids !== other.#ids) return this.#mergeWithDifferentIds(other);
     const [ours, theirs] = [this.#counters, other.#counters];
     let changed = false;
     for (let i = 0; i < ours.length; i += 1) {
@@ -126,7 +121,7 @@ export class VersionVector implements Iterable<[id: string, counter: number]> {
     return changed;
   }
 
-  /** What both know: the smaller counter of each. A new vector. */
+  /** Returns the pointwise minimum as a new vector: the updates that both contain. */
   meet(other: VersionVector): VersionVector {
     checkVector(other);
     const common = new VersionVector();
@@ -134,7 +129,7 @@ export class VersionVector implements Iterable<[id: string, counter: number]> {
     return common;
   }
 
-  /** The updates known here and not by `other`: what to send to it, by ascending id. */
+  /** Returns the updates that this vector has and `other` lacks, sorted by id. */
   since(other: VersionVector): DotRange[] {
     checkVector(other);
     const ranges: DotRange[] = [];
@@ -152,7 +147,7 @@ export class VersionVector implements Iterable<[id: string, counter: number]> {
     return copy;
   }
 
-  /** By ascending id. */
+  /** Yields the entries sorted by id. */
   *[Symbol.iterator](): IterableIterator<[id: string, counter: number]> {
     for (let i = 0; i < this.#ids.length; i += 1) yield [this.#ids[i]!, this.#counters[i]!];
   }
@@ -162,7 +157,7 @@ export class VersionVector implements Iterable<[id: string, counter: number]> {
     return Object.fromEntries(this);
   }
 
-  /** The position of `id`; if it is absent, the bitwise complement of where it belongs. */
+  /** Returns the index of `id`, or the bitwise complement of its insertion point. */
   #find(id: string): number {
     if (typeof id !== 'string') checkReplicaId(id);
     const ids = this.#ids;
@@ -178,7 +173,7 @@ export class VersionVector implements Iterable<[id: string, counter: number]> {
     return ~low;
   }
 
-  #compareUnalike(other: VersionVector): Causality {
+  #compareWithDifferentIds(other: VersionVector): Causality {
     const ids = this.#ids;
     const otherIds = other.#ids;
     let i = 0;
@@ -196,14 +191,14 @@ export class VersionVector implements Iterable<[id: string, counter: number]> {
         j += 1;
       }
     }
-    // Both lists were walked to their ends in step, so they are equal: share one.
+    // The id arrays matched entry by entry, so share one of them.
     if (i === j && i === ids.length && j === otherIds.length) other.#ids = ids;
     if (i < ids.length) seen |= MORE;
     if (j < otherIds.length) seen |= LESS;
     return causalityOf(seen);
   }
 
-  #mergeUnalike(other: VersionVector): boolean {
+  #mergeWithDifferentIds(other: VersionVector): boolean {
     const ids: string[] = [];
     const counters: number[] = [];
     let [i, j, changed] = [0, 0, false];
@@ -217,7 +212,7 @@ export class VersionVector implements Iterable<[id: string, counter: number]> {
       counters.push(Math.max(counter, otherCounter));
     }
     checkSize(ids.length);
-    // Prefer a list that exists already: other vectors are likely to hold it, too.
+    // Prefer an existing id array, because other vectors probably share it.
     const known = ids.length === this.#ids.length ? this.#ids : ids;
     this.#ids = ids.length === other.#ids.length ? other.#ids : known;
     this.#counters = counters;
@@ -225,7 +220,7 @@ export class VersionVector implements Iterable<[id: string, counter: number]> {
   }
 }
 
-/** Refuses anything but a vector. Costs nothing once the JIT compiler knows the types. */
+/** Checks the type of a vector. The JIT compiler removes the check once it knows the types. */
 export function checkVector(vector: VersionVector): VersionVector {
   if (vector?.constructor !== VersionVector)
     assertSameCopy(vector instanceof VersionVector, 'VersionVector');

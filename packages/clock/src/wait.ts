@@ -1,10 +1,12 @@
-/** Waiting on any clock. Every wait takes an `AbortSignal` and leaves no timer behind. */
+/**
+ * Sleep and deadlines on any clock. Both accept an `AbortSignal` and cancel their timer on abort.
+ */
 import { assertArgument, offAbort, onAbort } from '@ds/internal';
 import type { Clock } from './clock.ts';
 
 /**
- * Resolves after `delayMs` of `clock`.
- * @throws the signal's reason as soon as `signal` aborts.
+ * Resolves after `delayMs` on `clock`.
+ * @throws the signal's reason as soon as `signal` aborts
  */
 export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
@@ -22,14 +24,14 @@ export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal): Prom
   });
 }
 
-/** A signal with a deadline; `dispose` it when the work is done, so that its timer ends too. */
+/** A signal with a deadline. Dispose it when the work is done, to cancel its timer. */
 export interface Deadline extends Disposable {
   readonly signal: AbortSignal;
 }
 
 /**
- * A signal that aborts with a `TimeoutError` after `delayMs` of `clock`, or earlier with the
- * reason of `signal`. What `AbortSignal.timeout` does, on a clock that a simulator can drive.
+ * Returns a signal that aborts with a `TimeoutError` after `delayMs` on `clock`, or earlier with
+ * the reason of `signal`. Like `AbortSignal.timeout`, but a simulator can drive it.
  */
 export function deadline(clock: Clock, delayMs: number, signal?: AbortSignal): Deadline {
   checkWait(clock, signal);
@@ -56,12 +58,12 @@ export function deadline(clock: Clock, delayMs: number, signal?: AbortSignal): D
 function checkWait(clock: Clock, signal: AbortSignal | undefined): void {
   assertArgument(
     typeof clock?.setTimer === 'function',
-    'waiting needs a Clock, such as systemClock',
+    'clock must be a Clock, such as systemClock',
   );
   checkSignal(signal);
 }
 
 export function checkSignal(signal: AbortSignal | undefined): void {
   const isSignal = signal === undefined || typeof signal?.throwIfAborted === 'function';
-  assertArgument(isSignal, 'signal has to be an AbortSignal');
+  assertArgument(isSignal, 'signal must be an AbortSignal');
 }

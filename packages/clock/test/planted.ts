@@ -1,6 +1,6 @@
 /**
- * Clocks with one mistake each: the scenarios, which see only timestamps and deliveries, have to
- * notice. `npm run planted -- clock` prints the table.
+ * Mutants of the clocks with one bug each. The scenarios must detect them from timestamps and
+ * deliveries alone. `npm run planted -- clock` prints the results.
  */
 import {
   CausalDelivery,
@@ -24,7 +24,7 @@ import { Violation } from './simulation/toy-network.ts';
 
 type Receive<T> = (own: T, message: T) => T;
 
-/** A vector clock with another receipt: what it makes of its own vector and the message's. */
+/** A vector clock with a custom rule for merging a received vector into its own. */
 function vectorThat(receives: Receive<VersionVector>): ClockScheme<VersionVector> {
   const start: (typeof vector)['start'] = (count) =>
     Array.from({ length: count }, (_, i) => {
@@ -56,7 +56,7 @@ class DeafClock extends HybridLogicalClock {
   }
 }
 
-/** Heeds what the sender has sent before, and nothing of what others have. */
+/** Delivers in FIFO order per sender, and ignores dependencies on other senders. */
 class OrderedBySender<M> extends CausalDelivery<M> {
   override receive(...[sender, sent, message]: Parameters<CausalDelivery<M>['receive']>) {
     const own = VersionVector.from([[sender, sent.get(sender)]]);
@@ -79,7 +79,7 @@ class DeliversTwice<M> extends CausalDelivery<M> {
   }
 }
 
-/** Counts only on members that it has heard. */
+/** Ignores members that have not reported yet. */
 class HastyStability extends CausalStability {
   constructor() {
     super([]);
@@ -91,7 +91,7 @@ class HastyStability extends CausalStability {
   }
 }
 
-/** Both halves of a share are the share. */
+/** A fork gives both stamps the whole share. */
 class CopiedShare extends TreeProcess {
   override fork(): TreeProcess {
     return new CopiedShare(this.stamp);
@@ -104,7 +104,7 @@ class DeafLamport extends LamportClock {
   }
 }
 
-/** Nobody leaves: the two copies of a share would be put together, and refused. */
+/** No process retires, because joining two copies of a share would throw. */
 const { replace: _, ...lastingTrees } = intervalTree;
 
 export interface PlantedBug {
@@ -114,7 +114,7 @@ export interface PlantedBug {
 
 export const plantedBugs: readonly PlantedBug[] = [
   {
-    name: 'a Lamport clock does not heed what it receives',
+    name: 'a Lamport clock ignores received timestamps',
     run: (seed) =>
       runCausality(seed, {
         ...lamport,
@@ -126,7 +126,7 @@ export const plantedBugs: readonly PlantedBug[] = [
       }),
   },
   {
-    name: 'concurrent is taken for equal',
+    name: 'concurrent is reported as equal',
     run: (seed) =>
       runCausality(seed, {
         ...vector,
@@ -137,7 +137,7 @@ export const plantedBugs: readonly PlantedBug[] = [
       }),
   },
   {
-    name: 'a vector clock does not heed what it receives',
+    name: 'a vector clock ignores received timestamps',
     run: (seed) =>
       runCausality(
         seed,
@@ -145,7 +145,7 @@ export const plantedBugs: readonly PlantedBug[] = [
       ),
   },
   {
-    name: 'a vector clock takes the message in place of its own',
+    name: 'a vector clock overwrites its vector with the received one',
     run: (seed) =>
       runCausality(
         seed,
@@ -168,11 +168,11 @@ export const plantedBugs: readonly PlantedBug[] = [
     run: (seed) => runHybrid(seed, { ...hybridDecisions, clock: (o) => new WallClock(o) }),
   },
   {
-    name: 'a hybrid clock does not heed what it receives',
+    name: 'a hybrid clock ignores received timestamps',
     run: (seed) => runHybrid(seed, { ...hybridDecisions, clock: (o) => new DeafClock(o) }),
   },
   {
-    name: 'any remote wall clock is believed',
+    name: 'remote timestamps are accepted at any offset',
     run: (seed) =>
       runHybrid(seed, {
         ...hybridDecisions,
@@ -188,7 +188,7 @@ export const plantedBugs: readonly PlantedBug[] = [
       }),
   },
   {
-    name: 'a bound counts before it is on disk',
+    name: 'a bound takes effect before it is durable',
     run: (seed) => runHybrid(seed, { ...hybridDecisions, boundIsDurable: false }),
   },
   {
@@ -203,11 +203,11 @@ export const plantedBugs: readonly PlantedBug[] = [
       }),
   },
   {
-    name: 'drift is not counted',
+    name: 'drift is ignored',
     run: (seed) => runBounded(seed, { ...boundedDecisions, maxDriftPpm: 0 }),
   },
   {
-    name: 'the way of an answer takes no time',
+    name: 'the round trip to the time server is ignored',
     run: (seed) =>
       runBounded(seed, {
         ...boundedDecisions,
@@ -219,22 +219,22 @@ export const plantedBugs: readonly PlantedBug[] = [
     run: (seed) => runBounded(seed, { ...boundedDecisions, waitsBeforeCommit: false }),
   },
   {
-    name: 'messages are only in the order of their sender',
+    name: 'delivery is FIFO instead of causal',
     run: (seed) =>
       runDelivery(seed, { ...deliveryDecisions, delivery: (o) => new OrderedBySender(o) }),
   },
   {
-    name: 'a message that comes twice is delivered twice',
+    name: 'a duplicate message is delivered twice',
     run: (seed) =>
       runDelivery(seed, { ...deliveryDecisions, delivery: (o) => new DeliversTwice(o) }),
   },
   {
-    name: 'who was never heard does not count for stability',
+    name: 'silent members are ignored for stability',
     run: (seed) =>
       runDelivery(seed, { ...deliveryDecisions, stability: () => new HastyStability() }),
   },
   {
-    name: 'what has arrived counts as stable',
+    name: 'received updates count as stable',
     run: (seed) =>
       runDelivery(seed, {
         ...deliveryDecisions,
@@ -242,7 +242,7 @@ export const plantedBugs: readonly PlantedBug[] = [
       }),
   },
   {
-    name: 'a server takes a blind write for one that has read all',
+    name: 'a blind write supersedes all siblings',
     run: (seed) =>
       runSiblings(seed, {
         ...siblingDecisions,
@@ -276,7 +276,7 @@ export interface Caught {
   readonly events: number;
 }
 
-/** Runs seed after seed until one notices the bug. */
+/** Runs consecutive seeds until one exposes the bug. */
 export async function hunt(bug: PlantedBug, options: PlantedOptions): Promise<Caught> {
   const { name } = bug;
   let events = 0;

@@ -1,4 +1,4 @@
-/** Two copies of one register. A write is acknowledged before the other copy has it. */
+/** A register with two replicas and a bug: a write is acknowledged before it is replicated. */
 
 import type { RegisterInput, RegisterOutput, Schedule } from '@ds/sim';
 import { checkLinearizability, History, registerModel, World } from '@ds/sim';
@@ -23,9 +23,9 @@ export function scenario(seed: number, schedule?: Schedule<World>): void {
             world.record('write', value, id);
             const call = history.call({ kind: 'write', value }, id);
             for (const peer of transport.peers()) channel.send(peer, value);
-            call.returned({}); // too early: the peer has not answered
+            call.returned({}); // bug: the peer has not acknowledged yet
           }
-        } else random(); // as many draws as ever, so that a smaller run stays the same run
+        } else random(); // keep the RNG in step when the shrinker omits this operation
         clock.setTimer(10, () => step(n + 1));
       };
       clock.setTimer(10 * random(), () => step(1));

@@ -1,13 +1,10 @@
-/**
- * Counts of what a run has reached, in one flat list, so that soaks can add them up over their
- * seeds.
- */
+/** Flattens the counters of a run into one record, so that a soak can sum them over seeds. */
 import type { World } from './world.ts';
 import type { WorldCounts } from './world-options.ts';
 
 /**
- * The world's counts, and `disk ...` for each kind of disk call and each fault it met, over all
- * nodes: `'disk write'`, `'disk write short'`, `'disk datasync crash'`.
+ * Returns the world's counters, plus a count over all nodes for each disk operation and injected
+ * disk fault: `'disk write'`, `'disk write short'`, `'disk datasync crash'`.
  */
 export function coverage(world: World): WorldCounts & Record<string, number> {
   const reached: WorldCounts & Record<string, number> = { ...world.counts() };

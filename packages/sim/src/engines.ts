@@ -1,6 +1,6 @@
 /**
- * Trials for storage engines: every fault at every call to the disk, in recovery too, and bit rot
- * at every byte, for any `KeyValueStore`.
+ * Crash and corruption tests for any `KeyValueStore`: injects every fault into every disk call,
+ * including during recovery, and corrupts every stored byte.
  */
 
 export {

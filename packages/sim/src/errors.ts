@@ -1,6 +1,6 @@
 import { CodedError } from '@ds/internal';
 
-/** What can go wrong in a simulation, by code; the README has a heading for each. */
+/** Error codes of the simulator. docs/errors.md describes each. */
 export type SimulationErrorCode =
   | 'SIM_NODE_FAILED'
   | 'SIM_NODE_UNKNOWN'
@@ -26,17 +26,17 @@ export interface SimulationErrorOptions extends ErrorOptions {
   readonly property?: string | undefined;
 }
 
-/** The one error of this package; match on `code`. Its message names what the fields hold. */
+/** The error class of this package. Match on `code`; the message repeats the other fields. */
 export class SimulationError extends CodedError<SimulationErrorCode> {
   protected static override readonly codePrefix = 'SIM_';
   override readonly name = 'SimulationError';
-  /** The seed of the world concerned: running it again replays the failure. */
+  /** Seed of the failed run. Rerunning it reproduces the failure. */
   readonly seed: number | undefined;
   /** The node concerned. */
   readonly node: string | undefined;
-  /** When it happened, in virtual ms. */
+  /** Virtual time of the failure, in ms. */
   readonly atMs: number | undefined;
-  /** The violated property, by the name that the scenario gave it. */
+  /** Name of the violated property, as given by the scenario. */
   readonly property: string | undefined;
 
   constructor(code: SimulationErrorCode, message: string, options: SimulationErrorOptions = {}) {

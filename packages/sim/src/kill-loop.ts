@@ -1,8 +1,8 @@
 /**
- * Kills a real process with real files by kill -9. The process writes, notes which batches were
- * acknowledged, is killed at any moment, even during recovery, and is started again. After each
- * kill this loop opens the store and compares it with the notes. Unlike the trials of
- * `@ds/sim/engines` this is not a simulation: a failure may not come again when you repeat it.
+ * Crash test with a real process and real files. A child process writes batches and logs each
+ * acknowledgement. It is killed with SIGKILL at random points, including during recovery, and
+ * restarted. Between kills the loop compares the store with the acknowledgement log. Unlike
+ * `@ds/sim/engines`, this is not deterministic: a failure may not reproduce.
  */
 import { spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs';
@@ -30,27 +30,27 @@ import type { SoakOptions, SoakResult } from './runner/soak.ts';
 import { SOAK } from './validators.ts';
 
 export interface KillLoopOptions<Store extends KeyValueStore = KeyValueStore> {
-  /** The path of a JavaScript file, which calls {@link writeUntilKilled} and does nothing else. */
+  /** Path of a JavaScript file that only calls {@link writeUntilKilled}. */
   readonly program: string;
-  /** An existing directory for the store and the notes. */
+  /** An existing directory for the store and the acknowledgement log. */
   readonly folder: string;
   readonly kills: number;
-  /** Determines when to kill. Where the process is at that moment is still random. */
+  /** Seeds the kill points. The exact state of the process at each still depends on timing. */
   readonly seed: number;
-  /** Opens the store as the program does, to look at it. */
+  /** Opens the store for verification, with the same options as the program. */
   open(directory: string): Promise<Store>;
-  /** The engine's own check; throws, or rejects with, what it finds. */
+  /** The engine's own integrity check. Throws or rejects on failure. */
   verify?(store: Store): unknown;
-  /** Ends it before the next kill, with the signal's reason. */
+  /** Aborts the loop before the next kill, with the signal's reason. */
   readonly signal?: AbortSignal;
   progress?(text: string): void;
 }
 
 export interface KillLoopResult {
   readonly kills: number;
-  /** How many of the kills came before the process had opened the store. */
+  /** Number of kills that hit before the process had opened the store. */
   readonly killsWhileOpening: number;
-  /** Batches that were acknowledged, or written at least. */
+  /** Number of batches in the store at the end, acknowledged or not. */
   readonly batches: number;
 }
 
@@ -71,9 +71,9 @@ const LONGEST_OPENING_MS = 12;
 const MAX_KILLS_PER_SOAK = 60;
 
 /**
- * Kills the program so many times.
- * @throws {SimulationError} `SIM_ENGINE_BROKEN` when something acknowledged is gone, a batch is
- *   torn, or the store does not open
+ * Starts and kills the program `kills` times.
+ * @throws {SimulationError} `SIM_ENGINE_BROKEN` if an acknowledged batch is lost, a batch is torn,
+ *   or the store fails to open
  */
 export async function killLoop<Store extends KeyValueStore>(
   options: KillLoopOptions<Store>,
@@ -91,7 +91,7 @@ export async function killLoop<Store extends KeyValueStore>(
     try {
       const hadOpened = await writeAndKill(options, notes, drawKillPoint(random, kill));
       if (!hadOpened) killsWhileOpening += 1;
-      // Now and then two kills in a row, without a successful recovery in between.
+      // Skip every third check, so that some kills follow each other without a clean recovery.
       if (kill % 3 !== 2 || kill === kills)
         batches = await verifyStore(options, lastAcknowledged(notes));
     } catch (cause) {
@@ -104,15 +104,15 @@ export async function killLoop<Store extends KeyValueStore>(
 }
 
 /**
- * Adds kills to the result of a soak: one for each seed, 60 at most. A failure is reported for the
- * soak's first seed.
+ * Runs a kill loop and merges it into a soak result, with one kill per seed up to 60. A failure is
+ * attributed to the soak's first seed.
  */
 export async function soakWithKills<Store extends KeyValueStore>(
   swept: SoakResult,
   soaked: SoakOptions,
   options: Omit<KillLoopOptions<Store>, 'kills' | 'seed' | 'signal' | 'progress'>,
 ): Promise<SoakResult> {
-  argument('soakWithKills: what the soak has found', swept, object<SoakResult>('an object'));
+  argument('soakWithKills: the soak result', swept, object<SoakResult>('an object'));
   const { firstSeed, seeds, signal, progress } = checkOptions('soakWithKills', soaked, SOAK);
   checkOptions<object>('soakWithKills', options, { ...TRIAL, verify: callable });
   if (signal.aborted) return swept;
@@ -130,9 +130,9 @@ export async function soakWithKills<Store extends KeyValueStore>(
 }
 
 /**
- * The whole program that a {@link killLoop} kills: opens the store in the directory that it is
- * handed, continues after the last batch there, and writes until it is killed; some batches
- * durable, some not, eight at a time. Never resolves; rejects when the store fails.
+ * The child program of {@link killLoop}. Opens the store in the directory given on the command
+ * line, resumes after its last batch, and writes a mix of durable and non-durable batches from
+ * eight concurrent writers until killed. Never resolves; rejects if the store fails.
  */
 export async function writeUntilKilled(
   open: (directory: string) => Promise<KeyValueStore>,
@@ -151,7 +151,7 @@ export async function writeUntilKilled(
       await store.write(batchOf(index), { durable });
       writeSync(acknowledged, `${index}\n`);
       process.stdout.write('done\n');
-      // Writes that are not durable never wait for anything, so let the rest of the program run.
+      // Non-durable writes never wait for I/O, so yield to the event loop.
       if (!durable) await new Promise(setImmediate);
     }
   };
@@ -162,7 +162,7 @@ export async function writeUntilKilled(
   }
 }
 
-/** The memory that this process has in use once everything unused is collected, in bytes. */
+/** Returns the memory in use by this process after a full garbage collection, in bytes. */
 export function memoryInUse(): number {
   setFlagsFromString('--expose-gc');
   runInNewContext('gc')();
@@ -170,7 +170,7 @@ export function memoryInUse(): number {
   return heapUsed + external;
 }
 
-/** When to kill: so long after opening began, or after so many batches. */
+/** When to kill: a delay after opening starts, or a number of acknowledged batches. */
 type KillPoint = { readonly openingMs: number } | { readonly acknowledged: number };
 
 function drawKillPoint(random: Random, kill: number): KillPoint {
@@ -179,7 +179,7 @@ function drawKillPoint(random: Random, kill: number): KillPoint {
     : { acknowledged: drawInteger(random, 1, MAX_ACKNOWLEDGED) };
 }
 
-/** Runs the program and kills it; says whether it had opened the store. */
+/** Runs and kills the program. Resolves to whether it had opened the store. */
 async function writeAndKill<Store extends KeyValueStore>(
   { program, folder }: KillLoopOptions<Store>,
   notes: string,
@@ -200,14 +200,14 @@ async function writeAndKill<Store extends KeyValueStore>(
   }
   await ended;
   if (child.signalCode !== 'SIGKILL') {
-    throw new Violation(`the program ended by itself, with code ${child.exitCode}`);
+    throw new Violation(`the program exited with code ${child.exitCode} before it was killed`);
   }
   return hadOpened;
 }
 
-/** The newest batch that was acknowledged; -1 for none. */
+/** Returns the index of the newest acknowledged batch, or -1. */
 function lastAcknowledged(notes: string): number {
-  // A kill may cut the last line.
+  // A kill may truncate the last line.
   const lines = readFileSync(notes, 'utf8').split('\n').slice(0, -1);
   return Math.max(-1, ...lines.map(Number));
 }

@@ -1,6 +1,5 @@
 /**
- * Finds what nodes leave behind when a scenario ends: timers that nobody cancelled, syncs that
- * nobody awaited.
+ * Detects resources that nodes leak at the end of a scenario: uncancelled timers and pending syncs.
  */
 import type { SimEvent } from './kernel/event-queue.ts';
 import type { SimNode } from './node.ts';
@@ -8,11 +7,11 @@ import type { SimNode } from './node.ts';
 export interface Leak {
   readonly node: string;
   readonly text: string;
-  /** The earliest timer left, if there is one. */
+  /** The earliest leaked timer, if any. */
   readonly timer: SimEvent | undefined;
 }
 
-/** What the first such node has left. Crashed nodes do not count. */
+/** Returns the leaks of the first node that has any. Nodes that are down are skipped. */
 export function findLeak(
   nodes: readonly SimNode[],
   pending: Iterable<SimEvent>,
@@ -29,7 +28,7 @@ export function findLeak(
     if (timer !== undefined) {
       parts.push(`${timers.length} timers (the next in ${timer.at - nowMs} ms)`);
     }
-    if (syncs.length > 0) parts.push(`${syncs.length} syncs under way`);
+    if (syncs.length > 0) parts.push(`${syncs.length} syncs in flight`);
     if (parts.length > 0) return { node: id, text: parts.join(' and '), timer };
   }
   return undefined;

@@ -1,8 +1,9 @@
 /**
- * The liveness phase: the faults are over, and the system has to make progress in time.
+ * Liveness check: once faults stop, the system must make progress within a time limit.
  *
- * A protocol that only ever refuses is safe, and useless. So after the chaos a chosen quorum is
- * left in peace, the others may stay down, and every measure of progress has to grow.
+ * A protocol that rejects every request is safe but useless. This check runs a chosen quorum
+ * without faults, optionally keeps the other nodes down, and requires every progress counter to
+ * increase.
  */
 import { checkOptions } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
@@ -10,25 +11,25 @@ import { PROGRESS } from './validators.ts';
 import type { World } from './world.ts';
 
 export interface LivenessOptions {
-  /** Numbers that grow with progress, by name: operations a client completed, an index applied. */
+  /** Named progress counters, such as completed client operations or an applied index. */
   readonly progress: Readonly<Record<string, () => number>>;
-  /** How much each has to grow. @default 1 */
+  /** The required increase of each counter. @default 1 */
   readonly by?: number;
-  /** Virtual time for it, from the call on. */
+  /** Time limit in virtual ms, measured from the call. */
   readonly withinMs: number;
-  /** Nodes that stay down: crashed now, so that the rest has to do without. @default none */
+  /** Nodes to crash and keep down, so that the rest must progress without them. @default none */
   readonly without?: readonly NodeId[];
   readonly signal?: AbortSignal | undefined;
 }
 
 /**
- * Runs the world until all measures have grown; call it when the faults have stopped.
- * @throws {SimulationError} `SIM_STALLED`, telling which have not, and what each node waits for.
+ * Runs the world until every counter has increased. Call it after fault injection has stopped.
+ * @throws {SimulationError} `SIM_STALLED`, listing the stalled counters and each node's state
  */
 export async function mustProgress(world: World, options: LivenessOptions): Promise<void> {
   const checked = checkOptions('mustProgress', options, PROGRESS);
   const { progress, by = 1, withinMs, without = [], signal } = checked;
-  if (!(by > 0)) throw new RangeError(`by is positive, got ${by}`);
+  if (!(by > 0)) throw new RangeError(`by must be positive, got ${by}`);
   for (const id of without) world.crash(id);
   const goals = Object.entries(progress).map(([name, measure]) => ({
     name,
@@ -42,5 +43,5 @@ export async function mustProgress(world: World, options: LivenessOptions): Prom
   });
   if (reached) return;
   const stalled = missing().map(({ name, measure, goal }) => `${name} at ${measure()} of ${goal}`);
-  throw world.stalled(`no progress within ${withinMs} ms of calm: ${stalled.join(', ')}`);
+  throw world.stalled(`no progress within ${withinMs} ms without faults: ${stalled.join(', ')}`);
 }

@@ -1,7 +1,7 @@
 /**
- * One machine of a world. Its clock, its disk and its place in the network last as long as the
- * world. The code on it lives from a start to the next crash or stop; the factory creates it again
- * at each start.
+ * A simulated node. Its clock, disk and network address last as long as the world. Its code runs
+ * for one incarnation, from a start to the next crash or stop, and the factory recreates it on
+ * restart.
  */
 import type { Clock } from '@ds/clock';
 import type { FileSystem } from '@ds/storage';
@@ -12,38 +12,38 @@ import type { MachineClock } from './kernel/clock.ts';
 import type { Owner, SimEvent } from './kernel/event-queue.ts';
 import type { SimTransport } from './network/transport.ts';
 
-/** All that hosted code may use to reach anything outside itself. */
+/** The ports through which node code must access everything outside itself. */
 export interface NodeEnvironment {
   readonly self: NodeId;
   readonly clock: Clock;
   readonly transport: Transport;
   readonly fileSystem: FileSystem;
-  /** A number in [0, 1), from this life's own stream. */
+  /** Returns a number in [0, 1) from this incarnation's own RNG stream. */
   readonly random: () => number;
-  /** Which life this is: 1 at first, one more at each restart. */
+  /** Incarnation number: 1 on the first start, incremented on each restart. */
   readonly boot: number;
 }
 
 /**
- * What a factory may return so that {@link World.stop} and {@link World.close} end it in good
- * order.
+ * A factory may return this to be shut down gracefully by {@link World.stop} and
+ * {@link World.close}.
  */
 export interface NodeHandle {
   stop?(): void | Promise<void>;
 }
 
-/** Makes a node's code; called when it is added and again at each restart. */
+/** Starts a node's code. Called when the node is added and on each restart. */
 export type NodeFactory<H> = (environment: NodeEnvironment) => H | Promise<H>;
 
 /**
- * - `'starting'`: the factory's promise is pending
- * - `'running'`: it has answered
- * - `'paused'`: nothing happens on it until it resumes
- * - `'crashed'`, `'stopped'`: it is down
+ * - `'starting'`: the factory's promise is pending.
+ * - `'running'`: the factory has returned its handle.
+ * - `'paused'`: the node's events are held until it resumes.
+ * - `'crashed'`, `'stopped'`: the node is down.
  */
 export type NodeState = 'starting' | 'running' | 'paused' | 'crashed' | 'stopped';
 
-/** A machine and the code on it. */
+/** A simulated machine and the code running on it. */
 export class SimNode<H = unknown> {
   readonly id: NodeId;
   readonly index: number;
@@ -79,14 +79,14 @@ export class SimNode<H = unknown> {
     return this.#handle === undefined ? 'starting' : 'running';
   }
 
-  /** The door of the present life; none while it is down or has closed it. */
+  /** Transport of the current incarnation; undefined if the node is down or has closed it. */
   get transport(): SimTransport | undefined {
     return this.life?.transport;
   }
 
   /**
-   * What the factory made.
-   * @throws {SimulationError} `SIM_NODE_NOT_RUNNING` while the node is starting or down.
+   * The value that the factory returned.
+   * @throws {SimulationError} `SIM_NODE_NOT_RUNNING` while the node is starting or down
    */
   get handle(): H {
     if (this.#handle === undefined) {
@@ -97,12 +97,12 @@ export class SimNode<H = unknown> {
     return this.#handle.value;
   }
 
-  /** Takes the factory's answer. */
+  /** Stores the factory's result, which marks the node as running. */
   begin(handle: H): void {
     this.#handle = { value: handle };
   }
 
-  /** Ends the present life: nothing it started happens any more. */
+  /** Ends the current incarnation. Its pending timers and syncs never fire. */
   end(state: 'crashed' | 'stopped', goodbye: boolean): void {
     if (this.life !== undefined) this.life.alive = false;
     this.life?.transport?.abandon(goodbye);
@@ -115,7 +115,7 @@ export class SimNode<H = unknown> {
   }
 }
 
-/** From a start to the next crash or stop. */
+/** One process lifetime of a node, from a start to the next crash or stop. */
 export class Incarnation implements Owner {
   readonly machine: SimNode;
   alive = true;

@@ -1,8 +1,8 @@
-/** Says what each node waits for: the first question about a run that stalls. */
+/** Describes each node's pending events, to diagnose a stalled run. */
 import type { SimEvent } from './kernel/event-queue.ts';
 import type { SimNode } from './node.ts';
 
-/** One line per node: its state, its timers, messages on their way to it, syncs under way. */
+/** Returns one line per node: its state, timers, inbound messages, pending syncs and peers. */
 export function describeWaiting(
   nodes: readonly SimNode[],
   pending: Iterable<SimEvent>,
@@ -29,9 +29,9 @@ function describeNode(node: SimNode, events: readonly SimEvent[], nowMs: number)
   }
   const parts = [
     timers === 0 ? 'no timer' : `${timers} timers (next in ${nextMs - nowMs} ms)`,
-    `${messages} messages on their way to it`,
-    `${syncs} syncs under way`,
-    `connected with ${[...(node.transport?.peers() ?? [])].join(', ') || 'nobody'}`,
+    `${messages} inbound messages`,
+    `${syncs} syncs in flight`,
+    `connected with ${[...(node.transport?.peers() ?? [])].join(', ') || 'no peers'}`,
   ];
   return `${id}: ${state} (boot ${boot}), ${parts.join(', ')}`;
 }

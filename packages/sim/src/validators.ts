@@ -1,6 +1,6 @@
 /**
- * The options of the simulator by name and kind. A misspelt option would be ignored, the run would
- * be milder than intended, and nobody would notice.
+ * Option validators of the simulator. Unknown options are rejected, because ignoring a misspelt one
+ * would silently make a run milder than intended.
  */
 import {
   arrayOf,
@@ -19,7 +19,6 @@ import {
 } from '@ds/internal';
 import type { Floor } from './checkers/history-quality.ts';
 import type { KeyValueModelOptions } from './checkers/models.ts';
-import type { SearchLimits } from './checkers/search-limits.ts';
 import type { DiskOptions } from './disk/disk-options.ts';
 import type { BudgetOptions } from './faults/fault-budget.ts';
 import type { ClockFaults, Tolerance } from './faults/faults.ts';
@@ -29,16 +28,16 @@ import type { ScheduleOptions } from './runner/schedule.ts';
 import type { SoakOptions } from './runner/soak.ts';
 import type { WorldOptions } from './world-options.ts';
 
-/** What it may be is looked at elsewhere. */
+/** Any object. The module that uses it validates its fields. */
 const plain = object<object>('an object');
-/** The range is looked at elsewhere. */
+/** Any number. The module that uses it validates its range. */
 export const anyNumber: Validator<number> = validator<number>(
   'a number',
   (value) => typeof value === 'number',
   'number',
 );
 
-/** The floor itself is looked at where it counts. */
+/** Any object. `checkStrength` validates its fields. */
 export const FLOORS: Validator<Floor> = plain;
 
 export const FLOOR: Fields<Floor> = {
@@ -55,7 +54,7 @@ export const SEARCH: Fields<Partial<SearchLimits> & { floor?: Floor; partition?:
 };
 
 export const KEY_VALUE: Fields<KeyValueModelOptions> = {
-  absent: validator('what a read of an absent key answers', () => true),
+  absent: validator('the value read for an absent key', () => true),
 };
 
 export const DISK: Fields<Partial<DiskOptions>> = {
@@ -134,3 +133,21 @@ export const WORLD: Fields<Omit<WorldOptions, 'allowRealWorld' | 'leavesNothing'
   checkLeaks: flag,
   onNodeError: callable,
 };
+
+/** Resource limits of a consistency search. Exceeding one gives the verdict `'undecided'`. */
+export interface SearchLimits {
+  /** Memory for configurations and states, in bytes. */
+  readonly maxBytes: number;
+  /** Maximum number of search steps. */
+  readonly maxSteps: number;
+}
+
+/** @throws {RangeError} if a limit is out of range */
+export function checkSearchLimits({ maxBytes, maxSteps }: SearchLimits): void {
+  if (!(maxBytes > 0 && maxBytes <= 2 ** 34)) {
+    throw new RangeError(`maxBytes must be between 1 and 2^34, got ${maxBytes}`);
+  }
+  if (!(maxSteps > 0 && Number.isFinite(maxSteps))) {
+    throw new RangeError(`maxSteps must be positive and finite, got ${maxSteps}`);
+  }
+}

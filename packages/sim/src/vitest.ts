@@ -1,9 +1,8 @@
 /**
- * A simulation as a test in vitest: many seeds under one title, and a failure that says how to
- * repeat it.
+ * Vitest integration: runs many seeds as one test, and reports how to replay a failure.
  *
- * `DS_SEED`, `DS_SEEDS` and `DS_FIRST_SEED` choose the seeds (seeds.ts). With `DS_ARTIFACTS=folder`
- * the trace and the space-time diagram of the shrunk failure are written there.
+ * `DS_SEED`, `DS_SEEDS` and `DS_FIRST_SEED` select the seeds (see seeds.ts). `DS_ARTIFACTS=folder`
+ * saves the trace and space-time diagram of the shrunk failure.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
@@ -18,13 +17,13 @@ export interface SimulationOptions<Result>
     ExploreSettings<Result>,
     'seeds' | 'firstSeed' | 'maxFailures' | 'shrinkRuns' | 'onRun'
   > {
-  /** The folder for trace and diagram of a failure. @default `DS_ARTIFACTS`, or none */
+  /** Directory for the trace and diagram of a failure. @default `DS_ARTIFACTS`, or none */
   readonly artifacts?: string | undefined;
-  /** Wall time for all seeds together. @default an hour */
+  /** Wall-clock timeout for all seeds together. @default one hour */
   readonly timeoutMs?: number;
   /**
-   * Called with the results of all runs after all have passed. Throw if the runs did not meet
-   * enough. Not called when the environment asked for fewer seeds than `seeds`.
+   * Receives all results once every run has passed. Throw if their coverage is insufficient. Not
+   * called if the environment selected fewer seeds than `seeds`.
    */
   readonly evidence?: (results: readonly Result[]) => void;
 }
@@ -41,8 +40,8 @@ const SIMULATION: Fields<SimulationOptions<unknown>> = {
 };
 
 /**
- * Declares a test that runs `scenario` for each seed. It fails with `SIM_SCENARIO_FAILED`: seed,
- * trace hash, the violated property, the shrunk schedule, and the line that replays it.
+ * Declares a test that runs `scenario` for each seed. A failure throws `SIM_SCENARIO_FAILED` with
+ * the seed, trace hash, violated property, shrunk schedule and replay command.
  */
 export function simulation<Result>(
   title: string,
@@ -82,7 +81,7 @@ export function simulation<Result>(
   });
 }
 
-/** Runs this one test. A title is a pattern to vitest, and quoted for the shell. */
+/** Builds the command that runs only this test. The title is regex-escaped and shell-quoted. */
 function commandFor(file: string, title: string): string {
   const pattern = title.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&').replaceAll("'", `'\\''`);
   return `npx vitest run ${relative(process.cwd(), file)} -t '${pattern}'`;

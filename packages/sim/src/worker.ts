@@ -1,4 +1,4 @@
-/** The program of a worker thread: loads the scenario, then runs the seeds it is handed. */
+/** Worker thread entry point: loads the scenario and runs the seeds that it receives. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { collectFailures, replayLine, type Scenario } from './runner/explore.ts';
 import {
@@ -46,7 +46,7 @@ async function run({ seed, shrinkRuns }: Task): Promise<Report> {
   return { kind: 'passed', result };
 }
 
-/** For results that cannot be sent: the module did not load, or a value cannot be cloned. */
+/** Builds the failure for a module that did not load or a result that cannot be cloned. */
 function unsendableFailure(seed: number, error: unknown): PlainFailure {
   const replay = replayLine(seed, command);
   return { seed, error: plainError(error), replay, traceHash: undefined, shrunk: undefined };

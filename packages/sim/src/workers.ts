@@ -1,12 +1,12 @@
 /**
- * Explores seeds in worker threads: the same as `explore`, faster by the number of cores.
+ * Parallel version of `explore` that uses worker threads.
  *
- * Each thread loads the scenario's module and is handed one seed at a time. Outcomes are used in
- * the order of the seeds, and those after the last failure that counts are dropped. So the result
- * does not depend on the number of threads. A thread whose run outlasts `maxRunMs` of wall time is
- * ended: an endless loop cannot be stopped from within.
+ * Each thread loads the scenario module and runs one seed at a time. Outcomes are processed in seed
+ * order, and those after the last counted failure are discarded, so the result is independent of
+ * the number of threads. A thread that exceeds `maxRunMs` is terminated, because an infinite loop
+ * cannot be interrupted from inside.
  *
- * Cost: a message each way per seed.
+ * Cost: one request and response per seed.
  */
 import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
@@ -26,13 +26,13 @@ import { EXPLORE } from './validators.ts';
 
 export interface WorkerOptions<Result> extends ExploreSettings<Result> {
   /**
-   * The URL of a module that exports `scenario(seed, schedule)`. Node 20 loads no TypeScript into
-   * threads, so it is JavaScript. What it returns has to survive a structured clone.
+   * URL of a module that exports `scenario(seed, schedule)`. It must be JavaScript, because Node 20
+   * cannot load TypeScript in workers. Its results must be structured-cloneable.
    */
   readonly scenario: URL | string;
-  /** Threads. @default one per core */
+  /** Number of worker threads. @default one per core */
   readonly workers?: number;
-  /** Wall time for one run, after which it counts as endless. @default 60000 */
+  /** Wall-clock timeout for one run, after which it fails with `SIM_ENDLESS`. @default 60000 */
   readonly maxRunMs?: number;
 }
 
@@ -47,13 +47,12 @@ function isUrl(value: unknown): boolean {
   return value instanceof URL || (typeof value === 'string' && URL.canParse(value));
 }
 
-/** How many outcomes may wait for an earlier seed that takes long. */
+/** Maximum number of outcomes buffered behind a slow earlier seed. */
 const MAX_AHEAD = 1_024;
 
 /**
- * As `explore`.
- * @throws {SimulationError} `SIM_SCENARIO_FAILED`; its cause is `SIM_ENDLESS` for a run that was
- * ended from outside.
+ * Like `explore`, in worker threads.
+ * @throws {SimulationError} `SIM_SCENARIO_FAILED`; its cause is `SIM_ENDLESS` if a run timed out
  */
 export async function exploreInWorkers<Result>(
   options: WorkerOptions<Result>,
@@ -61,7 +60,7 @@ export async function exploreInWorkers<Result>(
   return throwFailures(await collectFailuresInWorkers(options));
 }
 
-/** As `collectFailures`. */
+/** Like `collectFailures`, in worker threads. */
 export async function collectFailuresInWorkers<Result>(
   options: WorkerOptions<Result>,
 ): Promise<Exploration> {
@@ -83,7 +82,7 @@ class Pool<Result> {
   readonly #range: SeedRange;
   readonly #outcomes = new Map<number, Outcome>();
   readonly #failures: Failure[] = [];
-  /** Threads that are further ahead than they may be. */
+  /** Resolvers of the threads that are blocked by {@link MAX_AHEAD}. */
   readonly #waiting: (() => void)[] = [];
   #finish: (() => void) | undefined;
   #handedOut = 0;
@@ -162,7 +161,7 @@ class Pool<Result> {
     if (this.#over) this.#finish?.();
   }
 
-  /** Runs the first failure once more to make it small; an endless run cannot be. */
+  /** Reruns the first failure to shrink it. A run that timed out cannot be shrunk. */
   async #shrinkFirst(): Promise<void> {
     const [first] = this.#failures;
     const { shrinkRuns = 1_000, onArtifact } = this.#options;
@@ -171,7 +170,7 @@ class Pool<Result> {
       const thread = this.#thread();
       this.#threads.push(thread);
       const again = await thread.run({ seed: first.seed, shrinkRuns });
-      // If a smaller run never ends, that is not the same failure.
+      // Keep the original failure if shrinking timed out.
       if ('failure' in again && again.failure.shrunk !== undefined) {
         this.#failures[0] = again.failure;
       }
@@ -184,7 +183,7 @@ class Pool<Result> {
   }
 }
 
-/** One worker thread, started anew after a run that had to be ended. */
+/** One worker thread, which is replaced after a timeout or crash. */
 class Thread {
   readonly #settings: ThreadSettings;
   readonly #maxRunMs: number;
@@ -197,7 +196,7 @@ class Thread {
     this.#maxRunMs = maxRunMs;
   }
 
-  /** Rejects when it is closed meanwhile. A run that takes its thread with it has failed. */
+  /** Runs a task. Rejects if the thread is closed; a run that kills its worker counts as failed. */
   async run(task: Task): Promise<Outcome> {
     const worker = this.#start();
     return new Promise((resolve, reject) => {
@@ -248,7 +247,7 @@ class Thread {
     return this.#lost(task, new SimulationError('SIM_ENDLESS', message, { seed }));
   }
 
-  /** The next seed gets a new thread. */
+  /** Discards the worker and reports the run as failed. The next seed starts a new worker. */
   #lost({ seed }: Task, error: unknown): Failure {
     void this.#worker?.terminate();
     this.#worker = undefined;
@@ -257,10 +256,10 @@ class Thread {
   }
 }
 
-/** The worker's program lies beside this one, or beside the chunk that this one is built into. */
+/** Locates worker.js, which is built next to this module or the chunk that contains it. */
 function workerProgram(): URL {
   if (import.meta.url.endsWith('.ts')) {
-    throw new TypeError('worker threads load no TypeScript: build the package first');
+    throw new TypeError('worker threads cannot load TypeScript: build the package first');
   }
   return new URL('./worker.js', import.meta.url);
 }

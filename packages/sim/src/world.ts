@@ -1,12 +1,13 @@
 /**
- * A cluster on one thread, in virtual time, with every piece of chance drawn from one seed.
+ * A simulated cluster that runs on one thread in virtual time, with all randomness derived from one
+ * seed.
  *
- * Invariants: the same seed and the same calls give the same events, byte for byte, and so the same
- * {@link World.traceHash}; virtual time moves only inside `runFor`, `runUntil`, `runForSync`,
- * `stop` and `close`; idle time costs nothing. Hosted code must take time, chance, messages and
- * files only from its environment. It may use promises freely.
+ * Invariants: the same seed and calls produce identical events and the same
+ * {@link World.traceHash}. Virtual time advances only inside `runFor`, `runUntil`, `reaches`,
+ * `runForSync`, `stop` and `close`, and idle time is skipped. Node code must take time, randomness,
+ * messages and files only from its environment. It may use promises freely.
  *
- * Cost: one turn of the host's queue per event, which lets promises run; none under `runForSync`.
+ * Cost: one host macrotask per event, to drain microtasks; none under `runForSync`.
  */
 
 import type { Timer } from '@ds/clock';
@@ -84,12 +85,12 @@ export class World implements AsyncDisposable {
     this.#disk = resolveDiskOptions(disk);
   }
 
-  /** Virtual ms since the world began. */
+  /** Virtual time since the world started, in ms. */
   get now(): number {
     return this.#kernel.now;
   }
 
-  /** What happened so far; empty unless the world was made with `trace: true`. */
+  /** The events so far. Empty unless the world was created with `trace: true`. */
   get trace(): readonly TraceEvent[] {
     return this.#kernel.trace.events;
   }
@@ -99,7 +100,7 @@ export class World implements AsyncDisposable {
     return [...this.#nodes.values()];
   }
 
-  /** Two runs of one seed are the same run exactly if their hashes are equal. */
+  /** Returns a hash of all events so far. Equal hashes identify identical runs. */
   traceHash(): string {
     return this.#kernel.trace.hash;
   }
@@ -109,22 +110,22 @@ export class World implements AsyncDisposable {
     return { events, nodeEvents, ...this.#network.counts(), ...this.#counts };
   }
 
-  /** The stream of chance called `name`; draws from it shift no other stream. */
+  /** Returns the RNG stream called `name`, which is independent of all other streams. */
   fork(name: string): Random {
     return this.#forks.fork(name);
   }
 
   /**
-   * Whether an optional part of the scenario happens: always, except when a failing run is shrunk
-   * and tried without it. Name it by its kind and its subject: `'operation c1'`, `'node r2'`.
+   * Returns whether to run an optional part of the scenario. It is true unless the shrinker omits
+   * the step. Name a step by kind and subject: `'operation c1'`, `'node r2'`.
    */
   takes(step: string): boolean {
     return this.#schedule?.takes(step) ?? true;
   }
 
   /**
-   * Asks after every event whether a property holds; when it does not, the run ends with
-   * `SIM_VIOLATED`. The check returns nothing when all is well, and what is wrong otherwise.
+   * Registers an invariant that is checked after every event. `check` returns `undefined` if it
+   * holds, or a description that ends the run with `SIM_VIOLATED`.
    */
   always(property: string, check: () => string | undefined, node?: () => NodeId | undefined): void {
     this.#kernel.watch(() => {
@@ -133,13 +134,13 @@ export class World implements AsyncDisposable {
     });
   }
 
-  /** Marks in the trace that a property is violated now. Returns the error for you to throw. */
+  /** Records a property violation in the trace, and returns the error for the caller to throw. */
   violated(property: string, message: string, node?: NodeId): SimulationError {
     this.record('violated', { property, message }, node);
     return this.#kernel.error('SIM_VIOLATED', `${property}: ${message}`, { node, property });
   }
 
-  /** Adds a node and starts its code at once. */
+  /** Adds a node and calls its factory synchronously. */
   addNode<H>(id: NodeId, factory: NodeFactory<H>): SimNode<H> {
     checkNodeId(id);
     this.#checkOpen();
@@ -151,8 +152,8 @@ export class World implements AsyncDisposable {
       defer: (delayMs, fire) => {
         if (node.life !== undefined) this.#kernel.schedule('sync', delayMs, node.life, fire);
       },
-      // When only the process dies, its machine tells the peers at once. When the machine dies,
-      // nobody tells them.
+      // If only the process dies, the OS closes its connections and peers notice quickly. After a
+      // power loss they must wait for a timeout.
       onCrash: (loss) => this.#end(node, 'crashed', loss === 'process'),
     });
     const clock = new MachineClock(this.#kernel, this.#wallMs);
@@ -163,7 +164,7 @@ export class World implements AsyncDisposable {
     return node;
   }
 
-  /** The node called `id`. Its type is what `addNode` returned; say so when you need it. */
+  /** Returns the node called `id`. Pass the type of its handle as `H` if needed. */
   node<H = unknown>(id: NodeId): SimNode<H> {
     const node = this.#nodes.get(id);
     if (node === undefined) {
@@ -173,9 +174,9 @@ export class World implements AsyncDisposable {
   }
 
   /**
-   * Cuts a node's power: the running code ends at once, and of the data that was not synced a
-   * random part survives. `disk: 'process'` kills only the process, and all its writes survive;
-   * `'lost'` loses the whole disk. Other nodes notice later. Does nothing when the node is down.
+   * Simulates a power loss: the node's code stops immediately, and a random subset of its unsynced
+   * data survives. `disk: 'process'` kills only the process and keeps all writes; `'lost'` erases
+   * the disk. Peers detect the crash after a delay. Does nothing if the node is down.
    */
   crash(id: NodeId, { disk = 'random' }: { disk?: Loss } = {}): void {
     const node = this.node(id);
@@ -183,7 +184,7 @@ export class World implements AsyncDisposable {
     node.disk.crash(disk);
   }
 
-  /** Starts a node again on what its disk kept; a running one is crashed first. */
+  /** Restarts a node from its surviving disk contents. A running node is crashed first. */
   restart<H>(id: NodeId, factory?: NodeFactory<H>): SimNode<H> {
     this.#checkOpen();
     const node = this.node<H>(id);
@@ -197,7 +198,7 @@ export class World implements AsyncDisposable {
     return node;
   }
 
-  /** Ends a node in good order: runs the world until its `stop()` is done. */
+  /** Stops a node gracefully, running the world until its `stop()` completes. */
   async stop(id: NodeId): Promise<void> {
     const node = this.node(id);
     const { life } = node;
@@ -222,7 +223,7 @@ export class World implements AsyncDisposable {
     this.#network.changed(node);
   }
 
-  /** As {@link pause}, and its monotonic clock stands still, too, as while a laptop sleeps. */
+  /** Like {@link pause}, but also stops the node's monotonic clock, as a system suspend does. */
   suspend(id: NodeId): void {
     this.pause(id);
     if (this.node(id).paused) this.node(id).clock.sleep();
@@ -239,8 +240,8 @@ export class World implements AsyncDisposable {
   }
 
   /**
-   * Makes a node slow: each message, timer and sync takes `eventMs` of its time, one after another.
-   * So it is late with everything, and later and later when too much arrives. 0: normal speed.
+   * Makes a node process its messages, timers and syncs serially at `eventMs` each, so that a
+   * backlog builds up under load. 0 restores normal speed.
    */
   slow(id: NodeId, eventMs: number): void {
     const node = this.node(id);
@@ -251,8 +252,8 @@ export class World implements AsyncDisposable {
   }
 
   /**
-   * Cuts the network into groups that cannot reach one another, a node in no group reaching all; or
-   * into a shape of partitions.ts. Replaces every earlier partition, block and flapping.
+   * Partitions the network into isolated groups, or applies a {@link Partition} shape. A node in no
+   * group stays connected to all. Replaces all earlier partitions, blocks and flapping.
    */
   partition(shape: readonly (readonly NodeId[])[] | Partition): void {
     const cut = 'cut' in shape ? shape.cut : directionsBetween(shape);
@@ -263,12 +264,12 @@ export class World implements AsyncDisposable {
     this.#network.cutOnly(ways);
   }
 
-  /** The link from one node to another, to change its settings, to clog it, or to make it flap. */
+  /** Returns the link from one node to another, to configure, clog or flap it. */
   link(from: NodeId, to: NodeId): Link {
     return new Link(this, this.#network, [this.node(from), this.node(to)]);
   }
 
-  /** Blocks the way from one node to another; the way back stays open. */
+  /** Blocks messages from one node to another. The reverse direction is unaffected. */
   block(from: NodeId, to: NodeId): void {
     if (!this.takes(`block ${from}>${to}`)) return;
     this.#note(undefined, 'block', [from, to]);
@@ -281,63 +282,65 @@ export class World implements AsyncDisposable {
     this.#network.setCut(this.node(from), this.node(to), false);
   }
 
-  /** Opens every link between nodes and ends all flapping. Settings such as loss stay. */
+  /** Removes all partitions and blocks, and stops all flapping. Options such as `loss` remain. */
   heal(): void {
     this.#note(undefined, 'heal');
     this.#network.cutOnly([]);
   }
 
-  /** Changes how the network treats messages sent from here on. */
+  /** Changes the network options for messages sent from now on. */
   configureNetwork(options: Partial<NetworkOptions>): void {
     this.#network.configure(options);
   }
 
-  /** Changes how all disks behave from here on; for one alone see `node.disk.configure`. */
+  /** Changes the options of all disks. For a single disk, use `node.disk.configure`. */
   configureDisks(options: Partial<DiskOptions>): void {
     this.#disk = resolveDiskOptions(options, this.#disk);
     for (const node of this.#nodes.values()) node.disk.configure(options);
   }
 
-  /** Calls `fire` after `delayMs` of virtual time, on no node: for the script of a test. */
+  /** Calls `fire` after `delayMs` of virtual time, outside any node. Intended for test scripts. */
   after(delayMs: number, fire: () => void): Timer {
     return this.#kernel.schedule('world', delayMs, undefined, fire);
   }
 
-  /** Puts a fact into the trace and its hash; with `node`, on that node's line. */
+  /** Adds a custom event to the trace and its hash, optionally attributed to `node`. */
   record(kind: string, data?: unknown, node?: NodeId): void {
     this.#note(node === undefined ? undefined : this.#nodes.get(node), kind, data);
   }
 
-  /** Lets `ms` of virtual time pass. */
+  /** Runs the world for `ms` of virtual time. */
   async runFor(ms: number, { signal }: { signal?: AbortSignal } = {}): Promise<void> {
     await this.#kernel.run({ untilMs: this.now + checkSpan(ms), signal });
   }
 
   /**
-   * Lets time pass until `holds()`, which is asked after every event.
-   * @throws {SimulationError} `SIM_NOT_REACHED`, telling what each node waits for.
+   * Runs the world until `holds()`, which is evaluated after every event, returns true.
+   * @throws {SimulationError} `SIM_NOT_REACHED` on timeout, listing each node's pending events
    */
   async runUntil(holds: () => boolean, options: WaitOptions): Promise<void> {
     if (await this.reaches(holds, options)) return;
     throw this.#waiting('SIM_NOT_REACHED', `not reached within ${options.withinMs} ms`);
   }
 
-  /** As {@link runUntil}, and tells whether it came to hold. */
+  /** Like {@link runUntil}, but resolves to false on timeout. */
   reaches(holds: () => boolean, { withinMs, signal }: WaitOptions): Promise<boolean> {
     return this.#kernel.run({ untilMs: this.now + checkSpan(withinMs), done: holds, signal });
   }
 
-  /** The error of a world in which nothing moves: `what`, and what each node waits for. */
+  /** Creates a `SIM_STALLED` error with the given message and each node's pending events. */
   stalled(what: string): SimulationError {
     return this.#waiting('SIM_STALLED', what);
   }
 
-  /** As {@link runFor}, for nodes whose code has no promises: none is run. */
+  /**
+   * Like {@link runFor}, but synchronous. Microtasks do not run, so nodes must not use promises.
+   */
   runForSync(ms: number): void {
     this.#kernel.runSync(this.now + checkSpan(ms));
   }
 
-  /** Stops every node in good order, unless the world has failed, and ends the world. */
+  /** Gracefully stops every node, unless the run has failed, and closes the world. */
   async close(): Promise<void> {
     if (this.#closed) return;
     try {

@@ -1,6 +1,6 @@
 /**
- * Toy protocols with one mistake each: exploring seeds has to find it, and shrinking has to make
- * the run that did small. `npm run planted -- sim` prints the table.
+ * Toy protocols with one planted bug each. Exploration must find the bug, and shrinking must
+ * minimize the failing run. `npm run planted -- sim` prints the results.
  */
 import {
   type CaughtBug,
@@ -22,7 +22,7 @@ export interface PlantedBug {
   readonly run: Run;
 }
 
-/** The protocols without a mistake. */
+/** The correct protocols. */
 export const toys: Readonly<Record<string, Run>> = {
   register: (seed, schedule) => runRegisterToy(seed, schedule),
   'primary and backup': (seed, schedule) => runPrimaryBackupToy(seed, schedule),
@@ -47,13 +47,13 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...plant(leaseBugs, runLeaseToy),
 ];
 
-/** Its events are those of the shrunk run. */
+/** `events` refers to the shrunk run. */
 export interface CaughtToy extends CaughtBug {
   readonly steps: number;
   readonly shrunk?: Shrunk | undefined;
 }
 
-/** Runs seed after seed until one notices the bug, and shrinks that run. */
+/** Runs consecutive seeds until one exposes the bug, then shrinks that run. */
 export async function hunt({ name, run }: PlantedBug, options: SoakOptions): Promise<CaughtToy> {
   const { firstSeed, seeds, signal } = options;
   const { failures, runs } = await collectFailures({

@@ -1,4 +1,4 @@
-/** The suite can fail: for each rule of the port, a clock that breaks it is caught at that rule. */
+/** Tests the suite itself: a clock that breaks one rule of the port must fail that rule. */
 import { describe, expect, it } from 'vitest';
 import type { Clock, Timer } from '../../src/clock.ts';
 import { clockConformance, runSuite } from '../../src/conformance.ts';

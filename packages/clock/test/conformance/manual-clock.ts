@@ -2,7 +2,7 @@ import type { Clock } from '../../src/clock.ts';
 import type { ClockUnderTest } from '../../src/conformance.ts';
 import { ManualClock } from '../../src/memory.ts';
 
-/** A manual clock moved a millisecond at a time; `wrap` lets a test break it. */
+/** A manual clock that advances one millisecond per step. `wrap` lets a test inject a bug. */
 export function manualClockUnderTest(
   wrap: (clock: Clock) => Clock = (clock) => clock,
 ): ClockUnderTest {

@@ -1,14 +1,14 @@
-/** Reads the known answers for clocks: a page of facts with blocks of JSON between them. */
+/** Reads the reference vectors for clocks from a Markdown file with embedded JSON blocks. */
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../../../../', import.meta.url));
 const file = `${process.env.DS_DATA ?? `${root}../shared/data`}/clocks/README.md`;
 
-/** Whether the page is there. Where CI=true it has to be. */
+/** Whether the file exists. It is required when CI=true. */
 export const present: boolean = existsSync(file);
 
-/** Whether the tests that need the page are left out, visibly. */
+/** Whether the tests that need the file are skipped. */
 export const leftOut: boolean = !present && !process.env.CI;
 
 /** The text from a heading up to the next one of any level. */

@@ -27,7 +27,7 @@ describe('a set of siblings agrees with dvvset.erl', () => {
   const a3 = a1.write('b', 'v4', a0.join());
   const a4 = a1.write('a', 'v5', a0.join());
 
-  it('in what each write leaves', () => {
+  it('on the state after each write', () => {
     expect(a0).toEqual(set({ a: [1, 'v1'] }));
     expect(a0.join().toJSON()).toEqual({ a: 1 });
     expect(a1).toEqual(set({ a: [2, 'v2'] }));
@@ -47,7 +47,7 @@ describe('a set of siblings agrees with dvvset.erl', () => {
     [{ a: [1] }, { a: [2, 'v2', 'v1'] }, { a: [2, 'v2'] }],
     [{ x: [1] }, { a: [1, 'v1'] }, { a: [1, 'v1'], x: [1] }],
     [{ a: [1, 'v1'] }, { b: [1, 'v2'] }, { a: [1, 'v1'], b: [1, 'v2'] }],
-  ])('in what two sets hold together, either way round: %j', (one, other, together) => {
+  ])('on the merge of two sets, in both orders: %j', (one, other, together) => {
     expect(set(one).sync(set(other))).toEqual(set(together));
     expect(set(other).sync(set(one))).toEqual(set(together));
   });
@@ -59,7 +59,7 @@ describe('a set of siblings agrees with dvvset.erl', () => {
     for (const one of [a0, a1, a2, a3, a4]) expect(one.compare(one)).toBe('equal');
   });
 
-  it('in holding the same together either way round, within one run', () => {
+  it('on the commutativity of merges within one run', () => {
     for (const run of [
       [a0, a1, a2],
       [a0, a1, a3, a4],
@@ -92,7 +92,7 @@ describe('a single version agrees with dvv.erl', () => {
 });
 
 describe.skipIf(leftOut)('the page of known answers', () => {
-  it('still says what the cases above were taken from', () => {
+  it('still contains the source of the cases above', () => {
     const page = section('3. Dotted version vectors');
     for (const fact of [
       'A3 = update(new(join A0, v4), A1, b) = {a:2[v2], b:1[v4]}',

@@ -1,4 +1,4 @@
-/** CockroachDB's hlc and the paper, case by case: the same timestamps, refusals and jumps. */
+/** Reference cases from CockroachDB's hlc package and the paper: timestamps, rejections, jumps. */
 import { describe, expect, it } from 'vitest';
 import { HybridLogicalClock } from '../../src/index.ts';
 import { ManualClock } from '../../src/memory.ts';
@@ -45,7 +45,7 @@ describe.skipIf(leftOut)('timestamps agree with the table', () => {
 });
 
 describe('offsets', () => {
-  it('of 499 ms are accepted and of 1000 ms refused, and the clock is then unchanged', () => {
+  it('of 499 ms are accepted, and of 1000 ms rejected without changing the clock', () => {
     const clock = new HybridLogicalClock({
       clock: new ManualClock({ wallMs: 10_000 }),
       maxOffsetMs: 500,
@@ -57,7 +57,7 @@ describe('offsets', () => {
     expect(clock.status().refusedRemotes).toBe(2);
   });
 
-  it('do not matter when the largest is 0', () => {
+  it('are ignored when maxOffsetMs is 0', () => {
     const clock = new HybridLogicalClock({ clock: new ManualClock(), maxOffsetMs: 0 });
     expect(clock.receive({ wallMs: 1e12, logical: 3 })).toEqual({ wallMs: 1e12, logical: 4 });
   });
@@ -106,7 +106,7 @@ describe.skipIf(leftOut)('a jump forward', () => {
     expect(clock.now()).toEqual({ wallMs: 10_400, logical: 0 });
   });
 
-  it('is none before the clock was first read', () => {
+  it('is not detected before the first reading', () => {
     const wall = new ManualClock({ wallMs: 10_000 });
     wall.setWall(50_000);
     const clock = new HybridLogicalClock({ clock: wall, refuseForwardJumps: true });
@@ -131,7 +131,7 @@ describe('the persisted bound', () => {
     }
   });
 
-  it('is now and the delta, is not negative, stays unset on an error, and is reset by 0', async () => {
+  it('is now plus a non-negative delta, stays unset on an error, and is reset by 0', async () => {
     const clock = new HybridLogicalClock({ clock: new ManualClock({ wallMs: 1_000 }) });
     const persisted: number[] = [];
     const persist = (boundMs: number) => void persisted.push(boundMs);
@@ -147,7 +147,7 @@ describe('the persisted bound', () => {
 });
 
 describe.skipIf(leftOut)('the page of known answers', () => {
-  it('still says what the cases above were taken from', () => {
+  it('still contains the source of the cases above', () => {
     const rules = section('Offset / jump / bound rules');
     for (const fact of [
       '+499 ms accepted, +1000 ms rejected (clock must be unchanged)',

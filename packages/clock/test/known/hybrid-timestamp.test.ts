@@ -1,4 +1,4 @@
-/** CockroachDB's timestamps, case by case: steps, order, text. Their wall time is nanoseconds. */
+/** Reference cases from CockroachDB for timestamp arithmetic, order and text, in nanoseconds. */
 import { describe, expect, it } from 'vitest';
 import {
   compareTimestamps,
@@ -69,7 +69,7 @@ describe.skipIf(leftOut)('hybrid timestamps agree with CockroachDB', () => {
       expect(earlierTimestamp(hybrid(timestamp), hybrid(other))).toEqual(hybrid(result));
   });
 
-  it('in what they write and read, and in what they refuse', () => {
+  it('in formatting, parsing and rejected input', () => {
     for (const [timestamp, text] of cases?.string ?? []) {
       expect(formatTimestamp(hybrid(timestamp), 'ns')).toBe(text);
     }
@@ -85,7 +85,7 @@ describe.skipIf(leftOut)('hybrid timestamps agree with CockroachDB', () => {
 });
 
 describe('hybrid timestamps', () => {
-  it('have none before the first', () => {
+  it('have no predecessor at zero', () => {
     const first = { wallMs: 0, logical: 0 };
     for (const step of [previousTimestamp, floorPreviousTimestamp, previousWall])
       expect(() => step(first)).toThrow(RangeError);

@@ -1,4 +1,4 @@
-/** The run that is drawn in the paper on interval tree clocks, stamp by stamp. */
+/** The example run from the interval tree clock paper, checked stamp by stamp. */
 import { describe, expect, it } from 'vitest';
 import { IntervalTreeClock } from '../../src/index.ts';
 import { json, leftOut } from './cases.ts';

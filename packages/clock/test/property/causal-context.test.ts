@@ -1,4 +1,4 @@
-/** A causal context is any set of updates. */
+/** Checks causal contexts against a model: an arbitrary set of dots. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CausalContext, encodeCausalContext, VersionVector } from '../../src/index.ts';
@@ -14,7 +14,7 @@ function contextOf(list: readonly (readonly [string, number])[]): CausalContext 
 const setOf = (list: readonly (readonly [string, number])[]) => new Set(list.map(String));
 
 describe('a causal context', () => {
-  it('covers what was added, and says what is new', () => {
+  it('covers every added dot and reports whether it was new', () => {
     fc.assert(
       fc.property(dots, (list) => {
         const context = new CausalContext();
@@ -51,7 +51,7 @@ describe('a causal context', () => {
     );
   });
 
-  it('names our own updates without gaps, and refuses to when it has lost some', () => {
+  it('numbers local updates without gaps, and throws if some were lost', () => {
     const context = new CausalContext(VersionVector.from([['a', 2]]));
     expect([context.next('a'), context.next('a')].map(({ counter }) => counter)).toEqual([3, 4]);
     context.add('a', 9);

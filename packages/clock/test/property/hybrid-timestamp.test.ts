@@ -19,7 +19,7 @@ const small = fc.record({ wallMs, logical: fc.oneof(fc.nat(3), fc.nat(0xffff)) }
 const any = fc.record({ wallMs, logical: fc.nat(2 ** 31 - 1) });
 
 describe('hybrid timestamps', () => {
-  it('keep their order in 64 bits, as a number and as bytes, and come back unchanged', () => {
+  it('round-trip through bigints and bytes, preserving order', () => {
     fc.assert(
       fc.property(small, small, (a, b) => {
         const order = Math.sign(compareTimestamps(a, b));
@@ -35,7 +35,7 @@ describe('hybrid timestamps', () => {
     );
   });
 
-  it('come back from both kinds of text', () => {
+  it('round-trip through both text formats', () => {
     fc.assert(
       fc.property(any, fc.constantFrom('ms', 'us', 'ns'), (a, unit) => {
         expect(parseTimestamp(formatTimestamp(a, unit), unit)).toEqual(a);
@@ -44,7 +44,7 @@ describe('hybrid timestamps', () => {
     );
   });
 
-  it('have a next that is greater, and is the previous one turned round', () => {
+  it('have a greater successor, which previousTimestamp inverts', () => {
     fc.assert(
       fc.property(any, (a) => {
         const next = nextTimestamp(a);
@@ -54,7 +54,7 @@ describe('hybrid timestamps', () => {
     );
   });
 
-  it('that do not fit 64 bits are refused, and so is what is no timestamp', () => {
+  it('are rejected if they exceed 64 bits or are malformed', () => {
     for (const unfit of [
       { wallMs: 2 ** 48, logical: 0 },
       { wallMs: -1, logical: 0 },

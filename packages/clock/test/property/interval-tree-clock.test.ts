@@ -25,7 +25,7 @@ function population(list: readonly (readonly [number, number, number])[]): Inter
 }
 
 describe('an interval tree clock', () => {
-  it('joins to the least that both are part of, in any order and grouping', () => {
+  it('joins to the least upper bound, commutatively and associatively', () => {
     fc.assert(
       fc.property(steps, fc.nat(), fc.nat(), fc.nat(), (list, i, j, k) => {
         const stamps = population(list).map((stamp) => stamp.peek());
@@ -45,7 +45,7 @@ describe('an interval tree clock', () => {
     );
   });
 
-  it('is after itself by each event, and by that alone', () => {
+  it('advances with each event, and only then', () => {
     fc.assert(
       fc.property(steps, (list) => {
         for (const stamp of population(list)) {
@@ -77,7 +77,7 @@ describe('an interval tree clock', () => {
     expect(encodeIntervalTreeClock(stamp.event()).length).toBeLessThan(6);
   });
 
-  it('refuses an event without a share, a share held twice, and 257 splits in a row', () => {
+  it('rejects an anonymous event, overlapping shares, and 257 nested splits', () => {
     const seed = IntervalTreeClock.seed();
     expect(() => seed.peek().event()).toThrow(RangeError);
     const code = (name: string) => expect.objectContaining({ code: name });

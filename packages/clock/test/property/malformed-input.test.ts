@@ -1,4 +1,4 @@
-/** Bytes from anybody: they are refused with an error of ours, or are the one encoding there is. */
+/** Untrusted bytes either throw a ClockError or are the canonical encoding of a value. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
@@ -100,7 +100,7 @@ describe.each(Object.entries(formats))('the encoding of %s', (_name, { again, sa
     }
   };
 
-  it('reads back what it wrote', () => {
+  it('round-trips', () => {
     fc.assert(
       fc.property(sample, (bytes) => {
         expect(again(bytes)).toEqual(bytes);
@@ -108,7 +108,7 @@ describe.each(Object.entries(formats))('the encoding of %s', (_name, { again, sa
     );
   });
 
-  it('is refused with a byte changed, or is another one', () => {
+  it('with one byte changed is rejected or encodes another value', () => {
     fc.assert(
       fc.property(sample, fc.nat(), fc.nat(255), (bytes, at, value) => {
         bytes[at % bytes.length] = value;
@@ -118,7 +118,7 @@ describe.each(Object.entries(formats))('the encoding of %s', (_name, { again, sa
     );
   });
 
-  it('is refused when cut short, and with anything behind it', () => {
+  it('is rejected when truncated or followed by extra bytes', () => {
     fc.assert(
       fc.property(sample, (bytes) => {
         for (let end = 0; end < bytes.length; end += 1)
@@ -128,7 +128,7 @@ describe.each(Object.entries(formats))('the encoding of %s', (_name, { again, sa
     );
   });
 
-  it('is refused, or one that is, when it is noise behind the right first byte', () => {
+  it('with random bytes after a valid header is rejected or canonical', () => {
     fc.assert(
       fc.property(sample, fc.uint8Array({ maxLength: 40 }), (bytes, noise) => {
         refusedOrSame(Uint8Array.of(bytes[0]!, ...noise));
@@ -138,8 +138,8 @@ describe.each(Object.entries(formats))('the encoding of %s', (_name, { again, sa
   });
 });
 
-describe('bytes that promise much', () => {
-  it('make nothing large: counts are held against the bytes that are there', () => {
+describe('hostile length fields', () => {
+  it('cause no large allocation, because counts are checked against the input size', () => {
     for (const format of [0x11, 0x51]) {
       const promise = Uint8Array.of(format, 0xff, 0xff, 0x03);
       const decode = format === 0x11 ? decodeVersionVector : decodeSiblingSet;
@@ -147,7 +147,7 @@ describe('bytes that promise much', () => {
     }
   });
 
-  it('nest no deeper than 256 halvings', () => {
+  it('cannot nest deeper than 256 levels', () => {
     for (const deep of [0b01010101, 0b10101010]) {
       const bytes = Uint8Array.of(0x31, ...new Array(10_000).fill(deep));
       expect(() => decodeIntervalTreeClock(bytes)).toThrow(/too deep/);

@@ -33,7 +33,7 @@ describe('the manual clock', () => {
     );
   });
 
-  it('moves the wall with time and lets it jump without moving time', () => {
+  it('advances the wall clock with time, and can set it independently', () => {
     const clock = new ManualClock({ wallMs: 1_000 });
     clock.advance(5);
     expect([clock.now(), clock.monotonic()]).toEqual([1_005, 5]);
@@ -42,7 +42,7 @@ describe('the manual clock', () => {
     expect([clock.now(), clock.monotonic()]).toEqual([1, 6]);
   });
 
-  it('lets promises run between timers when it is told to run', async () => {
+  it('drains microtasks between timers in run()', async () => {
     const clock = new ManualClock();
     const woken: number[] = [];
     const looping = (async () => {

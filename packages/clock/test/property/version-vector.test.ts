@@ -45,7 +45,7 @@ describe('a version vector', () => {
     );
   });
 
-  it('merges to the union, meets in the intersection, and says what is new', () => {
+  it('merges to the union, meets in the intersection, and reports changes', () => {
     fc.assert(
       fc.property(vector, vector, (a, b) => {
         const [before, theirs] = [dots(a), dots(b)];
@@ -74,7 +74,7 @@ describe('a version vector', () => {
     );
   });
 
-  it('merges in any order and any grouping to the same, and a copy stays as it was', () => {
+  it('merges commutatively and associatively, without modifying clones', () => {
     fc.assert(
       fc.property(vector, vector, vector, (a, b, c) => {
         const join = (x: VersionVector, y: VersionVector): VersionVector => {
@@ -91,7 +91,7 @@ describe('a version vector', () => {
     );
   });
 
-  it('counts each replica by itself', () => {
+  it('counts each replica independently', () => {
     fc.assert(
       fc.property(fc.array(id, { maxLength: 30 }), (ids) => {
         const counted = new VersionVector();
@@ -110,7 +110,7 @@ describe('a version vector', () => {
     );
   });
 
-  it('reads back what it wrote, and equal vectors have equal bytes', () => {
+  it('round-trips, and equal vectors have equal encodings', () => {
     fc.assert(
       fc.property(vector, (a) => {
         const bytes = encodeVersionVector(a);
@@ -120,7 +120,7 @@ describe('a version vector', () => {
     );
   });
 
-  it('refuses all other bytes with an error of its own, and takes no two for one vector', () => {
+  it('rejects non-canonical bytes with a ClockError', () => {
     fc.assert(
       fc.property(vector, fc.array(fc.tuple(fc.nat(), fc.nat(255))), (a, changes) => {
         const bytes = encodeVersionVector(a);
@@ -136,7 +136,7 @@ describe('a version vector', () => {
     );
   });
 
-  it('refuses ids and counters that are none, and stops at the largest counter', () => {
+  it('rejects invalid ids and counters, and stops at the maximum counter', () => {
     const full = VersionVector.from([['a', Number.MAX_SAFE_INTEGER]]);
     expect(() => full.increment('a')).toThrow(expect.objectContaining({ code: 'CLOCK_EXHAUSTED' }));
     for (const name of ['', '\uD800', 'x'.repeat(129), 'ü'.repeat(65)])

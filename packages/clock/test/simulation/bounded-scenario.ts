@@ -1,12 +1,12 @@
 /**
- * Nodes whose clocks drift within their bound and ask a time server over a slow network.
- * Judged: the true time is in every interval; a transaction that begins after another has ended
- * has the greater timestamp, on whichever node.
+ * Nodes with bounded clock drift query a time server over a slow network. Checks that every
+ * interval contains the true time, and that a transaction that starts after another has ended gets
+ * a greater timestamp, on any node.
  */
 import { BoundedClock, type TimeMeasurement } from '../../src/index.ts';
-import { Chance, ensure } from './toy-network.ts';
+import { ensure, Rng } from './toy-network.ts';
 
-/** What a planted bug replaces. */
+/** The behaviour that mutants override. */
 export interface BoundedDecisions {
   readonly maxDriftPpm: number;
   readonly waitsBeforeCommit: boolean;
@@ -23,7 +23,7 @@ const DRIFT_PPM = 200;
 
 /** @returns how many transactions there were */
 export function runBounded(seed: number, decisions: BoundedDecisions = boundedDecisions): number {
-  const chance = new Chance(seed);
+  const chance = new Rng(seed);
   const truth = { ms: 0 };
   const nodes = Array.from({ length: 2 + chance.below(3) }, () => node(truth, chance, decisions));
   const check = (): void => {
@@ -59,7 +59,7 @@ export function runBounded(seed: number, decisions: BoundedDecisions = boundedDe
   return transactions;
 }
 
-function node(truth: { readonly ms: number }, chance: Chance, { maxDriftPpm }: BoundedDecisions) {
+function node(truth: { readonly ms: number }, chance: Rng, { maxDriftPpm }: BoundedDecisions) {
   const rate = 1 + chance.between(-DRIFT_PPM, DRIFT_PPM) / (1e6 + DRIFT_PPM);
   const start = chance.between(0, 1e6);
   const offsetMs = chance.between(-100, 100);

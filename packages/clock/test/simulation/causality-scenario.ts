@@ -1,9 +1,9 @@
 /**
- * Processes that work, send and receive, and each event with a timestamp. At the end every pair of
- * timestamps is held against what really could have caused what.
+ * Processes timestamp their local, send and receive events. Every pair of timestamps is then
+ * compared with the true happened-before relation.
  */
 import type { Causality } from '../../src/index.ts';
-import { Chance, ensure, ToyNetwork } from './toy-network.ts';
+import { ensure, Rng, ToyNetwork } from './toy-network.ts';
 
 export interface Process<T> {
   event(): T;
@@ -12,23 +12,23 @@ export interface Process<T> {
 
 export interface ClockScheme<T> {
   start(processes: number): Process<T>[];
-  /** What a timestamp becomes on its way. */
+  /** Converts a timestamp to the form that a message carries. */
   sent(timestamp: T): T;
-  /** Whether two timestamps say something else than what is true of their events. */
+  /** Whether two timestamps contradict the true order of their events. */
   contradicts(a: T, b: T, truth: Causality): boolean;
-  /** One leaves and hands all it has to one that stays, which then makes a newcomer. */
+  /** Joins a retiring process into another, which then forks a new one. */
   replace?(stays: Process<T>, leaves: Process<T>): [stays: Process<T>, newcomer: Process<T>];
 }
 
 interface Recorded<T> {
   readonly timestamp: T;
-  /** The events that could have caused this one, a bit for each. */
+  /** Bitset of the events that happened before this one. */
   readonly causes: bigint;
 }
 
 /** @returns how many events there were */
 export function runCausality<T>(seed: number, scheme: ClockScheme<T>): number {
-  const chance = new Chance(seed);
+  const chance = new Rng(seed);
   const network = new ToyNetwork<{ timestamp: T; causes: bigint }>(chance);
   const processes = scheme.start(2 + chance.below(4));
   const known = processes.map(() => 0n);

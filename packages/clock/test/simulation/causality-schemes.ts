@@ -1,4 +1,4 @@
-/** The clocks that tell causes, each as the scenario drives it. */
+/** Adapters from each causality-tracking clock to the scenario. */
 import {
   compareLamport,
   decodeIntervalTreeClock,

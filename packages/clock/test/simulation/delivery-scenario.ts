@@ -1,7 +1,7 @@
 /**
- * Nodes that broadcast over a network that loses, doubles and reorders, catch up with each other
- * now and then, and drop what everybody has. Judged: no effect before its cause, nothing twice,
- * nothing called stable that somebody lacks; and when all is calm, everything everywhere.
+ * Nodes broadcast over a network that loses, duplicates and reorders, run periodic anti-entropy,
+ * and discard stable messages. Checks causal order, no duplicates, that every member has each
+ * stable message, and complete delivery once faults stop.
  */
 import {
   CausalDelivery,
@@ -11,7 +11,7 @@ import {
   encodeVersionVector,
   VersionVector,
 } from '../../src/index.ts';
-import { Chance, ensure, ToyNetwork } from './toy-network.ts';
+import { ensure, Rng, ToyNetwork } from './toy-network.ts';
 
 interface Message {
   readonly sender: string;
@@ -19,7 +19,7 @@ interface Message {
   readonly vector: Uint8Array;
 }
 
-/** What a planted bug replaces. */
+/** The behaviour that mutants override. */
 export interface DeliveryDecisions {
   delivery(options: CausalDeliveryOptions<Message>): CausalDelivery<Message>;
   stability(members: readonly string[]): CausalStability;
@@ -69,7 +69,7 @@ class Node {
     this.#delivery.receive(message.sender, decodeVersionVector(message.vector), message);
   }
 
-  /** What this node has delivered and one who has seen `vector` has not. */
+  /** The messages that this node has delivered and `vector` does not cover. */
   since(vector: VersionVector): Message[] {
     return this.#log.filter(({ sender, number }) => !vector.covers(sender, number));
   }
@@ -97,7 +97,7 @@ export function runDelivery(
   seed: number,
   decisions: DeliveryDecisions = deliveryDecisions,
 ): number {
-  const chance = new Chance(seed);
+  const chance = new Rng(seed);
   const network = new ToyNetwork<Message>(chance);
   const ids = Array.from({ length: 2 + chance.below(4) }, (_, i) => `n${i}`);
   const maxHeld = chance.pick([2, 20, 1_000]);
@@ -131,7 +131,7 @@ function checkStable(nodes: readonly Node[]): void {
   for (const { id, stable } of nodes) {
     for (const { id: other, seen } of nodes) {
       const isPart = ['before', 'equal'].includes(stable.compare(seen));
-      ensure(isPart, `what is stable at ${id} is delivered at ${other}`);
+      ensure(isPart, `messages stable at ${id} are delivered at ${other}`);
     }
   }
 }
@@ -146,7 +146,7 @@ function checkCalm(nodes: readonly Node[], ids: readonly string[]): void {
   checkStable(nodes);
   for (const { id, seen, stable } of nodes) {
     ensure(seen.compare(nodes[0]!.seen) === 'equal', `${id} has delivered everything`);
-    // Each one's last broadcast is yet to be answered by the others.
+    // The other members have not acknowledged each node's last broadcast yet.
     for (const member of ids) {
       const last = seen.get(member) - 1;
       ensure(stable.covers(member, last), `${member} ${last} becomes stable at ${id}`);

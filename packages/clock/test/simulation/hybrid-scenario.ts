@@ -1,7 +1,7 @@
 /**
- * Nodes with wall clocks that are wrong, drift and jump, that crash and start again, and among them
- * at times one that is eight hours ahead. Each timestamp and each id is judged as it comes; when
- * the walls are right again, the clocks have to come back to them.
+ * Nodes with skewed, drifting and jumping wall clocks crash and restart, and one is sometimes eight
+ * hours ahead. Each timestamp and id is checked when it is issued. Once the wall clocks are
+ * correct, the hybrid clocks must converge to them.
  */
 import {
   type Clock,
@@ -15,11 +15,11 @@ import {
   timestampOfId,
   writeTimestamp,
 } from '../../src/index.ts';
-import { Chance, ensure, ToyNetwork } from './toy-network.ts';
+import { ensure, Rng, ToyNetwork } from './toy-network.ts';
 
 type Wall = Pick<Clock, 'now' | 'monotonic'>;
 
-/** What a planted bug replaces. */
+/** The behaviour that mutants override. */
 export interface HybridDecisions {
   clock(options: HybridLogicalClockOptions & { readonly clock: Wall }): HybridLogicalClock;
   ids(clock: HybridLogicalClock, wall: Wall, random: () => number): Pick<SortableIds, 'next'>;
@@ -43,7 +43,7 @@ interface Truth {
 
 interface Surroundings {
   readonly truth: Truth;
-  readonly chance: Chance;
+  readonly chance: Rng;
   readonly decisions: HybridDecisions;
   readonly allIds: Set<string>;
   readonly isBounded: boolean;
@@ -52,7 +52,7 @@ interface Surroundings {
 class Node {
   readonly wall: Wall & { offsetMs: number; rate: number };
   readonly #decisions: HybridDecisions;
-  readonly #chance: Chance;
+  readonly #chance: Rng;
   readonly #allIds: Set<string>;
   readonly #isBounded: boolean;
   #clock: HybridLogicalClock | undefined;
@@ -82,7 +82,7 @@ class Node {
     this.#clock = undefined;
   }
 
-  /** A clock that may take timestamps; undefined while the bound cannot be persisted. */
+  /** Returns a usable clock, or undefined while the bound cannot be persisted. */
   async ready(): Promise<HybridLogicalClock | undefined> {
     if (!this.#clock) {
       const { wall } = this;
@@ -108,7 +108,7 @@ class Node {
     return this.#clock;
   }
 
-  /** Judges a timestamp that this node has issued. */
+  /** Checks a timestamp that this node has issued. */
   issued(timestamp: HybridTimestamp, isHonest: boolean): HybridTimestamp {
     const text = `${timestamp.wallMs},${timestamp.logical}`;
     ensure(compareTimestamps(timestamp, this.#last) > 0, `timestamps increase: ${text}`);
@@ -143,7 +143,7 @@ export async function runHybrid(
   seed: number,
   decisions: HybridDecisions = hybridDecisions,
 ): Promise<number> {
-  const chance = new Chance(seed);
+  const chance = new Rng(seed);
   const truth: Truth = { ms: 1_000_000 };
   const network = new ToyNetwork<Uint8Array>(chance);
   const count = 2 + chance.below(3);
@@ -199,7 +199,7 @@ function receive(
     return clock.receive(remote);
   } catch (error) {
     if (!(error instanceof ClockError)) throw error;
-    // A remote ahead may be above our bound as well: both refuse, and a later one will do.
+    // A remote timestamp may also exceed the local bound. Both rejections are transient.
     const expected = ['CLOCK_REMOTE_AHEAD', 'CLOCK_ABOVE_BOUND'].includes(error.code);
     ensure(expected, `a receipt is refused for a reason: ${error.code}`);
     node.refused += 1;
@@ -207,7 +207,7 @@ function receive(
   }
 }
 
-/** With right walls and time, every clock is at its wall again, and all accept each other. */
+/** Checks that, with correct wall clocks, every clock converges and accepts the others. */
 async function comeBack(
   nodes: readonly Node[],
   truth: Truth,

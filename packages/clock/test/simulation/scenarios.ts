@@ -8,9 +8,10 @@ import { runSiblings } from './sibling-scenario.ts';
 
 export const scenarios: Readonly<Record<string, (seed: number) => number | Promise<number>>> = {
   'Lamport clocks put no effect before its cause': (seed) => runCausality(seed, lamport),
-  'vector clocks tell causes from coincidence': (seed) => runCausality(seed, vector),
-  'interval tree clocks do, as processes come and go': (seed) => runCausality(seed, intervalTree),
-  'hybrid clocks increase, and stay close, and come back': (seed) => runHybrid(seed),
+  'vector clocks distinguish causality from concurrency': (seed) => runCausality(seed, vector),
+  'interval tree clocks track causality as processes join and retire': (seed) =>
+    runCausality(seed, intervalTree),
+  'hybrid clocks increase, stay near wall time, and recover from skew': (seed) => runHybrid(seed),
   'bounded clocks hold the true time, and commits wait for it': (seed) => runBounded(seed),
   'causal delivery and stability': (seed) => runDelivery(seed),
   'siblings remain exactly until they are read and replaced': (seed) => runSiblings(seed),

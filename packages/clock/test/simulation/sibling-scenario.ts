@@ -1,14 +1,13 @@
 /**
- * Clients that read a value at one server and write it at another, with what they have read or
- * without, while servers exchange what they hold. In the end exactly those writes remain of which
- * no other write's client had read, directly or through others.
+ * Clients read at one server and write at another, with or without a context, while the servers
+ * synchronize. In the end, exactly the writes that no other write causally supersedes must remain.
  */
 import { decodeSiblingSet, encodeSiblingSet, SiblingSet, VersionVector } from '../../src/index.ts';
-import { Chance, ensure } from './toy-network.ts';
+import { ensure, Rng } from './toy-network.ts';
 
 type Siblings = SiblingSet<number>;
 
-/** What a planted bug replaces. */
+/** The behaviour that mutants override. */
 export interface SiblingDecisions {
   write(held: Siblings, server: string, value: number, context: VersionVector): Siblings;
   sync(one: Siblings, other: Siblings): Siblings;
@@ -21,17 +20,17 @@ export const siblingDecisions: SiblingDecisions = {
 
 interface Client {
   context: VersionVector;
-  /** The writes behind the context. */
+  /** The writes that the context covers. */
   read: Set<number>;
 }
 
 /** @returns how many writes there were */
 export function runSiblings(seed: number, decisions: SiblingDecisions = siblingDecisions): number {
-  const chance = new Chance(seed);
+  const chance = new Rng(seed);
   const ids = ['a', 'b', 'c'].slice(0, 1 + chance.below(3));
   const servers = ids.map(() => SiblingSet.empty<number>());
   const clients = Array.from({ length: 3 }, blank);
-  // What the client of each write had read, and all that lies behind that.
+  // The transitive causal history of each write.
   const behind: Set<number>[] = [];
   for (let steps = 40; steps > 0; steps -= 1) {
     const at = chance.below(servers.length);

@@ -1,4 +1,6 @@
-/** `DS_SEEDS=10` takes ten times the seeds, `DS_FIRST_SEED` is the first, `DS_SEED=7` alone. */
+/**
+ * `DS_SEEDS=10` multiplies the seed count, `DS_FIRST_SEED` sets the first, `DS_SEED=7` runs one.
+ */
 import { describe, expect, it } from 'vitest';
 import { runHybrid } from './hybrid-scenario.ts';
 import { scenarios } from './scenarios.ts';
@@ -13,7 +15,7 @@ function* seeds(): Iterable<number> {
   for (let i = 0; i < count; i += 1) yield first + i;
 }
 
-describe('whatever the network and the clocks do', () => {
+describe('under network and clock faults', () => {
   it.each(Object.entries(scenarios))('%s', async (_name, run) => {
     let events = 0;
     let runs = 0;

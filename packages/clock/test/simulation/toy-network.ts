@@ -1,6 +1,6 @@
-/** Chance from a seed, a network that does its worst, and what went wrong: for all scenarios. */
+/** Shared by all scenarios: a seeded RNG, an adversarial network, and the violation error. */
 
-/** What the clocks promised did not hold. */
+/** A guarantee of the clocks was violated. */
 export class Violation extends Error {
   override readonly name = 'Violation';
 }
@@ -9,8 +9,8 @@ export function ensure(holds: boolean, promise: string): void {
   if (!holds) throw new Violation(promise);
 }
 
-/** Draws from one seed (mulberry32): the same seed, the same run. */
-export class Chance {
+/** A seeded RNG (mulberry32). */
+export class Rng {
   #state: number;
 
   constructor(seed: number) {
@@ -43,17 +43,17 @@ export class Chance {
   }
 }
 
-/** Messages arrive in any order, some twice, some never. */
+/** A network that reorders, duplicates and loses messages. */
 export class ToyNetwork<M> {
-  readonly #chance: Chance;
+  readonly #chance: Rng;
   readonly #loss: number;
   readonly #duplication: number;
   readonly #inFlight: { readonly to: number; readonly message: M }[] = [];
 
-  constructor(chance: Chance) {
-    this.#chance = chance;
-    this.#loss = chance.between(0, 0.4);
-    this.#duplication = chance.between(0, 0.3);
+  constructor(rng: Rng) {
+    this.#chance = rng;
+    this.#loss = rng.between(0, 0.4);
+    this.#duplication = rng.between(0, 0.3);
   }
 
   send(to: number, message: M): void {
@@ -62,7 +62,7 @@ export class ToyNetwork<M> {
     if (this.#chance.happens(this.#duplication)) this.#inFlight.push({ to, message });
   }
 
-  /** One of the messages in flight, whichever; undefined when there is none. */
+  /** Returns a random in-flight message, or undefined if there is none. */
   take(): { readonly to: number; readonly message: M } | undefined {
     const at = this.#chance.below(this.#inFlight.length);
     const [taken] = this.#inFlight.splice(at, 1);

@@ -5,7 +5,7 @@ import { ManualClock } from '../../src/memory.ts';
 const code = (name: string) => expect.objectContaining({ code: name });
 
 describe('a bounded clock', () => {
-  it('grows less certain by its drift, and does not heed steps of the wall clock', () => {
+  it('widens with drift and ignores wall-clock steps', () => {
     const clock = new ManualClock({ wallMs: 1_000 });
     const bounded = new BoundedClock({ clock, uncertaintyMs: 10, maxDriftPpm: 1_000 });
     clock.advance(2_000);
@@ -15,7 +15,7 @@ describe('a bounded clock', () => {
     expect([bounded.isFuture(3_013), bounded.isFuture(3_012)]).toEqual([true, false]);
   });
 
-  it('keeps what old and new measurement share', () => {
+  it('intersects a new measurement with the current interval', () => {
     const clock = new ManualClock({ wallMs: 1_000 });
     const bounded = new BoundedClock({ clock, uncertaintyMs: 100, maxDriftPpm: 0 });
     clock.advance(10);
@@ -25,7 +25,7 @@ describe('a bounded clock', () => {
     expect(bounded.now()).toEqual({ earliestMs: 1_004, latestMs: 1_006 });
   });
 
-  it('refuses a measurement that contradicts it, and stays as it was', () => {
+  it('rejects a contradictory measurement and stays unchanged', () => {
     const clock = new ManualClock({ wallMs: 1_000 });
     const bounded = new BoundedClock({ clock, uncertaintyMs: 5 });
     const wrong = { askedAtMs: 0, heardAtMs: 0, earliestMs: 2_000, latestMs: 2_001 };
@@ -40,7 +40,7 @@ describe('a bounded clock', () => {
       expect(() => bounded.synchronize(impossible)).toThrow(RangeError);
   });
 
-  it('says when it is too uncertain, and recovers by a measurement', () => {
+  it('throws when too uncertain, and recovers after a measurement', () => {
     const clock = new ManualClock({ wallMs: 1_000 });
     const bounded = new BoundedClock({ clock, uncertaintyMs: 5, maxUncertaintyMs: 6 });
     clock.advance(10_000);
@@ -50,7 +50,7 @@ describe('a bounded clock', () => {
     expect(bounded.now()).toEqual({ earliestMs: 11_000, latestMs: 11_002 });
   });
 
-  it('waits with a commit until its time has passed for certain, not longer than needed', async () => {
+  it('commit-waits until the timestamp has definitely passed, and no longer', async () => {
     const clock = new ManualClock({ wallMs: 1_000 });
     const bounded = new BoundedClock({ clock, uncertaintyMs: 10 });
     const { latestMs } = bounded.now();
@@ -78,7 +78,7 @@ describe('a bounded clock', () => {
     expect(clock.pendingTimers).toBe(0);
   });
 
-  it('refuses settings that bound nothing', () => {
+  it('rejects invalid options', () => {
     const clock = new ManualClock();
     for (const options of [
       { uncertaintyMs: -1 },
@@ -93,7 +93,7 @@ describe('a bounded clock', () => {
 describe('intervals', () => {
   const interval = (earliestMs: number, latestMs: number) => ({ earliestMs, latestMs });
 
-  it('are before or after one another only if they share no moment', () => {
+  it('are ordered only if they do not overlap', () => {
     expect(compareIntervals(interval(1, 2), interval(3, 4))).toBe('before');
     expect(compareIntervals(interval(3, 4), interval(1, 2))).toBe('after');
     expect(compareIntervals(interval(1, 3), interval(3, 4))).toBe('concurrent');

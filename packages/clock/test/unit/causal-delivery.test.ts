@@ -10,7 +10,7 @@ function logging(limits: { maxHeld?: number; maxHeldPerSender?: number } = {}) {
 }
 
 describe('causal delivery', () => {
-  it('holds an answer back until its question is there', () => {
+  it('buffers a message until its dependency arrives', () => {
     const { log, delivery } = logging();
     expect(delivery.receive('b', vector({ a: 1, b: 1 }), 'answer')).toBe('held');
     expect(delivery.receive('b', vector({ a: 1, b: 1 }), 'answer')).toBe('duplicate');
@@ -20,7 +20,7 @@ describe('causal delivery', () => {
     expect([delivery.held, delivery.delivered.toJSON()]).toEqual([0, { a: 1, b: 1 }]);
   });
 
-  it('says what to ask for, without what it holds', () => {
+  it('reports missing messages, excluding buffered ones', () => {
     const { delivery } = logging();
     delivery.receive('a', vector({ a: 3 }), 'third');
     delivery.receive('b', vector({ a: 5, b: 1 }), 'first of b');
@@ -30,7 +30,7 @@ describe('causal delivery', () => {
     ]);
   });
 
-  it('takes no more than its limits, from all and from one, and delivers what need not wait', () => {
+  it('enforces the total and per-sender limits, but still delivers ready messages', () => {
     const { log, delivery } = logging({ maxHeld: 3, maxHeldPerSender: 2 });
     const offer = (sender: string, number: number) =>
       delivery.receive(sender, vector({ [sender]: number }), `${sender}${number}`);
@@ -41,11 +41,11 @@ describe('causal delivery', () => {
     expect(log).toEqual(['a1', 'a2', 'a3']);
   });
 
-  it('takes no message that its sender has not numbered', () => {
+  it('rejects a message whose vector has no entry for its sender', () => {
     expect(logging().delivery.receive('a', vector({ b: 1 }), '')).toBe('invalid');
   });
 
-  it('delivers what a delivery sends in after it, not inside it', () => {
+  it('defers a reentrant receive until the current delivery returns', () => {
     const log: string[] = [];
     const delivery: CausalDelivery<string> = new CausalDelivery<string>({
       deliver: (text) => {
@@ -72,7 +72,7 @@ describe('causal delivery', () => {
     expect(log).toEqual(['a2', 'b1']);
   });
 
-  it('goes on after a restart where it was, and refuses to be without bounds', () => {
+  it('resumes after a restart, and rejects unbounded limits', () => {
     const log: string[] = [];
     const deliver = (text: string) => void log.push(text);
     const delivery = new CausalDelivery({ deliver, delivered: vector({ a: 4 }) });

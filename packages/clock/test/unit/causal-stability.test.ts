@@ -4,7 +4,7 @@ import { CausalStability, VersionVector } from '../../src/index.ts';
 const vector = (entries: Record<string, number>) => VersionVector.from(Object.entries(entries));
 
 describe('causal stability', () => {
-  it('comes when the last member has been heard', () => {
+  it('is reached when the last member has reported', () => {
     const stability = new CausalStability(['a', 'b', 'c']);
     expect(stability.observe('a', vector({ a: 3, b: 1 }))).toBe(true);
     expect(stability.observe('b', vector({ a: 2, b: 1 }))).toBe(true);
@@ -15,7 +15,7 @@ describe('causal stability', () => {
     expect(stability.observe('c', vector({ a: 1 }))).toBe(false);
   });
 
-  it('is not held up by who was removed, nor told anything by strangers', () => {
+  it('ignores removed members and non-members', () => {
     const stability = new CausalStability(['a', 'b']);
     stability.observe('a', vector({ a: 4 }));
     expect(stability.observe('stranger', vector({ a: 9 }))).toBe(false);
@@ -26,7 +26,7 @@ describe('causal stability', () => {
     expect([stability.members, stability.stable.toJSON()]).toEqual([[], { a: 4 }]);
   });
 
-  it('never goes back for a newcomer, and then waits for it', () => {
+  it('never regresses when a member is added, and then waits for that member', () => {
     const stability = new CausalStability(['a']);
     stability.observe('a', vector({ a: 4 }));
     stability.add('b');

@@ -1,4 +1,4 @@
-/** The programs under examples/ run to their end and print what they promise. */
+/** Runs the programs in examples/ and checks their output. */
 import { afterEach, expect, it, vi } from 'vitest';
 
 afterEach(() => vi.restoreAllMocks());
@@ -10,7 +10,7 @@ async function printedBy(program: () => Promise<unknown>): Promise<string[]> {
   return lines;
 }
 
-it('nobody in the chat sees an answer before its question', async () => {
+it('the chat delivers each question before its answer', async () => {
   const lines = await printedBy(() => import('../../examples/causal-chat.ts'));
   const read = lines.filter((line) => line.startsWith('eve reads'));
   expect(read[0]).toContain('tea?');

@@ -15,7 +15,7 @@ describe('a hybrid logical clock', () => {
     expect(timestampToBigInt(received)).toBe(13n << 16n);
   });
 
-  it('takes whole milliseconds of a wall clock that has fractions', () => {
+  it('rounds a fractional wall clock down to milliseconds', () => {
     const clock = new HybridLogicalClock({ clock: new ManualClock({ wallMs: 10.9 }) });
     expect([clock.now(), clock.now()]).toEqual([
       { wallMs: 10, logical: 0 },
@@ -23,7 +23,7 @@ describe('a hybrid logical clock', () => {
     ]);
   });
 
-  it('goes on after a jump forward, as soon as the wall is back or the new time accepted', () => {
+  it('recovers from a forward jump when the wall clock returns or is refreshed', () => {
     const wall = new ManualClock({ wallMs: 10_000 });
     const clock = new HybridLogicalClock({ clock: wall, refuseForwardJumps: true });
     clock.now();
@@ -37,7 +37,7 @@ describe('a hybrid logical clock', () => {
     expect(clock.now()).toEqual({ wallMs: 28_810_000, logical: 0 });
   });
 
-  it('goes on after a jump forward that was taken: local timestamps never throw for it', () => {
+  it('never throws for local timestamps after an accepted forward jump', () => {
     const wall = new ManualClock({ wallMs: 10_000 });
     const clock = new HybridLogicalClock({ clock: wall });
     wall.setWall(28_810_000);
@@ -52,7 +52,7 @@ describe('a hybrid logical clock', () => {
     expect(clock.now()).toEqual({ wallMs: 28_810_001, logical: 0 });
   });
 
-  it('takes a long pause for no jump', () => {
+  it('does not treat a long pause as a jump', () => {
     const wall = new ManualClock({ wallMs: 10_000 });
     const clock = new HybridLogicalClock({ clock: wall, refuseForwardJumps: true });
     clock.now();
@@ -61,7 +61,7 @@ describe('a hybrid logical clock', () => {
     expect(clock.status().forwardJumps).toBe(0);
   });
 
-  it('issues nothing above its bound, and goes on when the bound is extended', async () => {
+  it('issues no timestamp above its bound, and resumes when it is extended', async () => {
     const wall = new ManualClock({ wallMs: 10_000 });
     const clock = new HybridLogicalClock({ clock: wall, upperBoundMs: 10_100 });
     clock.now();
@@ -73,7 +73,7 @@ describe('a hybrid logical clock', () => {
     expect(clock.now()).toEqual({ wallMs: 10_200, logical: 1 });
   });
 
-  it('never takes a bound back, and persists one at a time', async () => {
+  it('never lowers the bound, and persists one at a time', async () => {
     const wall = new ManualClock({ wallMs: 10_000 });
     const clock = new HybridLogicalClock({ clock: wall, upperBoundMs: 20_000 });
     const persisted: number[] = [];
@@ -94,7 +94,7 @@ describe('a hybrid logical clock', () => {
     expect(clock.now().wallMs).toBeGreaterThan(50_000);
   });
 
-  it('refuses a remote that is no timestamp, and is as it was', () => {
+  it('rejects a malformed remote timestamp and stays unchanged', () => {
     const clock = new HybridLogicalClock({ clock: new ManualClock({ wallMs: 7 }) });
     for (const remote of [
       { wallMs: Number.NaN, logical: 0 },
@@ -107,7 +107,7 @@ describe('a hybrid logical clock', () => {
     expect(clock.now()).toEqual({ wallMs: 7, logical: 0 });
   });
 
-  it('refuses settings that make no sense', () => {
+  it('rejects invalid options', () => {
     for (const options of [{ maxOffsetMs: -1 }, { upperBoundMs: -1 }, { startAboveMs: Number.NaN }])
       expect(() => new HybridLogicalClock(options)).toThrow(RangeError);
   });

@@ -1,4 +1,4 @@
-/** What the scenarios and the known answers do not show: refusals, limits, restarts, copies. */
+/** Cases that the scenarios and reference vectors omit: rejections, limits, restarts and copies. */
 import { describe, expect, it } from 'vitest';
 import {
   compareDots,
@@ -18,14 +18,14 @@ import { ManualClock } from '../../src/memory.ts';
 const code = (name: string) => expect.objectContaining({ code: name });
 
 describe('a Lamport clock', () => {
-  it('goes on after a restart where it was', () => {
+  it('resumes after a restart', () => {
     const before = new LamportClock({ id: 'a' });
     const last = before.tick();
     const after = new LamportClock({ id: 'a', time: before.time });
     expect(compareLamport(last, after.tick())).toBeLessThan(0);
   });
 
-  it('is not driven to its end by one message, and stays as it was', () => {
+  it('cannot be exhausted by one message, and stays unchanged', () => {
     const clock = new LamportClock({ id: 'a', maxAdvance: 100 });
     expect(clock.receive({ time: 100, id: 'b' })).toEqual({ time: 101, id: 'a' });
     const far = { time: Number.MAX_SAFE_INTEGER, id: 'b' };
@@ -38,7 +38,7 @@ describe('a Lamport clock', () => {
 });
 
 describe('a vector clock', () => {
-  it('gives timestamps that do not change when it goes on', () => {
+  it('returns timestamps that later events do not modify', () => {
     const clock = new VectorClock({ id: 'a' });
     const first = clock.tick();
     clock.receive(VersionVector.from([['b', 3]]));
@@ -73,21 +73,21 @@ describe('dots', () => {
 });
 
 describe('versions and siblings', () => {
-  it('of a server that has lost writes are refused', () => {
+  it('of a server that has lost writes are rejected', () => {
     const stored = DottedVersionVector.write('a', new VersionVector());
     const read = VersionVector.from([['a', 5]]);
     expect(() => DottedVersionVector.write('a', read, stored)).toThrow(code('CLOCK_AMNESIA'));
     expect(() => DottedVersionVector.from({ id: 'a', counter: 5 }, read)).toThrow(RangeError);
   });
 
-  it('go no further than 1,024 for clients that never read', () => {
+  it('are limited to 1,024 under blind writes', () => {
     let set = SiblingSet.empty<number>();
     for (let i = 0; i < 1_024; i += 1) set = set.write('a', i, new VersionVector());
     expect(() => set.write('a', -1, new VersionVector())).toThrow(code('CLOCK_LIMIT'));
     expect(set.write('a', -1, set.join()).values).toEqual([-1]);
   });
 
-  it('come from entries that a set can have, and from no others', () => {
+  it('can be built only from consistent entries', () => {
     const entry = { id: 'a', counter: 1, values: ['x'] };
     expect(SiblingSet.from([entry]).toJSON()).toEqual([entry]);
     for (const wrong of [
@@ -100,7 +100,7 @@ describe('versions and siblings', () => {
 });
 
 describe('sortable ids', () => {
-  it('are UUIDs of version 7 that tell when they were made', () => {
+  it('are version 7 UUIDs that contain their creation time', () => {
     const wall = new ManualClock({ wallMs: 1_700_000_000_000 });
     const clock = new HybridLogicalClock({ clock: wall });
     clock.update({ wallMs: 1_700_000_000_000, logical: 0xabc0 });
@@ -122,7 +122,7 @@ describe('sortable ids', () => {
     expect(timestampOfId(last)).toEqual({ wallMs: 1_700_000_000_002, logical: 18_927 });
   });
 
-  it('are read from no other text', () => {
+  it('cannot be parsed from other text', () => {
     for (const text of ['', '018bcfe5-6800-4abc-87ff-ffffffffffff', 'x'.repeat(36)])
       expect(() => timestampOfId(text)).toThrow(code('CLOCK_MALFORMED'));
   });

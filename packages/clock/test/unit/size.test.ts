@@ -5,14 +5,14 @@ import { packedBytes } from '../../../../scripts/checks/packed-bytes.ts';
 
 const source = new URL('../../src/index.ts', import.meta.url);
 
-/** 60 bytes of it know errors of other copies, up to 350 check what a caller hands over. */
+/** Includes 60 bytes to recognize errors of other package copies, and up to 350 for validation. */
 const BUDGET_BYTES = 2_400;
-/** No clock, but a buffer that brings one along. */
+/** CausalDelivery is a buffer in addition to a version vector. */
 const DELIVERY_BUDGET_BYTES = 2_700;
 
 const bytesOf = (names: string): number => packedBytes(source, names);
 
-describe('alone in a bundle, compressed, at most 2.4 kB weighs', () => {
+describe('stays within 2.4 kB when bundled alone and compressed', () => {
   it.each([
     'LamportClock',
     'LamportClock, compareLamport, encodeLamport, decodeLamport',
@@ -34,7 +34,7 @@ describe('alone in a bundle, compressed, at most 2.4 kB weighs', () => {
     expect(bytes).toBeLessThanOrEqual(BUDGET_BYTES);
   });
 
-  it('but for CausalDelivery, a little more', () => {
+  it('CausalDelivery stays within 2.7 kB', () => {
     expect(bytesOf('CausalDelivery')).toBeLessThanOrEqual(DELIVERY_BUDGET_BYTES);
   });
 });

@@ -9,7 +9,7 @@ const none = { args: () => [] };
 const clock = (): memory.ManualClock => new memory.ManualClock({ wallMs: 1_000 });
 const vector = (): clocks.VersionVector => VersionVector.from([['b', 2]]);
 const stamp = { wallMs: 1_200, logical: 3 };
-/** Timestamps, dots and intervals may be part of somebody's larger object. */
+/** Timestamps, dots and intervals may be embedded in a larger object, so extra keys are allowed. */
 const value = { args: () => [stamp], anyKey: ['0'] };
 const two = { args: () => [stamp, { wallMs: 1_300, logical: 0 }], anyKey: ['0', '1'] };
 const lamport = { time: 3, id: 'b' };
@@ -33,7 +33,7 @@ sweepValidation(clocks, {
         args: () => [{ askedAtMs: 0, heardAtMs: 0, earliestMs: 998, latestMs: 1_002 }],
         anyKey: ['0'],
       },
-      // Some times are far away: a wait for them is put to an end.
+      // The signal aborts waits for times in the far future.
       commitWait: { args: () => [1, AbortSignal.timeout(50)] },
     },
   },
@@ -167,7 +167,7 @@ sweepValidation(clocks, {
     close: (limit: clocks.Deadline) => limit[Symbol.dispose](),
   },
   sleep: {
-    // Not a plain object: what a clock is made of is its own affair.
+    // Not a plain object, so that the sweep does not mutate the clock's own fields.
     args: () => [Object.create(clocks.systemClock), 0, AbortSignal.timeout(50)],
   },
 });

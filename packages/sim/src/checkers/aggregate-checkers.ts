@@ -1,11 +1,10 @@
 /**
- * Checkers for objects whose answers can be judged by counting: a set that only grows, a counter, a
- * bank, ids. They take linear or nearly linear time, where a search over all orders would be
- * hopeless.
+ * Checkers for objects that can be verified by counting: a grow-only set, a counter, a bank and an
+ * id generator. They run in polynomial time on histories too large for a search over all orders.
  *
- * They never call a correct history wrong. But because they use only sums and bounds, they may miss
- * mistakes that a search would find. An operation without a return may have happened at any time
- * after its call, or never. Source: the workloads of the Jepsen tests.
+ * They report no false positives, but they compare only sums and bounds, so they can miss anomalies
+ * that a linearizability check would find. An operation that never returned may have taken effect
+ * at any time after its call, or not at all. Source: the Jepsen workloads.
  */
 import { checkOptions, flag, required } from '@ds/internal';
 import { anyNumber, FLOORS } from '../validators.ts';
@@ -13,7 +12,7 @@ import type { Operation } from './history.ts';
 import { checkStrength, type Floor, type Strength, strengthOf } from './history-quality.ts';
 
 export interface AggregateOptions {
-  /** Refuses to judge a weaker history. @default none */
+  /** Minimum history quality; a weaker history throws `SIM_TOO_WEAK`. @default none */
   readonly floor?: Floor;
 }
 
@@ -24,7 +23,7 @@ export interface AggregateResult {
 }
 
 export interface AggregateViolation {
-  /** An index into the history: the operation whose answer is wrong. */
+  /** History index of the operation with the wrong result. */
   readonly operation: number;
   readonly message: string;
 }
@@ -33,14 +32,14 @@ export type SetInput =
   | { readonly kind: 'add'; readonly element: string | number }
   | { readonly kind: 'read' };
 
-/** A read answers `{ elements }`, an add `{}`. */
+/** A read returns `{ elements }`; an add returns `{}`. */
 export interface SetOutput {
   readonly elements?: Iterable<string | number>;
 }
 
 /**
- * A set that only grows: a read shows everything whose add had returned before it was called, and
- * nothing whose add had not been called before it returned.
+ * Checks a grow-only set. A read must contain every element whose add returned before the read was
+ * called, and no element whose add was called after the read returned.
  */
 export function checkSet(
   history: readonly Operation<SetInput, SetOutput>[],
@@ -74,14 +73,14 @@ export type CounterInput =
   | { readonly kind: 'add'; readonly amount: number }
   | { readonly kind: 'read' };
 
-/** A read answers `{ value }`, an add `{}`. */
+/** A read returns `{ value }`; an add returns `{}`. */
 export interface CounterOutput {
   readonly value?: number;
 }
 
 /**
- * A counter: a read lies between the sum that surely had been added when it was called and the one
- * that may have been when it returned.
+ * Checks a counter. Each read must lie between the lowest and highest sum possible, given the adds
+ * that completed before it and the adds concurrent with it.
  */
 export function checkCounter(
   history: readonly Operation<CounterInput, CounterOutput>[],
@@ -120,12 +119,12 @@ export type BankInput =
     }
   | { readonly kind: 'read' };
 
-/** A read answers `{ balances }` of all accounts, a transfer `{}`. */
+/** A read returns the `{ balances }` of all accounts; a transfer returns `{}`. */
 export interface BankOutput {
   readonly balances?: Readonly<Record<string, number>>;
 }
 
-/** A bank: transfers move money and never make any, so every read of all accounts has one total. */
+/** Checks that transfers conserve money: every read of all accounts must sum to `total`. */
 export function checkBank(
   history: readonly Operation<BankInput, BankOutput>[],
   given: AggregateOptions & { readonly total: number; readonly allowNegative?: boolean },
@@ -143,7 +142,7 @@ export function checkBank(
   });
 }
 
-/** Ids: no two operations were answered with the same one. */
+/** Checks that no two operations returned the same id. */
 export function checkUniqueIds(
   history: readonly Operation<unknown, { readonly id: string | number | bigint }>[],
   options: AggregateOptions = {},

@@ -1,17 +1,16 @@
 /**
- * The configurations that a search has visited: which operations have taken effect, and the state
- * they led to. Bounded, and able to hold more than a JavaScript `Set` (which throws at 2^24
- * entries).
+ * Visited set of the consistency checkers. A configuration is a set of applied operations plus the
+ * resulting state. The set is bounded in memory and can outgrow a JavaScript `Set`, which throws at
+ * 2^24 entries.
  *
- * Operations without an outcome are optional: whatever can follow a configuration can follow one
- * that is equal but for having taken fewer of them. So a configuration that took more is not worth
- * a visit, and where the set remembers a leaner one, it answers that it has been there. Without
- * this, n writes of which nobody heard would make 2^n configurations.
+ * Indeterminate operations (outcome unknown) are optional, so a configuration dominates any
+ * otherwise equal one that applied a superset of them. A dominated configuration counts as visited.
+ * Without this pruning, n indeterminate writes would yield 2^n configurations.
  *
- * An open-addressing hash table over one flat array: an entry is a row of 32-bit words, the taken
- * operations that returned as bits, then the optional ones, then the number of the state. The
- * leanest rows are found through a small table of fixed size that forgets. Cost: O(words) per
- * question; memory is 4 bytes per word and entry, and twice that while the table grows.
+ * Layout: an open-addressing hash table over one flat array. Each row of 32-bit words holds a
+ * bitset of completed operations, a bitset of optional ones and the state id. A small, lossy table
+ * of fixed size indexes the dominating rows. Cost: O(words) per lookup; 4 bytes per word and entry,
+ * doubled while the table grows.
  */
 const LEAN_SETS = 2 ** 14;
 const LEAN_WAYS = 4;
@@ -26,13 +25,12 @@ export class ConfigurationSet {
   #size = 0;
 
   /**
-   * For configurations of so many words of operations that returned, and so many of others, within
-   * `maxBytes` of memory.
+   * Takes the bitset sizes, in words, for completed and optional operations, and a memory limit.
    */
   constructor(requiredWords: number, optionalWords: number, maxBytes: number) {
     this.#requiredWords = requiredWords;
     this.#rowWords = requiredWords + optionalWords + 1;
-    // Two slots of 4 bytes per entry at least, and both arrays exist twice while they are copied.
+    // Each entry needs at least two 4-byte slots, and growing briefly duplicates both arrays.
     this.#maxEntries = Math.max(64, Math.floor(maxBytes / (8 * this.#rowWords + 32)));
     this.#leanest = new Int32Array(optionalWords > 0 ? LEAN_SETS * LEAN_WAYS : 0);
     this.#slots = new Int32Array(256);
@@ -47,7 +45,9 @@ export class ConfigurationSet {
     return this.#size >= this.#maxEntries;
   }
 
-  /** Adds the configuration; false when it adds nothing. Do not call it when the set is full. */
+  /**
+   * Adds a configuration; returns false if it is visited or dominated. The set must not be full.
+   */
   add(bits: Int32Array, state: number): boolean {
     const required = hash(bits, 0, this.#requiredWords, Math.imul(state + 0x9e3779b9, 0x85ebca6b));
     const lean = (required & (LEAN_SETS - 1)) * LEAN_WAYS;
@@ -65,7 +65,7 @@ export class ConfigurationSet {
     return true;
   }
 
-  /** Whether a remembered row took the same operations that returned, and no other optional one. */
+  /** Whether a cached row has the same completed operations and a subset of the optional ones. */
   #isDominated(lean: number, bits: Int32Array, state: number): boolean {
     for (let way = lean; way < lean + LEAN_WAYS; way += 1) {
       const row = this.#leanest[way]!;
@@ -81,7 +81,7 @@ export class ConfigurationSet {
     return false;
   }
 
-  /** The latest first, because a search often returns to configurations close to the last ones. */
+  /** Caches the newest row first, because the search tends to revisit recent configurations. */
   #remember(lean: number): void {
     this.#leanest.copyWithin(lean + 1, lean, lean + LEAN_WAYS - 1);
     this.#leanest[lean] = this.#size;

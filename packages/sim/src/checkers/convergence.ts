@@ -1,10 +1,9 @@
 /**
- * Do replicas agree after the last update, and how soon?
+ * Convergence checker: verifies that replicas agree within a bound after the last update.
  *
- * Judged are observations: what each replica's state was, as a text that is equal for equal states,
- * at which time. From `quietAtMs` (the last update, or the end of faults) plus `withinMs` on, all
- * observations have to show one state. Replicas that were not observed after the bound prove
- * nothing, and are reported as an error. Cost: linear.
+ * The input is a list of timestamped replica states. From `quietAtMs + withinMs` onwards, all
+ * observations must show the same state. A replica with no observation after that time makes the
+ * check inconclusive, which is an error. Cost: one sort and a pass over the observations.
  */
 import { arrayOf, checkOptions, type Fields, name, required } from '@ds/internal';
 import { SimulationError } from '../errors.ts';
@@ -13,20 +12,19 @@ import { anyNumber } from '../validators.ts';
 export interface Observation {
   readonly atMs: number;
   readonly node: string;
-  /** Equal for equal states: a canonical encoding, or its hash. */
+  /** A canonical encoding of the state, or its hash. Equal states must give equal strings. */
   readonly state: string;
 }
 
 export interface ConvergenceOptions {
-  /** When the last update was made, or the last fault ended. */
+  /** Time of the last update, or of the end of the last fault. */
   readonly quietAtMs: number;
-  /** How long they may take from there. */
+  /** Time allowed for convergence after `quietAtMs`. */
   readonly withinMs: number;
-  /** The replicas that have to agree. @default all that were observed */
+  /** The replicas that must agree. @default all observed replicas */
   readonly nodes?: readonly string[];
   /**
-   * Refuses to judge unless this many different states were seen before: without changes nothing is
-   * proved. @default 2
+   * Minimum number of distinct states observed; a run without changes proves nothing. @default 2
    */
   readonly minStates?: number;
 }
@@ -36,10 +34,10 @@ export interface ConvergenceResult {
   readonly strength: {
     readonly observations: number;
     readonly replicas: number;
-    /** Different states seen in all. */
+    /** Number of distinct states observed. */
     readonly states: number;
   };
-  /** How long after `quietAtMs` the last observation differed; 0 when none did. */
+  /** Time from `quietAtMs` to the last divergent observation; 0 if there was none. */
   readonly divergedForMs: number;
   readonly violation?: { readonly message: string; readonly states: ReadonlyMap<string, string> };
 }
@@ -51,7 +49,9 @@ const FIELDS: Fields<ConvergenceOptions> = {
   minStates: anyNumber,
 };
 
-/** @throws {SimulationError} `SIM_TOO_WEAK` when too little was observed. */
+/**
+ * @throws {SimulationError} `SIM_TOO_WEAK` if there are too few replicas, states or observations
+ */
 export function checkConvergence(
   observations: readonly Observation[],
   options: ConvergenceOptions,
@@ -59,7 +59,7 @@ export function checkConvergence(
   const checked = checkOptions('checkConvergence', options, FIELDS);
   const { quietAtMs, withinMs, nodes, minStates = 2 } = checked;
   if (!(withinMs >= 0 && Number.isFinite(withinMs))) {
-    throw new RangeError(`withinMs is finite and not negative, got ${withinMs}`);
+    throw new RangeError(`withinMs must be finite and not negative, got ${withinMs}`);
   }
   const replicas = nodes ?? [...new Set(observations.map(({ node }) => node))];
   const states = new Set(observations.map(({ state }) => state)).size;
@@ -82,7 +82,7 @@ export function checkConvergence(
   return { verdict: 'violated', strength, divergedForMs, violation: { message, states: then } };
 }
 
-/** The last time at which the latest states of the replicas, as observed, were not one. */
+/** Finds the last time at which the most recently observed replica states differed. */
 function lastDifference(
   observations: readonly Observation[],
   replicas: ReadonlySet<string>,
@@ -95,7 +95,7 @@ function lastDifference(
   let then: ReadonlyMap<string, string> = latest;
   for (const [index, { atMs, node, state }] of sorted.entries()) {
     latest.set(node, state);
-    // Observations of the same time count as one.
+    // Observations with the same timestamp are applied together.
     if (sorted[index + 1]?.atMs === atMs) continue;
     if (new Set(latest.values()).size < 2) continue;
     lastDifferentMs = atMs;

@@ -1,36 +1,36 @@
 /**
- * The calls and returns of a history in the order of time, as lists out of which an operation can
- * be lifted and put back in constant time.
+ * The call and return entries of a history in time order, as doubly linked lists from which the
+ * linearizability search removes and restores operations in O(1).
  *
- * Operations that returned are in one list, both moments of each; those that never did are in
- * another, by their calls alone. Invariant: what was lifted is put back in the opposite order.
- * Source: the "dancing links" of Knuth, 2000, as used by Lowe, 2017.
+ * One list holds both entries of each completed operation. The other holds the calls of operations
+ * that never returned. Invariant: entries are restored in the reverse order of their removal.
+ * Source: Knuth's "dancing links", 2000, as used by Lowe, 2017.
  */
 import type { Operation } from './history.ts';
 
 /** A call or a return. */
 export interface ListEntry {
-  /** The operation's place among those searched. */
+  /** Index of the operation among those being searched. */
   readonly operation: number;
-  /** Its place in time, over all moments. */
+  /** Position in time order among all entries. */
   readonly rank: number;
   readonly isCall: boolean;
-  /** For the call of an operation that returned, its return. */
+  /** For the call of a completed operation, its return entry. */
   readonly match: ListEntry | undefined;
   before: ListEntry | undefined;
   after: ListEntry | undefined;
 }
 
 export interface EntryLists {
-  /** Stands before the first call or return of an operation that returned. */
+  /** Sentinel head of the list of completed operations. */
   readonly returned: ListEntry;
-  /** Stands before the first call of an operation that never returned. */
+  /** Sentinel head of the list of operations that never returned. */
   readonly open: ListEntry;
 }
 
 export function linkEntries(operations: readonly Operation<unknown, unknown>[]): EntryLists {
   const [returned, open] = [head(), head()];
-  // From the end to the front, so that a call finds its return made already.
+  // Build backwards, so that each return entry exists before its call entry.
   const returns = new Map<number, ListEntry>();
   for (const [rank, { operation, isCall }] of [...pointsOf(operations).entries()].reverse()) {
     const match = isCall ? returns.get(operation) : undefined;
@@ -44,7 +44,7 @@ export function linkEntries(operations: readonly Operation<unknown, unknown>[]):
   return { returned, open };
 }
 
-/** Takes an operation's moments out of their list; they remember their places. */
+/** Unlinks an operation's call and return entries. They keep their links for {@link unlift}. */
 export function lift({ before, after, match }: ListEntry): void {
   before!.after = after;
   if (after !== undefined) after.before = before;
@@ -53,7 +53,7 @@ export function lift({ before, after, match }: ListEntry): void {
   if (match.after !== undefined) match.after.before = match.before;
 }
 
-/** Puts them back. */
+/** Relinks the entries that {@link lift} removed. */
 export function unlift(call: ListEntry): void {
   const { match } = call;
   if (match !== undefined) {
@@ -81,7 +81,7 @@ interface Point {
   readonly isCall: boolean;
 }
 
-/** In order; at equal times calls first, so that those count as concurrent. */
+/** Sorts by time. On ties calls precede returns, so those operations count as concurrent. */
 function pointsOf(operations: readonly Operation<unknown, unknown>[]): Point[] {
   const points: Point[] = [];
   for (const [operation, { callAt, returnAt }] of operations.entries()) {

@@ -1,9 +1,9 @@
 /**
- * How much a verdict on a history is worth. An idle history, or one whose outcomes are unknown,
+ * Measures how demanding a history is. An idle history, or one whose outcomes are all unknown,
  * satisfies every model and proves nothing.
  *
- * Every checker reports the strength of what it judged, and with a floor given it refuses to judge
- * less. Cost: O(n log n) in the operations.
+ * Every checker reports these measures, and rejects a history below the given {@link Floor}. Cost:
+ * O(n log n) for n operations.
  */
 import { checkOptions } from '@ds/internal';
 import { SimulationError } from '../errors.ts';
@@ -12,17 +12,17 @@ import type { Operation } from './history.ts';
 
 export interface Strength {
   readonly operations: number;
-  /** Operations without a return: their effect may have happened or not. */
+  /** Operations that never returned and may or may not have taken effect. */
   readonly unknownOutcomes: number;
-  /** Their share of all, from 0 to 1. */
+  /** Fraction of operations with an unknown outcome, from 0 to 1. */
   readonly ambiguousShare: number;
-  /** The most operations under way at one time, those that never returned among them. */
+  /** Peak number of operations in flight, including those that never returned. */
   readonly maxConcurrency: number;
-  /** The share of operations that overlap another one, from 0 to 1. */
+  /** Fraction of operations that overlap another, from 0 to 1. */
   readonly contention: number;
 }
 
-/** The least that a history has to contain before a verdict on it counts. */
+/** Minimum quality that a history must have for its verdict to count. */
 export interface Floor {
   /** @default 1 */
   readonly minOperations?: number;
@@ -32,7 +32,7 @@ export interface Floor {
   readonly maxAmbiguousShare?: number;
 }
 
-/** @throws {RangeError} for an operation that returned before it was called. */
+/** @throws {RangeError} if an operation returned before it was called */
 export function strengthOf(history: readonly Operation<unknown, unknown>[]): Strength {
   const operations = history.length;
   const unknownOutcomes = history.filter(({ returnAt }) => returnAt === undefined).length;
@@ -46,7 +46,7 @@ export function strengthOf(history: readonly Operation<unknown, unknown>[]): Str
   };
 }
 
-/** @throws {SimulationError} `SIM_TOO_WEAK` when `strength` lies below `floor`. */
+/** @throws {SimulationError} `SIM_TOO_WEAK` if the measures are below `floor` */
 export function checkStrength(
   { operations, contention, ambiguousShare }: Strength,
   floor: Floor,
@@ -88,7 +88,7 @@ function overlapsOf(history: readonly Operation<unknown, unknown>[]): {
   points.sort((a, b) => a.time - b.time || Number(b.isCall) - Number(a.isCall));
   const overlaps = new Uint8Array(history.length);
   const open = new Set<number>();
-  // Those under way that are not known yet to overlap another: at most one at any time.
+  // The in-flight operation that has not overlapped another yet. There is at most one.
   let alone: number | undefined;
   let maxConcurrency = 0;
   for (const { index, isCall } of points) {

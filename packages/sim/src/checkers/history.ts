@@ -1,29 +1,27 @@
 /**
- * What clients asked a system and what it answered, with the order of these moments.
+ * A history: the operations that clients called, their results, and the order of calls and returns.
  *
- * An operation takes effect at one instant between its call and its return, or, when its outcome is
- * not known, at any instant after its call, or never.
+ * An operation takes effect at one instant between its call and its return. If its outcome is
+ * unknown, it may take effect at any time after its call, or never.
  */
 
-/** One operation of a history. Times are of any unit and origin; only their order counts. */
+/** One operation of a history. Times may have any unit and origin; only their order matters. */
 export interface Operation<Input, Output> {
   readonly input: Input;
-  /** What was answered; `undefined` when the operation returned without a known answer. */
+  /** The result; `undefined` if it is unknown. */
   readonly output: Output | undefined;
   readonly callAt: number;
-  /** When it returned; `undefined` if it did not return, or failed without a known outcome. */
+  /** Time of the return; `undefined` if the operation never returned or its outcome is unknown. */
   readonly returnAt: number | undefined;
-  /** Who asked; for people. */
+  /** The calling client. Names it in reports, and defines program order and sessions. */
   readonly process?: string | number | undefined;
 }
 
-/**
- * An operation under way. Settle it at most once. If you never do, its outcome counts as unknown.
- */
+/** An operation in flight. Settle it at most once; an unsettled call has an unknown outcome. */
 export interface Call<Output> {
-  /** It answered `output`. */
+  /** Records that the operation returned `output`. */
   returned(output: Output): void;
-  /** It surely had no effect: it leaves the history. */
+  /** Removes the operation from the history because it definitely had no effect. */
   hadNoEffect(): void;
 }
 
@@ -36,12 +34,12 @@ interface Entry<Input, Output> {
   withdrawn: boolean;
 }
 
-/** Records operations in the order their calls and returns are told. */
+/** Records operations, ordered by when their calls and returns are reported. */
 export class History<Input, Output> {
   readonly #entries: Entry<Input, Output>[] = [];
   #moment = 0;
 
-  /** Notes that an operation begins. */
+  /** Records the start of an operation. */
   call(input: Input, process?: string | number): Call<Output> {
     const entry: Entry<Input, Output> = {
       input,

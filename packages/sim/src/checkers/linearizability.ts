@@ -1,67 +1,64 @@
 /**
- * Is a history linearizable: could every operation have taken effect at one instant between its
- * call and its return, so that all answers are those of a sequential object?
+ * Linearizability checker. A history is linearizable if each operation can be assigned one instant
+ * between its call and its return such that all results match a sequential model.
  *
- * The search takes, one after another, operations before which no other has to come, and goes back
- * when it gets stuck; it never enters a configuration (set of operations taken, state) twice. An
- * operation that surely changes nothing is taken as soon as it fits, and never taken back, because
- * everything that could follow later can also follow now. An operation without an outcome may be
- * taken at any time or never; it is tried last, and a configuration that took more of those than
- * another one, all else equal, is not entered. Parts of the object that are independent are judged
- * one by one, since linearizability is local.
+ * The depth-first search applies operations that have no unapplied predecessor, backtracks at dead
+ * ends, and never revisits a configuration (applied operations and state). It prunes in three ways:
+ * 1. A read-only operation is applied as soon as its result matches, with no alternatives tried,
+ *    because applying it early rules out no continuation.
+ * 2. Indeterminate operations (outcome unknown) are optional and tried last. A configuration that
+ *    applied more of them than an otherwise equal one is skipped.
+ * 3. Independent partitions are checked separately, because linearizability is local.
  *
- * Cost: exponential in the number of concurrent operations at worst; memory is bounded by
- * `maxBytes`, beyond which the verdict is `'undecided'`. Source: Wing and Gong, "Testing and
- * verifying concurrent objects", 1993; Lowe, "Testing for linearizability", 2017.
+ * Cost: worst case exponential in the number of concurrent operations. Beyond `maxBytes` of memory
+ * the verdict is `'undecided'`. Sources: Wing and Gong, "Testing and verifying concurrent objects",
+ * 1993; Lowe, "Testing for linearizability", 2017.
  */
 import { checkOptions } from '@ds/internal';
-import { SEARCH } from '../validators.ts';
+import { checkSearchLimits, SEARCH } from '../validators.ts';
 import { ConfigurationSet } from './configuration-set.ts';
 import { type EntryLists, type ListEntry, lift, linkEntries, unlift } from './entry-list.ts';
 import type { Operation } from './history.ts';
 import { checkStrength, type Floor, type Strength, strengthOf } from './history-quality.ts';
 import { type Model, text } from './models.ts';
 import { ProductStates } from './product-states.ts';
-import { checkSearchLimits } from './search-limits.ts';
 import { StateTable } from './state-table.ts';
 
 export interface LinearizabilityOptions {
-  /** Judges the parts the model names one by one. @default true */
+  /** Checks each partition of the model separately. @default true */
   readonly partition?: boolean;
-  /** Memory for configurations and states, in bytes, for one part at a time. @default 256 MiB */
+  /** Memory limit per partition for configurations and states, in bytes. @default 256 MiB */
   readonly maxBytes?: number;
-  /** Steps of the search, over all parts. @default 100,000,000 */
+  /** Limit on search steps, summed over all partitions. @default 100,000,000 */
   readonly maxSteps?: number;
-  /** Refuses to judge a weaker history. @default none */
+  /** Minimum history quality; a weaker history throws `SIM_TOO_WEAK`. @default none */
   readonly floor?: Floor;
 }
 
 export interface LinearizabilityResult extends Strength {
-  /** `'undecided'`: the search met its limit first. */
+  /** `'undecided'` means that the search reached `maxBytes` or `maxSteps`. */
   readonly verdict: 'linearizable' | 'violated' | 'undecided';
-  /** Configurations visited: how hard it was. */
+  /** Number of configurations visited, a measure of the search effort. */
   readonly configurations: number;
-  /** For another verdict than `'linearizable'`: where the search got stuck. */
+  /** Where the search failed; present unless the verdict is `'linearizable'`. */
   readonly violation?: Violation | undefined;
 }
 
 export interface Violation {
-  /** The part concerned, when the history was partitioned. */
+  /** The partition concerned, if the history was partitioned. */
   readonly part: string | undefined;
-  /** One longest order of operations (indices into the history) that explains their answers. */
+  /** A longest partial linearization, as history indices. */
   readonly explained: readonly number[];
-  /**
-   * An operation that had to come next at the latest, and that none of those orders can explain.
-   */
+  /** History index of the operation that was due next and could not be linearized. */
   readonly stuckAt: number;
-  /** The same in words. */
+  /** A readable description of the violation. */
   readonly message: string;
 }
 
 /**
- * Judges `history` by `model`.
- * @throws {RangeError} for an operation that returned before it was called.
- * @throws {SimulationError} `SIM_TOO_WEAK` when the history lies below `floor`.
+ * Checks whether `history` is linearizable with respect to `model`.
+ * @throws {RangeError} if an operation returned before it was called
+ * @throws {SimulationError} `SIM_TOO_WEAK` if the history is below `floor`
  */
 export function checkLinearizability<State, Input, Output>(
   model: Model<State, Input, Output>,
@@ -104,21 +101,21 @@ function partitionHistory<Input, Output>(
   return parts;
 }
 
-/** A way on: an operation that may take effect next, and the state it leads to. */
+/** An operation that may be applied next, and the resulting state. */
 interface Transition {
   readonly call: ListEntry;
   readonly to: number;
 }
 
-/** A step that may be taken back: the ways that were open, and the one of them that was taken. */
+/** A backtracking frame: the available transitions and the index of the chosen one. */
 interface Taken {
   readonly ways: readonly Transition[];
   readonly index: number;
-  /** The state before. */
+  /** The state before the transition. */
   readonly from: number;
 }
 
-/** The states that the search meets, by number. */
+/** The model states that the search has reached, by id. */
 type States = Pick<StateTable<unknown, unknown, unknown>, 'initial' | 'full' | 'next'>;
 
 const NO_TRANSITIONS: readonly Transition[] = [];
@@ -126,13 +123,13 @@ const NO_TRANSITIONS: readonly Transition[] = [];
 class Search<State, Input, Output> {
   readonly #model: Model<State, Input, Output>;
   readonly #history: readonly Operation<Input, Output>[];
-  /** Places in the history: operations that returned, then those that did not. */
+  /** History indices: completed operations first, then indeterminate ones. */
   readonly #indices: readonly number[];
   readonly #count: number;
   readonly #budget: { steps: number };
   readonly #entries: EntryLists;
   readonly #bits: Int32Array;
-  /** Where an operation's bit stands; the optional ones begin with a word of their own. */
+  /** Bit position of each operation. The optional operations start at a word boundary. */
   readonly #bitOf: readonly number[];
   readonly #visited: ConfigurationSet;
   readonly #states: States;
@@ -156,7 +153,7 @@ class Search<State, Input, Output> {
     const readsOnly = (index: number): boolean =>
       model.readsOnly?.(history[index]!.input, history[index]!.output) ?? false;
     const returned = indices.filter((index) => history[index]!.returnAt !== undefined);
-    // An operation that changes nothing and has no known answer can be ignored.
+    // A read-only operation with an unknown result constrains nothing, so it is dropped.
     const open = indices.filter(
       (index) => history[index]!.returnAt === undefined && !readsOnly(index),
     );
@@ -183,7 +180,7 @@ class Search<State, Input, Output> {
   }
 
   run(): LinearizabilityResult['verdict'] {
-    // When all operations that returned are explained, the others may be left out.
+    // Only completed operations must be linearized; indeterminate ones may be omitted.
     if (this.#returnsLeft === 0) return 'linearizable';
     let at = this.#entries.returned.after;
     while (at !== undefined) {
@@ -198,7 +195,7 @@ class Search<State, Input, Output> {
     return 'violated';
   }
 
-  /** Describes the longest explanation found, and what it cannot explain. */
+  /** Describes the longest partial linearization and the operation that blocks it. */
   explain(part: string | undefined): Violation {
     const stuckAt = this.#indices[this.#stuckAt]!;
     const { input, output, process } = this.#history[stuckAt]!;
@@ -216,14 +213,14 @@ class Search<State, Input, Output> {
   }
 
   /**
-   * Whether this operation fits here and changes nothing, so that everything that could follow
-   * before can follow after it.
+   * Whether the operation is read-only and legal in the current state. If so, applying it now loses
+   * no solution, and no alternative has to be tried.
    */
   #isReadThatFits({ operation }: ListEntry): boolean {
     return this.#readsOnly[operation]! && this.#states.next(this.#state, operation).length > 0;
   }
 
-  /** The new configurations that an operation leads to, if its answer fits. */
+  /** Returns the unvisited configurations that the operation leads to, if its result is legal. */
   #transitionsBy(call: ListEntry): readonly Transition[] {
     const { operation, match } = call;
     const states = this.#states.next(this.#state, operation);
@@ -231,7 +228,7 @@ class Search<State, Input, Output> {
     const ways: Transition[] = [];
     this.#flip(operation);
     for (const to of states) {
-      // An operation that changes nothing and has no known answer can be ignored.
+      // An indeterminate operation that leaves the state unchanged need not be applied.
       if (match === undefined && to === this.#state) continue;
       if (this.#visited.full) break;
       if (this.#visited.add(this.#bits, to)) ways.push({ call, to });
@@ -241,9 +238,9 @@ class Search<State, Input, Output> {
   }
 
   /**
-   * Where the operations without an outcome lead to that were called before `due`. All are entered
-   * into the visited ones at once, before any is followed: so what takes two of them where one
-   * would do finds that one there.
+   * Returns the transitions of the indeterminate operations called before `due`. All are marked
+   * visited before any is explored, so that a path that applies two of them where one suffices is
+   * pruned as dominated.
    */
   #indeterminateTransitions(due: ListEntry): readonly Transition[] {
     const ways: Transition[] = [];
@@ -254,7 +251,7 @@ class Search<State, Input, Output> {
     return ways;
   }
 
-  /** Takes one of several ways, from `index` on; false when there is none. */
+  /** Applies the transition at `index`; returns false if there is none. */
   #take(ways: readonly Transition[], index = 0): boolean {
     const way = ways[index];
     if (way === undefined) return false;
@@ -267,8 +264,8 @@ class Search<State, Input, Output> {
   }
 
   /**
-   * Takes steps back to the last one that has another option; returns where to continue, if there
-   * is one.
+   * Backtracks to the latest frame with an untried alternative. Returns the entry at which to
+   * resume, or `undefined` if the search is exhausted.
    */
   #backtrack(): ListEntry | undefined {
     for (;;) {
@@ -281,7 +278,7 @@ class Search<State, Input, Output> {
       unlift(call);
       if (call.match !== undefined) this.#returnsLeft += 1;
       if (this.#take(ways, index + 1)) return this.#entries.returned.after;
-      // After a read that fits, and after those without an outcome, nothing else is left to try.
+      // No alternatives remain after a legal read or an indeterminate operation.
       if (call.match !== undefined && !this.#readsOnly[call.operation]) return call.after;
     }
   }

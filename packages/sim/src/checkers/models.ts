@@ -1,17 +1,17 @@
 /**
- * Sequential specifications: what an object answers when operations come one at a time. The checker
- * asks whether a concurrent history could have come from one.
+ * Sequential specifications: how an object behaves when operations run one at a time. The checkers
+ * compare concurrent histories with these models.
  */
 import { checkOptions } from '@ds/internal';
 import { KEY_VALUE } from '../validators.ts';
 import { hashText, StateMap, type ValueKind } from './state-map.ts';
 
-/** What {@link Model.step} returns for an answer that the object would not give. */
+/** Returned by {@link Model.step} for a result that the object could not have produced. */
 export const ILLEGAL: unique symbol = Symbol('illegal');
 
 /**
- * Several states that an operation may lead to, for objects whose answer does not show which one
- * they chose.
+ * The possible next states of a nondeterministic operation whose result does not reveal which one
+ * occurred.
  */
 export class Choice<State> {
   readonly states: readonly State[];
@@ -21,34 +21,35 @@ export class Choice<State> {
   }
 }
 
-/** Any of `states`. */
+/** Returns a nondeterministic choice among `states`, for use in {@link Model.step}. */
 export function oneOf<State>(...states: State[]): Choice<State> {
   return new Choice(states);
 }
 
 export type Next<State> = State | typeof ILLEGAL | Choice<State>;
 
-/** A sequential specification. States are immutable: `step` returns a new one or the same. */
+/** A sequential specification. States are immutable: `step` must not modify its argument. */
 export interface Model<State, Input, Output> {
   readonly initial: State;
   /**
-   * The state after `input` was answered with `output`, {@link ILLEGAL}, or {@link oneOf} several
-   * states. An `output` of `undefined` means that the answer is unknown: then every possible answer
-   * is right.
+   * Returns the state after `input` returned `output`, or {@link ILLEGAL}, or {@link oneOf} several
+   * states. An `undefined` output is an unknown result, which matches every possible result.
    */
   step(state: State, input: Input, output: Output | undefined): Next<State>;
   /**
-   * Equal for equal states; without {@link equals}, different for different ones. Called for every
-   * state that is reached, so it should be fast: use a hash if the content would make a long text.
+   * Returns a key that is equal for equal states. Without {@link equals}, distinct states must have
+   * distinct keys. It is called for every state reached, so prefer a hash to a long string.
    */
   key(state: State): string | number;
-  /** Tells states of one key apart. @default they are equal */
+  /** Distinguishes states that share a key. @default states with equal keys are equal */
   equals?(a: State, b: State): boolean;
-  /** Whether an operation, with this answer, changes no state at all. Speeds the search up. */
+  /**
+   * Whether the operation, given this result, leaves every state unchanged. Speeds up the search.
+   */
   readsOnly?(input: Input, output: Output | undefined): boolean;
-  /** The part of the object an operation belongs to, when parts are independent of one another. */
+  /** Names the independent partition of the object, such as a key, that the operation affects. */
   partition?(input: Input): string;
-  /** In words, for reports. */
+  /** Formats an operation for reports. */
   describe?(input: Input, output: Output | undefined): string;
 }
 
@@ -57,15 +58,13 @@ export type RegisterInput =
   | { readonly kind: 'write'; readonly value: unknown }
   | { readonly kind: 'cas'; readonly from: unknown; readonly to: unknown };
 
-/** A read answers `{ value }`, a write `{}`, a compare-and-set `{ ok }`. */
+/** A read returns `{ value }`, a write `{}`, and a compare-and-set `{ ok }`. */
 export interface RegisterOutput {
   readonly value?: unknown;
   readonly ok?: boolean;
 }
 
-/**
- * A register with compare-and-set; values are compared by `Object.is`, so let them be primitive.
- */
+/** A compare-and-set register. Values are compared with `Object.is`, so use primitives. */
 export function registerModel(
   initial: unknown = null,
 ): Model<unknown, RegisterInput, RegisterOutput> {
@@ -99,25 +98,25 @@ export type KeyValueInput =
   | {
       readonly kind: 'cas';
       readonly key: string;
-      /** What has to be there: `undefined` for nothing. */
+      /** The expected value; `undefined` expects an absent key. */
       readonly from: string | undefined;
       readonly to: string;
     };
 
-/** A get answers `{ value }` (`undefined` when absent), a cas `{ ok }`, the others `{}`. */
+/** A get returns `{ value }` (`undefined` if absent), a cas `{ ok }`, and the others `{}`. */
 export interface KeyValueOutput {
   readonly value?: string | undefined;
   readonly ok?: boolean;
 }
 
 export interface KeyValueModelOptions {
-  /** What a get of an absent key answers. @default undefined */
+  /** The value that a get returns for an absent key. @default undefined */
   readonly absent?: string | undefined;
 }
 
 const TEXTS: ValueKind<string> = { hash: hashText, equals: Object.is };
 
-/** A map from strings to strings; every key is independent of the others. */
+/** A map from strings to strings, partitioned by key. */
 export function keyValueModel(
   options: KeyValueModelOptions = {},
 ): Model<StateMap<string>, KeyValueInput, KeyValueOutput> {
@@ -151,7 +150,7 @@ export function keyValueModel(
   };
 }
 
-/** Operations and answers in words. */
+/** Formats an input or output for reports. */
 export function text(value: unknown): string {
   return value === undefined ? 'unknown' : JSON.stringify(value);
 }

@@ -1,10 +1,9 @@
 /**
- * The states of an object made of independent parts, when all of it is searched at once: one number
- * per part instead of the model's state, so that a step asks the model only about one part, and
- * rarely twice.
+ * State table for searching all partitions of an object together. A state is a row with one state
+ * id per partition, so a step consults the model for one partition only and is usually cached.
  *
- * Invariant: equal rows of parts have one number. Cost: O(parts) integer operations per step, and
- * 4 bytes per part and state.
+ * Invariant: equal rows have the same id. Cost: O(partitions) integer operations per step, and 4
+ * bytes per partition and state.
  */
 import type { Operation } from './history.ts';
 import type { Model } from './models.ts';
@@ -12,13 +11,13 @@ import { NO_STATES, StateTable } from './state-table.ts';
 
 export class ProductStates<State, Input, Output> {
   readonly #tables: StateTable<State, Input, Output>[] = [];
-  /** For each operation its part, and its place in that part. */
+  /** The partition of each operation, and the operation's index within it. */
   readonly #partOf: number[] = [];
   readonly #indexInPart: number[] = [];
   readonly #width: number;
   readonly #maxBytes: number;
   readonly #row: Int32Array;
-  /** For each state the list of it alone, made once. */
+  /** Cached one-element result array for each state. */
   readonly #singletons: (readonly number[])[] = [];
   #rows: Int32Array;
   #slots = new Int32Array(1_024);
@@ -54,12 +53,12 @@ export class ProductStates<State, Input, Output> {
   }
 
   get full(): boolean {
-    // Both arrays exist twice while they grow, and the list of a state takes some bytes more.
+    // Growing briefly duplicates both arrays, and each state has a cached result array.
     const bytes = this.#size * (8 * this.#width + 96);
     return bytes > this.#maxBytes || this.#tables.some((table) => table.full);
   }
 
-  /** The states that an operation may lead to from `state`; none when its answer does not fit. */
+  /** Returns the possible states after `operation`; empty if its result is illegal in `state`. */
   next(state: number, operation: number): readonly number[] {
     const part = this.#partOf[operation]!;
     const at = state * this.#width;

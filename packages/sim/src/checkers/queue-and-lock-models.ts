@@ -1,4 +1,4 @@
-/** Sequential specifications of a first-in-first-out queue and of a lock with fencing tokens. */
+/** Sequential specifications of a FIFO queue and of a lock with fencing tokens. */
 import { ILLEGAL, type Model, text } from './models.ts';
 import { hashText, mixHashes } from './state-map.ts';
 
@@ -6,12 +6,12 @@ export type QueueInput =
   | { readonly kind: 'enqueue'; readonly value: string | number }
   | { readonly kind: 'dequeue' };
 
-/** A dequeue answers `{ value }`, `undefined` from an empty queue; an enqueue `{}`. */
+/** A dequeue returns `{ value }` (`undefined` if the queue is empty); an enqueue returns `{}`. */
 export interface QueueOutput {
   readonly value?: string | number | undefined;
 }
 
-/** A first-in-first-out queue; a dequeue from an empty one answers at once. */
+/** A FIFO queue. A dequeue from an empty queue returns immediately. */
 export function queueModel(): Model<readonly (string | number)[], QueueInput, QueueOutput> {
   return {
     initial: [],
@@ -37,8 +37,9 @@ export type LockInput =
   | { readonly kind: 'release'; readonly owner: string };
 
 /**
- * Both answer `{ ok }`: an acquire is refused while the lock is held, a release unless its owner
- * holds it. A granted acquire may carry a fencing token, larger than every one before it.
+ * Both operations return `{ ok }`. An acquire fails while the lock is held, and a release fails
+ * unless the caller holds it. A successful acquire may carry a fencing token, which must exceed all
+ * earlier tokens.
  */
 export interface LockOutput {
   readonly ok: boolean;
@@ -51,7 +52,7 @@ export interface LockState {
   readonly token: number;
 }
 
-/** A lock for one owner at a time, not reentrant; leases that ran out are releases. */
+/** A non-reentrant mutual exclusion lock. Record a lease expiry as a release. */
 export function lockModel(): Model<LockState, LockInput, LockOutput> {
   return {
     initial: { owner: undefined, token: 0 },

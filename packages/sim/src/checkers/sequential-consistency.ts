@@ -1,53 +1,51 @@
 /**
- * Is a history sequentially consistent: is there one order of all operations that keeps each
- * process's own order and explains every answer, regardless of real time?
+ * Sequential consistency checker. It searches for one total order of all operations that preserves
+ * each process's program order and matches every result, ignoring real time.
  *
- * The search walks over configurations (how far each process has got, the object's state) and
- * never enters one twice. An operation that surely changes nothing is taken as soon as it fits. An
- * operation without an outcome may take effect at any time after those its process had done
- * before, or never, and its process does not wait for it. An operation without a process is one of
- * its own.
+ * A configuration is the progress of each process plus the object's state; none is visited twice. A
+ * read-only operation is applied as soon as its result matches. An indeterminate operation (outcome
+ * unknown) may take effect at any point after its process's earlier operations, or never, and does
+ * not block that process. An operation without a `process` forms its own process.
  *
- * Unlike linearizability this is not local: parts cannot be judged one by one. Cost: exponential in
- * the number of processes at worst; memory is bounded by `maxBytes`, beyond which the verdict is
- * `'undecided'`. Source: Lamport, "How to make a multiprocessor computer that correctly executes
+ * Unlike linearizability, the property is not local, so partitions cannot be checked separately.
+ * Cost: worst case exponential in the number of processes. Beyond `maxBytes` of memory the verdict
+ * is `'undecided'`. Source: Lamport, "How to make a multiprocessor computer that correctly executes
  * multiprocess programs", 1979.
  */
 import { checkOptions } from '@ds/internal';
-import { SEARCH } from '../validators.ts';
+import { checkSearchLimits, SEARCH, type SearchLimits } from '../validators.ts';
 import { ConfigurationSet } from './configuration-set.ts';
 import type { Operation } from './history.ts';
 import { checkStrength, type Floor, type Strength, strengthOf } from './history-quality.ts';
 import { type Model, text } from './models.ts';
-import { checkSearchLimits, type SearchLimits } from './search-limits.ts';
 import { StateTable } from './state-table.ts';
 
 export interface SequentialOptions {
-  /** Memory for configurations and states, in bytes. @default 256 MiB */
+  /** Memory limit for configurations and states, in bytes. @default 256 MiB */
   readonly maxBytes?: number;
-  /** Steps of the search. @default 100,000,000 */
+  /** Limit on search steps. @default 100,000,000 */
   readonly maxSteps?: number;
-  /** Refuses to judge a weaker history. @default at least one operation */
+  /** Minimum history quality; a weaker history throws `SIM_TOO_WEAK`. @default one operation */
   readonly floor?: Floor;
 }
 
 export interface SequentialResult {
-  /** `'undecided'`: the search met its limit first. */
+  /** `'undecided'` means that the search reached `maxBytes` or `maxSteps`. */
   readonly verdict: 'sequential' | 'violated' | 'undecided';
   readonly strength: Strength;
-  /** Configurations visited: how hard it was. */
+  /** Number of configurations visited, a measure of the search effort. */
   readonly configurations: number;
-  /** For another verdict than `'sequential'`: the longest order found and what it lacks. */
+  /** Where the search failed; present unless the verdict is `'sequential'`. */
   readonly violation?: {
-    /** Indices into the history. */
+    /** The longest valid order found, as history indices. */
     readonly explained: readonly number[];
-    /** The next operation of each process, none of which fits after those. */
+    /** The next operation of each process, none of which can extend that order. */
     readonly stuckAt: readonly number[];
     readonly message: string;
   };
 }
 
-/** Operations that happen in this order, after `needs` of another chain. */
+/** Operations in program order. They may start once chain `needs.chain` has done `needs.done`. */
 interface Chain {
   readonly operations: number[];
   readonly optional: boolean;
@@ -61,8 +59,8 @@ interface Step {
 }
 
 /**
- * Judges `history` by `model`.
- * @throws {SimulationError} `SIM_TOO_WEAK` when the history lies below `floor`.
+ * Checks whether `history` is sequentially consistent with respect to `model`.
+ * @throws {SimulationError} `SIM_TOO_WEAK` if the history is below `floor`
  */
 export function checkSequentialConsistency<State, Input, Output>(
   model: Model<State, Input, Output>,
@@ -86,7 +84,7 @@ class Search<State, Input, Output> {
   readonly #history: readonly Operation<Input, Output>[];
   readonly #readsOnly: readonly boolean[];
   readonly #chains: readonly Chain[];
-  /** How many operations of each chain have been taken. */
+  /** Number of operations applied from each chain. */
   readonly #done: Int32Array;
   readonly #states: StateTable<State, Input, Output>;
   readonly #visited: ConfigurationSet;
@@ -166,7 +164,7 @@ class Search<State, Input, Output> {
     if (!this.#chains[chain]!.optional) this.#left -= by;
   }
 
-  /** Every way on from here that has to be tried, the likeliest last. */
+  /** Returns the transitions to try from `state`, the most promising last. */
   #steps(state: number): Step[] {
     const steps: Step[] = [];
     const unlikely: Step[] = [];
@@ -176,11 +174,10 @@ class Search<State, Input, Output> {
       if (index === undefined) continue;
       if (needs !== undefined && this.#done[needs.chain]! < needs.done) continue;
       for (const to of this.#states.next(state, index)) {
-        // Whatever could come before a read that fits can come after it.
+        // A legal read can be applied immediately without losing any solution.
         if (!optional && this.#readsOnly[index]) return [{ chain, from, to }];
         if (!optional) steps.push({ chain, from, to });
-        // An operation that may never have happened is tried only if nothing else fits, and if it
-        // changes anything.
+        // Indeterminate operations are tried last, and only if they change the state.
         else if (to !== state) unlikely.push({ chain, from, to });
       }
     }
@@ -197,7 +194,7 @@ class Search<State, Input, Output> {
   }
 }
 
-/** One chain per process, and after those one per operation without an outcome. */
+/** Builds one chain per process, followed by one per indeterminate operation. */
 function chainsOf(history: readonly Operation<unknown, unknown>[]): Chain[] {
   const byCall = [...history.keys()].sort((a, b) => history[a]!.callAt - history[b]!.callAt);
   const chains: Chain[] = [];

@@ -1,15 +1,14 @@
 /**
- * The four guarantees that a replicated store may give to a single session, however weak it is
- * otherwise: read your writes, monotonic reads, monotonic writes, writes follow reads.
+ * Checker for the four session guarantees of a weakly consistent store: read your writes, monotonic
+ * reads, monotonic writes, and writes follow reads.
  *
- * Operations name versions; per key, versions are numbers of which the larger is the newer one (a
- * stamp, a sequence number). The first two promises concern the session's own reads. The last two
- * concern how others see its writes: whoever has read a write and then reads a key that the writer
- * had written (or read) before it, finds that version or a newer one.
+ * Each operation reports a per-key version, such as a timestamp or sequence number; larger is
+ * newer. The first two guarantees constrain a session's own reads. The other two constrain how its
+ * writes appear to others: a session that has read a write must afterwards see, for every key that
+ * the writer had written (or read) earlier, that version or a newer one.
  *
- * Operations without an outcome: a write may have happened, a read tells nothing. Cost: O(n k) for
- * n operations over k keys. Source: Terry et al., "Session guarantees for weakly consistent
- * replicated data", 1994.
+ * Operations with an unknown outcome impose no constraint. Cost: O(n k) for n operations over k
+ * keys. Source: Terry et al., "Session guarantees for weakly consistent replicated data", 1994.
  */
 import { arrayOf, checkOptions, oneOf } from '@ds/internal';
 import { FLOORS } from '../validators.ts';
@@ -20,7 +19,7 @@ export type SessionInput =
   | { readonly kind: 'read'; readonly key: string }
   | { readonly kind: 'write'; readonly key: string };
 
-/** The version that was read or written; 0: a read found nothing. */
+/** The version read or written; 0 if a read found no value. */
 export interface SessionOutput {
   readonly version: number;
 }
@@ -33,7 +32,7 @@ export type SessionGuarantee =
 
 export interface SessionViolation {
   readonly guarantee: SessionGuarantee;
-  /** Which operation broke it, an index into the history. */
+  /** History index of the operation that violated the guarantee. */
   readonly operation: number;
   readonly message: string;
 }
@@ -41,9 +40,9 @@ export interface SessionViolation {
 export interface SessionResult {
   readonly verdict: 'kept' | 'violated';
   readonly strength: Strength;
-  /** Reads whose answers a guarantee restricts. If there are none, nothing was tested. */
+  /** Number of reads that a guarantee constrained. If it is 0, the check was vacuous. */
   readonly restricted: number;
-  /** In the order of the operations. */
+  /** Sorted by history index. */
   readonly violations: readonly SessionViolation[];
 }
 
@@ -52,12 +51,12 @@ type Versions = Map<string, number>;
 class Session {
   readonly read: Versions = new Map();
   readonly written: Versions = new Map();
-  /** The versions that it has to see because it has read writes of others. */
+  /** Minimum versions that this session must see, having read other sessions' writes. */
   readonly afterTheirWrites: Versions = new Map();
   readonly afterTheirReads: Versions = new Map();
 }
 
-/** What the writer of a version had written and read before it. */
+/** The versions that a session had written and read before one of its writes. */
 interface Dependencies {
   readonly written: Versions;
   readonly read: Versions;
@@ -71,9 +70,8 @@ const GUARANTEES = [
 ] as const;
 
 /**
- * Judges which of `guarantees` hold; a session is the operations of one `process`, in the order of
- * their calls.
- * @throws {SimulationError} `SIM_TOO_WEAK` when the history lies below `floor`.
+ * Checks the selected `guarantees`. A session is the operations of one `process` in call order.
+ * @throws {SimulationError} `SIM_TOO_WEAK` if the history is below `floor`
  */
 export function checkSessionGuarantees(
   history: readonly Operation<SessionInput, SessionOutput>[],
@@ -110,7 +108,7 @@ class SessionChecker {
     const order = [...this.#history.keys()].sort(
       (a, b) => this.#history[a]!.callAt - this.#history[b]!.callAt,
     );
-    // A read may return what a write that was called later in this list wrote: pasts come first.
+    // A read may observe a write that was called after it, so collect all dependencies first.
     this.#eachSession(order, (session, index) => this.#recordDependencies(session, index));
     this.#eachSession(order, (session, index) => this.#check(session, index));
     this.violations.sort((a, b) => a.operation - b.operation);
@@ -147,7 +145,7 @@ class SessionChecker {
     const { version } = output!;
     const { read, written, afterTheirWrites, afterTheirReads } = session;
     if (kind === 'write') {
-      // On one key, the order of versions is the order everyone sees.
+      // Within one key, every replica orders writes by version.
       this.#expect('monotonic-writes', index, version, written.get(key));
       this.#expect('writes-follow-reads', index, version, read.get(key));
       raise(written, key, version);

@@ -1,10 +1,9 @@
 /**
- * An immutable map from names to values, as the state of a model: changed by copying, compared by a
- * hash that each change keeps up to date.
+ * Immutable string-keyed map for model states, with copy-on-write updates and an incrementally
+ * maintained hash.
  *
- * Invariant: equal maps have equal hashes. Cost: a change copies two arrays of as many places as
- * there are entries, and hashes the two values concerned; a comparison looks at the entries only
- * when the hashes are equal.
+ * Invariant: equal maps have equal hashes. Cost: an update copies two arrays (O(entries)) and
+ * hashes the old and new value. A comparison inspects the entries only if the hashes match.
  */
 export interface ValueKind<V> {
   hash(value: V): number;
@@ -13,10 +12,10 @@ export interface ValueKind<V> {
 
 export class StateMap<V> {
   readonly #kind: ValueKind<V>;
-  /** Sorted, and beside each its value. */
+  /** Sorted keys, parallel to `#values`. */
   readonly #names: readonly string[];
   readonly #values: readonly V[];
-  /** Equal for equal maps, and seldom for others. */
+  /** Equal for equal maps; collisions are rare. */
   readonly hash: number;
 
   private constructor(
@@ -40,7 +39,7 @@ export class StateMap<V> {
     return this.#names[at] === name ? this.#values[at] : undefined;
   }
 
-  /** The map with this entry changed, or without it; the same map when nothing changes. */
+  /** Returns a map with the entry set, or removed if `value` is undefined; `this` if unchanged. */
   with(name: string, value: V | undefined): StateMap<V> {
     const at = this.#find(name);
     const before = this.#names[at] === name ? this.#values[at] : undefined;
@@ -75,7 +74,7 @@ export class StateMap<V> {
     return true;
   }
 
-  /** Where `name` stands, or would. */
+  /** Returns the index of `name`, or its insertion point. */
   #find(name: string): number {
     let [low, high] = [0, this.#names.length];
     while (low < high) {
@@ -98,7 +97,7 @@ export function hashText(text: string): number {
   return h;
 }
 
-/** One hash of two, in this order. */
+/** Combines two hashes; the order matters. */
 export function mixHashes(a: number, b: number): number {
   let h = Math.imul(a ^ 0x9e3779b9, 0x85ebca6b) ^ b;
   h = Math.imul(h ^ (h >>> 15), 0xc2b2ae35);

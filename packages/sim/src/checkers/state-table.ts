@@ -1,32 +1,33 @@
 /**
- * The states that a search has met, numbered, and the steps between them: so a search works with
- * whole numbers, and asks the model only once for a step that it meets again and again.
+ * Interns model states as integer ids and memoizes the transitions between them, so that the search
+ * works on integers and rarely repeats a call to the model.
  *
- * Invariant: two states have one number exactly when the model takes them for equal. Cost: one key
- * (and, where the model has `equals`, the comparisons within a key) per state reached; the latest
- * steps are remembered in a table of fixed size. Memory is bounded by `maxBytes`, of which a state
- * counts for {@link STATE_BYTES} and the length of its key.
+ * Invariant: two states share an id exactly if the model considers them equal. Cost: one `key` call
+ * per state reached, plus `equals` calls on key collisions. Recent transitions are cached in a
+ * fixed-size table. Each state counts {@link STATE_BYTES} plus its key against `maxBytes`.
  */
 import type { Operation } from './history.ts';
 import { Choice, ILLEGAL, type Model } from './models.ts';
 
-// A state, its place in the table, and its key's; an estimate, since states are the model's own.
+// Estimated size of a state and its table entries. The real size depends on the model.
 const STATE_BYTES = 256;
-// A JavaScript Map holds 2^24 entries.
+// A JavaScript Map holds at most 2^24 entries.
 const MAX_STATES = 2 ** 24 - 2;
 const MAX_STEP_SLOTS = 2 ** 16;
 const NONE = -1;
-/** Where an operation leads whose answer does not fit. */
+/** The successors of an operation whose result is illegal. */
 export const NO_STATES: readonly number[] = [];
 
 export class StateTable<State, Input, Output> {
   readonly #model: Model<State, Input, Output>;
   readonly #operations: readonly Operation<Input, Output>[];
   readonly #states: State[] = [];
-  /** The latest state with a key, and for each state the one before it with the same key. */
+  /**
+   * Collision chains: the newest state for each key, and each state's predecessor with that key.
+   */
   readonly #latest = new Map<string | number, number>();
   readonly #sameKey: number[] = [];
-  /** For each state the list of it alone, made once. */
+  /** Cached one-element result array for each state. */
   readonly #singletons: (readonly number[])[] = [];
   readonly #steps: StepCache;
   readonly #maxBytes: number;
@@ -51,7 +52,7 @@ export class StateTable<State, Input, Output> {
     return this.#bytes > this.#maxBytes || this.#states.length > MAX_STATES;
   }
 
-  /** The states that an operation may lead to from `state`; none when its answer does not fit. */
+  /** Returns the possible states after `operation`; empty if its result is illegal in `state`. */
   next(state: number, operation: number): readonly number[] {
     const known = this.#steps.get(state, operation);
     if (known !== undefined) return known;
@@ -84,7 +85,7 @@ export class StateTable<State, Input, Output> {
   }
 }
 
-/** Remembers some of the latest steps: a step asks the model and makes a key, which may be slow. */
+/** Direct-mapped cache of recent transitions, which avoids calls to `step` and `key`. */
 class StepCache {
   readonly #mask: number;
   readonly #states: Int32Array;
@@ -92,7 +93,7 @@ class StepCache {
   readonly #next: (readonly number[])[] = [];
 
   constructor(operations: number) {
-    // Some hundred states around the front of the search, each with its few candidates.
+    // Sized for a few hundred states near the search frontier, each with a few candidates.
     const slots = Math.min(MAX_STEP_SLOTS, 2 ** Math.ceil(Math.log2(operations * 256 + 1)));
     this.#mask = slots - 1;
     this.#states = new Int32Array(slots).fill(NONE);

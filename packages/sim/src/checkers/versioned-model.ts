@@ -1,9 +1,9 @@
 /**
- * A key-value store whose entries carry versions that the store chooses: numbers that grow with
- * each write of a key, whether they count from 1 or are positions in a log.
+ * Model of a key-value store that assigns versions to its entries. Versions increase with each
+ * write of a key, and may be counters or log positions.
  *
- * A write whose answer was lost has a version nobody knows. The state then holds what is known of
- * it (a lower bound, and values it is not), and later answers narrow it down.
+ * A write whose response was lost has an unknown version. The state then tracks a lower bound and a
+ * list of excluded values, which later results narrow down.
  */
 import { ILLEGAL, type Model, type Next, oneOf, text } from './models.ts';
 import { hashText, mixHashes, StateMap, type ValueKind } from './state-map.ts';
@@ -17,8 +17,9 @@ export type VersionedInput =
   | { readonly kind: 'delete'; readonly key: string; readonly version?: number | undefined };
 
 /**
- * A get answers `{ value, version }`, both `undefined` for an absent key; a put `{ version }`; a
- * cas `{ ok }` and, when ok, its new `version`; a delete with a version `{ ok }`, one without `{}`.
+ * Results: a get returns `{ value, version }`, both `undefined` for an absent key. A put returns `{
+ * version }`. A cas returns `{ ok }` and, on success, the new `version`. A conditional delete
+ * returns `{ ok }`, an unconditional one `{}`.
  */
 export interface VersionedOutput {
   readonly value?: string | undefined;
@@ -26,14 +27,14 @@ export interface VersionedOutput {
   readonly ok?: boolean;
 }
 
-/** One key's past and present; `value` is undefined once it was removed. */
+/** The state of one key. `value` is undefined after a delete. */
 export interface VersionedEntry {
   readonly value: string | undefined;
-  /** The version, when it is known. */
+  /** The version, if known. */
   readonly version: number | undefined;
-  /** Otherwise it is larger than this, and so is every later one. */
+  /** Exclusive lower bound on an unknown version and on all later versions. */
   readonly above: number;
-  /** And it is none of these. */
+  /** Values that an unknown version cannot have. */
   readonly not: readonly number[];
 }
 
@@ -54,7 +55,7 @@ const ENTRIES: ValueKind<VersionedEntry> = {
     a.not.every((version, i) => version === b.not[i]),
 };
 
-/** A map from strings to strings with versions; every key is independent of the others. */
+/** A versioned map from strings to strings, partitioned by key. */
 export const versionedModel: Model<State, VersionedInput, VersionedOutput> = {
   initial: StateMap.empty(ENTRIES),
   step(state, input, output) {
@@ -107,7 +108,7 @@ function remove(entry: VersionedEntry): VersionedEntry {
   return { value: undefined, version: undefined, above: entry.version ?? entry.above, not: [] };
 }
 
-/** The entry given that its version is `version`; none when that cannot be. */
+/** Narrows the entry by assuming that its version is `version`; empty if that is impossible. */
 function withVersion(entry: VersionedEntry, version: number): VersionedEntry[] {
   if (entry.value === undefined) return [];
   if (entry.version !== undefined) return entry.version === version ? [entry] : [];
@@ -115,7 +116,7 @@ function withVersion(entry: VersionedEntry, version: number): VersionedEntry[] {
   return [{ value: entry.value, version, above: version, not: [] }];
 }
 
-/** The entry given that its version is not `version`. */
+/** Narrows the entry by assuming that its version is not `version`. */
 function withoutVersion(entry: VersionedEntry, version: number): VersionedEntry[] {
   if (entry.value === undefined || version <= entry.above) {
     return entry.version === version && entry.value !== undefined ? [] : [entry];

@@ -1,4 +1,4 @@
-/** Where things stand in a space-time diagram, and the marks and arrows it is drawn with. */
+/** Coordinates, markers and arrows of the space-time diagram. */
 import { escapeXml, textWidth } from './svg.ts';
 
 export const LANE_PX = 190;
@@ -26,7 +26,7 @@ export function yOf({ topPx }: Layout, row: number): number {
   return topPx + row * ROW_PX + ROW_PX / 2;
 }
 
-/** A message; a pending one is still on its way when the picture ends. */
+/** Draws a message arrow. A pending message is still in flight when the diagram ends. */
 export function arrow(line: Line, fate: 'arrived' | 'lost' | 'pending'): string {
   const lost = fate === 'lost';
   const pending = fate === 'pending';
@@ -42,13 +42,13 @@ export function arrow(line: Line, fate: 'arrived' | 'lost' | 'pending'): string 
   return `<path class="${kind}" d="${path}"${head}/>${cross}${wordsAlong(line, words, lost)}`;
 }
 
-/** The words stand above the line near its beginning, turned with it. */
+/** Draws the label above the start of the arrow, rotated to match it. */
 function wordsAlong({ fromX, fromY, toX, toY }: Line, words: string, lost: boolean): string {
-  // To oneself: the loop says enough.
+  // A message from a node to itself is drawn as an unlabelled loop.
   if (toX === fromX) return '';
   const right = toX >= fromX;
   const length = Math.hypot(toX - fromX, toY - fromY);
-  // Within the first lane the line crosses, so that words of neighbours do not meet.
+  // Fit the label into the first lane that the arrow crosses, so that labels do not overlap.
   const room = Math.min(length, (LANE_PX * length) / Math.max(1, Math.abs(toX - fromX)));
   const fits = Math.max(4, Math.floor((room - 30) / textWidth('x', 10.5)));
   const shown = words.length > fits ? `${words.slice(0, fits - 1)}…` : words;

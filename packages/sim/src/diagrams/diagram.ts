@@ -1,11 +1,11 @@
 /**
- * A trace as a space-time diagram: one vertical line per node, time downwards, messages as arrows
- * from the moment they were sent to the moment they arrived.
+ * Renders a trace as a space-time (Lamport) diagram: one vertical line per node, time running
+ * downwards, and an arrow from each send to its delivery.
  *
- * Rows are drawn by rank, not to scale, so that every event has room for its words; the time stands
- * at the left. A line is broken while its node is down and hollow while it is paused; lost messages
- * end in a cross; what concerns all nodes, a partition say, is a band across; the violated step is
- * red. Of a long trace the end is drawn, `maxEvents` long.
+ * Each event gets one row, so time is not to scale; timestamps are on the left. A node's line is
+ * dashed while it is down and highlighted while it is paused. Lost messages end in a cross, global
+ * events such as partitions are horizontal bands, and a violation is red. Only the last `maxEvents`
+ * events are drawn.
  */
 
 import type { TraceEvent } from '../kernel/trace.ts';
@@ -14,11 +14,11 @@ import { escapeXml, svgDocument, textWidth } from './svg.ts';
 import { readable } from './trace-lines.ts';
 
 export interface DiagramOptions {
-  /** What stands above the picture. @default nothing */
+  /** Heading above the diagram. @default none */
   readonly title?: string;
-  /** Which nodes have a line, and in which order. @default all of the trace */
+  /** The nodes to draw, in order. @default all nodes in the trace */
   readonly nodes?: readonly string[];
-  /** How many events are drawn, counted from the end. @default 200 */
+  /** Number of events to draw, counted from the end. @default 200 */
   readonly maxEvents?: number;
 }
 
@@ -33,13 +33,13 @@ interface Transfer {
 const TOP_PX = 74;
 const LEFT_PX = 132;
 
-/** A whole SVG document. */
+/** Returns a complete SVG document. */
 export function diagramSvg(
   trace: readonly TraceEvent[],
   { title, nodes = nodesOf(trace), maxEvents = 200 }: DiagramOptions = {},
 ): string {
   const drawn = trace.filter(({ node }) => node === undefined || nodes.includes(node));
-  // A lost message is drawn with its sending, because its loss has no visible moment.
+  // A loss has no time of its own, so a lost message is drawn at its send event.
   const lost = new Set(
     drawn.filter(({ kind }) => kind === 'lose').map(({ data }) => (data as Transfer).id),
   );
@@ -81,7 +81,7 @@ function nodesOf(trace: readonly TraceEvent[]): string[] {
   return [...new Set(trace.flatMap(({ node }) => (node === undefined ? [] : [node])))];
 }
 
-/** The line of each node, in pieces: up, paused, down. */
+/** Draws each node's line in segments: up, paused and down. */
 function lifelines(
   events: readonly TraceEvent[],
   cut: boolean,
@@ -99,8 +99,7 @@ function lifelines(
       const next = who === node ? LINE_AFTER[kind] : undefined;
       return next === undefined ? [] : [{ y: yOf(layout, row), next }];
     });
-    // If the beginning of the trace is missing, a node counts as running until the trace says
-    // otherwise.
+    // If the start of the trace is cut off, assume that the node is up until an event changes that.
     let [y, state] = [top, cut ? 'up' : 'down'];
     for (const change of [...changes, { y: bottom, next: 'end' }]) {
       parts.push(`<line class="${state}" x1="${x}" y1="${y}" x2="${x}" y2="${change.y}"/>`);
@@ -168,12 +167,12 @@ function transfers(
   return parts;
 }
 
-/** A bare value says too little by itself. */
+/** Labels a message. A primitive value is prefixed with its channel for context. */
 function labelOf({ channel, message }: Transfer): string {
   return typeof message === 'object' ? brief(message) : `${channel} ${brief(message)}`;
 }
 
-/** What happened at a node or to all of them, besides messages. */
+/** Draws the marker and label of one event. */
 function marks({ node, kind, data }: TraceEvent, layout: Layout, row: number): string[] {
   const y = yOf(layout, row);
   if (kind === 'send' || kind === 'deliver') return [shape('dot', xOf(layout, node!), y)];
@@ -219,7 +218,7 @@ function band(
   );
 }
 
-/** A message or a fact in a few words: its kind first, then its fields. */
+/** Formats a message or event compactly: its kind, then its fields. */
 export function brief(value: unknown, max = 44): string {
   const words = wordsOf(value, 0);
   return words.length > max ? `${words.slice(0, max - 1)}…` : words;

@@ -1,4 +1,4 @@
-/** What the pictures of this package have in common: a document, and text that fits into it. */
+/** SVG primitives shared by the diagrams: the document wrapper, escaping and text metrics. */
 
 export interface SvgDocument {
   readonly width: number;
@@ -33,7 +33,7 @@ export function escapeXml(value: string): string {
     .replace(/\p{Cc}/gu, '\u{fffd}');
 }
 
-/** The width of a text in a monospaced font, near enough. */
+/** Estimates the width of a string in a monospaced font. */
 export function textWidth(value: string, sizePx: number): number {
   return value.length * sizePx * 0.61;
 }

@@ -1,29 +1,29 @@
 /**
- * A history as a picture: one row per process, one bar per operation from its call to its return,
- * the operation that no order explains marked.
+ * Renders a history as a timeline: one row per process and one bar per operation, from call to
+ * return, with the violating operation highlighted.
  *
- * Times are drawn by rank, not to scale: what counts is which operations overlap. Of a long history
- * the window around the marked operation is drawn, `maxOperations` wide.
+ * Times are drawn by rank, not to scale, because only overlap matters. A long history is cut to a
+ * window of `maxOperations` around the highlighted operation.
  */
 import type { Operation } from '../checkers/history.ts';
 import { text } from '../checkers/models.ts';
 import { escapeXml, svgDocument, textWidth } from './svg.ts';
 
 export interface TimelineOptions<Input, Output> {
-  /** Operations to mark: `[violation.stuckAt]`, or the ones a checker names. */
+  /** History indices to highlight, such as `[violation.stuckAt]`. */
   readonly marked?: readonly number[];
-  /** What it says below the picture. */
+  /** Text below the timeline. */
   readonly caption?: string;
-  /** An operation in words. @default its input and output as JSON */
+  /** Formats an operation. @default its input and output as JSON */
   readonly describe?: (input: Input, output: Output | undefined) => string;
-  /** How many operations are drawn. @default 40 */
+  /** Maximum number of operations to draw. @default 40 */
   readonly maxOperations?: number;
 }
 
 interface Bar {
   readonly index: number;
   readonly row: number;
-  /** Ranks of the moments drawn; a bar without a return has the end of the picture. */
+  /** Ranks of the call and the return. An operation that never returned extends to the end. */
   readonly from: number;
   readonly to: number;
   readonly open: boolean;
@@ -37,7 +37,7 @@ interface Layout {
   readonly ranks: number;
 }
 
-/** For a terminal. */
+/** Renders the timeline as plain text for a terminal. */
 export function timelineText<Input, Output>(
   history: readonly Operation<Input, Output>[],
   options: TimelineOptions<Input, Output> = {},
@@ -65,7 +65,7 @@ const MAX_WORDS = 47;
 const ROW_PX = 46;
 const MARGIN_PX = 24;
 
-/** For a page: a whole SVG document. */
+/** Renders the timeline as a complete SVG document. */
 export function timelineSvg<Input, Output>(
   history: readonly Operation<Input, Output>[],
   options: TimelineOptions<Input, Output> = {},
@@ -136,7 +136,7 @@ function layout<Input, Output>(
     .sort((a, b) => a.at - b.at || Number(b.isCall) - Number(a.isCall));
   const rankOf = new Map(moments.map(({ index, isCall }, rank) => [`${index} ${isCall}`, rank]));
   const rows: string[] = [];
-  /** The rank up to which a row is taken: a process that gave up on a call may have made another. */
+  /** The rank up to which each row is occupied. Calls of one process overlap after a timeout. */
   const takenTo: number[] = [];
   const bars = shown.map((index): Bar => {
     const { input, output, process, returnAt } = history[index]!;
@@ -171,7 +171,7 @@ function sortRows(
   };
 }
 
-/** The operations to draw, by their calls: all, or those around the first marked one. */
+/** Selects the operations to draw in call order: all, or a window around the first marked one. */
 function windowOf(
   history: readonly Operation<unknown, unknown>[],
   marked: readonly number[],
@@ -184,7 +184,7 @@ function windowOf(
   return order.slice(from, from + max);
 }
 
-/** Where each rank is drawn, in characters, so that all words fit between their two moments. */
+/** Returns the character column of each rank, spaced so that every label fits inside its bar. */
 function columnsOf(bars: readonly Bar[], ranks: number): number[] {
   const columns = new Array<number>(ranks).fill(0);
   for (let rank = 1; rank < ranks; rank += 1) {
@@ -198,7 +198,7 @@ function columnsOf(bars: readonly Bar[], ranks: number): number[] {
   return columns;
 }
 
-/** Shows both ends of a long text, because the end of a value says as much as its beginning. */
+/** Elides the middle of a long label, because values often differ only at the end. */
 function shortened(words: string): string {
   if (words.length <= MAX_WORDS) return words;
   const half = Math.floor((MAX_WORDS - 1) / 2);

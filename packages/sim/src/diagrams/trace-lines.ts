@@ -1,4 +1,4 @@
-/** A trace as JSON lines: one event a line, bytes as hexadecimal text, bigints as text. */
+/** Serializes a trace as JSON Lines, with bytes as hexadecimal strings and bigints as strings. */
 import type { TraceEvent } from '../kernel/trace.ts';
 
 /** Fields of each line: `atMs`, `node` (absent for the world), `kind`, `data`. */
@@ -6,7 +6,7 @@ export function traceLines(trace: readonly TraceEvent[]): string {
   return trace.map((event) => `${JSON.stringify(event, readable)}\n`).join('');
 }
 
-/** For `JSON.stringify`: what JSON does not know, in a form that people can read. */
+/** `JSON.stringify` replacer that renders bigints and byte arrays as readable strings. */
 export function readable(_key: string, value: unknown): unknown {
   if (typeof value === 'bigint') return `${value}n`;
   if (!(value instanceof Uint8Array)) return value;

@@ -1,20 +1,19 @@
 /**
- * Decides which unsynced changes survive when a machine goes down, and keeps the old bytes of freed
- * space.
+ * Crash model: decides which unsynced changes survive a power loss, and keeps the stale contents of
+ * freed disk space.
  */
 import { drawChance, drawInteger, type Random } from '../kernel/random.ts';
 
-/** Which unsynced changes survive a power cut: chosen at random, or none. */
+/** Which unsynced changes survive a power loss: a random subset, or none. */
 export type Survival = 'random' | 'none';
 
 /**
- * What a crash does to the disk: a power cut, as {@link Survival} says; `'process'`: only the
- * process dies, and all it wrote survives; `'lost'`: the disk is gone, and an empty one in its
- * place.
+ * The effect of a crash on the disk: a power loss ({@link Survival}); `'process'`, where only the
+ * process dies and all its writes survive; or `'lost'`, where an empty disk replaces the old one.
  */
 export type Loss = Survival | 'process' | 'lost';
 
-/** The changes that survive: none, all, the first few, or any subset. */
+/** Chooses the surviving changes: none, all, a prefix, or an arbitrary subset. */
 export function drawSurvivors<C>(
   changes: readonly C[],
   survival: Survival,
@@ -33,25 +32,25 @@ export function drawSurvivors<C>(
   }
 }
 
-/** How much of them {@link FreedSpace} keeps. */
+/** The number of freed bytes that {@link FreedSpace} retains. */
 export const MAX_FREED_BYTES: number = 64 * 1024;
 
 /**
- * The bytes of files that were removed or cut, the latest 64 KiB of them: what a device shows where
- * a file has grown into its space and the new bytes never came.
+ * The last 64 KiB freed by removing or truncating files. These stale bytes can reappear in a file
+ * whose new size survived a power loss while its new data did not.
  */
 export class FreedSpace {
   readonly #random: Random;
   readonly #probability: () => number;
   #bytes = new Uint8Array(0);
 
-  /** `probability`: how often such a place shows old bytes, and not zeros. */
+  /** `probability` is the chance that such a region shows stale bytes instead of zeros. */
   constructor(random: Random, probability: () => number) {
     this.#random = random;
     this.#probability = probability;
   }
 
-  /** Whether the old bytes are ever used. */
+  /** Whether stale bytes can appear at all. */
   get matters(): boolean {
     return this.#probability() > 0;
   }
@@ -64,12 +63,12 @@ export class FreedSpace {
     this.#bytes = bytes;
   }
 
-  /** Old bytes for a place of `length`; fewer when there are no more, none when chance says so. */
+  /** Returns up to `length` stale bytes with the configured probability, and otherwise none. */
   draw(length: number): Uint8Array {
     if (this.#bytes.length === 0 || !drawChance(this.#random, this.#probability())) {
       return new Uint8Array(0);
     }
-    // From the start of what was freed, as a file that is given back and taken again.
+    // Reuse the most recently freed space first, from its start.
     return this.#bytes.slice(0, length);
   }
 }

@@ -1,25 +1,22 @@
 /**
- * What a simulated disk holds of a directory: the names that running code sees, the names that
- * would surely survive a power cut, and the changes between the two.
+ * A directory on the simulated disk: its visible entries, its durable entries, and the pending
+ * changes between the two.
  *
- * Invariant: durable names + pending changes in order = current names.
+ * Invariant: applying the pending changes in order to the durable entries gives the visible ones.
  *
- * A crash decides for each file and each directory by itself which pending changes survive: none,
- * all, the first few, or any subset. So unsynced changes survive in any combination, as on a device
- * that reorders unflushed writes.
+ * On power loss, each file and directory independently keeps none, all, a prefix or an arbitrary
+ * subset of its pending changes. This models a device that reorders unflushed writes.
  *
- * Cost: a crash is linear in the disk. Source: Pillai et al., "All File Systems Are Not Created
- * Equal", OSDI 2014; Rebello et al., "Can Applications Recover from fsync Failures?", ATC 2020.
+ * Cost: a crash is linear in the size of the disk. Sources: Pillai et al., "All File Systems Are
+ * Not Created Equal", OSDI 2014; Rebello et al., "Can Applications Recover from fsync Failures?",
+ * ATC 2020.
  */
 
 import type { Random } from '../kernel/random.ts';
 import { drawSurvivors, type FreedSpace, type Survival } from './crash-model.ts';
 import type { FileImage } from './file-image.ts';
 
-/**
- * How a crash goes: which changes survive, where the random numbers come from, and what is read
- * where bytes are missing.
- */
+/** Parameters of a power loss: the survival mode, the RNG, and the source of stale bytes. */
 export interface PowerCut {
   readonly survival: Survival;
   readonly random: Random;
@@ -36,7 +33,7 @@ type DirectoryChange =
       readonly target: FileImage;
     };
 
-/** The names in one directory. */
+/** The entries of one directory. */
 export class DirectoryImage {
   readonly parent: DirectoryImage | undefined;
   readonly entries: Map<string, FileImage | DirectoryImage> = new Map();
@@ -64,12 +61,12 @@ export class DirectoryImage {
     this.#change({ kind: 'delete', name });
   }
 
-  /** Gives `target` the name `to` instead of `from`, in one step. */
+  /** Atomically renames `target` from `from` to `to`. */
   move(from: string, to: string, target: FileImage): void {
     this.#change({ kind: 'move', from, to, target });
   }
 
-  /** Makes the changes numbered below `end` durable, and that this directory exists. */
+  /** Makes the changes numbered below `end` durable, along with this directory's own entry. */
   sync(end: number): void {
     const taken = this.#pending.splice(0, Math.max(0, end - this.#firstPending));
     this.#firstPending += taken.length;
@@ -77,7 +74,7 @@ export class DirectoryImage {
     this.parent?.keep(this);
   }
 
-  /** Makes durable that `child` exists. Directories are never renamed or removed. */
+  /** Makes the entry of `child` durable. Directories are never renamed or removed. */
   keep(child: DirectoryImage): void {
     for (const [name, target] of this.entries) {
       if (target === child) this.#durable.set(name, child);
@@ -103,7 +100,7 @@ export class DirectoryImage {
     }
   }
 
-  /** Every file below, once for each of its names. */
+  /** Yields every file in this subtree, once per hard link. */
   *files(): Iterable<FileImage> {
     for (const target of this.entries.values()) {
       if (target instanceof DirectoryImage) yield* target.files();

@@ -1,4 +1,4 @@
-/** How a disk behaves, and what can happen to one call. */
+/** Options of the simulated disk, and the faults that can be injected into a call. */
 
 import { checkOptions } from '@ds/internal';
 import { checkProbability } from '../kernel/random.ts';
@@ -26,50 +26,49 @@ export type DiskOperation = (typeof DISK_OPERATIONS)[number];
 
 /** One call that reached the disk. */
 export interface DiskCall {
-  /** Counts from 0 over the disk's life, across crashes. */
+  /** Sequence number of the call, from 0. Crashes do not reset it. */
   readonly index: number;
   readonly operation: DiskOperation;
   readonly path: string;
 }
 
 /**
- * What becomes of a call.
- * - `'fail'`: `STORAGE_IO`. A write may leave a part of itself; a failed `datasync` drops what it
- *   covered (some of it may be on the device), though it reads back until the crash.
- * - `'full'`: `STORAGE_FULL`, but for a sync; as `'fail'` otherwise.
- * - `'short'`: a write stops in the middle, with at least one byte done and one not (of two or
- *   more), and throws `STORAGE_IO`; another call fails as with `'fail'`.
- * - `'rot'`: a bit of what a read asks for has flipped on the device, for good. Another call is as
- *   ever.
- * - `'misdirect'`: a write reads back, and will be synced to another place of its file; after the
- *   next crash that place is damaged and its own holds what it held before. Another call is as
- *   ever.
- * - `'crash'`: the power fails during the call, whose effect is among the unsynced ones; the call
- *   throws `STORAGE_CLOSED`, as every later one on the old view does.
+ * A fault injected into one call.
+ * - `'fail'`: throws `STORAGE_IO`. A write may be partly applied. A failed `datasync` drops the
+ *   changes it covered: some may have reached the device, and all stay readable until a crash.
+ * - `'full'`: like `'fail'`, but throws `STORAGE_FULL` unless the call is a sync.
+ * - `'short'`: a short write. Of two or more bytes, at least one is written and one is not; then it
+ *   throws `STORAGE_IO`. Other calls behave as with `'fail'`.
+ * - `'rot'`: bit rot. Permanently flips one bit in the range being read. Other calls succeed.
+ * - `'misdirect'`: a misdirected write. It reads back correctly but is synced to another offset of
+ *   the file. After the next crash that offset is corrupt and the intended one holds its old data.
+ *   Other calls succeed.
+ * - `'crash'`: power fails during the call, whose effect is left unsynced. This call and all later
+ *   ones on the old file system throw `STORAGE_CLOSED`.
  */
 export type DiskFault = 'fail' | 'full' | 'short' | 'rot' | 'misdirect' | 'crash';
 
 export interface DiskOptions {
-  /** How long `datasync` and `syncDirectory` take in a world. @default 0.1, 0.5, 5 */
+  /** Latency of `datasync` and `syncDirectory`. @default min 0.1, mean 0.5, max 5 ms */
   readonly sync: Latency;
   /**
-   * How many bytes reach the device in a ms: a `datasync` takes so much longer as the file's
-   * unsynced bytes need, since a write itself only reaches the cache. @default Infinity
+   * Write throughput. Writes only reach the page cache, so `datasync` pays for the file's unsynced
+   * bytes. @default Infinity
    */
   readonly bytesPerMs: number;
-  /** All this takes so many times as long, for a slow disk. @default 1 */
+  /** Multiplier on the total sync time, to model a slow disk. @default 1 */
   readonly slowdown: number;
-  /** The probability that a sync fails and drops what it covered. @default 0 */
+  /** Probability that a sync fails and drops the changes it covered. @default 0 */
   readonly failSync: number;
   /** The probability that any other call fails. @default 0 */
   readonly failCall: number;
   /**
-   * When a file has grown and a power cut loses the bytes but not the size: the probability that
-   * bytes of removed or cut files show there, and not zeros. @default 0
+   * Probability that a file shows stale bytes of removed or truncated files, instead of zeros,
+   * where a power loss kept its new size but lost its new data. @default 0
    */
   readonly staleTail: number;
   /**
-   * The sum of all file sizes before `STORAGE_FULL`. A write that does not fit leaves what fits.
+   * Total size of all files at which writes throw `STORAGE_FULL`, after writing the part that fits.
    * @default 1 GiB
    */
   readonly capacityBytes: number;
@@ -85,7 +84,7 @@ const DEFAULTS: DiskOptions = {
   capacityBytes: 2 ** 30,
 };
 
-/** @throws {RangeError} for a setting out of its range. */
+/** @throws {RangeError} if an option is out of range */
 export function resolveDiskOptions(
   given: Partial<DiskOptions>,
   base: DiskOptions = DEFAULTS,
@@ -105,13 +104,15 @@ export function resolveDiskOptions(
     checkProbability(`disk.${name}`, options[name]);
   }
   if (!(options.bytesPerMs > 0)) {
-    throw new RangeError(`disk.bytesPerMs is positive, got ${options.bytesPerMs}`);
+    throw new RangeError(`disk.bytesPerMs must be positive, got ${options.bytesPerMs}`);
   }
   if (!(options.slowdown >= 1 && Number.isFinite(options.slowdown))) {
-    throw new RangeError(`disk.slowdown is finite and at least 1, got ${options.slowdown}`);
+    throw new RangeError(`disk.slowdown must be finite and at least 1, got ${options.slowdown}`);
   }
   if (!(options.capacityBytes > 0 && Number.isFinite(options.capacityBytes))) {
-    throw new RangeError(`disk.capacityBytes is positive and finite, got ${options.capacityBytes}`);
+    throw new RangeError(
+      `disk.capacityBytes must be positive and finite, got ${options.capacityBytes}`,
+    );
   }
   return options;
 }

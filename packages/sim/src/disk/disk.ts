@@ -1,13 +1,13 @@
 /**
- * A disk in memory that loses unsynced data in a crash, and fails on demand.
+ * An in-memory disk with fault injection that loses unsynced data in a crash.
  *
- * Usable without a world: hand an engine `disk.fileSystem()`, call `disk.crash()` when you like, or
- * `disk.failAt(i, 'crash')` for every i up to `disk.calls`, and open the engine again on the new
+ * It also works without a world. Give an engine `disk.fileSystem()`, then call `disk.crash()`, or
+ * `disk.failAt(i, 'crash')` for each i up to `disk.calls`, and reopen the engine on the new
  * `disk.fileSystem()`.
  *
- * Invariants: what a resolved `datasync` or `syncDirectory` covered survives every crash; after a
- * crash no older view, file or lock works. A directory's first sync also makes it durable that the
- * directory and those above it exist.
+ * Invariants: changes covered by a resolved `datasync` or `syncDirectory` survive every crash. A
+ * crash invalidates all earlier file systems, files and locks. Syncing a directory also makes the
+ * existence of that directory and its ancestors durable.
  */
 import { checkFunctions } from '@ds/internal';
 import type { FileSystem } from '@ds/storage';
@@ -26,11 +26,11 @@ import type { FileImage } from './file-image.ts';
 import { type Device, SimFileSystem } from './file-system.ts';
 
 export interface SimDiskOptions extends Partial<DiskOptions> {
-  /** Decides what survives a crash and where writes tear. */
+  /** RNG that decides which changes survive a crash and where writes tear. */
   readonly random: Random;
-  /** Calls `fire` after virtual time. @default in a microtask, whatever the delay */
+  /** Schedules the completion of a sync. @default a microtask, ignoring the delay */
   readonly defer?: (delayMs: number, fire: () => void) => void;
-  /** Whether a failure that was drawn at random really happens. @default always */
+  /** Can veto a random `failSync` or `failCall` failure. @default allows all */
   readonly allow?: () => boolean;
   /** Called at the start of every crash. */
   readonly onCrash?: (loss: Loss) => void;
@@ -42,17 +42,17 @@ export interface DiskStatus {
   readonly files: number;
   readonly bytes: number;
   readonly capacityBytes: number;
-  /** Changes to bytes and names that no sync has covered. */
+  /** Changes to file contents and directory entries that no sync has covered. */
   readonly unsyncedChanges: number;
   readonly failures: number;
   /**
-   * How often each kind of call was made (`'write'`), and how often it met which fault (`'write
-   * short'`, `'datasync crash'`): for the coverage of a test.
+   * Coverage counts per operation (`'write'`) and per injected fault (`'write short'`, `'datasync
+   * crash'`).
    */
   readonly reached: Readonly<Record<string, number>>;
 }
 
-/** A disk for one machine; see the top of this file. */
+/** The simulated disk of one machine. */
 export class SimDisk implements Device {
   readonly #random: Random;
   readonly #defer: (delayMs: number, fire: () => void) => void;
@@ -84,22 +84,22 @@ export class SimDisk implements Device {
     this.#view = new SimFileSystem(this, this.#root);
   }
 
-  /** Calls that reached the disk so far; the next one gets this index. */
+  /** Number of calls so far, which is also the index of the next call. */
   get calls(): number {
     return this.#calls;
   }
 
-  /** What running code sees, until the next crash. */
+  /** Returns the file system, which is valid until the next crash. */
   fileSystem(): FileSystem {
     return this.#view;
   }
 
-  /** Lets the call with this index meet `fault`. */
+  /** Injects `fault` into the call with this index. */
   failAt(callIndex: number, fault: DiskFault): void {
     this.#faults.set(callIndex, fault);
   }
 
-  /** Lets the next call of this kind meet `fault`. */
+  /** Injects `fault` into the next call of this operation. */
   failNext(operation: DiskOperation, fault: DiskFault): void {
     this.#next.set(operation, fault);
   }
@@ -110,21 +110,21 @@ export class SimDisk implements Device {
     this.#next.clear();
   }
 
-  /** Asks `decide` about every call from here on; `undefined` ends that. */
+  /** Lets `decide` choose the fault of every later call. `undefined` removes the hook. */
   onCall(decide: ((call: DiskCall) => DiskFault | 'ok') | undefined): void {
     this.#decide = decide;
   }
 
-  /** Changes settings for the calls to come. */
+  /** Changes the options for later calls. */
   configure(options: Partial<DiskOptions>): void {
     this.#options = resolveDiskOptions(options, this.#options);
   }
 
   /**
-   * Cuts the power: older views, files and locks do not work any more, and of the unsynced data a
-   * random part survives, or nothing. `'process'` kills only the process: the machine stays up and
-   * its cache with it, so that everything still reads back, synced or not. `'lost'` replaces the
-   * disk by an empty one.
+   * Simulates a power loss. Earlier file systems, files and locks stop working, and a random subset
+   * of the unsynced data survives (`'random'`) or none does (`'none'`). `'process'` kills only the
+   * process: the page cache survives, so unsynced data stays readable. `'lost'` replaces the disk
+   * with an empty one.
    */
   crash(loss: Loss = 'random'): void {
     this.#crashes += 1;
@@ -137,14 +137,14 @@ export class SimDisk implements Device {
   }
 
   /**
-   * Flips one bit of a file where it lies; by default a random one of a random file, among the
-   * synced ones as far as there are any.
-   * @throws {RangeError} when there is no byte.
+   * Flips one bit on disk. By default it picks a random file and bit, preferring synced bytes.
+   * @throws {RangeError} if there is no byte to corrupt
    */
   flipBit(target: { path?: string; position?: number; bit?: number } = {}): void {
     const files = [...new Set(this.#root.files())].filter((file) => file.size > 0);
     const file = target.path === undefined ? drawOne(this.#random, files) : this.#find(target.path);
-    if (file === undefined || file.size === 0) throw new RangeError('there is no byte to damage');
+    if (file === undefined || file.size === 0)
+      throw new RangeError('there is no byte to corrupt: the file is missing or empty');
     const position = target.position ?? this.#drawSynced(file, 0, file.size);
     file.flipBit(position, target.bit ?? drawInteger(this.#random, 0, 7));
   }
@@ -192,8 +192,7 @@ export class SimDisk implements Device {
   }
 
   reserve(bytes: number): number {
-    // Counting again takes time linear in the number of files, so it is done only when the growth
-    // may matter.
+    // Recounting is linear in the number of files, so do it only when the disk may be full.
     this.#grownBytes += bytes;
     const { capacityBytes } = this.#options;
     if (this.#grownBytes <= capacityBytes) return bytes;
@@ -251,7 +250,7 @@ export class SimDisk implements Device {
     this.#reached[what] = (this.#reached[what] ?? 0) + 1;
   }
 
-  /** A place in the file between the two, a synced one if a few tries find any. */
+  /** Picks a random offset in [start, end), retrying a few times to find a synced one. */
   #drawSynced(file: FileImage, start: number, end: number): number {
     let position = drawInteger(this.#random, start, end - 1);
     for (let tries = 0; tries < 16 && !file.isSynced(position); tries += 1) {

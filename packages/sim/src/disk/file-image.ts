@@ -1,15 +1,15 @@
 /**
- * What a simulated disk holds of one file: the bytes that running code sees, the bytes that would
- * surely survive a power cut, and the changes between the two.
+ * A file on the simulated disk: its visible bytes, its durable bytes, and the pending changes
+ * between the two.
  *
- * Invariant: durable bytes + pending changes in order = current bytes, except for what a failed
- * sync dropped or a misdirected write put elsewhere (the current bytes then show what no sync will
- * ever make durable).
+ * Invariant: applying the pending changes in order to the durable bytes gives the visible bytes.
+ * The exceptions are failed syncs and misdirected writes, which leave visible data that no sync
+ * will make durable.
  *
- * Of the changes that survive a power cut any may be torn: at a byte, by sectors, or so that the
- * file has grown without its bytes, where then zeros stand, or what files long gone have left.
+ * A write that survives a power loss may be torn: cut at any byte, applied to only some sectors, or
+ * reduced to a size change that exposes zeros or stale bytes of deleted files.
  *
- * Cost: a write is copied twice; a sync is linear in what was written since the last one.
+ * Cost: a write is copied twice; a sync is linear in the bytes written since the previous one.
  */
 import { drawChance, drawInteger, type Random } from '../kernel/random.ts';
 import { drawSurvivors, type FreedSpace, type Survival } from './crash-model.ts';
@@ -20,10 +20,10 @@ type FileChange =
   | { readonly kind: 'write'; readonly position: number; readonly data: Uint8Array }
   | { readonly kind: 'resize'; readonly size: number };
 
-/** Bytes that grow. The buffer ends where the last byte was written: preallocated space is free. */
+/** A growable byte array. Only written bytes are allocated, so preallocation costs no memory. */
 class Bytes {
   size = 0;
-  // What lies beyond the buffer, and beyond `size` in it, is all zeros.
+  // Bytes past the end of the buffer, or past `size` within it, are zero.
   #buffer = new Uint8Array(0);
 
   write(position: number, data: Uint8Array): void {
@@ -64,12 +64,12 @@ class Bytes {
   }
 }
 
-/** One file's bytes, whatever its names. */
+/** The contents of one file, shared by all its hard links (an inode). */
 export class FileImage {
   #current = new Bytes();
   #durable = new Bytes();
   #pending: FileChange[] = [];
-  // Changes are numbered from 0 for the file's life; #pending starts at this number.
+  // Sequence number of the first change in #pending. A file's changes are numbered from 0.
   #firstPending = 0;
 
   get size(): number {
@@ -86,7 +86,7 @@ export class FileImage {
     return bytes;
   }
 
-  /** The number the next change will get: what a sync that starts now has to cover. */
+  /** Sequence number of the next change. A sync that starts now covers all lower numbers. */
   get changes(): number {
     return this.#firstPending + this.#pending.length;
   }
@@ -99,7 +99,9 @@ export class FileImage {
     this.#change({ kind: 'write', position, data: data.slice() });
   }
 
-  /** A write that reads back correctly, but will go to another sector of the file, or nowhere. */
+  /**
+   * Applies a write that reads back correctly but is persisted to another sector, or not at all.
+   */
   misdirect(position: number, data: Uint8Array, random: Random): void {
     this.#current.write(position, data);
     const { size } = this.#current;
@@ -115,7 +117,7 @@ export class FileImage {
     this.#change({ kind: 'resize', size });
   }
 
-  /** What lies from `position` on, as running code sees it; at most so many bytes of it. */
+  /** Returns at most `maxBytes` of the visible contents, starting at `position`. */
   tail(position: number, maxBytes: number): Uint8Array {
     const tail = new Uint8Array(Math.max(0, Math.min(maxBytes, this.size - position)));
     this.read(position, tail);
@@ -127,7 +129,7 @@ export class FileImage {
     for (const change of this.#takePending(end)) apply(this.#durable, change);
   }
 
-  /** A failed sync: some of the changes reached the device, the others never will. */
+  /** Models a failed sync: some covered changes reach the device and the rest never do. */
   failSync(end: number, random: Random): void {
     const changes = this.#takePending(end);
     for (const change of drawSurvivors(changes, 'random', random)) {
@@ -144,7 +146,7 @@ export class FileImage {
     this.#current = this.#durable.clone();
   }
 
-  /** Whether what is read at `position` is what the device holds there. */
+  /** Whether the visible byte at `position` is durable. */
   isSynced(position: number): boolean {
     if (position >= this.#durable.size || position >= this.#current.size) return false;
     return !this.#pending.some((change) =>
@@ -154,7 +156,7 @@ export class FileImage {
     );
   }
 
-  /** Damages the file where it lies, in what is read now and after any crash. */
+  /** Flips a bit in both the visible and the durable contents. */
   flipBit(position: number, bit: number): void {
     this.#current.flipBit(position, bit);
     this.#durable.flipBit(position, bit);
@@ -200,12 +202,12 @@ function applyMaybeTorn(
       writeSomeSectors(bytes, position, data, random);
       break;
     default:
-      // The file has grown, but the new bytes are lost. Old bytes that were there remain.
+      // The new size survives but the data does not. Existing bytes are unchanged.
       grow(bytes, Math.max(bytes.size, position + data.length), freed);
   }
 }
 
-/** Brings the file to `size`; what is new shows zeros, or bytes of files that are gone. */
+/** Resizes the file, filling any new region with zeros or stale bytes of deleted files. */
 function grow(bytes: Bytes, size: number, freed: FreedSpace | undefined): void {
   const before = bytes.size;
   bytes.resize(size);

@@ -1,6 +1,6 @@
 /**
- * The FileSystem port over a simulated disk, for the time between two crashes. Each call asks the
- * disk whether it fails, so that a test can fail or crash at any call; see disk.ts.
+ * The FileSystem port on a simulated disk, valid between two crashes. Every call first consults the
+ * disk (disk.ts), so a test can inject a failure or crash into any call.
  */
 import { type File, type FileSystem, type Lock, type OpenOptions, StorageError } from '@ds/storage';
 import { checkOpening, checkPath, checkTransfer } from '@ds/storage/engine';
@@ -8,34 +8,34 @@ import { DirectoryImage } from './disk-image.ts';
 import type { DiskFault, DiskOperation } from './disk-options.ts';
 import { FileImage } from './file-image.ts';
 
-/** The disk under a file system: decides about each call, and keeps count of the space. */
+/** The disk beneath a file system. It chooses each call's fault and accounts for space. */
 export interface Device {
   /** Counts a call and returns its fault, or 'ok'. */
   admit(operation: DiskOperation, path: string): DiskFault | 'ok';
-  /** Whether `view` is the one that works. */
+  /** Whether `view` was created after the latest crash. */
   isCurrent(view: SimFileSystem): boolean;
-  /** A number that it has not returned before. */
+  /** Returns a unique id. */
   newId(): number;
-  /** Cuts the power. */
+  /** Simulates a power loss. */
   crash(): void;
-  /** Takes up to `bytes` of the space that is left; returns how many there were. */
+  /** Reserves up to `bytes` of free space and returns the amount granted. */
   reserve(bytes: number): number;
-  /** How much of `length` is done when a write fails. */
+  /** Returns how many of `length` bytes a failing write applies. */
   partOf(length: number, fault: DiskFault): number;
-  /** Notes that `file` lost a name. */
+  /** Reports that one link to `file` was removed. */
   unlinked(file: FileImage): void;
-  /** Notes that `file` is about to lose what lies from `position` on. */
+  /** Reports that `file` is about to be truncated at `position`. */
   cut(file: FileImage, position: number): void;
-  /** Flips a bit that a read of `length` bytes is going to see. */
+  /** Flips a bit within the `length` bytes that are about to be read. */
   rot(file: FileImage, position: number, length: number): void;
   misdirect(file: FileImage, position: number, data: Uint8Array): void;
-  /** Calls `fire` when a sync of so many bytes that starts now is through. */
+  /** Calls `fire` when a sync of `bytes` bytes that starts now completes. */
   afterSync(bytes: number, fire: () => void): void;
-  /** Lets a sync fail that covered the changes numbered below `end`. */
+  /** Fails a sync that covered the changes numbered below `end`. */
   failSync(file: FileImage, end: number): void;
 }
 
-/** What running code sees of a disk until the next crash. */
+/** The view of a disk that a process has until the next crash. */
 export class SimFileSystem implements FileSystem {
   readonly #device: Device;
   readonly #root: DirectoryImage;
@@ -76,7 +76,7 @@ export class SimFileSystem implements FileSystem {
       if (replaced instanceof DirectoryImage)
         throw failure('STORAGE_NOT_A_FILE', 'is a directory', to);
       if (replaced === image) {
-        // If both names belong to one file, both stay, as POSIX says.
+        // POSIX: renaming between two links to the same file does nothing.
         return;
       }
       if (source.directory === target.directory) {
@@ -154,12 +154,12 @@ export class SimFileSystem implements FileSystem {
     return this.sync('syncDirectory', directory, () => {
       const image = this.#directory(directory);
       const end = image.changes;
-      // Unlike a file's bytes, names stay pending after a failure: they are few, and logged.
+      // Unlike file data, directory changes stay pending after a failed sync: they are journaled.
       return { bytes: 0, succeed: () => image.sync(end), fail: () => {} };
     });
   }
 
-  /** The file at `path`, for tests that damage it. */
+  /** Returns the file at `path`, for corruption injection. */
   find(path: string): FileImage | undefined {
     const { directory, name } = this.#resolve(path);
     const image = directory.entries.get(name);
@@ -167,8 +167,8 @@ export class SimFileSystem implements FileSystem {
   }
 
   /**
-   * Runs a call's effect, which is told the fault that it meets and survives; `partly` is what a
-   * failure leaves behind.
+   * Runs one call with fault injection. `effect` receives any non-failing fault; `partly` applies
+   * the partial effect of a failing call.
    */
   call<T>(
     operation: DiskOperation,
@@ -192,7 +192,7 @@ export class SimFileSystem implements FileSystem {
     }
   }
 
-  /** Runs one of the two calls that wait for the device. */
+  /** Runs one of the two asynchronous calls, which wait for the device. */
   sync(
     operation: 'datasync' | 'syncDirectory',
     path: string,
@@ -366,7 +366,9 @@ function split(path: string): string[] {
 
 function checkOffset(value: number, what: string): void {
   if (!Number.isSafeInteger(value) || value < 0) {
-    throw new RangeError(`${what} is a whole number of bytes, got ${String(value)}`);
+    throw new RangeError(
+      `${what} must be a non-negative integer number of bytes, got ${String(value)}`,
+    );
   }
 }
 
@@ -381,7 +383,7 @@ function noSpace(bytes: number, path: string): StorageError {
 }
 
 function injected(fault: DiskFault, operation: string, path: string): StorageError {
-  // A failed sync is never a shortage, because the data is in doubt.
+  // A failed sync never reports a full disk, which is retryable, because its data may be lost.
   return fault === 'full' && !operation.toLowerCase().includes('sync')
     ? failure('STORAGE_FULL', `${operation}: no space left (injected)`, path)
     : failure('STORAGE_IO', `${operation}: the device failed (injected)`, path);

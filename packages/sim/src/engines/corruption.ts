@@ -1,6 +1,6 @@
 /**
- * Damage at rest: reads the files that a workload has left, with one bit flipped, with one file cut
- * short, or with one missing. Either all data is right, or the damage is reported.
+ * Corruption at rest: reopens the files of a workload with one bit flipped, one file truncated or
+ * one file missing. The store must either return correct data or report the corruption.
  */
 import { argument, checkOptions } from '@ds/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
@@ -8,20 +8,19 @@ import { takeTurn } from '../kernel/scheduler.ts';
 import { fileKind } from './coverage.ts';
 import type { Engine } from './engine.ts';
 import { copyOf, type DiskCopy, fill, Machine } from './machine.ts';
-import { expectCorruptionReport, expectStorageError, Oracle } from './oracle.ts';
+import { checkAtPoint, expectCorruptionReport, expectStorageError, Oracle } from './oracle.ts';
 import { DIRECTORY, Run } from './run.ts';
 import { CORRUPTION_OPTIONS, CORRUPTIONS, checkEngine } from './validators.ts';
-import { checkAtPoint } from './verdict.ts';
 import { type Workload, workloadOf } from './workload.ts';
 
-/** What reading gave: all of it right, or a report of the damage. */
+/** `'harmless'`: all data was correct. `'reported'`: the store reported the corruption. */
 export type CorruptionOutcome = 'harmless' | 'reported';
 
-/** How a store was left: closed, or by a process that died after a sync. */
+/** How the store was shut down: closed cleanly, or killed after a sync. */
 export type Leaving = 'closed' | 'killed';
 
 export class StoreFiles {
-  /** Of those files that hold anything. */
+  /** Paths of the non-empty files. */
   readonly paths: readonly string[];
   readonly #engine: Engine;
   readonly #workload: Workload;
@@ -34,7 +33,7 @@ export class StoreFiles {
     this.paths = [...copy].filter(([, bytes]) => bytes.length > 0).map(([path]) => path);
   }
 
-  /** @throws {SimulationError} `SIM_ENGINE_BROKEN` when the workload fails with nothing to blame */
+  /** @throws {SimulationError} `SIM_ENGINE_BROKEN` if the workload fails without any fault */
   static async of(engine: Engine, workload: Workload, leaving: Leaving): Promise<StoreFiles> {
     const run = new Run(engine, new Machine(workload.seed), workload);
     await checkAtPoint({ seed: workload.seed, leaving }, async () => {
@@ -42,19 +41,19 @@ export class StoreFiles {
       await run.takeSteps();
       await run.store?.sync();
     });
-    // Lets the engine's background work end.
+    // Let the engine's background work finish.
     await takeTurn();
     return new StoreFiles(engine, workload, copyOf(run.machine.fileSystem, DIRECTORY));
   }
 
-  /** The size of a file. */
+  /** Returns the size of a file. */
   bytes(path: string): number {
     return this.#copy.get(path)?.length ?? 0;
   }
 
   /**
-   * Opens and reads it all after `damage` to the file, at `position`.
-   * @throws {Violation} unless it is right, or the damage reported
+   * Corrupts the file at `position`, then opens the store and reads all its data.
+   * @throws {Violation} unless the data is correct or the corruption is reported
    */
   async readWith(
     damage: Corruption,
@@ -92,26 +91,26 @@ export class StoreFiles {
   }
 }
 
-/** What is done to a file: at every place of it, or once. */
+/** The kind of corruption. The first two apply at each offset, `'missing'` once per file. */
 export type Corruption = 'flipped bit' | 'cut short' | 'missing';
 
 export interface CorruptionOptions {
-  /** Of the workload. @default 1 */
+  /** Seed of the workload. @default 1 */
   readonly seed?: number;
-  /** How many of its steps are taken: the more, the larger the files. @default 10 */
+  /** Number of workload steps to run. More steps give larger files. @default 10 */
   readonly steps?: number;
-  /** @default 'closed' */
+  /** How the store is shut down before the corruption. @default 'closed' */
   readonly leaving?: Leaving;
-  /** The places to damage, in files of a kind. @default every byte of each */
+  /** Selects the offsets to corrupt, by file kind. @default every byte of every file */
   takes?(kind: string, position: number): boolean;
   readonly signal?: AbortSignal;
 }
 
 /**
- * Damages every file that a workload leaves, at one byte after another: flips a bit of it, or cuts
- * the file there; or takes the whole file away. Resolves with how often that was `'log: harmless'`
- * and `'log: reported'`, by kind of file. Cost: opens the store and reads all of it at each byte.
- * @throws {SimulationError} `SIM_ENGINE_BROKEN` when wrong data comes out
+ * Corrupts each file of a workload at each offset in turn, by flipping a bit or truncating there,
+ * or removes each file. Resolves with counts per file kind and outcome, such as `'log: harmless'`
+ * and `'log: reported'`. Cost: one open and full scan per byte.
+ * @throws {SimulationError} `SIM_ENGINE_BROKEN` if the store returns wrong data
  */
 export async function corruptEveryByte(
   engine: Engine,
@@ -119,7 +118,7 @@ export async function corruptEveryByte(
   options: CorruptionOptions = {},
 ): Promise<Record<string, number>> {
   checkEngine('corruptEveryByte', engine);
-  argument('corruptEveryByte: the damage', damage, CORRUPTIONS);
+  argument('corruptEveryByte: the corruption', damage, CORRUPTIONS);
   const {
     seed = 1,
     steps = 10,

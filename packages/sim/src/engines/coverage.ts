@@ -1,18 +1,18 @@
-/** Which calls, to which kinds of file, have met which faults. */
+/** Fault coverage: counts injected faults by disk operation and file kind. */
 import { argument } from '@ds/internal';
 import type { DiskCall, DiskOperation } from '../disk/disk-options.ts';
 import type { Engine } from './engine.ts';
 import { COVERAGE } from './validators.ts';
 
 /**
- * How many points there were (`points`), and how many of each kind: `'write log: kill'`,
+ * The total number of fault points (`points`), and a count for each kind: `'write log: kill'`,
  * `'recovery: rename table: power cut'`, `'at rest: log: flipped bit reported'`.
  */
 export type Coverage = Record<string, number>;
 
 const ON_DIRECTORIES: ReadonlySet<DiskOperation> = new Set(['list', 'mkdir', 'syncDirectory']);
 
-/** `write log`, `rename new-data`, `syncDirectory`: the operation and the kind of its file. */
+/** Names a call by operation and file kind: `write log`, `rename new-data`, `syncDirectory`. */
 export function callKind(
   engine: Engine,
   { operation, path }: Pick<DiskCall, 'operation' | 'path'>,
@@ -33,7 +33,7 @@ export function cover(coverage: Coverage, call: string, fault: string): void {
   coverage.points = (coverage.points ?? 0) + 1;
 }
 
-/** A line for each kind of call: how many points it had, and with how many different faults. */
+/** Formats a table with the number of fault points and distinct faults for each kind of call. */
 export function coverageTable(coverage: Coverage): string {
   argument('coverageTable', coverage, COVERAGE);
   const rows = new Map<string, { points: number; faults: number }>();

@@ -1,12 +1,12 @@
 /**
- * One store over a long life: it holds as much data as its options are made for, is opened again
- * and again with other options, and must not grow with its history.
+ * Endurance test: reopens one realistically sized store many times with varying options, and checks
+ * that its resource use does not grow with its history.
  *
- * The same keys are written, deleted and written again all the time, so the data stay about as
- * large as they are. So its size on disk, its memory, its open files and the bytes it reads to open
- * have to stay about the same, too. Time is not measured: it depends more on the machine.
+ * The workload keeps overwriting and deleting the same keys, so the live data size is stable. Disk
+ * usage, memory, open files and bytes read on open must therefore stay stable too. Time is not
+ * measured, because it depends on the host. A "life" is one cycle from open to close.
  *
- * Cost: a few microseconds for each operation, and a scan of everything at the end of each life.
+ * Cost: a few microseconds per operation, and a full scan at the start and end of each life.
  */
 import {
   name as aName,
@@ -28,23 +28,23 @@ import { checkedStore } from './validators.ts';
 
 export interface EnduranceOptions {
   readonly seed: number;
-  /** Where the store is to live: `directory` has to be empty or absent. */
+  /** Location of the store. `directory` must be empty or absent. */
   readonly fileSystem: FileSystem;
   readonly directory: string;
-  /** Opens it for the next of its lives, the first being 0, with options that differ each time. */
+  /** Opens the store for the given life, counted from 0. Use different options each time. */
   open(fileSystem: FileSystem, life: number): Promise<KeyValueStore>;
-  /** How often it is opened. @default 12 */
+  /** Number of times the store is opened. @default 12 */
   readonly lives?: number;
-  /** How many keys there are; values have 100 bytes on average. @default 50000 */
+  /** Number of keys. Values average 100 bytes. @default 50000 */
   readonly keys?: number;
   /** Operations in each life. @default 100000 */
   readonly operations?: number;
-  /** What else must not grow, looked at when the store has been closed, such as memory in use. */
+  /** Further gauges that must not grow, such as memory use. Sampled after each close. */
   readonly watched?: Readonly<Record<string, () => number>>;
   readonly signal?: AbortSignal;
 }
 
-/** What was measured, by name, a figure for each life. */
+/** The measurements by name, with one value per life. */
 export type EnduranceFigures = Readonly<Record<string, readonly number[]>>;
 
 const OPTIONS: Fields<EnduranceOptions> = {
@@ -63,17 +63,17 @@ const OPERATIONS_PER_BATCH = 100;
 const MAX_VALUE_BYTES = 200;
 const LONGEST_RANGE = 500;
 /**
- * The last third of the lives may need this many times as much as the second third, plus some
- * bytes.
+ * The peak in the last third of the lives may be this factor times the peak in the middle third,
+ * plus `TOLERATED_BYTES` for byte gauges.
  */
 const TOLERATED_GROWTH = 1.25;
 const TOLERATED_BYTES = 4 * 1024 * 1024;
-/** With fewer lives there is nothing to compare. */
+/** Growth is checked only if there are at least this many lives. */
 const MIN_LIVES = 6;
 
 /**
- * Resolves with what was measured.
- * @throws {SimulationError} `SIM_ENGINE_BROKEN` when data are wrong, or something grows
+ * Runs the endurance test and resolves with the measurements.
+ * @throws {SimulationError} `SIM_ENGINE_BROKEN` if data is wrong or a gauge grows
  */
 export async function runEndurance(options: EnduranceOptions): Promise<EnduranceFigures> {
   const given = checkOptions('runEndurance', options, OPTIONS);
@@ -119,7 +119,7 @@ function expectNoGrowth(name: string, values: readonly number[]): void {
   throw new Violation(`${name} grows from life to life: ${values.join(', ')}`);
 }
 
-/** Measures what the store does to the disk: it lies between the two. */
+/** Wraps the store's file system to measure bytes read, disk usage and open files. */
 class Meter {
   readonly fileSystem: FileSystem;
   readonly #inner: FileSystem;
@@ -138,7 +138,7 @@ class Meter {
   bytesOnDisk(): number {
     let sum = 0;
     for (const name of this.#inner.list(this.#directory)) {
-      // What the lock keeps there may be a directory.
+      // Skip lock entries, which may be directories.
       if (name.includes('lock')) continue;
       const file = this.#inner.open(`${this.#directory}/${name}`, { mode: 'read' });
       sum += file.size();
@@ -171,7 +171,7 @@ class Meter {
   }
 }
 
-/** What the store has to hold: for each key the operation that wrote it last; 0 for none. */
+/** The expected contents: for each key, the number of its last write, or 0 if it is absent. */
 class Contents {
   readonly #random: Random;
   readonly #writtenBy: Uint32Array;
@@ -203,7 +203,7 @@ class Contents {
       if (found !== next) throw new Violation(`key ${found} instead of ${next}`);
       const expected = valueBy(this.#writtenBy[next]!);
       if (value.length !== expected.length || value[0] !== expected[0]) {
-        throw new Violation(`key ${next} has another value than was written last`);
+        throw new Violation(`key ${next} does not have the value that was written last`);
       }
       next += 1;
       skipAbsent();
@@ -235,7 +235,7 @@ function keyOf(index: number): Uint8Array {
   return Uint8Array.from(digits, (digit) => digit.charCodeAt(0));
 }
 
-/** Its length and its bytes tell which operation wrote it, nearly always. */
+/** Derives a value whose length and bytes almost always identify the operation that wrote it. */
 function valueBy(operation: number): Uint8Array {
   return new Uint8Array((operation * 7919) % MAX_VALUE_BYTES).fill(operation % 251);
 }

@@ -1,60 +1,60 @@
 /**
- * Describes an engine to the trials: how to open it, and what it can do beyond the port.
+ * Describes a storage engine to the fault tests: how to open it, and its features beyond the
+ * `KeyValueStore` port.
  *
- * Only `open` is required. But list everything else that the engine can do, too: otherwise the
- * power never fails in the middle of that work.
+ * Only `open` is required, but faults are injected only into the features listed here.
  */
 import type { Batch, Entry, FileSystem, KeyValueStore, Reader } from '@ds/storage';
 import type { Random } from '../kernel/random.ts';
 import type { FaultName } from './fault-kinds.ts';
 
-/** Where, and on what, a store is to be opened. */
+/** The file system and directory in which to open a store. */
 export interface OpenContext {
   readonly fileSystem: FileSystem;
   readonly directory: string;
-  /** Of the workload: draw limits from it that differ from one to the next, all of them small. */
+  /** Seed of the workload. Use it to vary the engine's size limits, and keep them all small. */
   readonly seed: number;
 }
 
 /**
- * An engine on trial. It may take files and random numbers only from its `Place`, and must not use
- * time.
+ * An engine under test. It must take files and randomness only from its {@link OpenContext}, and
+ * must not use clocks or timers.
  */
 export interface Engine<Store extends KeyValueStore = KeyValueStore> {
-  /** Opens the store, or begins one, and recovers what a crash has left. */
+  /** Opens or creates the store, running crash recovery if needed. */
   open(context: OpenContext): Promise<Store>;
   /**
-   * What kind of file has this name, for coverage; none for those that do not matter.
-   * @default the name, with `N` for each number in it
+   * Classifies a file for coverage. Returns `undefined` for irrelevant files.
+   * @default the file name with each number replaced by `N`
    */
   fileKind?(name: string): string | undefined;
-  /** The length of a value to write, in bytes. @default evenly from 0 to 300 */
+  /** Chooses the length of a value to write, in bytes. @default uniform from 0 to 300 */
   valueBytes?(random: Random): number;
-  /** The engine's own check of all that it holds; throws, or rejects with, what it finds. */
+  /** The engine's own integrity check. Throws or rejects on failure. */
   verify?(store: Store): unknown;
   /**
-   * Reads in ways that the port does not know, such as counting, and says what is wrong. `reader`
-   * is a store, a snapshot or a copy of one; `entries` are all that it holds, in order.
+   * Checks engine-specific reads, such as counting, and returns a description of any mismatch.
+   * `reader` is a store, snapshot or copy; `entries` is its full contents in order.
    */
   check?(reader: Reader, entries: readonly Entry[]): string | undefined;
-  /** Other ways to write a batch than `write`, by name: a transaction, a bulk load. */
+  /** Named alternatives to `write`, such as a transaction or a bulk load. */
   readonly writers?: Readonly<Record<string, BatchWriter<Store>>>;
-  /** Actions that each workload does once, by name, such as merging or a checkpoint; up to 8. */
+  /** Up to 8 named actions that each workload runs once, such as a compaction or a checkpoint. */
   readonly actions?: Readonly<Record<string, Action<Store>>>;
-  /** How a store is copied while it is in use. */
+  /** How to make an online backup of a store. */
   readonly copy?: CopyAbility<Store>;
-  /** The faults that the engine has to live with. @default all */
+  /** The faults that the engine must tolerate. @default all */
   readonly faults?: readonly FaultName[];
 }
 
 export interface BatchWriter<Store extends KeyValueStore = KeyValueStore> {
-  /** Whether it takes only puts, of keys that ascend. @default false */
+  /** Whether the writer accepts only puts in ascending key order. @default false */
   readonly ascendingPuts?: boolean;
-  /** Whether what it has written is durable when it resolves, asked for or not. @default false */
+  /** Whether every write is durable on resolution, even if not requested. @default false */
   readonly isDurable?: boolean;
   /**
-   * Writes the batch as a whole or not at all; the workload waits for it before it goes on. An
-   * error that is no `StorageError` is a broken promise.
+   * Writes the batch atomically. The workload awaits it. Any error other than a `StorageError`
+   * fails the test.
    */
   write(store: Store, batch: Batch, options: BatchWriterOptions): Promise<unknown>;
 }
@@ -65,21 +65,21 @@ export interface BatchWriterOptions {
 }
 
 export interface Action<Store extends KeyValueStore = KeyValueStore> {
-  /** Whether it happens while a snapshot is held. @default anywhere, at random */
+  /** Whether to run the action while a snapshot is held. @default at a random step */
   readonly afterSnapshot?: boolean;
   /**
-   * A promise is not waited for: writes go on beside what it stands for. An error that is no
-   * `StorageError` is a broken promise.
+   * Starts the action. A returned promise is not awaited, so writes continue concurrently. Any
+   * error other than a `StorageError` fails the test.
    */
   run(store: Store, random: Random): unknown;
 }
 
 export interface CopyAbility<Store extends KeyValueStore = KeyValueStore> {
-  /** Resolves when the copy is durable; it holds what the store held meanwhile. */
+  /** Resolves when the copy is durable. It must hold a state that the store had during the call. */
   make(store: Store, directory: string): Promise<unknown>;
-  /** Opens a copy. One that was cut short must not open. */
+  /** Opens a copy. An incomplete copy must fail to open. */
   open(context: OpenContext): Promise<StoreCopy>;
-  /** As `Engine.verify`, of a copy. */
+  /** Like `Engine.verify`, for a copy. */
   verify?(copy: StoreCopy): unknown;
 }
 

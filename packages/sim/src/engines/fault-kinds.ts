@@ -1,33 +1,33 @@
 /**
- * The faults that the disk or the machine can have at one call of a run, and what happens after
- * them.
+ * The faults that can be injected into one disk call of an engine test, and the aftermath of each.
  */
 import type { DiskFault, DiskOperation, DiskOptions } from '../disk/disk-options.ts';
 
 /**
- * - `'power cut'`: unsynced bytes and names survive in any combination, torn at any byte or sector,
- *   with zeros or old bytes where the file has grown.
- * - `'kill'`: the process dies; what it handed to the system stays.
- * - `'runs on'`: the same machine opens the store again.
+ * The state of the machine after a fault.
+ * - `'power cut'`: any subset of unsynced data and directory changes survives, torn at any byte or
+ *   sector, with zeros or stale bytes where a file grew.
+ * - `'kill'`: the process dies, and the page cache survives.
+ * - `'runs on'`: the machine stays up and reopens the store.
  */
 export type Aftermath = 'power cut' | 'power cut, all unsynced lost' | 'kill' | 'runs on';
 
 export interface FaultKind {
-  /** What becomes of the call; nothing for a process that dies before it. */
+  /** The fault injected into the call. Absent if the process dies before the call. */
   readonly call?: DiskFault;
-  /** The only operation that it can happen to. @default any */
+  /** The only operation to which the fault applies. @default any */
   readonly only?: DiskOperation;
   readonly disk?: Partial<DiskOptions>;
-  /** From this call on nothing more fits on the disk, until the store has failed and closed. */
+  /** The disk stays full from this call until the store has failed and closed. */
   readonly staysFull?: true;
-  /** Bytes that were durable change: an error may be all that is left. */
+  /** The fault corrupts durable data, so reporting the corruption is an acceptable outcome. */
   readonly corrupts?: true;
-  /** It shows when what was written is read from the device itself, after a later power cut. */
+  /** The fault becomes visible only after a later power loss clears the page cache. */
   readonly showsLater?: true;
   readonly aftermath: Aftermath;
 }
 
-/** A fault that a call to the disk can meet in a trial; see `DiskFault` for what each does. */
+/** A fault to inject into a disk call. See `DiskFault` for the effects. */
 export type FaultName =
   | 'power cut'
   | 'power cut, all unsynced lost'
@@ -70,7 +70,7 @@ const KINDS: Readonly<Record<FaultName, FaultKind>> = {
 /** For a run without a fault. */
 export const NO_FAULT: FaultKind = { aftermath: 'runs on' };
 
-/** All there are, in the order in which a sweep tries them. */
+/** All faults, in the order in which a sweep injects them. */
 export const FAULT_NAMES: readonly FaultName[] = Object.keys(KINDS) as FaultName[];
 
 export function faultKind(name: FaultName): FaultKind {
@@ -82,7 +82,7 @@ export function appliesTo(name: FaultName, operation: DiskOperation): boolean {
   return only === undefined || only === operation;
 }
 
-/** Whether the machine's cache outlives the fault, and with it all that was handed to it. */
+/** Whether the page cache, and with it all unsynced data, survives the fault. */
 export function keepsCache({ aftermath: fate }: FaultKind): boolean {
   return fate === 'kill' || fate === 'runs on';
 }

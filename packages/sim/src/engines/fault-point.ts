@@ -1,7 +1,7 @@
 /**
- * One workload on one engine: one call to the disk fails, the machine crashes or goes on, the store
- * recovers, possibly with a second fault during the recovery, and its data is compared with what it
- * has promised.
+ * Tests one fault point. It runs a workload, injects a fault into one disk call, and recovers the
+ * store, optionally with a second fault during recovery. The recovered data is then compared with
+ * the acknowledged writes.
  */
 import type { DiskCall } from '../disk/disk-options.ts';
 import type { Engine } from './engine.ts';
@@ -11,17 +11,17 @@ import { expectCorruptionReport, expectExplained, unexpected, Violation } from '
 import { DIRECTORY, Run, type WriteProgress } from './run.ts';
 import { type Workload, workloadOf } from './workload.ts';
 
-/** Where a fault is met: the workload's seed, one of its calls to the disk, and the fault. */
+/** Identifies a test case: the workload's seed, the index of a disk call, and the fault. */
 export interface FaultPoint extends FaultAt {
   readonly seed: number;
-  /** Where the recovery meets a fault of its own; the first is one that ends with a power cut. */
+  /** A second fault, injected during recovery. The first fault must end in a power loss. */
   readonly again?: FaultAt;
 }
 
-/** After one recovery in so many, the workload continues and the store is opened once more. */
+/** After one in this many recoveries, the workload is completed and the store is reopened. */
 const CONTINUE_EVERY = 3;
 
-/** A workload that meets faults, one after another, each from the beginning. */
+/** Injects faults into one workload, rerunning it from the start for each fault. */
 export class FaultTrial {
   readonly #engine: Engine;
   readonly #workload: Workload;
@@ -32,8 +32,8 @@ export class FaultTrial {
   }
 
   /**
-   * Its calls to the disk when nothing goes wrong.
-   * @throws {Violation} unless the store holds everything afterwards
+   * Returns the disk calls of a fault-free run.
+   * @throws {Violation} if the store lacks any data afterwards
    */
   async calls(): Promise<readonly DiskCall[]> {
     const run = this.#begin();
@@ -44,7 +44,7 @@ export class FaultTrial {
     return run.machine.calls;
   }
 
-  /** @throws {Violation} when the store breaks a promise */
+  /** @throws {Violation} if the store violates a guarantee */
   async inject(point: FaultAt): Promise<void> {
     const run = this.#begin();
     const kind = faultKind(point.fault);
@@ -53,10 +53,12 @@ export class FaultTrial {
     await recoverAndCheck(run, kind, continues || kind.showsLater === true);
   }
 
-  /** The recovery that follows a point whose fate is a power cut. */
+  /** Prepares the recovery that follows a fault that ends in a power loss. */
   async recoveryAfter(point: FaultAt): Promise<Recovery> {
     if (keepsCache(faultKind(point.fault))) {
-      throw new RangeError(`after '${point.fault}' a cache is left, no mere disk`);
+      throw new RangeError(
+        `a fault during recovery must follow a power cut, but '${point.fault}' keeps the cache`,
+      );
     }
     const run = this.#begin();
     await runWithFault(run, point, () => run.work());
@@ -69,7 +71,7 @@ export class FaultTrial {
   }
 }
 
-/** A recovery that can be run again and again, each time with another fault. */
+/** A crash recovery that can be rerun from the same disk image with different faults. */
 export class Recovery {
   readonly #engine: Engine;
   readonly #workload: Workload;
@@ -83,7 +85,7 @@ export class Recovery {
     this.#progress = promised;
   }
 
-  /** Its calls to the disk when nothing goes wrong. */
+  /** Returns the disk calls of a fault-free recovery. */
   async calls(): Promise<readonly DiskCall[]> {
     const run = await this.#begin();
     run.machine.record();
@@ -91,7 +93,7 @@ export class Recovery {
     return run.machine.calls;
   }
 
-  /** @throws {Violation} when the store breaks a promise */
+  /** @throws {Violation} if the store violates a guarantee */
   async inject(point: FaultAt): Promise<void> {
     const run = await this.#begin();
     const kind = faultKind(point.fault);
@@ -101,7 +103,7 @@ export class Recovery {
 
   async #begin(): Promise<Run> {
     const machine = await Machine.withCopy(this.#workload.seed, this.#copy);
-    // When a recovery begins, the disk has at least the durable steps.
+    // After a power loss, only the durable steps are guaranteed to be visible.
     const { durable, issued, refused } = this.#progress;
     const promised = { durable, visible: durable, issued, refused: new Set(refused) };
     return new Run(this.#engine, machine, this.#workload, promised);
@@ -113,12 +115,12 @@ async function runWithFault(run: Run, point: FaultAt, work: () => Promise<void>)
   const kind = faultKind(point.fault);
   machine.arm(point, run.workload.seed);
   await work().catch((error: unknown) => expectExplained(error, kind));
-  if (!machine.wasInjected) throw new Violation('the run is over before it has come to this call');
+  if (!machine.wasInjected) throw new Violation('the run ended before it reached this call');
   if (!machine.isDead) {
     try {
       await run.checkLive();
     } catch (error) {
-      // The call that fails may be one of these reads' own.
+      // The injected fault may hit one of the check's own reads.
       expectExplained(error, kind);
     }
   }
@@ -128,7 +130,7 @@ async function runWithFault(run: Run, point: FaultAt, work: () => Promise<void>)
   machine.settle(kind);
 }
 
-/** Opening needs room. On a full disk it may fail, but it has to say so and change nothing. */
+/** Opening may fail on a full disk, but it must report the error and change no data. */
 async function openWhileFull(run: Run, kind: FaultKind): Promise<void> {
   try {
     await openAndClose(run);
@@ -138,7 +140,7 @@ async function openWhileFull(run: Run, kind: FaultKind): Promise<void> {
   await run.close();
 }
 
-/** What a recovery finds is durable from then on. */
+/** Opens and closes the store. The recovered steps must be durable from then on. */
 async function openAndClose(run: Run): Promise<void> {
   const { progress: promised } = run;
   const { durable, issued } = promised;
@@ -161,7 +163,7 @@ async function recoverAndCheck(run: Run, kind: FaultKind, continues: boolean): P
     for (const [index, { batch }] of workload.steps.entries()) {
       if (index < count) continue;
       await store.write(batch);
-      // Steps that were refused before the crash are written now.
+      // Steps that were rejected before the crash have now been written.
       promised.refused.delete(index);
     }
     await store.sync();

@@ -1,8 +1,8 @@
 /**
- * A machine with a simulated disk that meets one fault at one call, as a point says, and a copy of
- * what a disk holds, from which further machines begin.
+ * A machine whose simulated disk injects one fault into one call, and disk images from which
+ * further machines can start.
  *
- * Syncs take a seeded number of turns, so that other calls come between their start and their end.
+ * Each sync takes a seeded number of microtasks, so that other calls interleave with it.
  */
 import { type FileSystem, StorageError } from '@ds/storage';
 import { SimDisk } from '../disk/disk.ts';
@@ -12,13 +12,13 @@ import { type Aftermath, type FaultKind, type FaultName, faultKind } from './fau
 
 const CAPACITY_BYTES = 2 ** 30;
 const MAX_SYNC_TICKS = 8;
-/** More than the calls of any workload: the seeds of what survives are told apart by it. */
+/** Exceeds the call count of any workload, so that each fault point gets a distinct RNG seed. */
 const MAX_CALLS = 65_536;
 
-/** The bytes of every file, by its path. */
+/** A disk image: the contents of each file by path. */
 export type DiskCopy = ReadonlyMap<string, Uint8Array>;
 
-/** A fault, and the call that meets it, counted from the run's first. */
+/** A fault and the index of the call that receives it, counted from the start of the run. */
 export interface FaultAt {
   readonly callIndex: number;
   readonly fault: FaultName;
@@ -26,7 +26,7 @@ export interface FaultAt {
 
 export class Machine {
   readonly disk: SimDisk;
-  /** The calls so far, when asked for. */
+  /** The calls made since {@link record}. */
   readonly calls: DiskCall[] = [];
   wasInjected = false;
   isDead = false;
@@ -42,7 +42,7 @@ export class Machine {
     });
   }
 
-  /** A machine whose disk holds `copy`, all of it synced. */
+  /** Creates a machine whose disk durably holds `copy`. */
   static async withCopy(seed: number, copy: DiskCopy): Promise<Machine> {
     const machine = new Machine(seed);
     await fill(machine.fileSystem, copy);
@@ -53,7 +53,7 @@ export class Machine {
     return this.disk.fileSystem();
   }
 
-  /** Notes every call from here on. */
+  /** Starts recording disk calls. */
   record(): void {
     this.disk.onCall((call) => {
       this.calls.push(call);
@@ -61,7 +61,7 @@ export class Machine {
     });
   }
 
-  /** Lets the call meet the fault that comes `callIndex` calls from here. */
+  /** Schedules the fault for the call that is `callIndex` calls from now. */
   arm({ callIndex, fault }: FaultAt, seed: number): void {
     const kind = faultKind(fault);
     const at = this.disk.calls + callIndex;
@@ -69,7 +69,7 @@ export class Machine {
     this.disk.onCall(({ index, path }) => {
       if (index !== at) return 'ok';
       this.wasInjected = true;
-      // At each point other data survives and other writes are torn.
+      // Reseed, so that each fault point loses and tears different writes.
       this.#random = seededRandom(seed * MAX_CALLS + callIndex, fault);
       if (kind.staysFull) {
         this.disk.configure({ capacityBytes: Math.max(1, this.disk.status().bytes) });
@@ -83,13 +83,13 @@ export class Machine {
     });
   }
 
-  /** Frees the space, calls fail no more. */
+  /** Restores free space and stops injecting faults. */
   heal(): void {
     this.disk.onCall(undefined);
     this.disk.configure({ capacityBytes: CAPACITY_BYTES });
   }
 
-  /** Crashes the machine as the fault demands, unless it has happened already. */
+  /** Applies the fault's aftermath, unless the machine has already crashed. */
   settle({ aftermath: fate }: FaultKind): void {
     if (!this.isDead) this.#end(fate);
   }
@@ -105,7 +105,7 @@ export class Machine {
   }
 }
 
-/** Writes all of `copy`, and syncs it. */
+/** Writes and syncs every file of `copy`. */
 export async function fill(fileSystem: FileSystem, copy: DiskCopy): Promise<void> {
   for (const [path, bytes] of copy) {
     fileSystem.mkdir(directoryOf(path));
@@ -119,7 +119,7 @@ export async function fill(fileSystem: FileSystem, copy: DiskCopy): Promise<void
   }
 }
 
-/** What there is now in `directory`; nothing when there is no such directory. */
+/** Copies the files in `directory`. A missing directory gives an empty copy. */
 export function copyOf(fileSystem: FileSystem, directory: string): DiskCopy {
   const copy = new Map<string, Uint8Array>();
   for (const name of listed(fileSystem, directory)) {

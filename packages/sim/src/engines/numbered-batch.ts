@@ -1,4 +1,4 @@
-/** The batches that a process writes until it is killed, and what a store holds after the last. */
+/** The numbered batches that the kill loop writes, and the expected contents after each. */
 import type { Operation, Reader } from '@ds/storage';
 import { stepsIn, Violation } from './oracle.ts';
 import { COUNTER, text, toText } from './workload.ts';
@@ -8,7 +8,7 @@ const HALVES = 50;
 const RANGE_EVERY = 20;
 const RANGE_KEEPS = 40;
 
-/** Every batch but the first few also deletes a key, every 20th a range of keys. */
+/** Builds a batch. Besides its puts it deletes an old key, and every 20th deletes a range. */
 export function batchOf(index: number): Operation[] {
   const batch: Operation[] = [
     { type: 'put', key: text(COUNTER), value: text(String(index)) },
@@ -24,8 +24,8 @@ export function batchOf(index: number): Operation[] {
 }
 
 /**
- * How many batches `reader` holds.
- * @throws {Violation} unless they are whole, and `acknowledged` is among them
+ * Returns the number of batches in `reader`.
+ * @throws {Violation} if a batch is torn or batch `acknowledged` is missing
  */
 export function checkBatches(reader: Reader, acknowledged: number): number {
   const count = stepsIn(reader);

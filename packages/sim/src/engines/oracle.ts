@@ -1,19 +1,22 @@
 /**
- * Checks the contents of a store: they have to be exactly a prefix of the workload, with at least
- * the promised steps and at most the steps it was given. Reads ranges in both directions, single
- * keys, and all other ways that the engine has. Also checks the errors that it reports.
+ * Test oracle for stores. The contents must equal a prefix of the workload that includes all
+ * acknowledged steps and no unissued ones. The oracle reads by forward scan, reverse scan, point
+ * lookup and the engine's own `check`. It also validates the errors that a store reports.
  */
+
 import { type Entry, type Reader, StorageError } from '@ds/storage';
+import { SimulationError } from '../errors.ts';
+import { takeTurn } from '../kernel/scheduler.ts';
 import type { Engine } from './engine.ts';
 import type { FaultKind } from './fault-kinds.ts';
 import { COUNTER, type Contents, contentsAfter, text, toText, type Workload } from './workload.ts';
 
-/** The store did what it must never do. */
+/** The store violated one of its guarantees. */
 export class Violation extends Error {
   override readonly name = 'Violation';
 }
 
-/** How many steps a store may hold. */
+/** Bounds on the number of workload steps that a store may contain. */
 export interface Expected {
   readonly atLeast: number;
   readonly atMost: number;
@@ -24,7 +27,7 @@ export class Oracle {
   readonly #workload: Workload;
   readonly #refused: ReadonlySet<number>;
 
-  /** @param refused steps that were refused, and so are nowhere */
+  /** @param refused steps that the store rejected, which must not be visible */
   constructor(engine: Engine, workload: Workload, refused: ReadonlySet<number> = new Set()) {
     this.#engine = engine;
     this.#workload = workload;
@@ -32,8 +35,8 @@ export class Oracle {
   }
 
   /**
-   * How many steps `reader` holds.
-   * @throws {Violation} unless they are a prefix of the workload within what is expected
+   * Returns the number of steps in `reader`.
+   * @throws {Violation} unless they are a prefix of the workload within the bounds
    */
   prefix(reader: Reader, { atLeast, atMost }: Expected): number {
     const count = stepsIn(reader);
@@ -47,7 +50,7 @@ export class Oracle {
     return count;
   }
 
-  /** @throws {Violation} unless `reader` shows exactly what there was after `count` steps */
+  /** @throws {Violation} unless `reader` holds exactly the state after `count` steps */
   exactly(reader: Reader, count: number): void {
     this.prefix(reader, { atLeast: count, atMost: count });
   }
@@ -91,47 +94,75 @@ export class Oracle {
   }
 }
 
-/**
- * The number of steps that `reader` claims to hold. The rest of the check shows whether it is true.
- */
+/** Returns the step count stored in the counter key. The caller verifies the other keys. */
 export function stepsIn(reader: Reader): number {
   const last = reader.get(text(COUNTER));
   return last === undefined ? 0 : Number(toText(last)) + 1;
 }
 
-/** Every code an error of a store may have while a disk fails, a process dies or data is lost. */
+/** Returns `error` if it is a `StorageError`, the only type allowed under faults; else rethrows. */
 export function expectStorageError(error: unknown): StorageError {
   if (error instanceof StorageError) return error;
   throw error;
 }
 
 /**
- * Damage that the background finds ends writing: then the error says so, with the damage as its
- * cause.
- * @throws {Violation} unless `error` says that there is damage, in which file, and where
+ * Checks a corruption report. Corruption found by background work fails the store, and is then the
+ * `cause` of a `STORAGE_FAILED` error.
+ * @throws {Violation} unless `error` reports corruption with a file and an offset
  */
 export function expectCorruptionReport(error: unknown): void {
   const reported = expectStorageError(error);
   const damage = reported.code === 'STORAGE_FAILED' ? expectStorageError(reported.cause) : reported;
   const { code, path, offset, message } = damage;
   if (code !== 'STORAGE_CORRUPT' && code !== 'STORAGE_FORMAT') {
-    throw new Violation(`damage is reported as ${code}: ${message}`, { cause: error });
+    throw new Violation(`corruption is reported as ${code}: ${message}`, { cause: error });
   }
   if (path === undefined || offset === undefined) {
-    throw new Violation(`damage without its place: ${message}`, { cause: error });
+    throw new Violation(`corruption is reported without file and offset: ${message}`, {
+      cause: error,
+    });
   }
 }
 
-/** Accepts an error that the fault explains. */
+/** Accepts an error only if the injected fault can explain it. */
 export function expectExplained(error: unknown, { corrupts: damages }: FaultKind): void {
   const { code, message } = expectStorageError(error);
   if (code !== 'STORAGE_CORRUPT' && code !== 'STORAGE_FORMAT') return;
   if (damages) expectCorruptionReport(error);
-  else throw new Violation(`damage without cause: ${message}`, { cause: error });
+  else
+    throw new Violation(`corruption is reported although none was injected: ${message}`, {
+      cause: error,
+    });
 }
 
-/** For steps that must not fail. */
+/** Wraps a storage error from a step that must not fail in a {@link Violation}. */
 export function unexpected(error: unknown): unknown {
   if (!(error instanceof StorageError)) return error;
-  return new Violation(`it fails without cause: ${error.message}`, { cause: error });
+  return new Violation(`the store failed unexpectedly: ${error.message}`, { cause: error });
+}
+
+/**
+ * Runs the test of one fault point, and yields to the event loop once.
+ * @throws {SimulationError} `SIM_ENGINE_BROKEN` if the test rejects or never settles; the message
+ *   ends with the point
+ */
+export async function checkAtPoint<P extends { readonly seed: number }, R>(
+  point: P,
+  run: (point: P) => Promise<R>,
+): Promise<R> {
+  // Engines use no timers, so a promise still pending after all microtasks is deadlocked.
+  const over = takeTurn();
+  const stuck = over.then(() => {
+    throw new Violation('deadlock: the store never settled');
+  });
+  try {
+    return await Promise.race([run(point), stuck]);
+  } catch (cause) {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    const message = `${reason} at ${JSON.stringify(point)}`;
+    throw new SimulationError('SIM_ENGINE_BROKEN', message, { seed: point.seed, cause });
+  } finally {
+    await over;
+  }
 }

@@ -1,6 +1,6 @@
 /**
- * Engines with one mistake each, which the trials have to notice, although they see a store only
- * from outside. Also a file system with some calls replaced: most mistakes are planted like this.
+ * Mutation testing for the engine tests, which must detect each planted bug through the store's
+ * public interface alone. Also provides file system wrappers, the usual way to plant such a bug.
  */
 
 import {
@@ -26,16 +26,16 @@ const engine = object<Engine>('an engine', 'open');
 const BUG: Fields<PlantedEngine> = { planted: required(engine), sound: required(engine) };
 const BUGS = recordOf(object<PlantedEngine>('an object with planted and sound'));
 
-/** An engine with a mistake, and the same without, by which the catch is checked. */
+/** An engine with a planted bug, and the same engine without it as the control. */
 export interface PlantedEngine {
   readonly planted: Engine;
   readonly sound: Engine;
 }
 
 /**
- * Sweeps with each bug until a point reveals it. Then the sound engine goes through the same
- * points, and has to pass. Each seed takes other calls of another workload.
- * @throws {SimulationError} `SIM_ENGINE_BROKEN` when the sound engine fails too
+ * Sweeps each mutant until a fault point exposes its bug. The sound engine must then pass the same
+ * points. Each seed covers different calls of a different workload.
+ * @throws {SimulationError} `SIM_ENGINE_BROKEN` if the sound engine fails too
  */
 export async function findEngineBugs(
   bugs: Readonly<Record<string, PlantedEngine>>,
@@ -51,7 +51,7 @@ export async function findEngineBugs(
   return { bugs: caught };
 }
 
-/** {@link findEngineBugs} for one bug; its events are points. */
+/** Like {@link findEngineBugs} for one bug. The result's `events` counts fault points. */
 export async function findEngineBug(
   name: string,
   bug: PlantedEngine,
@@ -82,7 +82,7 @@ function checkBug(name: string, bug: PlantedEngine): PlantedEngine {
   return bug;
 }
 
-/** `inner`, with some of its calls replaced. */
+/** Wraps a file system, overriding the methods in `replaced`. */
 export function alteredFileSystem(
   basic: BasicFileSystem,
   replaced: Partial<FileSystem>,
@@ -102,7 +102,7 @@ export function alteredFileSystem(
   };
 }
 
-/** `inner`, with what `replaced` gives for a file in the place of that file's own calls. */
+/** Wraps a file system, overriding each opened file's methods with `replaced(file)`. */
 export function alteredFiles(
   inner: BasicFileSystem,
   replaced: (file: File) => Partial<File>,

@@ -1,6 +1,6 @@
 /**
- * Runs the steps of a workload on a simulated machine, keeps what the store has promised so far,
- * and checks that the store keeps it.
+ * Runs a workload on a simulated machine, tracks which writes the store has acknowledged, and
+ * checks that it retains them.
  */
 import { type Batch, isShortage, type KeyValueStore, type Snapshot } from '@ds/storage';
 import { seededRandom } from '../kernel/random.ts';
@@ -22,14 +22,12 @@ import type { Step, StepAction, Workload } from './workload.ts';
 export const DIRECTORY = 'data/store';
 const COPY_DIRECTORY = 'data/copy';
 
-/** How many steps the store had durable, had done, and was given. */
+/** The number of steps acknowledged as durable, acknowledged at all, and issued. */
 export interface WriteProgress {
   durable: number;
   visible: number;
   issued: number;
-  /**
-   * Steps that the store refused because of a full disk, before it went on. They must not appear.
-   */
+  /** Steps that the store rejected because the disk was full. They must not become visible. */
   readonly refused: Set<number>;
 }
 
@@ -60,13 +58,13 @@ export class Run {
     return this.store;
   }
 
-  /** Takes every step, and closes; rejects with what ends the run early. */
+  /** Runs all steps and closes the store. Rejects with the error that ends the run early. */
   async work(): Promise<void> {
     await this.takeSteps();
     await this.#finish();
   }
 
-  /** Takes every step, and leaves the store open. */
+  /** Runs all steps and leaves the store open. */
   async takeSteps(): Promise<void> {
     let store = await this.open();
     for (const [index, step] of this.workload.steps.entries()) {
@@ -81,15 +79,15 @@ export class Run {
     }
   }
 
-  /** Closes after a failure. Rejects with errors of calls that nobody has waited for. */
+  /** Closes the store after a failure. Rejects with unexpected errors of unawaited calls. */
   async close(): Promise<void> {
     await this.#settle();
     await this.store?.close().catch(expectStorageError);
   }
 
   /**
-   * Checks a store that still runs: it shows all acknowledged steps, its snapshot is unchanged, and
-   * it refuses writes if it has failed.
+   * Checks an open store: all acknowledged steps are visible, its snapshot is unchanged, and it
+   * rejects writes if it has failed.
    */
   async checkLive(): Promise<void> {
     const { store, progress: promised } = this;
@@ -100,12 +98,12 @@ export class Run {
     if (store.status().state === 'failed') await this.#checkRefusal(store);
   }
 
-  /** Runs the engine's own check of its data. */
+  /** Runs the engine's own integrity check. */
   async verify(): Promise<void> {
     if (this.store !== undefined) await this.#engine.verify?.(this.store);
   }
 
-  /** A copy opens with what the store held; one that was cut short does not open. */
+  /** Checks the backup: a complete one holds the store's data, and a partial one must not open. */
   async checkCopy({ corrupts: damages }: FaultKind): Promise<void> {
     const { copy: ability } = this.#engine;
     if (this.#copy === undefined || ability === undefined) return;
@@ -174,7 +172,7 @@ export class Run {
     this.#copy = { expected, isDone: true };
   }
 
-  /** Waits for what is under way, and closes: then all of it is durable. */
+  /** Awaits pending work and closes the store, which makes all steps durable. */
   async #finish(): Promise<void> {
     await Promise.all(this.#pending.splice(0));
     this.#releaseSnapshot();
@@ -198,10 +196,11 @@ export class Run {
       () => 'no error',
       (error: unknown) => expectStorageError(error).code,
     );
-    if (code !== 'STORAGE_FAILED') throw new Violation(`after a failure a write gives ${code}`);
+    if (code !== 'STORAGE_FAILED')
+      throw new Violation(`a write to a failed store must throw STORAGE_FAILED, got ${code}`);
   }
 
-  /** Nobody may be waiting for it, so its error is checked later. */
+  /** Tracks a promise that may never be awaited, so that its error is checked later. */
   #track<T>(promise: Promise<T>): Promise<T> {
     promise.catch(() => {});
     this.#pending.push(promise);

@@ -1,10 +1,11 @@
 /**
- * Tries every fault at every call of a workload, distributed over seeds: {@link SEEDS_PER_WORKLOAD}
- * consecutive seeds share one workload, and each takes one call in so many. A seed also tries a
- * second fault at each call of one recovery, and flips bits in the files that a store has left.
+ * Fault sweep: injects every fault into every disk call of a workload. The work is sharded over
+ * seeds: {@link SEEDS_PER_WORKLOAD} consecutive seeds share a workload, and each takes every n-th
+ * call. Each seed also injects a second fault into every call of one recovery, and flips bits in
+ * the files of a closed store.
  *
- * Source: SQLite's tests fail each call in turn; RocksDB's stress test keeps the expected values
- * outside of the store; what survives a power cut follows Pillai et al., OSDI 2014.
+ * Sources: SQLite's tests fail each call in turn; RocksDB's stress test keeps expected values
+ * outside the store; the crash model follows Pillai et al., OSDI 2014.
  */
 import { checkOptions } from '@ds/internal';
 import type { DiskCall } from '../disk/disk-options.ts';
@@ -14,26 +15,26 @@ import { type Coverage, callKind, cover, fileKind } from './coverage.ts';
 import type { Engine } from './engine.ts';
 import { appliesTo, FAULT_NAMES, type FaultName } from './fault-kinds.ts';
 import { type FaultPoint, FaultTrial } from './fault-point.ts';
+import { checkAtPoint } from './oracle.ts';
 import { checkEngine, checkPoint, checkSeed, EVERYWHERE, SWEEP } from './validators.ts';
-import { checkAtPoint } from './verdict.ts';
 import { workloadOf } from './workload.ts';
 
-/** This many consecutive seeds together take all calls of one workload. */
+/** The number of consecutive seeds that together cover all calls of one workload. */
 export const SEEDS_PER_WORKLOAD = 50;
 
 const CORRUPTED_BYTES_PER_SEED = 60;
 
 export interface SweepOptions {
-  /** Points are added here as they are met, so it is also filled after a sweep that has failed. */
+  /** Updated as fault points are tested, so it is also filled when the sweep fails. */
   readonly coverage?: Coverage;
   readonly signal?: AbortSignal;
 }
 
 /**
- * Goes through the points of `seed`, some hundred of them; {@link SEEDS_PER_WORKLOAD} seeds in a
- * row take every fault to every call of one workload. Resolves with what was covered.
- * Cost: each point runs the workload once, from the beginning, and opens what is left.
- * @throws {SimulationError} `SIM_ENGINE_BROKEN` at the first broken promise; `cause` tells which
+ * Tests the few hundred fault points of `seed` and resolves with the coverage.
+ * {@link SEEDS_PER_WORKLOAD} consecutive seeds cover every fault at every call of one workload.
+ * Cost: each point reruns the workload from the start and recovers the store.
+ * @throws {SimulationError} `SIM_ENGINE_BROKEN` at the first violation, which is its `cause`
  */
 export async function sweep(
   engine: Engine,
@@ -47,12 +48,12 @@ export async function sweep(
   return coverage;
 }
 
-/** As {@link sweep}, but ends after so many points. */
+/** Like {@link sweep}, but stops after `points` fault points. */
 export async function sweepPrefix(engine: Engine, seed: number, points: number): Promise<void> {
   await new Sweep(engine, seed, {}, undefined, points).run();
 }
 
-/** The calls to the disk of the workload of `seed` when nothing goes wrong. */
+/** Returns the disk calls that the workload of `seed` makes without faults. */
 export async function callsOf(engine: Engine, seed: number): Promise<readonly DiskCall[]> {
   checkEngine('callsOf', engine);
   checkSeed('callsOf', seed);
@@ -60,8 +61,8 @@ export async function callsOf(engine: Engine, seed: number): Promise<readonly Di
 }
 
 /**
- * Tries a single fault: replays a point that a sweep has named.
- * @throws {SimulationError} `SIM_ENGINE_BROKEN` when the store breaks a promise
+ * Injects a single fault, to replay a point that a sweep reported.
+ * @throws {SimulationError} `SIM_ENGINE_BROKEN` if the store violates a guarantee
  */
 export async function injectFault(engine: Engine, point: FaultPoint): Promise<void> {
   checkEngine('injectFault', engine);
@@ -75,18 +76,18 @@ export async function injectFault(engine: Engine, point: FaultPoint): Promise<vo
 }
 
 export interface EverywhereOptions {
-  /** Of the workload. */
+  /** Seed of the workload. */
   readonly seed: number;
   readonly fault: FaultName;
-  /** The calls to take. @default all that can meet the fault */
+  /** Selects the calls to test. @default all calls to which the fault applies */
   takes?(call: DiskCall): boolean;
   readonly signal?: AbortSignal;
 }
 
 /**
- * Tries one fault at every call of one workload, each time from the beginning: for tests that must
- * not leave a call out. Resolves with the number of calls.
- * @throws {SimulationError} `SIM_ENGINE_BROKEN` at the first broken promise
+ * Injects one fault into each call of one workload, rerunning the workload each time. Use it for
+ * exhaustive tests. Resolves with the number of calls tested.
+ * @throws {SimulationError} `SIM_ENGINE_BROKEN` at the first violation
  */
 export async function injectFaultEverywhere(
   engine: Engine,
@@ -114,7 +115,6 @@ class Sweep {
   readonly #seed: number;
   readonly #coverage: Coverage;
   readonly #signal: AbortSignal | undefined;
-  /** The seed of the workload. */
   readonly #workloadSeed: number;
   readonly #trial: FaultTrial;
   readonly #faults: readonly FaultName[];
@@ -143,7 +143,7 @@ class Sweep {
     await this.damage();
   }
 
-  /** Resolves with the number of the workload's calls. */
+  /** Injects faults into this seed's share of the calls. Resolves with the total call count. */
   async workload(): Promise<number> {
     const seed = this.#workloadSeed;
     const calls = await checkAtPoint({ seed }, () => this.#trial.calls());
@@ -158,7 +158,7 @@ class Sweep {
     return calls.length;
   }
 
-  /** Two faults at each call of the recovery after one power cut, one of them a power cut again. */
+  /** Injects a second power loss, and one other fault, into each call of one recovery. */
   async recovery(calls: number): Promise<void> {
     if (!this.#faults.includes('power cut')) return;
     const random = seededRandom(this.#seed, 'recovery');
@@ -166,7 +166,7 @@ class Sweep {
     const point: FaultPoint = { seed: this.#workloadSeed, callIndex, fault: 'power cut' };
     const recovery = await checkAtPoint(point, () => this.#trial.recoveryAfter(point));
     const recoveryCalls = await checkAtPoint(point, () => recovery.calls());
-    // Damage and a crash at the same time are more than an engine has to survive.
+    // An engine need not survive corruption combined with a crash.
     const others = this.#faults.filter((name) => name !== 'bit rot');
     for (const [at, call] of recoveryCalls.entries()) {
       const other = others[(at + this.#seed) % others.length] ?? 'power cut';
@@ -198,7 +198,7 @@ class Sweep {
     }
   }
 
-  /** Notes a point; false when there have been enough. */
+  /** Counts a fault point; returns false once the limit is reached. */
   #cover(call: string, fault: string): boolean {
     this.#signal?.throwIfAborted();
     if ((this.#coverage.points ?? 0) >= this.#maxPoints) return false;

@@ -1,4 +1,6 @@
-/** The options of the trials. A misspelt ability would never be tried, and nobody would notice. */
+/**
+ * Validates the options of the engine tests, so that a misspelt feature is not silently skipped.
+ */
 import {
   argument,
   arrayOf,
@@ -57,7 +59,7 @@ const FAULT_AT = {
 } satisfies Fields<FaultAt>;
 const POINT: Fields<FaultPoint> = { seed: required(number(0)), ...FAULT_AT, again: anything };
 
-/** Of a sweep: what has been covered so far is added to. */
+/** The coverage record that a sweep adds to. */
 export const COVERAGE: Validator<Readonly<Record<string, number>>> = recordOf(
   validator<number>('a number', (value) => typeof value === 'number', 'number'),
 );
@@ -78,7 +80,7 @@ export const CORRUPTION_OPTIONS: Fields<CorruptionOptions> = {
 };
 export const CORRUPTIONS: Validator<Corruption> = oneOf('flipped bit', 'cut short', 'missing');
 
-/** @throws {TypeError | RangeError} with a sentence that names what is wrong */
+/** @throws {TypeError | RangeError} naming the invalid field */
 export function checkEngine(who: string, engine: Engine): void {
   const { writers = {}, actions = {}, copy } = checkOptions(`${who}: the engine`, engine, ENGINE);
   for (const [each, writer] of Object.entries(writers)) {
@@ -99,7 +101,7 @@ export function checkPoint(who: string, point: FaultPoint): void {
   if (again !== undefined) checkOptions(`${who}: again`, again, FAULT_AT);
 }
 
-/** What an engine's `open` resolved with. */
+/** Validates the value that an engine's `open` resolved with. */
 export function checkedStore(store: KeyValueStore): KeyValueStore {
-  return argument('what open() resolves with', store, STORE);
+  return argument('the result of open()', store, STORE);
 }

@@ -1,8 +1,8 @@
 /**
- * The batches that a seed writes, and the contents that a store has after them.
+ * Generates the seeded write batches of an engine test, and the expected contents after each.
  *
- * Every batch also writes its own number under one key. So a store's contents say which prefix of
- * the workload they are, and everything else has to fit exactly.
+ * Every batch also writes its index to a counter key. That key identifies which prefix of the
+ * workload a store holds, and all other keys must match that prefix exactly.
  */
 import type { Batch, Operation } from '@ds/storage';
 import { drawInteger, drawOne, type Random, seededRandom } from '../kernel/random.ts';
@@ -13,14 +13,14 @@ export const COUNTER = '#';
 const KEYS = 24;
 const STEPS = 28;
 const MIDDLE = STEPS / 2;
-/** After the last action there are still some steps, so that something can go wrong after it. */
+/** Leave a few steps after the last action, so that faults can follow it. */
 const LAST_ACTION = STEPS - 4;
-/** More would not fit between the other steps. */
+/** More actions would not fit into the workload. */
 const MAX_ACTIONS = 8;
 const MAX_VALUE_BYTES = 300;
 const OTHER_WRITERS_SHARE = 0.4;
 
-/** What happens before a step's batch is written, besides writing. */
+/** An action that runs before a step's batch is written. */
 export type StepAction =
   | { readonly kind: 'reopen' | 'snapshot' | 'release' | 'copy' }
   | { readonly kind: 'other'; readonly action: Action };
@@ -28,7 +28,7 @@ export type StepAction =
 export interface Step {
   readonly batch: Batch;
   readonly durable: boolean;
-  /** Whether the writer waits for this batch before it goes on. */
+  /** Whether the workload awaits this batch before the next step. */
   readonly waits: boolean;
   readonly action: StepAction | undefined;
   /** @default the store's own `write` */
@@ -40,13 +40,13 @@ export type Contents = ReadonlyMap<string, string>;
 export interface Workload {
   readonly seed: number;
   readonly steps: readonly Step[];
-  /** The contents after so many steps. */
+  /** The expected contents, indexed by the number of steps applied. */
   readonly contents: readonly Contents[];
 }
 
 const DURABLE_SHARES = [0.1, 0.3, 0.7];
 
-/** The workload of `seed`, or so many of its first steps. */
+/** Generates the workload of `seed`, or its first `length` steps. */
 export function workloadOf(engine: Engine, seed: number, length: number = STEPS): Workload {
   const random = seededRandom(seed, 'workload');
   const actions = drawActions(random, engine);
@@ -56,8 +56,8 @@ export function workloadOf(engine: Engine, seed: number, length: number = STEPS)
     const drawn = drawBatch(random, index, engine);
     const durable = random() < durableShare;
     const writer = drawWriter(writers, engine);
-    // Other writers may fail without a failure of the store. Then the next steps must not be
-    // written.
+    // A custom writer can fail while the store stays healthy. Await it, so that no later step is
+    // written after such a gap.
     const waits = random() < 0.6 || writer !== undefined;
     const batch = writer?.ascendingPuts ? ascendingPuts(drawn) : drawn;
     return { batch, durable, waits, action: actions.get(index), writer };
@@ -67,11 +67,13 @@ export function workloadOf(engine: Engine, seed: number, length: number = STEPS)
   return { seed, steps, contents };
 }
 
-/** Every kind of action once, the snapshot's release after it has been taken. */
+/** Schedules each kind of action once. The snapshot is released after it is taken. */
 function drawActions(random: Random, { actions = {}, copy }: Engine): Map<number, StepAction> {
   const others = Object.values(actions);
   if (others.length > MAX_ACTIONS) {
-    throw new RangeError(`an engine has at most ${MAX_ACTIONS} actions, got ${others.length}`);
+    throw new RangeError(
+      `an engine must have at most ${MAX_ACTIONS} actions, got ${others.length}`,
+    );
   }
   const placed = new Map<number, StepAction>();
   const place = (action: StepAction, from: number, to: number): number => {
@@ -109,7 +111,7 @@ function drawBatch(random: Random, index: number, engine: Engine): Operation[] {
       operations.push({ type: 'put', key: text(drawKey(random)), value });
     }
   }
-  // The number comes last, because a range without bounds would delete it.
+  // Write the counter last, because an unbounded range deletion would remove it.
   operations.push({ type: 'put', key: text(COUNTER), value: text(String(index)) });
   return operations;
 }
@@ -133,7 +135,7 @@ function keyName(number: number): string {
   return `key ${String(number).padStart(2, '0')}`;
 }
 
-/** The last put of each key, by key. */
+/** Reduces a batch to the last put of each key, sorted by key. */
 function ascendingPuts(batch: Batch): Batch {
   const puts = new Map<string, Operation>();
   for (const each of batch) if (each.type === 'put') puts.set(toText(each.key), each);
@@ -156,7 +158,7 @@ export function contentsAfter(before: Contents, batch: Batch): Contents {
   return contents;
 }
 
-/** One byte for each character, so that every damaged byte gives a different text. */
+/** Encodes one byte per character (Latin-1), so that any corrupt byte decodes differently. */
 export function text(value: string): Uint8Array {
   const bytes = new Uint8Array(value.length);
   for (let i = 0; i < value.length; i += 1) bytes[i] = value.charCodeAt(i);

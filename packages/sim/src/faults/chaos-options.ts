@@ -1,4 +1,4 @@
-/** How often faults happen, how bad they are, and which nodes they may hit. */
+/** Options of `chaos`: the frequency, severity and targets of injected faults. */
 import { arrayOf, callable, checkOptions, type Fields, name } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
 import type { PartitionKind } from '../network/partitions.ts';
@@ -6,75 +6,68 @@ import type { NodeFactory } from '../node.ts';
 import { anyNumber } from '../validators.ts';
 import type { BudgetOptions } from './fault-budget.ts';
 
-/** The mean time between two faults of a kind, in ms; `Infinity`: none of that kind. */
+/** Mean interval between faults of each kind, in ms. `Infinity` disables the kind. */
 export interface ChaosPace {
-  /** Power cuts and killed processes. @default 2000 */
+  /** Power losses and process kills. @default 2000 */
   readonly crashEveryMs: number;
-  /** Power cuts that take as many nodes at once as the budget lets them. @default Infinity */
+  /** Simultaneous power loss on as many nodes as the budget allows. @default Infinity */
   readonly blackoutEveryMs: number;
-  /** Nodes that pause. @default 3000 */
+  /** Process pauses. @default 3000 */
   readonly pauseEveryMs: number;
-  /** Nodes that are slow. @default Infinity */
+  /** Slow nodes. @default Infinity */
   readonly slowEveryMs: number;
-  /** Networks that come apart, in any shape of partitions.ts. @default 2000 */
+  /** Network partitions, in the shapes listed in `partitions`. @default 2000 */
   readonly partitionEveryMs: number;
-  /** Links that hold back their messages for a while. @default Infinity */
+  /** Clogged links, which hold back their messages for a while. @default Infinity */
   readonly clogEveryMs: number;
-  /** Links that come and go. @default Infinity */
+  /** Flapping links. @default Infinity */
   readonly flapEveryMs: number;
   /**
-   * Directions that are lossy, slow and narrow; afterwards they are as the network is.
-   * @default Infinity
+   * Temporary loss, high latency and low bandwidth in one direction of a link. @default Infinity
    */
   readonly badLinkEveryMs: number;
   /** Slow disks. @default Infinity */
   readonly slowDiskEveryMs: number;
-  /** Wall clocks that jump, and clocks that change their pace. @default Infinity */
+  /** Wall-clock steps and changes of clock drift. @default Infinity */
   readonly clockEveryMs: number;
-  /**
-   * Full disks; later there is space again, and the process is restarted.
-   * @default Infinity
-   */
+  /** Full disks. Space is later restored and the process restarted. @default Infinity */
   readonly fullDiskEveryMs: number;
-  /**
-   * Calls to the disk that fail, short writes among them; then the process is restarted.
-   * @default Infinity
-   */
+  /** Failed disk calls, including short writes, followed by a process restart. @default Infinity */
   readonly failDiskEveryMs: number;
-  /** A bit of synced data that flips, at rest or as it is read: damage. @default Infinity */
+  /** Bit rot in synced data, at rest or on read. Counts against `maxDamaged`. @default Infinity */
   readonly rotEveryMs: number;
-  /** Writes that go elsewhere: damage. @default Infinity */
+  /** Misdirected writes. Counts against `maxDamaged`. @default Infinity */
   readonly misdirectEveryMs: number;
-  /** Nodes that come back with an empty disk: damage. @default Infinity */
+  /** Restarts with an empty disk. Counts against `maxDamaged`. @default Infinity */
   readonly loseDiskEveryMs: number;
 }
 
 export interface ChaosOptions extends Partial<ChaosPace>, BudgetOptions {
-  /** When it ends by itself. @default 10000 */
+  /** Time after which fault injection stops automatically. @default 10000 */
   readonly durationMs?: number;
-  /** How long a crashed node stays down on average. @default 500 */
+  /** Mean downtime of a crashed node. @default 500 */
   readonly downMs?: number;
-  /** The probability that a crash strikes within one of the next disk calls. @default 0.3 */
+  /** Probability that a crash occurs inside one of the next disk calls. @default 0.3 */
   readonly crashInDiskCall?: number;
-  /** The probability that only the process dies and the machine's cache survives. @default 0.2 */
+  /** Probability that any other crash kills only the process, not the page cache. @default 0.2 */
   readonly crashProcess?: number;
-  /** How long a pause lasts on average. @default 300 */
+  /** Mean duration of a pause. @default 300 */
   readonly pauseMs?: number;
-  /** How long a partition lasts on average. @default 800 */
+  /** Mean duration of a partition. @default 800 */
   readonly partitionMs?: number;
   /** The shapes of partitions. @default all */
   readonly partitions?: readonly PartitionKind[];
-  /** How long all other lasting faults take on average. @default 500 */
+  /** Mean duration of all other temporary faults. @default 500 */
   readonly spellMs?: number;
-  /** The most time that an event takes on a slow node. @default 10 */
+  /** Maximum processing time per event on a slow node. @default 10 */
   readonly maxEventMs?: number;
-  /** How far a wall clock jumps at most, either way. @default 10000 */
+  /** Maximum wall-clock step in either direction. @default 10000 */
   readonly maxClockStepMs?: number;
-  /** By how many parts per million a clock's pace is wrong at most, either way. @default 1000 */
+  /** Maximum clock drift in either direction, in parts per million. @default 1000 */
   readonly maxDriftPpm?: number;
   /**
-   * Versions of a node's code besides the one it has: half of its restarts begin one of these, up-
-   * or downgrade. @default none
+   * Other versions of a node's code. Half of its restarts upgrade or downgrade to one of them.
+   * @default none
    */
   readonly versions?: (id: NodeId) => readonly NodeFactory<unknown>[];
 }
@@ -121,20 +114,20 @@ const FIELDS = {
   versions: callable,
 } as unknown as Fields<ChaosOptions>;
 
-/** @throws {RangeError} for a setting out of its range. */
+/** @throws {RangeError} if an option is out of range */
 export function resolveChaosOptions(options: ChaosOptions): ChaosSettings {
   checkOptions('chaos', options, FIELDS);
   const { crashInDiskCall = 0.3, crashProcess = 0.2, maxDriftPpm = 1_000 } = options;
   const pace = withDefaults(PACE, options);
   const spans = withDefaults(SPANS, options);
   for (const [name, value] of Object.entries({ ...pace, ...spans })) {
-    if (!(value > 0)) throw new RangeError(`${name} is positive, got ${value}`);
+    if (!(value > 0)) throw new RangeError(`${name} must be positive, got ${value}`);
   }
   for (const [name, value] of Object.entries(spans)) {
-    if (!Number.isFinite(value)) throw new RangeError(`${name} is finite, got ${value}`);
+    if (!Number.isFinite(value)) throw new RangeError(`${name} must be finite, got ${value}`);
   }
   if (!(maxDriftPpm >= 0 && maxDriftPpm <= 500_000)) {
-    throw new RangeError(`maxDriftPpm lies between 0 and 500000, got ${maxDriftPpm}`);
+    throw new RangeError(`maxDriftPpm must be between 0 and 500000, got ${maxDriftPpm}`);
   }
   const { versions, partitions } = options;
   return {

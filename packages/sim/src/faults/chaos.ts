@@ -1,10 +1,10 @@
 /**
- * Injects faults: nodes crash and come back, pause or slow down, lose contact, and have bad links,
- * disks and clocks. strikes.ts has the list.
+ * Random fault injection (a nemesis): crashes, restarts, pauses, slow nodes, partitions, and faulty
+ * links, disks and clocks. The individual faults are in fault-injectors.ts.
  *
- * All draws come from the world's forks named `chaos ...`, one for each kind, so a run is replayed
- * by its seed. A fault that could break what the protocol assumes asks a {@link FaultBudget} first:
- * by default a minority may be down at one time, and a minority's durable data may be damaged.
+ * Each kind of fault has its own RNG fork, `chaos <kind>`, so the seed reproduces the run. A fault
+ * that could exceed the protocol's failure model needs a grant from the {@link FaultBudget}. By
+ * default at most a minority of nodes is down at a time, and at most a minority has corrupt data.
  */
 import type { Timer } from '@ds/clock';
 import type { NodeId } from '@ds/transport';
@@ -15,27 +15,27 @@ import { type ChaosOptions, type ChaosSettings, resolveChaosOptions } from './ch
 import { type BudgetReport, FaultBudget } from './fault-budget.ts';
 import { INJECTORS, type InjectorContext } from './fault-injectors.ts';
 
-/** Chaos under way. */
+/** Handle to running fault injection. */
 export interface Chaos {
   readonly active: boolean;
-  /** Which faults were granted and refused: see {@link FaultBudget}. */
+  /** The budget that grants or denies each fault. */
   readonly budget: FaultBudget;
-  /** How many faults of each kind there were, and the report of the budget. */
+  /** Returns the number of injected faults by kind, together with the budget's report. */
   report(): ChaosReport;
   /**
-   * Ends it, for the liveness phase: the network is whole and neither loses, doubles nor reorders,
-   * disks work, slow and paused nodes go on and crashed ones are started again. Clocks stay wrong
-   * and damage stays done; what is held up in a clogged link still takes its time. Idempotent.
+   * Stops fault injection before a liveness check. Heals partitions, disables message loss,
+   * duplication and reordering, clears disk faults, and resumes or restarts all nodes. Clock skew
+   * and corruption remain, and messages in a clogged link stay delayed. Idempotent.
    */
   stop(): void;
 }
 
 export interface ChaosReport extends BudgetReport {
-  /** Faults that happened, by kind, without those that the budget refused. */
+  /** Injected faults by kind, excluding those that the budget denied. */
   readonly dealt: Readonly<Record<string, number>>;
 }
 
-/** Starts chaos; it goes on while the world runs. */
+/** Starts injecting faults. They occur while the world runs. */
 export function chaos(world: World, options: ChaosOptions = {}): Chaos {
   return new ChaosRunner(world, resolveChaosOptions(options), new FaultBudget(world, options));
 }
@@ -45,7 +45,7 @@ class ChaosRunner implements Chaos, InjectorContext {
   readonly settings: ChaosSettings;
   readonly budget: FaultBudget;
   readonly #timers = new Set<Timer>();
-  /** What is under way, by how it ends. */
+  /** Callbacks that end the currently active faults. */
   readonly #endings = new Set<() => void>();
   readonly #attempts: Record<string, number> = {};
   #active = true;
@@ -94,7 +94,7 @@ class ChaosRunner implements Chaos, InjectorContext {
     }
   }
 
-  // A property, so that strikes can take it out of the storm.
+  // An arrow function, so that injectors can destructure it from the context.
   readonly scheduleEnd = (random: Random, meanMs: number, end: () => void): void => {
     const finish = (): void => {
       this.#endings.delete(finish);

@@ -1,20 +1,17 @@
 /**
- * Limits the faults of a run, so that the protocol's own assumption stays true, and keeps count of
- * them.
+ * Keeps injected faults within a protocol's failure model, and counts them.
  *
- * Every protocol promises something as long as something else holds: Raft keeps what it has
- * acknowledged as long as a majority's disks keep what they were told to keep, and moves as long as
- * a majority is up. A fault beyond that proves nothing about the protocol. So the budget is asked
- * before each fault, and counts those that it refuses, by name. A run with many refused faults was
- * a mild one.
+ * Raft, for example, is safe while a majority's disks retain synced data, and live while a majority
+ * is up. A failure under worse faults says nothing about the protocol. Injectors therefore request
+ * each fault from the budget, which counts denials by kind. Many denials indicate a mild run.
  *
- * Invariants: at most `maxDown` of the nodes are stopped at one time by faults that asked; durable
- * data is ever damaged on at most `maxDamaged` of them (until one is said to be repaired), so that
- * with `maxDamaged` a minority every majority holds an undamaged copy of what a majority holds.
+ * Invariants: granted faults stop at most `maxDown` nodes at a time, and corrupt durable data on at
+ * most `maxDamaged` nodes, not counting nodes marked as repaired. If `maxDamaged` is a minority,
+ * data written to a majority keeps at least one intact copy.
  *
- * Source: TigerBeetle's simulator spreads damage so that a valid copy of everything is left (there
- * by place on the disk, here by whole nodes, which is coarser and needs no knowledge of a format);
- * FoundationDB's asks whether the processes that are left suffice before it kills one.
+ * Sources: TigerBeetle's simulator places corruption so that a valid copy always remains. It does
+ * so per disk region; this budget works per node, which is coarser but independent of the format.
+ * FoundationDB's simulator checks that enough processes remain before it kills one.
  */
 import { argument, arrayOf, assertArgument, got, name } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
@@ -22,22 +19,24 @@ import { drawOne, type Random } from '../kernel/random.ts';
 import type { World } from '../world.ts';
 
 export interface BudgetOptions {
-  /** The nodes of the assumption. @default all nodes present */
+  /** The nodes that the budget covers. @default all current nodes */
   readonly nodes?: readonly NodeId[];
-  /** How many may be down, paused or without a working disk at one time. @default a minority */
+  /**
+   * Maximum nodes that are down, paused or without a working disk at a time. @default a minority
+   */
   readonly maxDown?: number;
-  /** On how many durable data may be damaged or lost, over the whole run. @default a minority */
+  /** Maximum nodes with corrupt or lost durable data over the whole run. @default a minority */
   readonly maxDamaged?: number;
 }
 
 export interface BudgetReport {
-  /** What the budget guarantees for the run, in words. */
+  /** A readable statement of the failure model that the budget enforced. */
   readonly assumption: string;
-  /** The nodes whose durable data may be damaged by now. */
+  /** Nodes whose durable data may be corrupt or lost. */
   readonly damaged: readonly NodeId[];
-  /** How many faults it granted, by kind. */
+  /** Granted faults by kind. */
   readonly granted: Readonly<Record<string, number>>;
-  /** How many it refused, by kind. */
+  /** Denied faults by kind. */
   readonly refused: Readonly<Record<string, number>>;
 }
 
@@ -46,22 +45,24 @@ export class FaultBudget {
   readonly maxDown: number;
   readonly maxDamaged: number;
   readonly #world: World;
-  /** Nodes that a fault has stopped, until they have recovered. */
+  /** Nodes that a fault has stopped and that have not recovered yet. */
   readonly #stopped = new Set<NodeId>();
   readonly #damaged = new Set<NodeId>();
   readonly #granted: Record<string, number> = {};
   readonly #refused: Record<string, number> = {};
 
-  /** @throws {RangeError} for a number that is not possible with these nodes. */
+  /** @throws {RangeError} if a limit is not an integer between 0 and the number of nodes */
   constructor(world: World, options: BudgetOptions = {}) {
-    assertArgument(options, 'FaultBudget takes its options as an object');
+    assertArgument(options, 'FaultBudget: options must be an object');
     const { nodes = world.nodes.map(({ id }) => id) } = options;
     argument('nodes', nodes, arrayOf(name));
     const minority = Math.max(0, Math.floor((nodes.length - 1) / 2));
     const { maxDown = minority, maxDamaged = minority } = options;
     for (const [name, value] of Object.entries({ maxDown, maxDamaged })) {
       if (!(Number.isInteger(value) && value >= 0 && value <= nodes.length)) {
-        throw new RangeError(`${name} is a number of the ${nodes.length} nodes, ${got(value)}`);
+        throw new RangeError(
+          `${name} must be an integer from 0 to ${nodes.length} (the nodes), ${got(value)}`,
+        );
       }
     }
     this.#world = world;
@@ -70,26 +71,26 @@ export class FaultBudget {
     this.maxDamaged = maxDamaged;
   }
 
-  /** Whether one more node may be stopped just now. */
+  /** Whether the budget currently allows stopping another node. */
   get maySpareOne(): boolean {
     return this.#spare().length > 0;
   }
 
   /**
-   * Grants a fault that stops a healthy node, and draws the node. Call {@link recovered} when it is
-   * over.
+   * Picks a healthy node to stop, or returns `undefined` if the budget denies the fault. Call
+   * {@link recovered} when the fault ends.
    */
   drawToStop(fault: string, random: Random): NodeId | undefined {
     return this.#draw(fault, random, this.#spare(), this.#stopped);
   }
 
-  /** Grants a fault that damages what a node has made durable, and draws the node. */
+  /** Picks a node whose durable data to corrupt, or returns `undefined` if that is denied. */
   drawToDamage(fault: string, random: Random): NodeId | undefined {
     const full = this.#damaged.size >= this.maxDamaged;
     return this.#draw(fault, random, full ? [...this.#damaged] : this.nodes, this.#damaged);
   }
 
-  /** As {@link drawToDamage}, for a fault that stops the node as well. */
+  /** Like {@link drawToDamage}, for a fault that also stops the node. */
   drawToDestroy(fault: string, random: Random): NodeId | undefined {
     const full = this.#damaged.size >= this.maxDamaged;
     const candidates = this.#spare().filter((id) => !full || this.#damaged.has(id));
@@ -98,12 +99,12 @@ export class FaultBudget {
     return id;
   }
 
-  /** A stop is over. */
+  /** Marks a stopped node as recovered. */
   recovered(id: NodeId): void {
     this.#stopped.delete(id);
   }
 
-  /** The scenario has made a node's data good: wiped it and let it learn everything anew. */
+  /** Marks a node's data as intact again, for example after it was wiped and resynchronized. */
   repaired(id: NodeId): void {
     this.#damaged.delete(id);
   }
@@ -133,7 +134,7 @@ export class FaultBudget {
     return id;
   }
 
-  /** The healthy nodes, if one more may be stopped; otherwise none. */
+  /** Returns the healthy nodes if another may be stopped, and otherwise none. */
   #spare(): readonly NodeId[] {
     const well = this.nodes.filter((id) => {
       const { state } = this.#world.node(id);

@@ -1,8 +1,8 @@
 /**
- * The faults, one function each: which node it hits, what happens, and when it is over.
+ * One injector per kind of fault. Each picks a target, applies the fault and schedules its end.
  *
- * Each has its own random stream, and draws all its numbers before it asks whether the step is
- * taken. So leaving out one kind in a shrunk run does not change another kind.
+ * Each injector has its own RNG stream and generates its random values before it consults the
+ * schedule. Omitting one kind of fault during shrinking therefore does not affect the others.
  */
 import type { NodeId } from '@ds/transport';
 import type { DiskFault, DiskOperation } from '../disk/disk-options.ts';
@@ -12,20 +12,20 @@ import type { World } from '../world.ts';
 import type { ChaosPace, ChaosSettings } from './chaos-options.ts';
 import type { FaultBudget } from './fault-budget.ts';
 
-/** The things that a fault can use. */
+/** The facilities available to a fault injector. */
 export interface InjectorContext {
   readonly world: World;
   readonly settings: ChaosSettings;
   readonly budget: FaultBudget;
-  /** Calls `end` after `meanMs` on average, or when the chaos is over. */
+  /** Calls `end` after a random delay with mean `meanMs`, or when fault injection stops. */
   scheduleEnd(random: Random, meanMs: number, end: () => void): void;
-  /** Starts a node that is down; a running one, too, with `anew`. */
+  /** Restarts a crashed node. With `'anew'`, it first kills the process of a running node. */
   restart(id: NodeId, random: Random, anew?: 'anew'): void;
 }
 
 export type FaultInjector = (context: InjectorContext, random: Random) => void;
 
-/** Each kind of fault: how often it comes, and what it does. */
+/** Each kind of fault, with the option that sets its frequency and its injector. */
 export const INJECTORS: readonly (readonly [
   kind: string,
   pace: keyof ChaosPace,
@@ -61,7 +61,7 @@ function crash(context: InjectorContext, random: Random): void {
     world.crash(id, { disk: drawChance(random, crashProcess) ? 'process' : 'random' });
   }
   context.scheduleEnd(random, downMs, () => {
-    // The node was to crash in a disk call, but did not make one.
+    // Cancel the scheduled crash in case the node never reached that disk call.
     disk.clearFaults();
     budget.recovered(id);
     context.restart(id, random);
@@ -232,7 +232,7 @@ function loseDisk(context: InjectorContext, random: Random): void {
 
 const FAILING = ['write', 'datasync', 'read', 'open', 'syncDirectory'] as const;
 
-/** Two different nodes. */
+/** Picks two distinct nodes at random. */
 function drawTwo(nodes: readonly NodeId[], random: Random): [NodeId, NodeId] | undefined {
   const [one, other] = [drawInteger(random, 0, nodes.length - 1), random()];
   if (nodes.length < 2) return undefined;
@@ -240,7 +240,7 @@ function drawTwo(nodes: readonly NodeId[], random: Random): [NodeId, NodeId] | u
   return [nodes[one]!, nodes[(one + step) % nodes.length]!];
 }
 
-/** A small part of something, never none of it. */
+/** Returns a random fraction between 0.02 and 0.2. */
 function drawTenth(random: Random): number {
   return 0.02 + 0.18 * random();
 }

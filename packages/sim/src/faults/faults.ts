@@ -1,8 +1,8 @@
 /**
- * Swarm testing: each seed draws its own mix of faults and their strengths, since a run with all of
- * them at once hides the bugs that only one of them brings out.
+ * Swarm testing: each seed selects its own subset of faults and their intensities, because enabling
+ * all faults together masks bugs that only one of them exposes.
  *
- * Source: Groce, Zhang, Eide, Chen and Regehr, "Swarm testing", ISSTA 2012. Strengths follow
+ * Source: Groce, Zhang, Eide, Chen and Regehr, "Swarm testing", ISSTA 2012. The intensities follow
  * TigerBeetle's simulator.
  */
 
@@ -15,7 +15,7 @@ import { CLOCKS, TOLERANCE } from '../validators.ts';
 import type { World } from '../world.ts';
 import type { ChaosPace } from './chaos-options.ts';
 
-/** One run's mix; hand its parts to {@link World}, {@link skewClocks} and `chaos`. */
+/** The fault mix of one run. Pass its fields to {@link World}, {@link skewClocks} and `chaos`. */
 export interface Faults {
   readonly network: Partial<NetworkOptions>;
   readonly disk: Partial<DiskOptions>;
@@ -24,35 +24,35 @@ export interface Faults {
 }
 
 export interface ClockFaults {
-  /** Wall clocks are wrong by up to this much, either way. */
+  /** Maximum wall-clock offset in either direction. */
   readonly maxOffsetMs: number;
-  /** And all clocks run fast or slow by up to this many parts per million. */
+  /** Maximum drift of wall and monotonic clocks, in parts per million. */
   readonly maxDriftPpm: number;
 }
 
 /**
- * Further faults that a protocol says it tolerates, besides crashes, bad networks, slowness and
- * wrong clocks.
+ * Optional faults that a protocol tolerates in addition to crashes, network faults, slowness and
+ * clock skew.
  */
 export interface Tolerance {
   /**
-   * After a power cut, a file that had grown shows bytes of files long gone where its own never
-   * came: formats need more than a checksum to tell. @default false
+   * After a power loss, an extended file may expose stale bytes of deleted files. A checksum alone
+   * does not detect them. @default false
    */
   readonly staleTails?: boolean;
-  /** Calls to the disk fail, and disks are full for a while. @default false */
+  /** Disk calls may fail, and disks may be temporarily full. @default false */
   readonly failingDisks?: boolean;
-  /** Synced bytes flip or are overwritten by others. @default false */
+  /** Synced data may be corrupted by bit rot or misdirected writes. @default false */
   readonly damage?: boolean;
-  /** Nodes come back with an empty disk. @default false */
+  /** Nodes may restart with an empty disk. @default false */
   readonly lostDisks?: boolean;
 }
 
 /**
- * Draws a mix. Loss, doubling, reordering, crashes, pauses and partitions are each there in half of
- * the seeds. The seed first decides how many other tolerated kinds there are: none in half of the
- * runs, few or many in the others. Each kind makes a run slower, and so hides bugs that need a long
- * run.
+ * Generates a random fault mix. Message loss, duplication, reordering, crashes, pauses and
+ * partitions are each enabled for half of the seeds. The other tolerated kinds are all disabled for
+ * half of the seeds, and sparse or dense for the rest. Each extra kind slows progress, which masks
+ * bugs that need a long run.
  */
 export function drawFaults(random: Random, tolerance: Tolerance = {}): Faults {
   checkOptions('drawFaults', tolerance, TOLERANCE);
@@ -104,7 +104,7 @@ export function drawFaults(random: Random, tolerance: Tolerance = {}): Faults {
 
 const DENSITIES = [0, 0, 0.25, 0.6];
 
-/** Networks near and far, with tails short and long. */
+/** Picks a latency distribution, from LAN to WAN and from short-tailed to long-tailed. */
 function drawDelays(random: Random): Latency {
   const typicalMs = drawOne(random, [0.5, 1, 2, 5, 15]);
   const maxMs = typicalMs * drawOne(random, [2, 10, 100]);
@@ -117,7 +117,7 @@ function drawDelays(random: Random): Latency {
   ]);
 }
 
-/** Gives every node of the world a clock that is wrong in its own way. */
+/** Gives each node's clock a random offset and drift. */
 export function skewClocks(world: World, faults: ClockFaults): void {
   const { maxOffsetMs, maxDriftPpm } = checkOptions('skewClocks', faults, CLOCKS);
   const random = world.fork('clocks');

@@ -1,15 +1,14 @@
 /**
- * A machine's own idea of time: a wall clock that may be wrong, and a monotonic one that may run
- * fast or slow.
+ * Per-machine clocks with a configurable wall-clock offset and drift.
  *
- * Invariant: a timer never fires before its delay has passed on the machine's own monotonic clock;
- * when the clock is slowed down meanwhile, the timer waits for the rest.
+ * Invariant: a timer never fires before its delay has elapsed on the machine's own monotonic clock.
+ * If that clock slows down in the meantime, the timer is rescheduled for the remainder.
  */
 import { type Clock, checkDelay, type Timer } from '@ds/clock';
 import type { Owner, SimEvent } from './event-queue.ts';
 import { ceilToTick, type Kernel, TICK_MS } from './kernel.ts';
 
-/** The clock of the machine: it keeps running through crashes. */
+/** A machine's hardware clock, which keeps running across crashes. */
 export class MachineClock {
   readonly #kernel: Kernel;
   readonly #wallStartMs: number;
@@ -24,7 +23,7 @@ export class MachineClock {
     this.#wallStartMs = wallStartMs;
   }
 
-  /** Local ms since the world began. */
+  /** Milliseconds since the world started, as measured by this clock. */
   get elapsedMs(): number {
     return this.#baseLocalMs + (this.#kernel.now - this.#baseMs) * this.#rate;
   }
@@ -33,35 +32,38 @@ export class MachineClock {
     return this.#wallStartMs + this.#offsetMs + this.elapsedMs;
   }
 
-  /** Lets the wall clock show `offsetMs` more than it would; it jumps there at once. */
+  /** Sets the wall clock's offset. The reading jumps immediately. */
   setOffset(offsetMs: number): void {
-    if (!Number.isFinite(offsetMs)) throw new RangeError(`offsetMs is finite, got ${offsetMs}`);
+    if (!Number.isFinite(offsetMs))
+      throw new RangeError(`offsetMs must be finite, got ${offsetMs}`);
     this.#offsetMs = offsetMs;
   }
 
-  /** Lets the wall clock jump by `byMs`, either way: somebody has set it. */
+  /** Steps the wall clock forwards or backwards by `byMs`, as NTP or an operator would. */
   step(byMs: number): void {
     this.setOffset(this.#offsetMs + byMs);
   }
 
-  /** Lets both readings gain `partsPerMillion` from here on; negative values lose time. */
+  /** Sets the drift of the wall and monotonic clocks. Negative values make them run slow. */
   setDrift(partsPerMillion: number): void {
     if (!(Math.abs(partsPerMillion) <= 500_000)) {
-      throw new RangeError(`a drift is at most 500000 parts per million, got ${partsPerMillion}`);
+      throw new RangeError(
+        `drift must be within ±500000 parts per million, got ${partsPerMillion}`,
+      );
     }
     this.#baseLocalMs = this.elapsedMs;
     this.#baseMs = this.#kernel.now;
     this.#rate = 1 + partsPerMillion / 1e6;
   }
 
-  /** The machine falls asleep. */
+  /** Suspends the machine until {@link wake}. */
   sleep(): void {
     this.#asleepSinceMs ??= this.elapsedMs;
   }
 
   /**
-   * The machine wakes up: its monotonic clock continues where it stopped, and its wall clock is
-   * right.
+   * Resumes from suspend. The monotonic clock excludes the time suspended; the wall clock includes
+   * it.
    */
   wake(): void {
     if (this.#asleepSinceMs === undefined) return;
@@ -71,7 +73,7 @@ export class MachineClock {
     this.#offsetMs += sleptMs;
   }
 
-  /** When, in virtual time, `elapsedMs` will have reached `localMs` at the present rate. */
+  /** Returns the virtual time at which `elapsedMs` reaches `localMs` at the current drift. */
   virtualTime(localMs: number): number {
     if (this.#rate === 1 && this.#baseMs === this.#baseLocalMs) return ceilToTick(localMs);
     const guess = this.#baseMs + (localMs - this.#baseLocalMs) / this.#rate;
@@ -81,7 +83,7 @@ export class MachineClock {
   }
 }
 
-/** The Clock port for one life of a machine: its monotonic time starts at 0 with each. */
+/** The Clock port for one incarnation of a node. Its monotonic time starts at 0 on each boot. */
 export class SimClock implements Clock {
   readonly #kernel: Kernel;
   readonly #machineClock: MachineClock;
@@ -104,8 +106,8 @@ export class SimClock implements Clock {
   }
 
   setTimer(delayMs: number, fire: () => void): Timer {
-    // Uses the machine's time, not the time of this life: the sum of both could be rounded to an
-    // earlier moment, and then the timer would be set again and again.
+    // Compute the deadline in machine time. Adding the boot time to a boot-relative deadline could
+    // round down, and the timer would then be rescheduled indefinitely.
     const deadline = this.#machineClock.elapsedMs + checkDelay(delayMs);
     let event: SimEvent;
     const wait = (): void => {

@@ -1,20 +1,20 @@
 /**
- * Catches hosted code that bypasses its ports and uses the time, chance, timers or network of the
- * host. Two runs of the same seed would then differ, and nobody would know why.
+ * Detects node code that bypasses its ports and uses the host's clock, randomness, timers or
+ * network. Such calls would silently make runs of the same seed differ.
  *
- * While worlds run, the globals of that kind are replaced by ones that ask who is running. A node's
- * code is refused; the test around it, and the host between two batches of turns, are let through.
- * What a module took from `node:timers` and the like is not seen. Promises, `queueMicrotask` and
- * `process.nextTick` are deterministic between two events, so everybody may use them.
+ * While a world runs, those globals are replaced with guards that throw for node code and pass
+ * through for the test and the host. Imports from `node:timers` and similar modules are not
+ * detected. Promises, `queueMicrotask` and `process.nextTick` are deterministic between two events
+ * and remain allowed.
  *
- * Cost: some ten property definitions per run of a world; nothing per event.
+ * Cost: about 15 property definitions per run of a world, and none per event.
  */
 
-/** Who may be running hosted code at the moment. */
+/** The world whose nodes may currently be executing. */
 export interface GuardedHost {
-  /** Whether the code that runs now is hosted. */
+  /** Whether the currently executing code belongs to a node. */
   readonly isRunningNodeCode: boolean;
-  /** Notes the forbidden use, and returns the error to throw. */
+  /** Records the nondeterministic call and returns the error to throw. */
   reportNondeterminism(what: string): Error;
 }
 
@@ -36,14 +36,14 @@ let active: GuardedHost | undefined;
 let guarding = 0;
 let replaced: Replaced[] = [];
 
-/** Makes `guest` the one that is asked; returns the one before. */
+/** Sets the world that the guards consult, and returns the previous one. */
 export function enter(guest: GuardedHost | undefined): GuardedHost | undefined {
   const before = active;
   active = guest;
   return before;
 }
 
-/** Replaces the globals until the result is called; calls may nest and overlap. */
+/** Guards the globals until the returned function is called. Calls may nest and overlap. */
 export function guardGlobals(): () => void {
   guarding += 1;
   if (guarding === 1) {
@@ -67,7 +67,7 @@ function replace(on: object, name: string, what: string): void {
   replaced.push({ on, name, before });
   const { get, value } = before;
   if (get !== undefined) {
-    // Not read here: the host may load what is behind it only then.
+    // Do not invoke the getter now: the host may load the global lazily.
     const guarded = (): unknown => {
       check(what);
       return get.call(on);
@@ -87,7 +87,7 @@ function guardOf(original: Callable, what: string): object {
       return Reflect.apply(target, self, args);
     },
     construct: (target, args, newTarget) => {
-      // A date that is given is a value like any other.
+      // `new Date(value)` is deterministic; only `new Date()` reads the clock.
       if (name(target) !== 'Date' || args.length === 0) check(what);
       return Reflect.construct(target, args, newTarget) as object;
     },

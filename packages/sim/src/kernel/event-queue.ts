@@ -1,31 +1,30 @@
 /**
- * The future events, ordered by virtual time and, at equal times, by the order in which they were
- * scheduled.
+ * Min-heap of future events, ordered by virtual time and then by scheduling order.
  *
- * A cancelled event stays in the heap until it surfaces, or until cancelled ones are the majority
- * and the heap is rebuilt without them: protocols cancel most of the timers they set. Cost:
- * O(log n) per event, amortized.
+ * Protocols cancel most of their timers, so cancellation is lazy: a cancelled event stays until it
+ * reaches the top, or until cancelled events are the majority and the heap is rebuilt. Cost:
+ * amortized O(log n) per event.
  */
 import type { Timer } from '@ds/clock';
 
-/** One life of a machine, from a start to the next crash. What it scheduled dies with it. */
+/** One incarnation of a node, from boot to crash. Its events are discarded when it ends. */
 export interface Owner {
   readonly alive: boolean;
   readonly machine: EventHost;
 }
 
 /**
- * A machine that can be paused, so that its events are held back until it resumes, or slow, so that
- * each of them waits for its turn.
+ * The machine on which an event runs. A paused machine holds its events until it resumes, and a
+ * slow one queues them.
  */
 export interface EventHost {
   readonly id: string;
   readonly index: number;
   readonly paused: boolean;
   readonly held: SimEvent[];
-  /** How long one event keeps it busy; 0: no time at all. */
+  /** Processing time per event; 0 at normal speed. */
   readonly eventMs: number;
-  /** When it will have finished all events that wait for it. */
+  /** Time at which the machine will have processed all queued events. */
   freeAtMs: number;
 }
 
@@ -35,12 +34,12 @@ export class SimEvent implements Timer {
   readonly kind: EventKind;
   readonly at: number;
   readonly order: number;
-  /** Whose event it is; it does not happen when that life is over. */
+  /** The incarnation that owns the event. The event is discarded if that incarnation has ended. */
   readonly owner: Owner | undefined;
-  /** The machine it happens on; it waits while that one is paused. */
+  /** The machine that runs the event. The event is held while that machine is paused. */
   readonly machine: EventHost | undefined;
   readonly fire: () => unknown;
-  /** It has waited for a slow machine, and its turn has come. */
+  /** Whether the event has already waited in a slow machine's queue. */
   waited = false;
   readonly #queue: EventQueue;
   #pending = true;
@@ -74,7 +73,7 @@ export class SimEvent implements Timer {
     this.#queue.noteCancelled();
   }
 
-  /** The event happens now, or never. */
+  /** Marks the event as no longer pending, because it is firing or being discarded. */
   settle(): void {
     this.#pending = false;
   }
@@ -97,7 +96,7 @@ export class EventQueue {
     heap[at] = event;
   }
 
-  /** The next pending event, left in place. */
+  /** Returns the next pending event without removing it. */
   peek(): SimEvent | undefined {
     let next = this.#heap[0];
     while (next !== undefined && !next.pending) {
@@ -108,7 +107,7 @@ export class EventQueue {
     return next;
   }
 
-  /** Takes the first event out; call {@link peek} before. */
+  /** Removes the first event. Call {@link peek} first. */
   pop(): void {
     const heap = this.#heap;
     const last = heap.pop()!;
@@ -124,7 +123,7 @@ export class EventQueue {
     heap[at] = last;
   }
 
-  /** Every pending event, in no order. */
+  /** Yields all pending events in no particular order. */
   *pending(): Iterable<SimEvent> {
     for (const event of this.#heap) if (event.pending) yield event;
   }

@@ -1,13 +1,14 @@
 /**
- * Virtual time: runs events one after another, the earliest first, and nothing in between.
+ * The discrete-event loop: runs events one at a time in order of virtual time.
  *
- * Time moves in steps of 2^-10 ms (about a microsecond), so that sums of times are exact: a timer
- * of 7.5 ms fires exactly 7.5 ms later, on every machine and however late in the run.
+ * Time advances in ticks of 2^-10 ms (about a microsecond), so floating-point sums are exact: a 7.5
+ * ms timer fires exactly 7.5 ms later, on every host and at any point in the run.
  *
- * Invariants: time never goes back; one event runs at a time; what a life of a machine scheduled
- * does not run after that life; all microtasks of one event have run before the next starts (except
- * under `runSync`, for code without promises); no run outlasts its budgets of events and of virtual
- * time. The first failure ends the run.
+ * Invariants:
+ * - Time never decreases, and only one event runs at a time.
+ * - No event runs after the incarnation that scheduled it has ended.
+ * - An event's microtasks finish before the next event starts, except under `runSync`.
+ * - A run ends at its first failure, or when it exceeds its event or virtual-time budget.
  */
 import { SimulationError } from '../errors.ts';
 import { enter, type GuardedHost, guardGlobals } from './determinism-guard.ts';
@@ -17,7 +18,7 @@ import { Trace } from './trace.ts';
 
 const TICKS_PER_MS = 1024;
 
-/** The first point of the time grid at or after `timeMs`. */
+/** Rounds `timeMs` up to a whole tick. */
 export function ceilToTick(timeMs: number): number {
   return Math.ceil(timeMs * TICKS_PER_MS) / TICKS_PER_MS;
 }
@@ -32,16 +33,16 @@ export interface KernelOptions {
   readonly maxEventsPerInstant: number;
   readonly maxEvents: number;
   readonly maxVirtualMs: number;
-  /** Hosted code may use the host's time, chance and timers. */
+  /** Lets node code use the host's clock, randomness and timers. */
   readonly allowNondeterminism: boolean;
-  /** Remembers where each timer was set, for {@link Kernel.originOf}. */
+  /** Captures a stack trace for each timer, for {@link Kernel.originOf}. */
   readonly keepOrigins: boolean;
   readonly onNodeError: ((error: SimulationError) => void) | undefined;
 }
 
 export interface RunOptions {
   readonly untilMs: number;
-  /** Asked after every event; the run ends when it holds. */
+  /** Evaluated after every event. The run ends when it returns true. */
   readonly done?: (() => boolean) | undefined;
   readonly signal?: AbortSignal | undefined;
 }
@@ -75,12 +76,12 @@ export class Kernel implements GuardedHost {
     return this.#now;
   }
 
-  /** Events that have happened. */
+  /** Number of events executed. */
   get events(): number {
     return this.#events;
   }
 
-  /** Those of them that reached a node: messages, timers and syncs. */
+  /** Number of executed events that reached a node: messages, timers and syncs. */
   get nodeEvents(): number {
     return this.#nodeEvents;
   }
@@ -93,12 +94,12 @@ export class Kernel implements GuardedHost {
     return this.#running;
   }
 
-  /** Whether the code that runs now is a node's. */
+  /** Whether the currently executing code belongs to a node. */
   get isRunningNodeCode(): boolean {
     return this.#current !== undefined;
   }
 
-  /** Lets `fire` happen after `delayMs`, rounded up to the grid. */
+  /** Schedules `fire` after `delayMs`, rounded up to a whole tick. */
   schedule(
     kind: EventKind,
     delayMs: number,
@@ -109,7 +110,7 @@ export class Kernel implements GuardedHost {
     return this.scheduleAt(kind, this.#now + ceilToTick(delayMs), owner, fire, machine);
   }
 
-  /** As {@link schedule}, at a time on the grid that is not in the past. */
+  /** Like {@link schedule}, at an absolute time, which must be a whole tick and not in the past. */
   scheduleAt(
     kind: EventKind,
     at: number,
@@ -123,7 +124,7 @@ export class Kernel implements GuardedHost {
     return event;
   }
 
-  /** Lets events that were held back happen now, in their order. */
+  /** Reschedules held events for the current time, in their original order. */
   release(held: readonly SimEvent[]): void {
     for (const event of held) {
       if (event.pending) this.#reschedule(event, this.#now);
@@ -145,19 +146,19 @@ export class Kernel implements GuardedHost {
     }
   }
 
-  /** Asks `check` after every event; the first error it returns ends the run. */
+  /** Runs `check` after every event. The first error that it returns ends the run. */
   watch(check: () => SimulationError | undefined): void {
     this.#watchers.push(check);
   }
 
-  /** From here on, errors of the present event are attributed to `owner`. */
+  /** Attributes later errors of the current event to `owner`. */
   attributeTo(owner: Owner): void {
     this.#current = owner;
   }
 
   /**
-   * Notes that hosted code failed; the first failure ends the run. Errors of nodes that are down do
-   * not count. If hosted code itself found a property violated, the error says so.
+   * Records an error thrown by simulated code. The first one ends the run, unless `onNodeError`
+   * takes it. Errors of ended incarnations are ignored, and `SIM_VIOLATED` is passed on unwrapped.
    */
   fail(cause: unknown, owner: Owner | undefined = this.#current): void {
     if (this.#failure !== undefined || (owner !== undefined && !owner.alive)) return;
@@ -176,25 +177,27 @@ export class Kernel implements GuardedHost {
   }
 
   /**
-   * Notes that hosted code used the host's own `what`. This ends the run, even if the code catches
-   * the error.
+   * Records that node code used a nondeterministic global. This ends the run even if the node
+   * catches the error.
    */
   reportNondeterminism(what: string): SimulationError {
     const owner = this.#current;
     const error = this.error('SIM_REAL_WORLD', `node '${owner?.machine.id}' used ${what}`, {
       node: owner?.machine.id,
-      cause: new Error(`${what} was used here; its port in the environment is what to use`),
+      cause: new Error(
+        `${what} was used here; use the corresponding port of the node's environment`,
+      ),
     });
     if (owner?.alive) this.#failure ??= error;
     return error;
   }
 
-  /** Where a timer was set, if that is kept. */
+  /** Returns the stack trace of the call that set a timer, if origins are kept. */
   originOf(event: SimEvent): Error | undefined {
     return this.#origins?.get(event);
   }
 
-  /** An error that names the seed, the time, and the cause. */
+  /** Creates an error that includes the seed, the virtual time and the cause. */
   error(
     code: SimulationError['code'],
     what: string,
@@ -206,12 +209,12 @@ export class Kernel implements GuardedHost {
     return new SimulationError(code, message, { ...facts, seed: this.seed, atMs: this.#now });
   }
 
-  /** Every event still to happen, in no order. */
+  /** Returns all pending events in no particular order. */
   pending(): Iterable<SimEvent> {
     return this.#queue.pending();
   }
 
-  /** Runs events, draining promises after each; resolves to whether `done` came to hold. */
+  /** Runs events, draining microtasks after each. Resolves to whether `done` returned true. */
   run({ untilMs, done, signal }: RunOptions): Promise<boolean> {
     this.#begin();
     const endInterception = interceptRejections();
@@ -240,12 +243,12 @@ export class Kernel implements GuardedHost {
         }
         return false;
       };
-      // Promises that the caller started before this run get their turn first.
+      // Microtasks that the caller queued before this run execute before the first event.
       everyTurn({ step, rest, onRejection });
     });
   }
 
-  /** Runs events without draining promises in between: for code that has none. */
+  /** Runs events without draining microtasks, for code that uses no promises. */
   runSync(untilMs: number): void {
     this.#begin();
     const endGuard = this.#guard(true);
@@ -264,7 +267,7 @@ export class Kernel implements GuardedHost {
     }
   }
 
-  /** Nothing happens any more. */
+  /** Discards all pending events and ignores new ones. */
   close(): void {
     this.#closed = true;
     this.#queue.clear();
@@ -287,7 +290,7 @@ export class Kernel implements GuardedHost {
     return true;
   }
 
-  /** Runs one event; tells the run's outcome when there is nothing left to run for. */
+  /** Runs one event and returns `undefined`, or returns the run's outcome if it is over. */
   #advance(
     untilMs: number,
     done: (() => boolean) | undefined,
@@ -304,13 +307,13 @@ export class Kernel implements GuardedHost {
     }
   }
 
-  /** Throws the first failure, if there was one. */
+  /** Evaluates the invariants and throws the first failure, if any. */
   #throwIfFailed(): void {
     for (const check of this.#watchers) this.#failure ??= check();
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  /** The next event up to `untilMs`; without one, time moves on to `untilMs`. */
+  /** Returns the next event up to `untilMs`. If there is none, advances time to `untilMs`. */
   #nextBefore(untilMs: number): SimEvent | undefined {
     const event = this.#queue.peek();
     const { maxVirtualMs } = this.#options;
@@ -328,7 +331,7 @@ export class Kernel implements GuardedHost {
     return undefined;
   }
 
-  /** Lets the first event happen; false when its time has passed it by. */
+  /** Runs the first event. Returns false if it was discarded, held or queued instead. */
   #dispatch(event: SimEvent): boolean {
     this.#queue.pop();
     const { owner, machine, kind } = event;
@@ -365,9 +368,9 @@ export class Kernel implements GuardedHost {
     return true;
   }
 
-  /** Lets an event that has surfaced happen later. */
+  /** Reschedules an event that has been removed from the queue. */
   #reschedule(event: SimEvent, at: number): SimEvent {
-    // The owner can cancel only the old event, so the new one checks whether that was cancelled.
+    // The owner can cancel only the original event, so the new one checks it before firing.
     const fire = (): unknown => {
       if (!event.pending) return undefined;
       event.settle();
@@ -390,7 +393,7 @@ export class Kernel implements GuardedHost {
   }
 }
 
-/** Whether an event has to wait: it is slow, or has not caught up yet with what it got before. */
+/** Whether an event must queue, because the machine is slow or still has a backlog. */
 function isBusy({ eventMs, freeAtMs }: EventHost, now: number): boolean {
   return eventMs > 0 || freeAtMs >= now;
 }

@@ -1,19 +1,19 @@
 /**
- * One seed, many independent streams of chance.
+ * Independent, named RNG streams (forks) derived from one seed.
  *
- * Each consumer takes a fork by its own name. So one more draw in one place does not change the
- * numbers in another, and a failing seed keeps failing in the same way while other code changes.
+ * Each consumer has its own fork. An extra random number in one place therefore does not shift the
+ * others, and a failing seed keeps reproducing while unrelated code changes.
  *
- * Cost: two steps of a small integer generator per draw. Source: sfc32 (Chris Doty-Humphrey,
- * PractRand, 2010), seeded through the finalizer of MurmurHash3 (Austin Appleby, 2011).
+ * Cost: two generator steps per number. Source: sfc32 (Chris Doty-Humphrey, PractRand, 2010),
+ * seeded through the MurmurHash3 finalizer (Austin Appleby, 2011).
  */
 
 import { assertArgument, got } from '@ds/internal';
 
-/** A number in [0, 1). */
+/** Returns a random number in [0, 1). */
 export type Random = () => number;
 
-/** Hands out one stream per name; asking again for a name continues its stream. */
+/** Provides one stream per name. Requesting a name again continues its stream. */
 export class Forks {
   readonly #seed: number;
   readonly #streams = new Map<string, Random>();
@@ -21,7 +21,7 @@ export class Forks {
   /** @throws {RangeError} unless `seed` is a safe integer of 0 or more. */
   constructor(seed: number) {
     if (!Number.isSafeInteger(seed) || seed < 0) {
-      throw new RangeError(`a seed is a whole number of 0 or more, ${got(seed)}`);
+      throw new RangeError(`seed must be a non-negative integer, ${got(seed)}`);
     }
     this.#seed = seed;
   }
@@ -36,18 +36,18 @@ export class Forks {
   }
 }
 
-/** Refuses anything but a function that returns random numbers. */
+/** @throws {TypeError} unless `random` is a function */
 export function checkRandom(random: Random): void {
   assertArgument(
     typeof random === 'function',
-    'random has to be a function, such as seededRandom(7)',
+    'random must be a function, such as seededRandom(7)',
   );
 }
 
-/** The stream of `seed` called `name`: the same two give the same numbers, everywhere. */
+/** Creates an RNG. The same `seed` and `name` give the same sequence on every platform. */
 export function seededRandom(seed: number, name = ''): Random {
-  assertArgument(typeof seed === 'number', `a seed is a number, ${got(seed)}`);
-  assertArgument(typeof name === 'string', 'the name of a stream is a string');
+  assertArgument(typeof seed === 'number', `seed must be a number, ${got(seed)}`);
+  assertArgument(typeof name === 'string', 'the name of a stream must be a string');
   let a = mix(seed >>> 0, 0x9e3779b9);
   let b = mix(Math.floor(seed / 2 ** 32) ^ a, 0x85ebca6b);
   let c = b;
@@ -73,24 +73,24 @@ function mix(value: number, salt: number): number {
   return h ^ (h >>> 16);
 }
 
-/** A whole number from `low` to `high`, both included. */
+/** Returns a random integer from `low` to `high`, inclusive. */
 export function drawInteger(random: Random, low: number, high: number): number {
   const areNumbers = typeof low === 'number' && typeof high === 'number';
   assertArgument(
     areNumbers && typeof random === 'function',
-    'drawInteger takes random, low and high',
+    'drawInteger: the arguments must be an RNG and two numbers',
   );
   return low + Math.floor(random() * (high - low + 1));
 }
 
-/** One of `choices`, each as likely. */
+/** Returns a uniformly random element of `choices`. */
 export function drawOne<T>(random: Random, choices: readonly T[]): T {
   const areRight = typeof random === 'function' && Array.isArray(choices);
-  assertArgument(areRight, 'drawOne takes random and an array of choices');
+  assertArgument(areRight, 'drawOne: the arguments must be an RNG and an array');
   return choices[Math.floor(random() * choices.length)]!;
 }
 
-/** `true` with the given probability. A probability of 0 takes no draw. */
+/** Returns `true` with the given probability. A probability of 0 does not advance the RNG. */
 export function drawChance(random: Random, probability: number): boolean {
   return probability > 0 && random() < probability;
 }
@@ -98,11 +98,11 @@ export function drawChance(random: Random, probability: number): boolean {
 /** @throws {RangeError} unless `probability` lies in [0, 1]. */
 export function checkProbability(what: string, probability: number): void {
   if (!(typeof probability === 'number' && probability >= 0 && probability <= 1)) {
-    throw new RangeError(`${what} is a probability from 0 to 1, ${got(probability)}`);
+    throw new RangeError(`${what} must be a probability from 0 to 1, ${got(probability)}`);
   }
 }
 
-/** The same items in another order, each order as likely. Source: Fisher and Yates. */
+/** Returns a uniformly shuffled copy (Fisher-Yates). */
 export function shuffled<T>(random: Random, items: readonly T[]): T[] {
   const order = [...items];
   for (let i = order.length - 1; i > 0; i -= 1) {

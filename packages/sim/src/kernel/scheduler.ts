@@ -1,49 +1,47 @@
 /**
- * The one file of this package that touches the host's asynchrony.
+ * Drives the simulation from the host's event loop.
  *
- * Hosted code uses promises, and a promise's continuation runs in a microtask. Between two events
- * the world lets the host run all of them by taking one turn of its macrotask queue: whatever the
- * hosted code chained, however long, has run when the next event starts, in the order the language
- * fixes.
+ * Node code uses promises, whose continuations run as microtasks. Each simulated event gets its own
+ * macrotask (a "turn"), so all its microtasks finish, in the order that the language specifies,
+ * before the next event starts.
  *
- * Cost: one turn per event. Turns are queued in batches: the host runs all that are queued one
- * after another, with their microtasks and rejections in between, before it looks for other work,
- * which costs ten times as much as the turn itself. Batches grow from 1, so that a short run leaves
- * few turns unused; other work of the host waits for at most {@link MAX_BATCH} turns.
+ * Cost: one macrotask per event. Macrotasks are queued in batches, because the host runs a batch
+ * back to back, with microtasks and rejection handling in between, whereas a full event-loop
+ * iteration costs ten times as much. The batch size doubles from 1, so short runs waste few turns.
+ * Other host work waits for at most {@link MAX_BATCH} turns.
  */
 
-/** Takes a rejection that nobody handled; returns false if it does not belong to the world. */
+/** Receives an unhandled rejection. Returns false if it does not belong to the world. */
 export type RejectionListener = (reason: unknown) => boolean;
 
 const MAX_BATCH = 256;
 
-// Kept here, because it is replaced while a world hosts code: see real-world.ts.
+// Captured now, because determinism-guard.ts replaces the global while a world runs.
 const immediate = typeof setImmediate === 'function' ? setImmediate : undefined;
 
-/** Whether turns that are queued together run with nothing but microtasks in between. */
+/** Whether only microtasks can run between the macrotasks of one batch. */
 export const turnsAreAdjacent: boolean = immediate !== undefined;
 
 const nextTurn: (next: () => void) => void =
   immediate === undefined ? nextTurnByMessage() : (next) => void immediate(next);
 
-/** Resolves when all microtasks that are pending, and those that they start, have run. */
+/** Resolves once the microtask queue has drained. */
 export function takeTurn(): Promise<void> {
   return new Promise(nextTurn);
 }
 
-/** What to do turn by turn; none of it may throw. */
+/** Callbacks for {@link everyTurn}. They must not throw. */
 export interface Turns {
-  /** Called once a turn for as long as it returns true. */
+  /** Called once per macrotask until it returns false. */
   readonly step: () => boolean;
-  /** Called when others may run before the next step, and when there is none. */
+  /** Called at the end of each batch, before unrelated host code may run. */
   readonly rest: () => void;
-  /** Takes the rejections that nobody handled since the step before. */
+  /** Receives the unhandled rejections since the previous step. */
   readonly onRejection: RejectionListener;
 }
 
 /**
- * Takes a turn per step. Before each step, and before each rest, all pending microtasks, and those
- * they start, have run.
+ * Runs each step in its own macrotask. The microtask queue is empty before each `step` and `rest`.
  */
 export function everyTurn({ step, rest, onRejection }: Turns): void {
   let batch = 1;
@@ -68,7 +66,7 @@ export function everyTurn({ step, rest, onRejection }: Turns): void {
   queue();
 }
 
-/** Browsers have no immediate queue; a message to oneself is the nearest thing to it. */
+/** Schedules macrotasks through a MessageChannel, because browsers lack `setImmediate`. */
 function nextTurnByMessage(): (next: () => void) => void {
   const waiting: (() => void)[] = [];
   const { port1, port2 } = new MessageChannel();
@@ -92,11 +90,12 @@ let running = 0;
 let displaced: readonly HostListener[] = [];
 
 /**
- * While a world runs, unhandled rejections go to it, until the result is called. A crashed node's
- * code stops in the middle, so it cannot handle what its last calls rejected with: the world drops
- * that, blames living nodes, and leaves the rest to the listeners that were there before. The host
- * reports a rejection at the end of the turn it happened in, so the event of that turn is to blame.
- * Where the host has no such event (browsers), nothing is intercepted.
+ * Routes unhandled rejections to the running world until the returned function is called.
+ *
+ * A crashed node cannot handle the rejections of its last calls, so the world drops those. It
+ * attributes the rejections of live nodes to them and forwards the rest to the original listeners.
+ * The host reports a rejection at the end of the macrotask in which it occurred, which identifies
+ * the responsible event. In browsers nothing is intercepted.
  */
 export function interceptRejections(): () => void {
   const host = (globalThis as { process?: Partial<Host> }).process as Host | undefined;
@@ -118,7 +117,7 @@ export function interceptRejections(): () => void {
 
 function intercept(reason: unknown, promise: unknown): void {
   if (blamed?.(reason)) return;
-  // If there is no other listener, it becomes an uncaught error, as it would in the host.
+  // With no other listener, raise an uncaught exception, as the host would.
   if (displaced.length === 0) throw reason;
   for (const listener of displaced) listener(reason, promise);
 }

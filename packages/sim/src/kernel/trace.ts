@@ -1,14 +1,13 @@
 /**
- * What happened, as a hash and, on demand, as a list.
+ * The trace of a run: always a hash, and optionally a list of events.
  *
- * The hash runs over every event in order: two runs of one seed are the same run exactly when their
- * hashes are equal (up to chance, 2^-64 per pair). It is two independent 32-bit lanes of a
- * multiply-and-rotate hash (after MurmurHash3, Austin Appleby, 2011), which JavaScript computes
- * without bigints. Cost: a few integer operations per event, and a walk over the beginning of a
- * message.
+ * The hash covers every event in order, so equal hashes identify equal runs (collision probability
+ * 2^-64 per pair). It uses two independent 32-bit multiply-and-rotate lanes, after MurmurHash3
+ * (Austin Appleby, 2011), to avoid bigints. Cost: a few integer operations per event, plus a
+ * bounded walk over each message.
  */
 
-/** One entry of a trace; it is plain data as long as what was recorded is. */
+/** One trace entry. It is plain data if the recorded `data` is. */
 export interface TraceEvent {
   readonly atMs: number;
   readonly node: string | undefined;
@@ -16,8 +15,8 @@ export interface TraceEvent {
   readonly data?: unknown;
 }
 
-// How much of a message goes into the hash: enough to notice differences early, and fast for large
-// ones.
+// Limits on how much of a message is hashed: enough to detect divergence early, yet fast for large
+// messages.
 const MAX_VALUES = 256;
 const MAX_CHARACTERS = 64;
 
@@ -36,7 +35,7 @@ export class Trace {
     this.#maxEvents = maxEvents;
   }
 
-  /** Whether a list is kept: callers build `data` for it only then. */
+  /** Whether the event list is kept. Callers build `data` only if it is. */
   get keeps(): boolean {
     return this.#events !== undefined;
   }
@@ -49,7 +48,7 @@ export class Trace {
     return hex(this.#a ^ (this.#b >>> 15)) + hex(this.#b ^ (this.#a >>> 13));
   }
 
-  /** Takes an event into the hash: when, where (a node's index, -1 for the world) and what. */
+  /** Hashes an event's time, node index (-1 for the world) and kind. */
   add(atMs: number, index: number, kind: string): void {
     let code = this.#kinds.get(kind);
     if (code === undefined) {
@@ -62,13 +61,13 @@ export class Trace {
     this.#mix(index);
   }
 
-  /** Takes any value into the hash; of a large one the beginning. */
+  /** Hashes a value, or a bounded part of a large one. */
   addValue(value: unknown): void {
     this.#values = 0;
     this.#addValue(value, 0);
   }
 
-  /** Puts an event on the list, if there is one. The oldest half goes when the list is full. */
+  /** Appends an event to the list, if it is kept. A full list drops its older half. */
   keep(event: TraceEvent): void {
     const events = this.#events;
     if (events === undefined) return;

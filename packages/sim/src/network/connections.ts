@@ -1,10 +1,9 @@
 /**
- * Which machines are connected. Between any two there is a connection, which comes up a while after
- * both are there and goes down a while after one of them is gone, paused, or cut off in either
- * direction.
+ * Tracks the connection between each pair of nodes. It comes up some time after both are reachable,
+ * and goes down some time after one crashes, pauses or is partitioned in either direction.
  *
- * Invariant: every connection has a larger incarnation than all before it. Cost: one event per
- * change, and two to tell both ends.
+ * Invariant: each connection has a higher incarnation than all earlier ones. Cost: one event per
+ * change, plus one to notify each end.
  */
 import type { NodeId } from '@ds/transport';
 import type { Owner, SimEvent } from '../kernel/event-queue.ts';
@@ -21,17 +20,17 @@ interface Connection {
 
 type PendingChange = 'connect' | 'silence' | 'goodbye';
 
-/** Two machines and the connection between them, if there is one. */
+/** Two nodes and their connection, if any. */
 interface Pair {
   readonly there: Direction;
   readonly back: Direction;
   connection: Connection | undefined;
-  /** The next change of the connection, and its time. */
+  /** The scheduled change of the connection, and its event. */
   aim: PendingChange | undefined;
   change: SimEvent | undefined;
 }
 
-/** How long it takes to notice that a peer is there, and that it is gone. */
+/** Delays for establishing a connection and for detecting a failed peer. */
 export interface DetectionDelays {
   readonly connect: Latency;
   readonly detect: Latency;
@@ -66,7 +65,7 @@ export class Connections {
     this.#pairs.set(station, pairs);
   }
 
-  /** The way from one machine to another; none from a machine to itself. */
+  /** Returns the direction from one node to another; `undefined` if they are the same node. */
   direction(from: NetworkNode, to: NetworkNode): Direction | undefined {
     const pair = this.#pairs.get(from)?.get(to);
     if (pair === undefined) return undefined;
@@ -79,18 +78,18 @@ export class Connections {
     }
   }
 
-  /** Notes that a direction was blocked or opened. */
+  /** Updates a connection after one of its directions was blocked or unblocked. */
   rerouted({ from, to }: Direction): void {
     const pair = this.#pairs.get(from)?.get(to);
     if (pair !== undefined) this.#update(pair);
   }
 
-  /** Notes that a machine came, went, paused or resumed. */
+  /** Updates a node's connections after it started, stopped, paused or resumed. */
   changed(station: NetworkNode): void {
     for (const pair of this.#pairs.get(station)?.values() ?? []) this.#update(pair);
   }
 
-  /** Moves a pair towards what its two machines allow: a connection, or none. */
+  /** Schedules a connect or disconnect to match the current reachability of the pair. */
   #update(pair: Pair): void {
     const { connection, there, back } = pair;
     const [first, second] = [there.from.transport, there.to.transport];
@@ -110,14 +109,14 @@ export class Connections {
     }
   }
 
-  /** Lets the change that is due happen after a while; one that is under way already goes on. */
+  /** Schedules a change after a random delay. An identical pending change keeps its time. */
   #scheduleChange(pair: Pair, aim: PendingChange | undefined): void {
     if (pair.aim === aim) return;
     pair.change?.cancel();
     pair.aim = aim;
     pair.change = undefined;
     if (aim === undefined) return;
-    // A machine that said goodbye, or is back already, is noticed sooner than one that is silent.
+    // A clean close or a restart is detected sooner than silence.
     const { detect, connect } = this.#delays();
     const delayMs = drawLatency(this.#random, aim === 'silence' ? detect : connect);
     pair.change = this.#kernel.schedule('network', delayMs, undefined, () => {

@@ -1,15 +1,15 @@
 /**
- * The types that network.ts, connections.ts and transport.ts share: a machine, the way from one
- * machine to another, and the transport of a machine's present life.
+ * Types shared by network.ts, connections.ts and transport.ts: a node, its transport endpoint, and
+ * one direction of a link.
  */
 import type { NodeId } from '@ds/transport';
 import type { Owner, SimEvent } from '../kernel/event-queue.ts';
 import type { LinkOptions } from './network-options.ts';
 
-/** One end of a connection: a transport, as the network sees it. */
+/** One end of a connection: the network's view of a transport. */
 export interface Endpoint {
   readonly owner: Owner;
-  /** Whether the other ends can know at once that this one is gone: it said so, or is back. */
+  /** Whether peers can detect the close without a timeout: it closed cleanly or has restarted. */
   readonly isKnownClosed: boolean;
   /** The incarnation of the connection with `peer`, as this end sees it. */
   incarnationOf(peer: NodeId): number | undefined;
@@ -19,7 +19,7 @@ export interface Endpoint {
   drain(peer: NodeId): void;
 }
 
-/** What the network has to know of a machine. */
+/** The network's view of a node. */
 export interface NetworkNode {
   readonly id: NodeId;
   readonly index: number;
@@ -27,14 +27,14 @@ export interface NetworkNode {
   readonly held: SimEvent[];
   readonly eventMs: number;
   freeAtMs: number;
-  /** The door of the machine's present life; none while it is down or has closed it. */
+  /** Endpoint of the current incarnation; undefined if the node is down or has closed it. */
   readonly transport: Endpoint | undefined;
 }
 
-/** What carries the messages that a transport accepts. */
+/** Delivers the messages that a transport accepts. */
 export interface Carrier {
   readonly maxMessageBytes: number;
-  /** Takes a message, or tells why not. `connection` is 0 for a message to oneself. */
+  /** Queues a message or reports backpressure. `connection` is 0 for a loopback message. */
   submit(
     direction: Direction,
     connection: number,
@@ -44,25 +44,25 @@ export interface Carrier {
   ): 'queued' | 'saturated';
 }
 
-/** Messages on their way from one machine to another. */
+/** One direction of a link, with the state of its message queue. */
 export class Direction {
   readonly from: NetworkNode;
   readonly to: NetworkNode;
   /** Cut by a partition or a block. */
   cut = false;
-  /** The link flaps, and is down just now. */
+  /** Whether the link is flapping and currently down. */
   down = false;
-  /** Nothing arrives until after this time. */
+  /** No message is delivered before this time. */
   cloggedUntilMs = -1;
-  /** When the last byte that was handed over has left. */
+  /** Time at which the last queued byte has been transmitted. */
   freeAtMs = 0;
   queuedBytes = 0;
   saturated = false;
   lastArrivalMs = 0;
-  /** What differs from the network's settings, and the result. */
+  /** Per-link options, and their merge with the network's options. */
   overrides: Partial<LinkOptions> | undefined;
   settings: LinkOptions | undefined;
-  /** The link and the time of the latest message, and how many there were at that time. */
+  /** Link and send time of the latest message, and the number of messages sent at that time. */
   latest = '';
   burst = 0;
 

@@ -1,16 +1,15 @@
 /**
- * How long things take: distributions from which delays are drawn.
+ * Latency distributions for networks and disks.
  *
- * Networks and disks have long tails: most operations are quick, and some take a hundred times as
- * long. Protocols break in the tail. Every distribution is cut at a bound, so that a run has an
- * end.
+ * Real latencies have long tails, and the tail is where protocols break. Every distribution is
+ * capped so that runs terminate.
  *
- * Cost: one draw per delay, two for the log-normal; none where there is nothing to draw.
- * Source: exponential and Pareto by inversion, the normal by Box and Muller (1958).
+ * Cost: one random number per delay, two for log-normal, none for a constant. Source: inverse
+ * transform sampling for exponential and Pareto; Box and Muller (1958) for the normal.
  */
 import type { Random } from '../kernel/random.ts';
 
-/** Exponential: never below `minMs`, `meanMs` on average before the cut at `maxMs`. */
+/** A shifted exponential distribution with minimum `minMs` and mean `meanMs`, capped at `maxMs`. */
 export interface DelayRange {
   readonly kind?: 'exponential';
   readonly minMs: number;
@@ -19,13 +18,14 @@ export interface DelayRange {
 }
 
 /**
- * - `constant`: always `ms`
- * - `uniform`: anything from `minMs` to `maxMs`, each as likely
- * - `exponential`, also without a `kind`: see {@link DelayRange}
- * - `log-normal`: half of the delays are below `medianMs`; `sigma` is the deviation of their
- *   logarithm: at 1, one in a hundred takes ten times as long
- * - `pareto`: a power law from `minMs` on; the smaller its `shape`, the longer the tail: at 1, one
- *   in a hundred takes a hundred times as long
+ * A latency distribution.
+ * - `constant`: always `ms`.
+ * - `uniform`: uniform from `minMs` to `maxMs`.
+ * - `exponential`, the default kind: see {@link DelayRange}.
+ * - `log-normal`: median `medianMs`; `sigma` is the standard deviation of the logarithm. At 1, the
+ *   99th percentile is ten times the median.
+ * - `pareto`: a power law from `minMs`; a smaller `shape` gives a longer tail. At 1, the 99th
+ *   percentile is a hundred times the minimum.
  */
 export type Latency =
   | DelayRange
@@ -44,7 +44,7 @@ export type Latency =
       readonly maxMs: number;
     };
 
-/** Draws one delay, in ms. */
+/** Samples one delay, in ms. */
 export function drawLatency(random: Random, latency: Latency): number {
   switch (latency.kind) {
     case 'constant':
@@ -66,7 +66,7 @@ export function drawLatency(random: Random, latency: Latency): number {
   }
 }
 
-/** A delay without any hold-up: the smallest, or the median of a log-normal distribution. */
+/** Returns the latency of an undelayed operation: the minimum, or the median for log-normal. */
 export function baseLatency(latency: Latency): number {
   switch (latency.kind) {
     case 'constant':
@@ -78,12 +78,12 @@ export function baseLatency(latency: Latency): number {
   }
 }
 
-/** A time until something that happens every `meanMs` on average, whatever happened before. */
+/** Samples the interval between events of a Poisson process with mean interval `meanMs`. */
 export function drawExponential(random: Random, meanMs: number): number {
   return -meanMs * Math.log(1 - random());
 }
 
-/** @throws {RangeError} for a distribution that is out of order, negative or endless. */
+/** @throws {RangeError} if the parameters are out of order, negative or infinite */
 export function checkLatency(what: string, latency: Latency): void {
   const wrong = faultOf(latency);
   if (wrong === undefined) return;

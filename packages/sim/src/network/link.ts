@@ -1,16 +1,16 @@
-/** Changes the link from one node to another: its settings, clogging, flapping. */
+/** Fault injection for the link from one node to another: options, clogging and flapping. */
 import type { NodeId } from '@ds/transport';
 import type { SimNode } from '../node.ts';
 import type { FlapOptions, Network } from './network.ts';
 import type { LinkOptions } from './network-options.ts';
 
-/** What a link wants to know of its world. */
+/** The part of the world that a link uses. */
 interface LinkWorld {
   takes(step: string): boolean;
   record(kind: string, data: unknown): void;
 }
 
-/** Got from `world.link(from, to)`. To block a way altogether, see `world.block`. */
+/** Returned by `world.link(from, to)`. To block a direction completely, use `world.block`. */
 export class Link {
   readonly from: NodeId;
   readonly to: NodeId;
@@ -27,8 +27,8 @@ export class Link {
   }
 
   /**
-   * Gives this direction settings of its own, beside those it has; they win over the network's.
-   * `undefined` takes all of them away.
+   * Overrides the network's options for this direction, merging with earlier overrides. `undefined`
+   * removes all overrides.
    */
   configure(options: Partial<LinkOptions> | undefined): void {
     const [from, to] = this.#ends;
@@ -37,14 +37,11 @@ export class Link {
     this.#network.configureLink(from, to, options);
   }
 
-  /**
-   * Holds back all messages that would arrive in the next `forMs`. Then all of them arrive at once,
-   * in order.
-   */
+  /** Holds back all messages due in the next `forMs`, then delivers them in order in one burst. */
   clog(forMs: number): void {
     const [from, to] = this.#ends;
     if (!(forMs >= 0 && Number.isFinite(forMs))) {
-      throw new RangeError(`a clog is finite and not negative, got ${forMs}`);
+      throw new RangeError(`the duration of a clog must be finite and not negative, got ${forMs}`);
     }
     if (!this.#world.takes(`clog ${from.id}>${to.id}`)) return;
     this.#world.record('clog', [from.id, to.id, forMs]);
@@ -52,15 +49,15 @@ export class Link {
   }
 
   /**
-   * Lets the link come and go, both ways, beginning with down: for `downMs` and `upMs` on average.
-   * `undefined` ends it, and so do `world.heal` and `world.partition`.
+   * Makes the link flap in both directions, starting down, with mean phases of `downMs` and `upMs`.
+   * `undefined`, `world.heal` and `world.partition` stop the flapping.
    */
   flap(options: FlapOptions | undefined): void {
     const [from, to] = this.#ends;
     if (options !== undefined) {
       for (const [name, value] of Object.entries({ upMs: options.upMs, downMs: options.downMs })) {
         if (!(value > 0 && Number.isFinite(value))) {
-          throw new RangeError(`${name} is positive and finite, got ${value}`);
+          throw new RangeError(`${name} must be positive and finite, got ${value}`);
         }
       }
       if (!this.#world.takes(`flap ${from.id}>${to.id}`)) return;

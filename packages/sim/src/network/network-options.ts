@@ -1,43 +1,41 @@
-/** How the network behaves: set for a run, and changeable while it runs, as a whole or by link. */
+/** Network options. They can be changed during a run, globally or per link. */
 
 import { checkProbability } from '../kernel/random.ts';
 import { checkLatency, type Latency } from './latency.ts';
 
-/** What may differ from one direction between two nodes to another. */
+/** The options that can be set for each direction of a link. */
 export interface LinkOptions {
-  /** How long a message travels. @default exponential: 0.5, 1, 10 */
+  /** One-way latency. @default exponential: min 0.5, mean 1, max 10 ms */
   readonly delay: Latency;
   /** The probability that a message is lost. @default 0 */
   readonly loss: number;
   /** The probability that a message arrives twice. @default 0 */
   readonly duplicate: number;
   /**
-   * The probability that a message travels twice as long and outside the order of the others.
-   * Above 0, messages of a connection that is gone may arrive as well. @default 0
+   * Probability that a message takes a second delay and is exempt from FIFO order. Above 0,
+   * messages of a closed connection may also be delivered. @default 0
    */
   readonly reorder: number;
   /**
-   * How many bytes leave in a ms. A message travels once it has left, and leaves once those before
-   * it have. @default Infinity
+   * Bandwidth. Messages are transmitted one after another, and `delay` starts when transmission
+   * ends. @default Infinity
    */
   readonly bytesPerMs: number;
-  /** What one direction holds, waiting and under way, before it is full. @default 4 MiB */
+  /** Capacity of one direction, counting queued and in-flight messages. @default 4 MiB */
   readonly maxQueuedBytes: number;
   /**
-   * What a full direction does with one more message: `'saturate'` refuses it, so that `send`
-   * answers `'saturated'`; `'drop'` takes it and loses it, as a router does. @default 'saturate'
+   * Behaviour at capacity. `'saturate'` applies backpressure: `send` returns `'saturated'`.
+   * `'drop'` accepts and drops the message, like a router. @default 'saturate'
    */
   readonly whenFull: 'saturate' | 'drop';
 }
 
 export interface NetworkOptions extends LinkOptions {
-  /** The largest message. @default 1 MiB */
+  /** Maximum message size. @default 1 MiB */
   readonly maxMessageBytes: number;
-  /**
-   * How long it takes until two nodes that can reach one another are connected. @default 0.5, 2, 20
-   */
+  /** Time to connect two mutually reachable nodes. @default min 0.5, mean 2, max 20 ms */
   readonly connect: Latency;
-  /** How long it takes until a silent node is noticed. @default 20, 200, 1000 */
+  /** Time to detect a silent peer. @default min 20, mean 200, max 1000 ms */
   readonly detect: Latency;
 }
 
@@ -56,7 +54,7 @@ const DEFAULTS: NetworkOptions = {
 
 const OF_NETWORK: readonly string[] = ['maxMessageBytes', 'connect', 'detect'];
 
-/** @throws {RangeError} for a setting out of its range. */
+/** @throws {RangeError} if an option is unknown or out of range */
 export function resolveNetworkOptions(
   partial: Partial<NetworkOptions>,
   base: NetworkOptions = DEFAULTS,
@@ -74,25 +72,27 @@ export function resolveNetworkOptions(
   }
   const { maxMessageBytes, maxQueuedBytes, bytesPerMs, whenFull } = options;
   if (!(maxMessageBytes > 0 && maxQueuedBytes >= maxMessageBytes && maxQueuedBytes < 2 ** 40)) {
-    throw new RangeError('network.maxQueuedBytes is finite and holds at least one largest message');
+    throw new RangeError('network.maxQueuedBytes must be finite and at least maxMessageBytes');
   }
-  if (!(bytesPerMs > 0)) throw new RangeError(`network.bytesPerMs is positive, got ${bytesPerMs}`);
+  if (!(bytesPerMs > 0))
+    throw new RangeError(`network.bytesPerMs must be positive, got ${bytesPerMs}`);
   if (whenFull !== 'saturate' && whenFull !== 'drop') {
-    throw new RangeError(`network.whenFull is 'saturate' or 'drop', got '${whenFull}'`);
+    throw new RangeError(`network.whenFull must be 'saturate' or 'drop', got '${whenFull}'`);
   }
   return options;
 }
 
 /**
- * The settings of one direction: the network's, with those that differ.
- * @throws {RangeError} for a setting out of its range, or one that only a whole network has.
+ * Merges the overrides of one direction into the network's options.
+ * @throws {RangeError} if an option is out of range or applies only to the whole network
  */
 export function resolveLinkOptions(
   partial: Partial<LinkOptions>,
   network: NetworkOptions,
 ): LinkOptions {
   for (const name of Object.keys(partial)) {
-    if (OF_NETWORK.includes(name)) throw new RangeError(`'${name}' is no setting of one link`);
+    if (OF_NETWORK.includes(name))
+      throw new RangeError(`'${name}' cannot be set per link; use configureNetwork`);
   }
   return resolveNetworkOptions(partial, network);
 }

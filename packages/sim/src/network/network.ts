@@ -1,15 +1,14 @@
 /**
- * The network between the machines: what happens to a message. Who is connected with whom is told
- * by connections.ts.
+ * Message delivery in the simulated network. Connection state is in connections.ts.
  *
- * A message waits for its turn on a narrow link, is lost, doubled, delayed and reordered as the
- * settings of its direction say, held up while the direction is clogged, and lost when it is
- * blocked at its sending or its arrival.
+ * A message queues for bandwidth, and is then lost, duplicated, delayed or reordered according to
+ * the options of its direction. It is held while the direction is clogged, and lost if the
+ * direction is blocked when it is sent or when it arrives.
  *
- * Invariants: a direction never holds more than `maxQueuedBytes`; without loss, duplication,
- * reordering and blocks, messages arrive once and in order within a connection. With reordering,
- * messages may even arrive after their connection has gone, as in a network of datagrams.
- * Cost: one event and one copy per delivery, one event more when it is held up.
+ * Invariants: a direction never holds more than `maxQueuedBytes`. Without faults, a connection
+ * delivers each message exactly once and in order. With reordering, a message may arrive after its
+ * connection has closed, like a datagram. Cost: one event and one copy per delivery, plus one event
+ * if the message is held.
  */
 import { copyPlain } from '@ds/transport';
 import type { SimEvent } from '../kernel/event-queue.ts';
@@ -25,28 +24,27 @@ import {
   resolveNetworkOptions,
 } from './network-options.ts';
 
-/** For a world with a schedule: which faults to commit, and a seed for a stream per message. */
+/** Used with a schedule: decides which faults occur, and seeds one RNG stream per message. */
 export interface NetworkPlan {
   readonly seed: number;
   takes(step: string): boolean;
 }
 
-/** How long a flapping link is up and down on average. */
+/** Mean durations of the up and down phases of a flapping link. */
 export interface FlapOptions {
   readonly upMs: number;
   readonly downMs: number;
 }
 
-/** A message on its way. */
 interface InFlightMessage {
   readonly direction: Direction;
   readonly connection: number;
   readonly channel: string;
-  /** The receiver's own copy; the sender's own message when it is lost. */
+  /** The receiver's copy, or the sender's original if the message is lost. */
   readonly message: unknown;
-  /** Counts the messages of the world from 1. */
+  /** World-wide sequence number, from 1. */
   readonly id: number;
-  /** What it takes of the direction's queue; nothing for a duplicate. */
+  /** Bytes counted against the direction's capacity; 0 for a duplicate. */
   readonly bytes: number;
   readonly lost: boolean;
 }
@@ -54,11 +52,11 @@ interface InFlightMessage {
 export interface NetworkCounts {
   readonly sent: number;
   readonly delivered: number;
-  /** In all: by chance, by blocks, by full queues, and because nobody was there. */
+  /** All losses: random, blocked, dropped by a full queue, or without a receiver. */
   readonly lost: number;
   readonly duplicated: number;
   readonly reordered: number;
-  /** Held up by a clogged direction. */
+  /** Messages held back by a clogged direction. */
   readonly clogged: number;
   /** Lost because the direction was full and `whenFull` is `'drop'`. */
   readonly dropped: number;
@@ -71,7 +69,7 @@ export class Network implements Carrier {
   readonly #random: Random;
   readonly #connections: Connections;
   readonly #plan: NetworkPlan | undefined;
-  /** The next change of each flapping link, by one of its directions. */
+  /** The next state change of each flapping link, keyed by one of its directions. */
   readonly #flapping = new Map<Direction, SimEvent>();
   #options: NetworkOptions;
   #counts = {
@@ -101,7 +99,7 @@ export class Network implements Carrier {
     return { ...this.#counts };
   }
 
-  /** Changes the settings of all directions, except where {@link configureLink} says otherwise. */
+  /** Changes the options of all directions. Overrides from {@link configureLink} still apply. */
   configure(options: Partial<NetworkOptions>): void {
     const next = resolveNetworkOptions(options, this.#options);
     for (const direction of this.#connections.directions()) {
@@ -111,7 +109,7 @@ export class Network implements Carrier {
     this.#options = next;
   }
 
-  /** Gives a direction settings of its own, beside those it has; `undefined` takes them away. */
+  /** Merges option overrides into a direction. `undefined` removes them. */
   configureLink(
     from: NetworkNode,
     to: NetworkNode,
@@ -128,12 +126,12 @@ export class Network implements Carrier {
     this.#connections.add(station);
   }
 
-  /** Notes that a machine came, went, paused or resumed. */
+  /** Updates a node's connections after it started, stopped, paused or resumed. */
   changed(station: NetworkNode): void {
     this.#connections.changed(station);
   }
 
-  /** Cuts these ways, opens all others, and ends all flapping. */
+  /** Blocks exactly these directions, unblocks all others, and stops all flapping. */
   cutOnly(ways: readonly (readonly [NetworkNode, NetworkNode])[]): void {
     const cut = new Set(ways.map(([from, to]) => this.#connections.direction(from, to)));
     for (const direction of [...this.#connections.directions()]) {
@@ -146,13 +144,13 @@ export class Network implements Carrier {
     this.#flapping.clear();
   }
 
-  /** Cuts or opens the direction between two machines. */
+  /** Blocks or unblocks one direction. */
   setCut(from: NetworkNode, to: NetworkNode, cut: boolean): void {
     const direction = this.#connections.direction(from, to);
     if (direction !== undefined) this.#setCut(direction, cut);
   }
 
-  /** Holds up what would arrive in the next `forMs`, and then lets all of it arrive, in order. */
+  /** Holds back all messages due in the next `forMs`, then delivers them in order. */
   clog(from: NetworkNode, to: NetworkNode, forMs: number): void {
     const direction = this.#connections.direction(from, to);
     if (direction === undefined) return;
@@ -163,8 +161,8 @@ export class Network implements Carrier {
   }
 
   /**
-   * Lets the link between two machines come and go, both ways; it goes down at once. Without
-   * options it ends, and the link is up.
+   * Makes a link flap in both directions, going down immediately. Without options, stops the
+   * flapping and brings the link up.
    */
   flap(one: NetworkNode, other: NetworkNode, options: FlapOptions | undefined): void {
     const direction = this.#connections.direction(one, other);
@@ -238,10 +236,10 @@ export class Network implements Carrier {
     return 'queued';
   }
 
-  /** Where a message's fate is drawn from: under a plan, a stream of its own. */
+  /** Returns the RNG for the current message. With a schedule, each message has its own stream. */
   #randomFor(direction: Direction): Random {
     if (this.#plan === undefined) return this.#random;
-    // By time, not by number: what else was sent before makes no difference.
+    // Key the stream by send time, not sequence number, so that omitting other messages keeps it.
     const name = `${direction.from.id}>${direction.to.id} ${this.#kernel.now.toFixed(3)}`;
     direction.burst = direction.latest === name ? direction.burst + 1 : 1;
     direction.latest = name;
@@ -250,7 +248,7 @@ export class Network implements Carrier {
 
   #isLost(direction: Direction, { loss }: LinkOptions, random: Random): boolean {
     if (drawChance(random, loss) && this.#takes('lose', direction)) return true;
-    // If any message may be lost, a smaller run may leave out this one, too.
+    // On a lossy link the shrinker may drop this message too.
     return loss > 0 && !this.#takes('message', direction);
   }
 
@@ -266,7 +264,7 @@ export class Network implements Carrier {
   ): number {
     const drawnMs = drawLatency(random, delay);
     const quickMs = baseLatency(delay);
-    // A smaller run may do without this message's being late.
+    // The shrinker may replace a long delay with the base latency.
     const delayMs = drawnMs > quickMs && !this.#takes('late', direction) ? quickMs : drawnMs;
     if (drawChance(random, reorder)) {
       const longer = drawLatency(random, delay);
@@ -286,11 +284,11 @@ export class Network implements Carrier {
     this.#kernel.scheduleAt('message', ceilToTick(at), undefined, arrive, packet.direction.to);
   }
 
-  /** Lets a message through, unless its direction is clogged: then it waits for the end of that. */
+  /** Delivers a message, or holds it until its direction is no longer clogged. */
   #arrive(packet: InFlightMessage, first: boolean): void {
     const { direction } = packet;
     const waitMs = direction.cloggedUntilMs - this.#kernel.now;
-    // At the end of the clog the waiting messages go first, because they came earlier.
+    // At the instant a clog ends, held messages precede new arrivals.
     if (waitMs < 0 || (waitMs === 0 && !first)) {
       this.#release(direction, packet.bytes);
       if (packet.lost || direction.blocked) this.#lose(packet);
@@ -358,7 +356,7 @@ export class Network implements Carrier {
   }
 }
 
-/** When the last byte of a message that is handed over now has left. */
+/** Reserves bandwidth for a message sent now, and returns the time its transmission ends. */
 function leave(direction: Direction, now: number, bytes: number, settings: LinkOptions): number {
   const { bytesPerMs } = settings;
   if (bytesPerMs === Number.POSITIVE_INFINITY) return now;
@@ -366,7 +364,7 @@ function leave(direction: Direction, now: number, bytes: number, settings: LinkO
   return direction.freeAtMs;
 }
 
-/** The message being sent: its link, its time, and which it is of several at once. */
+/** Names the current message by link, send time and index among simultaneous sends. */
 function nameOf({ latest, burst }: Direction): string {
   return burst === 1 ? latest : `${latest}/${burst}`;
 }

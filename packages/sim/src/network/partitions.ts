@@ -1,14 +1,14 @@
 /**
- * The shapes of network partitions. Each is a list of ways that are cut, to hand to
- * `world.partition`; a node that no way names reaches everybody.
+ * Network partition shapes for `world.partition`. Each is a list of blocked directions; all other
+ * directions stay open.
  *
- * Source: the nemeses of Jepsen (K. Kingsbury), the bridge and the ring of majorities among them.
+ * Source: Jepsen's nemeses (K. Kingsbury), including the bridge and the majorities ring.
  */
 import { argument, arrayOf, name, oneOf } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
 import { checkRandom, drawInteger, drawOne, type Random, shuffled } from '../kernel/random.ts';
 
-/** Ways that are cut, each from one node to another: the way back is another one. */
+/** A set of blocked directions. Blocking a direction does not block its reverse. */
 export interface Partition {
   readonly kind: PartitionKind;
   readonly cut: readonly (readonly [from: NodeId, to: NodeId])[];
@@ -24,17 +24,17 @@ export const PARTITION_KINDS = [
 
 export type PartitionKind = (typeof PARTITION_KINDS)[number];
 
-/** One node alone; all others reach one another. */
+/** Isolates one node. All other nodes stay connected. */
 export function isolateOne(nodes: readonly NodeId[], one: NodeId): Partition {
   return { kind: 'isolate-one', cut: between(named([one]), without(named(nodes), [one])) };
 }
 
-/** Two groups: `half` and the rest. */
+/** Splits the nodes into `half` and the rest. */
 export function halves(nodes: readonly NodeId[], half: readonly NodeId[]): Partition {
   return { kind: 'halves', cut: between(named(half), without(named(nodes), half)) };
 }
 
-/** Two groups, `half` and the rest, that only the node `bridge` can reach both of. */
+/** Splits the nodes into `half` and the rest, with only the node `bridge` connected to both. */
 export function bridge(
   nodes: readonly NodeId[],
   bridge: NodeId,
@@ -45,9 +45,9 @@ export function bridge(
 }
 
 /**
- * Each node reaches a majority, itself included, and no two nodes the same one: in a ring of them
- * each keeps its nearest neighbours, on both sides as many, so one more where a majority is an even
- * number of nodes. With fewer than four that is all of them, and nothing is cut.
+ * Arranges the nodes in a ring in which each reaches a different majority, itself included. Each
+ * node keeps equally many neighbours on both sides, which is one more than needed if the majority
+ * size is even. With fewer than four nodes, no link is blocked.
  */
 export function majoritiesRing(nodes: readonly NodeId[]): Partition {
   const size = named(nodes).length;
@@ -62,7 +62,7 @@ export function majoritiesRing(nodes: readonly NodeId[]): Partition {
   return { kind: 'majorities-ring', cut };
 }
 
-/** A node that is heard by nobody (`'mute'`), or hears nobody (`'deaf'`). */
+/** An asymmetric partition: the node cannot send (`'mute'`) or cannot receive (`'deaf'`). */
 export function oneWay(
   nodes: readonly NodeId[],
   one: NodeId,
@@ -75,7 +75,7 @@ export function oneWay(
   return { kind: 'one-way', cut };
 }
 
-/** Any of the shapes over any of the nodes. */
+/** Generates a random partition of `nodes` with one of the given shapes. */
 export function drawPartition(
   random: Random,
   nodes: readonly NodeId[],
@@ -85,7 +85,7 @@ export function drawPartition(
   argument('drawPartition: the kinds', kinds, KINDS);
   const order = shuffled(random, named(nodes));
   const [one, ...others] = order as [NodeId, ...NodeId[]];
-  // A ring of three has nothing to cut.
+  // A ring of three nodes would block no link.
   const fitting = kinds.filter((kind) => kind !== 'majorities-ring' || nodes.length > 3);
   const kind = fitting.length > 0 ? drawOne(random, fitting) : 'isolate-one';
   switch (kind) {
@@ -102,17 +102,14 @@ export function drawPartition(
   }
 }
 
-/**
- * The ways that are cut between groups of nodes that cannot reach one another.
- * A node in no group reaches all.
- */
+/** Returns all directions between different groups. A node in no group is unaffected. */
 export function directionsBetween(groups: readonly (readonly NodeId[])[]): [NodeId, NodeId][] {
   return groups.flatMap((group, i) =>
     groups.slice(i + 1).flatMap((other) => between(group, other)),
   );
 }
 
-/** Both ways between each of some nodes and each of others. */
+/** Returns both directions between each node of `some` and each node of `others`. */
 function between(some: readonly NodeId[], others: readonly NodeId[]): [NodeId, NodeId][] {
   return some.flatMap((one) =>
     others.flatMap((other): [NodeId, NodeId][] => [

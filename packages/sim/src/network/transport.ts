@@ -1,4 +1,4 @@
-/** The Transport port for one life of a simulated machine; the network behind it is network.ts. */
+/** The Transport port for one incarnation of a simulated node, backed by network.ts. */
 import {
   type Channel,
   ChannelTable,
@@ -84,7 +84,7 @@ export class SimTransport implements Transport, Endpoint, AsyncDisposable {
     return this.close();
   }
 
-  /** Ends everything on this side; without a goodbye, the others have to find out. */
+  /** Closes this end. Unless `goodbye` is set, peers detect that only after a timeout. */
   abandon(goodbye: boolean): void {
     this.#goodbye = goodbye;
     this.#table.close();

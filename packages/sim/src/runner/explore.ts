@@ -1,8 +1,8 @@
 /**
- * Runs a scenario for many seeds, and tells how to run the failing one again.
+ * Runs a scenario for many seeds and reports the command that replays a failure.
  *
- * This package reads no globals, so the environment is handed in (`environment: process.env`).
- * Over worker threads: workers.ts. As a test: vitest.ts.
+ * The caller passes the environment explicitly (`environment: process.env`). See workers.ts for
+ * parallel runs and vitest.ts for test integration.
  */
 
 import { callable, checkOptions, required } from '@ds/internal';
@@ -19,28 +19,24 @@ import { Schedule } from './schedule.ts';
 import { type SeedOptions, seedRange } from './seeds.ts';
 import { shrink } from './shrink.ts';
 
-/** One run. It fails by throwing; what it returns is handed to `onRun`. */
+/** One simulation run. It fails by throwing; its result is passed to `onRun`. */
 export type Scenario<Result> = (
   seed: number,
   schedule: Schedule<World>,
 ) => Result | Promise<Result>;
 
 export interface ExploreSettings<Result> extends SeedOptions {
-  /** Failures after which it stops. @default 1 */
+  /** Number of failures after which exploration stops. @default 1 */
   readonly maxFailures?: number;
-  /**
-   * The command that runs the scenario again, for the line that replays a failure. @default 'npm
-   * test'
-   */
+  /** The command shown in the replay line of a failure. @default 'npm test' */
   readonly command?: string;
-  /** Runs to spend on shrinking the first failure; 0: none. @default 1000 */
+  /** Maximum runs spent shrinking the first failure; 0 disables shrinking. @default 1000 */
   readonly shrinkRuns?: number;
   /**
-   * Called with trace and diagram of the shrunk run, for example to write them to files. @default
-   * none
+   * Receives the trace and the diagram of the shrunk run, for example to save them. @default none
    */
   readonly onArtifact?: ArtifactListener;
-  /** Called after each run that did not fail, in the order of the seeds. */
+  /** Called after each successful run, in seed order. */
   readonly onRun?: (seed: number, result: Result) => void;
   /** Called after each run. */
   readonly onProgress?: (progress: { readonly done: number; readonly total: number }) => void;
@@ -49,13 +45,13 @@ export interface ExploreSettings<Result> extends SeedOptions {
 
 export interface ExploreOptions<Result> extends ExploreSettings<Result> {
   /**
-   * A scenario that hands its `schedule` on, `new World({ seed, schedule })`, has its first failure
-   * shrunk.
+   * The scenario to run. To enable shrinking, it must create its world with `new World({ seed,
+   * schedule })`.
    */
   readonly scenario: Scenario<Result>;
 }
 
-/** Runs the scenario for each seed in turn and collects what failed. */
+/** Runs the scenario for each seed in turn and returns the failures. */
 export async function collectFailures<Result>(
   options: ExploreOptions<Result>,
 ): Promise<Exploration> {
@@ -88,13 +84,13 @@ export async function collectFailures<Result>(
 
 /**
  * Runs the scenario for each seed in turn.
- * @throws {SimulationError} `SIM_SCENARIO_FAILED` when one failed, with the line that replays it.
+ * @throws {SimulationError} `SIM_SCENARIO_FAILED` if a run fails, with the replay command
  */
 export async function explore<Result>(options: ExploreOptions<Result>): Promise<Exploration> {
   return throwFailures(await collectFailures(options));
 }
 
-/** The line that runs `seed` again. */
+/** Returns the shell command that replays `seed`. */
 export function replayLine(seed: number, command = 'npm test'): string {
   return `DS_SEED=${seed} ${command}`;
 }

@@ -1,4 +1,4 @@
-/** A failing seed, and its message for people: what broke, and the one line that runs it again. */
+/** A failing seed, and the report that describes the failure and how to replay it. */
 
 import { diagramSvg } from '../diagrams/diagram.ts';
 import { traceLines } from '../diagrams/trace-lines.ts';
@@ -9,11 +9,11 @@ import { isDelay, isMessage, type Shrunk } from './shrink.ts';
 export interface Failure {
   readonly seed: number;
   readonly error: unknown;
-  /** The one line that runs it again. */
+  /** The shell command that replays the failure. */
   readonly replay: string;
-  /** Of the whole run, when the scenario made its world with the schedule. */
+  /** Trace hash of the original run. Present if the scenario passed the schedule to its world. */
   readonly traceHash: string | undefined;
-  /** The first failure made small, when the scenario made its world with the schedule. */
+  /** The shrunk run. Present for the first failure, if the world was given the schedule. */
   readonly shrunk: Shrunk | undefined;
 }
 
@@ -22,10 +22,10 @@ export interface Exploration {
   readonly failures: readonly Failure[];
 }
 
-/** Takes the shrunk run's trace (JSON lines) and space-time diagram (SVG); names tell the seed. */
+/** Receives the shrunk run's trace (JSON Lines) and diagram (SVG), named after the seed. */
 export type ArtifactListener = (name: string, content: string) => void;
 
-/** Hands out the pictures of a shrunk failure. */
+/** Passes the trace and diagram of a shrunk failure to the listener. */
 export function emitArtifacts({ seed, shrunk }: Failure, onArtifact: ArtifactListener): void {
   if (shrunk === undefined) return;
   onArtifact(`seed-${seed}.jsonl`, traceLines(shrunk.trace));
@@ -33,7 +33,7 @@ export function emitArtifacts({ seed, shrunk }: Failure, onArtifact: ArtifactLis
   onArtifact(`seed-${seed}.svg`, diagramSvg(shrunk.trace, { title }));
 }
 
-/** The exploration itself when nothing failed. @throws {SimulationError} `SIM_SCENARIO_FAILED` */
+/** Returns `exploration` if no run failed. @throws {SimulationError} `SIM_SCENARIO_FAILED` */
 export function throwFailures(exploration: Exploration, note = ''): Exploration {
   const { failures, runs } = exploration;
   const [first] = failures;
@@ -58,7 +58,7 @@ function describe({ traceHash, shrunk, error }: Failure): string {
     const listed = steps.filter(({ name }) => !isMessage(name));
     const isFault = ({ name }: ScheduledStep): boolean => !isMessage(name) && !isDelay(name);
     const [all, faults] = [original.filter(isFault), listed.filter(isFault)];
-    const least = minimal ? 'none can be spared' : 'the runs ran out';
+    const least = minimal ? 'minimal' : 'run limit reached';
     lines.push(
       `shrunk from ${all.length} to ${faults.length} steps in ${runs} runs (${least}), ` +
         `${events} events:`,

@@ -1,6 +1,6 @@
 /**
- * Searches for a mistake that was planted on purpose. This shows that a check can fail: a check
- * that has never failed may be useless.
+ * Mutation testing: searches for a seed that exposes a deliberately planted bug, which shows that
+ * the checks are able to fail.
  */
 import { argument, callable, checkOptions, text } from '@ds/internal';
 import { SOAK } from '../validators.ts';
@@ -9,11 +9,11 @@ import type { SoakOptions } from './soak.ts';
 export interface CaughtBug {
   readonly name: string;
   readonly caught: boolean;
-  /** How many seeds it took, the one that gave it away included. */
+  /** Number of seeds tried, including the one that exposed the bug. */
   readonly seeds: number;
-  /** In the run that caught it, in whatever it counts; 0 when none did. */
+  /** Size of the run that exposed the bug, in the attempt's own unit; 0 if none did. */
   readonly events: number;
-  /** What that run said. */
+  /** The failure message of that run. */
   readonly message?: string;
 }
 
@@ -24,8 +24,8 @@ export interface Catch {
 }
 
 /**
- * Tries the first seed, the one after it and so on until `attempt` resolves with a catch, or so
- * many seeds have not.
+ * Calls `attempt` with consecutive seeds until it resolves with a {@link Catch} or `options.seeds`
+ * seeds have been tried.
  */
 export async function findPlantedBug(
   name: string,

@@ -1,13 +1,11 @@
 /**
- * Records the faults and the optional parts of a run as steps, so that a failing run can be
- * repeated with some of the steps left out.
+ * Records the faults and optional parts of a run as named steps, so that the shrinker can replay
+ * the run with some steps omitted.
  *
- * Every fault that a world is about to commit, and every optional part that a scenario asks about
- * with `world.takes('...')`, is a step with a name. A first run takes them all and writes them
- * down; a replay takes the ones it is told and refuses the rest. A delayed message is such a step
- * too: refused, the message takes as long as a quick one. All else stays as the seed has it: a
- * world with a schedule draws what befalls a message from a stream of the message's own (its link
- * and time), so that one fault less shifts no other.
+ * Each fault, and each part that a scenario guards with `world.takes('...')`, is a step. The first
+ * run takes and records all steps; a replay takes only those in `only`. A message delay is also a
+ * step: if it is omitted, the message has the base latency. Each message gets its own RNG stream,
+ * keyed by link and send time, so that omitting one fault does not shift the others.
  *
  * Invariant: the same seed and the same `only` give the same run.
  */
@@ -16,13 +14,13 @@ import { SCHEDULE } from '../validators.ts';
 
 /** A step that was taken. */
 export interface ScheduledStep {
-  /** Unique within the run: what kind of step, whom it concerns, and which of several. */
+  /** Unique within the run: the kind of step, its subject, and its occurrence number. */
   readonly name: string;
-  /** When, in virtual ms. */
+  /** Virtual time of the step, in ms. */
   readonly atMs: number;
 }
 
-/** What a schedule needs to know of its world. */
+/** The part of the world that a schedule uses. */
 export interface ScheduledWorld {
   readonly now: number;
   readonly trace: readonly unknown[];
@@ -31,9 +29,9 @@ export interface ScheduledWorld {
 }
 
 export interface ScheduleOptions {
-  /** Has the names of the steps to take; all others are left out. @default every step is taken */
+  /** Names of the steps to take. All others are omitted. @default every step is taken */
   readonly only?: Pick<ReadonlySet<string>, 'has'>;
-  /** Lets the world keep its trace. @default false */
+  /** Makes the world keep its trace. @default false */
   readonly trace?: boolean;
 }
 
@@ -55,7 +53,7 @@ export class Schedule<W extends ScheduledWorld = ScheduledWorld> {
     return this.#steps;
   }
 
-  /** The world that was made with this schedule, if any; the last one. */
+  /** The most recent world created with this schedule, if any. */
   get world(): W | undefined {
     return this.#world;
   }
@@ -65,7 +63,7 @@ export class Schedule<W extends ScheduledWorld = ScheduledWorld> {
     this.#world = world;
   }
 
-  /** Whether the next step called `step` happens; asking counts. */
+  /** Returns whether the next occurrence of `step` is taken. Each call counts as an occurrence. */
   takes(step: string): boolean {
     const count = (this.#counts.get(step) ?? 0) + 1;
     this.#counts.set(step, count);

@@ -1,15 +1,15 @@
 /**
- * Which seeds to run: what the caller says, unless the environment it hands in says otherwise.
+ * Selects the seeds to run from the options, with overrides from environment variables.
  *
- * `DS_SEED=7` runs that seed alone, `DS_SEEDS=10` runs ten times as many, `DS_FIRST_SEED=1000`
- * moves the first one on by so much, so that a build can take fresh ones each time.
+ * `DS_SEED=7` runs only that seed. `DS_SEEDS=10` runs ten times as many. `DS_FIRST_SEED=1000`
+ * offsets the first seed, so that each CI build can use fresh seeds.
  */
 export interface SeedOptions {
-  /** How many seeds. @default 100 */
+  /** Number of seeds. @default 100 */
   readonly seeds?: number;
-  /** The first of them; they are consecutive. @default 1 */
+  /** The first of the consecutive seeds. @default 1 */
   readonly firstSeed?: number;
-  /** Where `DS_SEED`, `DS_SEEDS` and `DS_FIRST_SEED` are looked up. @default nowhere */
+  /** Source of `DS_SEED`, `DS_SEEDS` and `DS_FIRST_SEED`, usually `process.env`. @default none */
   readonly environment?: Readonly<Record<string, string | undefined>>;
 }
 
@@ -18,7 +18,7 @@ export interface SeedRange {
   readonly count: number;
 }
 
-/** @throws {RangeError} for what is no number of seeds, and no seed. */
+/** @throws {RangeError} if the seed count or an environment variable is invalid */
 export function seedRange({
   seeds = 100,
   firstSeed = 1,
@@ -28,7 +28,7 @@ export function seedRange({
   if (only !== undefined) return { first: only, count: 1 };
   const count = Math.ceil(seeds * factor(environment.DS_SEEDS));
   if (!Number.isSafeInteger(count) || count < 1) {
-    throw new RangeError(`seeds is a whole number of at least 1, got ${count}`);
+    throw new RangeError(`seeds must be an integer of at least 1, got ${count}`);
   }
   return {
     first: firstSeed + (wholeNumber('DS_FIRST_SEED', environment.DS_FIRST_SEED) ?? 0),
@@ -40,7 +40,7 @@ function factor(text: string | undefined): number {
   if (text === undefined || text === '') return 1;
   const value = Number(text);
   if (!(value > 0 && value < Number.POSITIVE_INFINITY)) {
-    throw new RangeError(`DS_SEEDS is a positive factor, got '${text}'`);
+    throw new RangeError(`DS_SEEDS must be a positive factor, got '${text}'`);
   }
   return value;
 }
@@ -49,7 +49,7 @@ function wholeNumber(name: string, text: string | undefined): number | undefined
   if (text === undefined || text === '') return undefined;
   const value = Number(text);
   if (!Number.isSafeInteger(value) || value < 0) {
-    throw new RangeError(`${name} is a whole number of at least 0, got '${text}'`);
+    throw new RangeError(`${name} must be an integer of at least 0, got '${text}'`);
   }
   return value;
 }

@@ -1,18 +1,18 @@
 /**
- * Makes a failing run small: leaves steps out of its schedule for as long as it fails the same way.
+ * Shrinks a failing run by delta debugging: omits schedule steps as long as the failure stays the
+ * same. Every attempt is a full run from the seed, so the result is known to fail.
  *
- * First whole kinds of steps (all nodes that may be missing, all losses), then all steps that
- * concern one subject, then halves, quarters and so on of what is left, down to single ones, and
- * messages too where the network may lose them, until no single step can be spared. Then late
- * messages are made quick, as far as that makes nothing larger. Every try is a whole run from the
- * seed, so the result is known to fail.
+ * 1. Omit whole kinds of steps, such as all optional nodes or all losses.
+ * 2. Omit all steps with one subject.
+ * 3. Omit halves, quarters and so on, down to single steps, including messages on lossy links.
+ * 4. Remove message delays where that does not enlarge the run.
  *
- * Fewer steps count more than fewer events: a node that does not crash goes on working, so a run
- * without a fault may have more events, but is simpler.
+ * Fewer steps take priority over fewer events: a node that does not crash keeps working, so a run
+ * with one fault less may have more events and still be simpler.
  *
- * Invariant: the result fails the same way, and has no more steps than the run it came from, nor
- * more events where it has as many steps. Cost: at most `maxRuns` runs, and one for the trace.
- * Source: Zeller and Hildebrandt, "Simplifying and isolating failure-inducing input", 2002.
+ * Invariant: the result has the same failure and no more steps than the original, and with equally
+ * many steps no more events. Cost: at most `maxRuns` runs, plus one to record the trace. Source:
+ * Zeller and Hildebrandt, "Simplifying and isolating failure-inducing input", 2002.
  */
 import { SimulationError } from '../errors.ts';
 import type { TraceEvent } from '../kernel/trace.ts';
@@ -22,23 +22,23 @@ import { Schedule, type ScheduledStep } from './schedule.ts';
 export interface ShrinkOptions {
   readonly scenario: (seed: number, schedule: Schedule<World>) => unknown;
   readonly seed: number;
-  /** What the run failed with, and its schedule. */
+  /** The error of the failed run. `steps` is its schedule. */
   readonly error: unknown;
   readonly steps: readonly ScheduledStep[];
-  /** Runs to spend. @default 1000 */
+  /** Maximum number of runs. @default 1000 */
   readonly maxRuns?: number;
-  /** Whether a smaller run failed the same way. @default {@link failureSignature} is equal */
+  /** Whether two errors are the same failure. @default equal {@link failureSignature} */
   readonly sameFailure?: (error: unknown, original: unknown) => boolean;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A failing run of which no step can be spared, or for which the runs ran out. */
+/** A failing run that is minimal, or the smallest found within `maxRuns`. */
 export interface Shrunk {
   readonly steps: readonly ScheduledStep[];
-  /** The steps of the run at first. */
+  /** The steps of the original run. */
   readonly original: readonly ScheduledStep[];
   readonly runs: number;
-  /** No single step can be left out. */
+  /** Whether omitting any single step makes the failure disappear. */
   readonly minimal: boolean;
   readonly error: unknown;
   readonly traceHash: string;
@@ -48,9 +48,9 @@ export interface Shrunk {
 }
 
 /**
- * How a run failed, without the numbers and names that differ from run to run: the violated
- * property or the code and the node of a `SimulationError`, with its cause; else the error's name
- * and message, less the words with digits or quotes in them.
+ * Identifies a failure independently of run-specific numbers and names. For a `SimulationError`
+ * this is the code plus the violated property or the cause's signature. For other errors it is the
+ * name and message, with words that contain digits or quotes masked.
  */
 export function failureSignature(error: unknown): string {
   if (error instanceof SimulationError) {
@@ -65,7 +65,7 @@ export function failureSignature(error: unknown): string {
 
 /**
  * Shrinks the run of `seed` that failed with `error`.
- * @throws {SimulationError} `SIM_NOT_REPEATED` when it does not fail when run again.
+ * @throws {SimulationError} `SIM_NOT_REPEATED` if the failure does not reproduce
  */
 export async function shrink({
   maxRuns = 1_000,
@@ -73,12 +73,12 @@ export async function shrink({
   ...options
 }: ShrinkOptions): Promise<Shrunk> {
   if (!(maxRuns >= 1 && Number.isSafeInteger(maxRuns))) {
-    throw new RangeError(`maxRuns is a whole number of at least 1, got ${maxRuns}`);
+    throw new RangeError(`maxRuns must be an integer of at least 1, got ${maxRuns}`);
   }
   return new Shrinker({ ...options, maxRuns, sameFailure }).run();
 }
 
-/** What a run consists of, and how large it is. */
+/** The steps and the event count of a run. */
 interface Size {
   readonly names: readonly string[];
   readonly events: number;
@@ -112,7 +112,7 @@ class Shrinker {
     await this.#dropSingles();
     const { names } = this.#smallest;
     await this.#removeDelays();
-    // With other delays, messages are sent at other times.
+    // Removing delays changes send times, so the messages must be shrunk again.
     if (this.#smallest.names !== names) {
       await this.#halve(isMessage);
       await this.#dropSingles();
@@ -151,7 +151,7 @@ class Shrinker {
     for (let size = count >> 1; size >= 1; size >>= 1) await this.#dropChunks(size, belongs);
   }
 
-  /** Leaving out one step may make others unnecessary, so this repeats until nothing changes. */
+  /** Omits single steps until a fixed point, since omitting one may make others unnecessary. */
   async #dropSingles(): Promise<void> {
     for (;;) {
       const before = this.#smallest.names.length;
@@ -161,7 +161,7 @@ class Shrinker {
   }
 
   async #dropChunks(size: number, belongs: (name: string) => boolean): Promise<void> {
-    // From the end, because the last steps are most often the least important.
+    // Work backwards, because late steps are the most likely to be irrelevant.
     for (let end = this.#smallest.names.length; end > 0; end -= size) {
       const candidates = this.#smallest.names.filter(belongs);
       if (end > candidates.length) continue;
@@ -171,8 +171,8 @@ class Shrinker {
   }
 
   /**
-   * Lets messages be quick: all, those of a link, single ones. What follows a message then happens
-   * at another time, and messages are known by their times; so those have to be let through.
+   * Removes message delays: all together, then per link, then individually. This shifts later
+   * messages, which are named by send time, so messages with new names must be admitted.
    */
   async #removeDelays(): Promise<void> {
     await this.#dropGroups(isDelay, () => 'all', isMessage);
@@ -181,9 +181,9 @@ class Shrinker {
   }
 
   /**
-   * Goes on without some steps, if that fails as well and is no larger. Steps that were not known
-   * before are taken where `admits` says so; where that makes the run larger, messages are taken
-   * out of it again first.
+   * Tries the run without the steps that match `isOut`, and keeps it if it fails the same way and
+   * is no larger. New steps are taken if `admits` accepts them; in that case the messages are
+   * shrunk again before the sizes are compared.
    */
   async #tryWithout(isOut: (name: string) => boolean, admits = NOTHING): Promise<void> {
     const names = this.#smallest.names.filter((name) => !isOut(name));
@@ -197,20 +197,20 @@ class Shrinker {
     if (more > 0 || (more === 0 && this.#smallest.events > before.events)) this.#smallest = before;
   }
 
-  /** A run that has to fail. */
+  /** Replays steps that are known to fail, and throws if they do not. */
   async #replay(names: readonly string[], trace: boolean): Promise<Run> {
     const run = await this.#fail(names, NOTHING, trace);
     if (run !== undefined) return run;
     const { seed, error } = this.#options;
     throw new SimulationError(
       'SIM_NOT_REPEATED',
-      `seed ${seed} failed, but not when it was run again: its scenario takes time, chance or ` +
-        'state from outside of its world',
+      `seed ${seed} failed, but not when it was run again: the scenario is nondeterministic; ` +
+        'take time, randomness and state only from its world',
       { seed, cause: error },
     );
   }
 
-  /** Runs a part of the schedule; nothing unless it fails the same way. */
+  /** Runs a subset of the schedule. Returns `undefined` unless it fails the same way. */
   async #fail(
     names: readonly string[],
     admits: (name: string) => boolean,
@@ -235,12 +235,12 @@ class Shrinker {
   }
 }
 
-/** A message that the network might have lost, and did not. */
+/** Whether the step is the delivery of a message on a lossy link. */
 export function isMessage(name: string): boolean {
   return name.startsWith('message ');
 }
 
-/** A message that took longer than a quick one. */
+/** Whether the step is a message delay above the base latency. */
 export function isDelay(name: string): boolean {
   return name.startsWith('late ');
 }

@@ -1,30 +1,29 @@
 /**
- * A long simulation: very many seeds, all of their failures, and what the faults have reached.
+ * Soak test: runs many seeds and collects all failures together with coverage counters.
  *
- * A soak without faults proves nothing, so each run reports what it has covered; the sums are the
- * evidence.
+ * The summed counters show which faults actually occurred; a soak without faults proves nothing.
  */
 import { argument, callable, checkOptions } from '@ds/internal';
 import { SOAK } from '../validators.ts';
 export interface SoakOptions {
   readonly firstSeed: number;
-  /** Runs firstSeed, firstSeed + 1, ... so many. */
+  /** Number of consecutive seeds to run, starting at `firstSeed`. */
   readonly seeds: number;
-  /** Ends it early; what was found so far is the result. */
+  /** Stops the soak early. It then resolves with the results so far. */
   readonly signal: AbortSignal;
-  /** Takes a few words, every now and then. */
+  /** Receives a short progress message periodically. */
   progress(text: string): void;
 }
 
 export interface SoakResult {
-  /** How many ran. */
+  /** Number of seeds that ran. */
   readonly seeds: number;
   readonly failed: { seed: number; message: string }[];
-  /** The runs' numbers, summed up; of those whose name begins with `max`, the largest. */
+  /** The counters summed over all runs. Those named like `maxTerm` hold the maximum instead. */
   readonly coverage: Record<string, number>;
 }
 
-/** Runs the scenario for every seed; of what it returns, the fields that are numbers count. */
+/** Runs the scenario for every seed, and accumulates the numeric fields of its results. */
 export async function soak(
   options: SoakOptions,
   scenario: (seed: number) => Promise<object>,

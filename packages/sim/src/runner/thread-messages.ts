@@ -1,25 +1,25 @@
 /**
- * What worker threads and the thread that started them say to each other. Errors travel as plain
- * data, since a structured clone forgets their class and their fields.
+ * Messages between the main thread and its workers. Errors are sent as plain data, because
+ * structured cloning drops their class and custom fields.
  */
 import { SimulationError, type SimulationErrorCode } from '../errors.ts';
 import type { Failure } from './failure.ts';
 
-/** What a thread is started with. */
+/** The `workerData` of a worker thread. */
 export interface ThreadSettings {
   /** The URL of the module that exports `scenario`. */
   readonly scenario: string;
   readonly command: string | undefined;
 }
 
-/** Run one seed, and spend this many runs on shrinking it when it fails. */
+/** A request to run one seed, and to spend up to `shrinkRuns` runs shrinking a failure. */
 export interface Task {
   readonly seed: number;
   readonly shrinkRuns: number;
 }
 
 export type Report =
-  /** The scenario is called: the watchdog starts anew. */
+  /** The scenario was called, which resets the watchdog. */
   | { readonly kind: 'called' }
   | { readonly kind: 'passed'; readonly result: unknown }
   | { readonly kind: 'failed'; readonly failure: PlainFailure };
@@ -72,7 +72,7 @@ export function plainError(error: unknown): PlainError {
   };
 }
 
-/** By its name, not its class: the scenario may have loaded another copy of this package. */
+/** Matches by name, not class, because the scenario may have loaded another copy of the package. */
 function factsOf(error: Error): PlainError['simulation'] {
   if (error.name !== 'SimulationError') return undefined;
   const { code, seed, node, atMs, property } = error as SimulationError;

@@ -38,7 +38,7 @@ const abilities: Omit<FileSystemConformance<DiskUnderTest>, 'create'> = {
   secondView: ({ disk }) => disk.fileSystem(),
 };
 
-describe('a simulated disk by itself', () => {
+describe('a standalone simulated disk', () => {
   const { uncovered } = fileSystemConformance({
     ...abilities,
     async create(): Promise<DiskUnderTest> {
@@ -52,7 +52,7 @@ describe('a simulated disk by itself', () => {
 });
 
 describe('the disk of a node', () => {
-  // A crash ends the node and with it its syncs; its disk is judged by itself above.
+  // A crash also ends the node's syncs. The standalone suite above covers crashes.
   const { crash, lockAndDie, ...living } = abilities;
   fileSystemConformance({
     ...living,
@@ -62,7 +62,7 @@ describe('the disk of a node', () => {
       const made = makeRoot(handle.fileSystem);
       await world.runFor(1);
       await made;
-      // Syncs take virtual time, which has to go on while a test awaits them.
+      // Syncs take virtual time, so the world must run while a test awaits them.
       const going = new AbortController();
       const ended = keepRunning(world, going.signal);
       return {
@@ -84,7 +84,7 @@ async function makeRoot(fileSystem: FileSystem): Promise<void> {
   await fileSystem.syncDirectory('/data');
 }
 
-/** The disk's present file system, also after its owner died. */
+/** Delegates to the disk's current file system, even after a crash. */
 function currentView(disk: SimDisk): FileSystem {
   const now = (): FileSystem => disk.fileSystem();
   return {

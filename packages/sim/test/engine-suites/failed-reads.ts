@@ -1,4 +1,4 @@
-/** A read that fails says nothing about what is there: no opening may take it for "nothing". */
+/** Checks that opening a store never treats a failed read as a missing or empty file. */
 import { alteredFiles } from '@ds/sim/engines';
 import { type FileSystem, type KeyValueStore, StorageError } from '@ds/storage';
 import { MemoryFileSystem } from '@ds/storage/memory';
@@ -6,15 +6,15 @@ import { expect, it } from 'vitest';
 
 export interface FailedReads {
   open(place: { fileSystem: FileSystem; directory: string }): Promise<KeyValueStore>;
-  /** The file without which the others are damaged: the one that names them. */
+  /** The manifest: the file that lists the others, without which the store is corrupt. */
   readonly mainFile: string;
-  /** How a file of another engine begins. */
+  /** The magic bytes of another engine's file. */
   readonly foreign: string;
 }
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value);
 
-/** The `failing`th read fails, or all from there on; says whether there were so many. */
+/** Fails the `failing`-th read, or all reads from then on, and reports whether it was reached. */
 function withFailure(inner: FileSystem, failing: number, lasts: boolean) {
   let reads = 0;
   const fileSystem = alteredFiles(inner, (file) => ({
@@ -59,7 +59,7 @@ export function testFailedReads({ open, mainFile, foreign }: FailedReads): void 
     return copy;
   };
 
-  it('no store is begun in the place of one whose files cannot be read', async () => {
+  it('no new store is created over one whose files cannot be read', async () => {
     for (const lasts of [false, true]) {
       for (let failing = 1; ; failing += 1) {
         const files = await left();
@@ -71,7 +71,7 @@ export function testFailedReads({ open, mainFile, foreign }: FailedReads): void 
     }
   });
 
-  it('no store is begun where a file cannot be read that may be of another one', async () => {
+  it('no new store is created beside an unreadable file that may belong to another', async () => {
     const files = new MemoryFileSystem();
     files.mkdir('d/lost+found');
     files.open('d/other', { mode: 'create' }).write(0, text(foreign));

@@ -1,4 +1,4 @@
-/** The trials of `@ds/sim/engines` for the engines of this repository. */
+/** Runs the fault tests of `@ds/sim/engines` on the engines of this repository. */
 import type { DiskCall } from '@ds/sim';
 import {
   callKind,
@@ -18,24 +18,24 @@ export interface Trials<Store extends KeyValueStore> {
   readonly engine: Engine<Store>;
   /** See the package's seeds.ts. */
   seedsFrom(first: number, count: number): number[];
-  /** Calls that a few workloads have to make, such as `'write log'`. */
+  /** Kinds of call that the workloads must make, such as `'write log'`. */
   readonly calls: readonly string[];
 }
 
 /**
- * Power cuts, kills, failing calls, full disks, damage at the calls a workload makes to the disk,
- * and at those of the recovery after a power cut.
+ * Injects power losses, kills, I/O errors, full disks and corruption into the disk calls of a
+ * workload and of crash recovery.
  */
 export function describeFaults<Store extends KeyValueStore>({
   engine,
   seedsFrom,
   calls,
 }: Trials<Store>): void {
-  describe('every promise is kept', () => {
+  describe('every guarantee holds', () => {
     for (const number of seedsFrom(1, 3)) {
-      // Each takes other calls of another workload.
+      // Each seed covers different calls of a different workload.
       const seed = number * (SEEDS_PER_WORKLOAD + 1);
-      it(`whatever the disk and the machine do (seed ${seed})`, async () => {
+      it(`under every disk and machine fault (seed ${seed})`, async () => {
         const { points } = await sweep(engine, seed);
         expect(points).toBeGreaterThan(100);
       }, 120_000);
@@ -62,12 +62,12 @@ export function describeFaults<Store extends KeyValueStore>({
   }, 30_000);
 }
 
-/** How many seeds to try from the known one on, should a change to the engine have moved it. */
+/** Seeds to try after the known one, in case an engine change has shifted the failure. */
 const BUDGET = 40;
 
 /**
- * Each planted mistake has to be seen at some fault point: otherwise those check nothing.
- * @param known for each mistake a seed that brings it out soon; `npm run planted` searches from 1
+ * Mutation test: some fault point must expose each planted bug.
+ * @param known a seed that exposes each bug quickly; `npm run planted` searches from 1
  */
 export function describePlanted(
   bugs: Readonly<Record<string, PlantedEngine>>,
@@ -77,7 +77,7 @@ export function describePlanted(
     expect(Object.keys(known).sort()).toEqual(Object.keys(bugs).sort());
   });
 
-  describe('the fault points give it away when', () => {
+  describe('the fault points detect that', () => {
     it.each(Object.entries(bugs))(
       '%s',
       async (name, bug) => {

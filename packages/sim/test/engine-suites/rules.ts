@@ -1,4 +1,4 @@
-/** The rules of the KeyValueStore port for an engine: on a simulated disk, in memory, on files. */
+/** Runs the KeyValueStore conformance suite on a simulated disk, in memory and on real files. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -16,9 +16,9 @@ export type OpenEngine<Limits> = (
 
 export interface EngineRules<Limits> {
   open: OpenEngine<Limits>;
-  /** Limits so small that everything happens often. */
+  /** Limits small enough to trigger all background work frequently. */
   readonly tiny: Partial<Limits>;
-  /** Flips bits in what the closed store in `directory` has stored of its entries. */
+  /** Flips bits in the stored entries of the closed store in `directory`. */
   corrupt(disk: SimDisk, directory: string): void;
 }
 
@@ -28,13 +28,13 @@ interface OnDisk {
   close(): Promise<void>;
 }
 
-/** With room for everything and for almost nothing, through power cuts, failures and damage. */
+/** Runs the suite with default and tiny limits, under power loss, I/O errors and corruption. */
 export function describeRules<Limits>({ open, tiny, corrupt }: EngineRules<Limits>): void {
   const defaults: Partial<Limits> = {};
   let seed = 1;
   for (const [name, limits] of Object.entries({
     'with the defaults': defaults,
-    'with room for almost nothing': tiny,
+    'with tiny limits': tiny,
   })) {
     const openOn = (disk: SimDisk): Promise<KeyValueStore> =>
       open({ ...limits, fileSystem: disk.fileSystem(), directory: 'store' });

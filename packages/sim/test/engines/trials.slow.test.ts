@@ -1,4 +1,4 @@
-/** The trials pass a sound engine, and catch each of the broken ones. */
+/** The engine tests pass a correct engine and detect each mutant. */
 import { SimulationError } from '@ds/sim';
 import {
   type BatchWriter,
@@ -39,12 +39,12 @@ const BROKEN: Readonly<Record<string, Engine>> = {
       }
     },
   ),
-  'it moves a file into place that is not synced': engineOf(
+  'it renames an unsynced file into place': engineOf(
     class extends WholeFileStore {
       protected override async syncFile(): Promise<void> {}
     },
   ),
-  'it writes over the only file it has': engineOf(
+  'it overwrites its only file in place': engineOf(
     class extends WholeFileStore {
       protected override async replace(content: Uint8Array): Promise<void> {
         const file = this.fileSystem.open(this.path, { mode: 'write' });
@@ -55,14 +55,14 @@ const BROKEN: Readonly<Record<string, Engine>> = {
       }
     },
   ),
-  'it takes damage for data': engineOf(
+  'it returns corrupt data': engineOf(
     class extends WholeFileStore {
       protected override isSound(): boolean {
         return true;
       }
     },
   ),
-  'it waits for ever': engineOf(
+  'it deadlocks': engineOf(
     class extends WholeFileStore {
       protected override async syncFile(file: File): Promise<void> {
         await file.datasync().catch(() => new Promise(() => {}));
@@ -72,7 +72,7 @@ const BROKEN: Readonly<Record<string, Engine>> = {
 };
 
 describe('a sound engine', () => {
-  it('passes what is swept, and the coverage tells of it', async () => {
+  it('passes a sweep, which reports its coverage', async () => {
     const coverage = {};
     for (let seed = 1; seed <= 3; seed += 1) {
       await sweep(sound, seed * (SEEDS_PER_WORKLOAD + 1), { coverage });
@@ -82,12 +82,12 @@ describe('a sound engine', () => {
   }, 60_000);
 
   for (const fault of FAULT_NAMES) {
-    it(`passes a ${fault} at every call that can meet it`, async () => {
+    it(`survives a ${fault} at every applicable call`, async () => {
       expect(await injectFaultEverywhere(sound, { seed: 1, fault })).toBeGreaterThan(0);
     }, 60_000);
   }
 
-  it('reports damage to any byte, and to the length', async () => {
+  it('reports corruption of any byte, and truncation', async () => {
     const flipped = await corruptEveryByte(sound, 'flipped bit', { leaving: 'killed' });
     expect(flipped['whole: reported']).toBeGreaterThan(500);
     expect(flipped['whole: harmless']).toBe(undefined);
@@ -96,17 +96,17 @@ describe('a sound engine', () => {
   }, 60_000);
 });
 
-describe('the trials catch an engine when', () => {
+describe('the tests detect an engine when', () => {
   for (const [name, planted] of Object.entries(BROKEN)) {
     it(name, async () => {
       const { caught, message } = await findEngineBug(name, { planted, sound }, HUNT);
       expect(caught).toBe(true);
       expect(message).toMatch(/ at \{"seed":/);
-      if (name === 'it waits for ever') expect(message).toContain(name);
+      if (name === 'it deadlocks') expect(message).toContain('deadlock');
     }, 60_000);
   }
 
-  it('it tries a sync that failed again', async () => {
+  it('it retries a failed sync', async () => {
     const stubborn = engineOf(
       class extends WholeFileStore {
         protected override async syncFile(file: File): Promise<void> {
@@ -118,7 +118,7 @@ describe('the trials catch an engine when', () => {
       seed: 1,
       fault: 'I/O error, then power cut',
     });
-    await expect(met).rejects.toThrow('without cause');
+    await expect(met).rejects.toThrow('failed unexpectedly');
   }, 60_000);
 
   it('it keeps nothing', async () => {
@@ -136,11 +136,11 @@ describe('the trials catch an engine when', () => {
       },
     });
     await expect(injectFaultEverywhere(erratic, { seed: 1, fault: 'power cut' })).rejects.toThrow(
-      'over before',
+      'ended before',
     );
   });
 
-  it('what it can do beyond the port fails', async () => {
+  it('an engine-specific feature fails', async () => {
     const check = (): string => 'the count is wrong';
     await expect(sweep({ ...sound, check }, 1)).rejects.toThrow('the count is wrong');
     const verify = async (): Promise<void> => Promise.reject(new Error('a page is lost'));
@@ -149,7 +149,7 @@ describe('the trials catch an engine when', () => {
     await expect(sweep({ ...sound, actions: { merge: { run } } }, 1)).rejects.toThrow('in vain');
   });
 
-  it('another way to write leaves a part of a batch out', async () => {
+  it('a custom writer omits part of a batch', async () => {
     const careless: BatchWriter = {
       write: (store, batch, { durable }) => store.write(batch.slice(-1), { durable }),
     };
@@ -161,25 +161,25 @@ describe('the trials catch an engine when', () => {
     await sweep({ ...sound, writers: { careful } }, 1);
   }, 60_000);
 
-  it('a copy does not hold what the store held', async () => {
+  it('a copy differs from the store', async () => {
     const open = sound.open;
     const make = async (): Promise<void> => {};
     await expect(sweep({ ...sound, copy: { make, open } }, 51)).rejects.toThrow(SimulationError);
   }, 60_000);
 });
 
-it('more actions than a workload has room for are refused', async () => {
+it('too many actions are rejected', async () => {
   const names = Array.from({ length: 9 }, (_, i) => [`action ${i}`, { run: () => {} }]);
   const crowded = { ...sound, actions: Object.fromEntries(names) };
   await expect(sweep(crowded, 1)).rejects.toThrow('at most 8 actions, got 9');
 });
 
-it('a sweep ends when it is told to', async () => {
+it('a sweep can be aborted', async () => {
   const signal = AbortSignal.abort(new Error('enough'));
   await expect(sweep(sound, 1, { signal })).rejects.toThrow('enough');
 });
 
-it('a point that was named can be met again', async () => {
+it('a reported fault point can be replayed', async () => {
   const planted = BROKEN['it acknowledges before its sync'] ?? sound;
   const { message = '' } = await findEngineBug('', { planted, sound }, HUNT);
   const point = JSON.parse(message.slice(message.indexOf(' at {') + 4));

@@ -1,8 +1,8 @@
 /**
- * A toy engine: all that it holds is one file, and every write makes a new one in its place. Slow,
- * and sound, since a name that is moved is the old file or the new one.
+ * A toy engine that keeps all data in one file and replaces it on every write. It is slow but
+ * crash-safe, because a rename is atomic.
  *
- * What crash safety hangs on are methods: the broken ones replace one each.
+ * Each step that crash safety depends on is a method, which a mutant overrides.
  */
 import {
   type Batch,
@@ -139,7 +139,7 @@ export class WholeFileStore implements KeyValueStore {
   }
 }
 
-/** A checksum of all that follows: for each entry two lengths, its key, its value. */
+/** Layout: a checksum of the rest, then two lengths, the key and the value for each entry. */
 function encode(entries: readonly Entry[]): Uint8Array {
   const parts = entries.flatMap(({ key, value }) => {
     const lengths = new DataView(new ArrayBuffer(LENGTHS_BYTES));

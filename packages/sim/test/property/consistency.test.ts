@@ -68,11 +68,11 @@ describe('the checker of sequential consistency', () => {
   });
 
   const broken: Record<string, (history: RegisterOperation[]) => boolean> = {
-    'takes all states for one': judgeWith({ ...model, key: () => 0 }),
-    'takes every operation for a read': judgeWith({ ...model, readsOnly: () => true }),
-    'forgets who did what': (history) =>
+    'treats all states as equal': judgeWith({ ...model, key: () => 0 }),
+    'treats every operation as a read': judgeWith({ ...model, readsOnly: () => true }),
+    'ignores process ids': (history) =>
       judgeWith(model)(history.map((each) => ({ ...each, process: undefined }))),
-    'makes operations without an outcome happen': (history) =>
+    'always applies indeterminate operations': (history) =>
       judgeWith(model)(history.map((each) => ({ ...each, returnAt: each.callAt }))),
   };
   for (const [bug, judge] of Object.entries(broken)) {
@@ -91,7 +91,7 @@ describe('the checker of session guarantees', () => {
     known: fc.integer({ min: 0, max: 9 }),
     reads: fc.nat(),
   });
-  /** Every write of a key has a version of its own, in any order; a read shows one, or none. */
+  /** Each write of a key has a unique version, in any order. A read returns one of them or none. */
   const histories = fc
     .tuple(
       fc.array(step, { minLength: 1, maxLength: 9 }),
@@ -112,7 +112,7 @@ describe('the checker of session guarantees', () => {
   const definition = (history: SessionOperation[]): string[] => brokenGuarantees(history);
   const once = (history: SessionOperation[]): string[] => [...new Set(judge(history))];
 
-  it('agrees with the definitions on small histories, promise by promise', () => {
+  it('agrees with the definition of each guarantee on small histories', () => {
     expect(findMistake(histories, once, definition)).toBe(null);
   });
 

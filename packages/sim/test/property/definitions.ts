@@ -1,4 +1,6 @@
-/** What the checkers have to find out, spelled out and tried out: slow, and plainly right. */
+/**
+ * Brute-force reference implementations of the consistency definitions: slow but obviously correct.
+ */
 import {
   Choice,
   ILLEGAL,
@@ -15,7 +17,7 @@ type MayComeNext<Input, Output> = (
   left: readonly Operation<Input, Output>[],
 ) => boolean;
 
-/** Some order of the operations, in which those without a return may be missing. */
+/** Whether some order of the operations is legal. Operations that never returned may be omitted. */
 function isExplainable<State, Input, Output>(
   model: Model<State, Input, Output>,
   operations: readonly Operation<Input, Output>[],
@@ -35,7 +37,7 @@ function isExplainable<State, Input, Output>(
   return explain(operations, model.initial);
 }
 
-/** No operation takes effect after another one that was called when it had returned. */
+/** The order must respect real time: an operation precedes all those called after it returned. */
 export function isLinearizable<State, Input, Output>(
   model: Model<State, Input, Output>,
   operations: readonly Operation<Input, Output>[],
@@ -45,7 +47,7 @@ export function isLinearizable<State, Input, Output>(
   );
 }
 
-/** The operations of each process that returned keep their order; the others come after those. */
+/** Completed operations keep program order; indeterminate ones follow their predecessors. */
 export function isSequential<State, Input, Output>(
   model: Model<State, Input, Output>,
   operations: readonly Operation<Input, Output>[],
@@ -63,7 +65,7 @@ export function isSequential<State, Input, Output>(
 
 type SessionOperation = Operation<SessionInput, SessionOutput>;
 
-/** Each broken promise as `guarantee operation`, in order. */
+/** Returns each violated guarantee as `operation guarantee`, sorted. */
 export function brokenGuarantees(history: readonly SessionOperation[]): string[] {
   const known = history.filter(
     ({ output, process }) => output !== undefined && process !== undefined,
@@ -88,7 +90,7 @@ export function brokenGuarantees(history: readonly SessionOperation[]): string[]
       breaks(before === 'read' ? 'monotonic-reads' : 'read-your-writes', second);
     else breaks(before === 'read' ? 'writes-follow-reads' : 'monotonic-writes', second);
   }
-  // Whoever has read the second of a pair sees the first as well, or something newer.
+  // A session that has read the second of a pair must also see the first, or a newer version.
   for (const { first, second } of pairs) {
     if (second.input.kind !== 'write') continue;
     for (const { first: saw, second: sees } of pairs) {

@@ -26,8 +26,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 /**
- * Writes, syncs and crashes. After a crash every byte must be one that was there at the last sync
- * or at some moment since.
+ * Runs writes, syncs and crashes. After a crash, each byte must have a value that it had at or
+ * since the last sync.
  */
 async function run(
   seed: number,
@@ -73,7 +73,7 @@ function contentOf(file: File): Uint8Array {
 const scripts = fc.tuple(fc.nat(), fc.array(step, { minLength: 1, maxLength: 40 }));
 
 describe('a simulated disk', () => {
-  it('keeps what was synced, and invents nothing', async () => {
+  it('keeps synced data and invents none', async () => {
     let losses = 0;
     await fc.assert(
       fc.asyncProperty(scripts, async ([seed, steps]) => {
@@ -95,7 +95,7 @@ describe('a simulated disk', () => {
     expect((await fc.check(check, { numRuns: 600, seed: 3 })).failed).toBe(true);
   });
 
-  it('produces every kind of damage an unsynced write can suffer', () => {
+  it('produces every kind of torn or lost unsynced write', () => {
     const kinds = new Set<string>();
     for (let seed = 0; seed < 400; seed += 1) {
       const disk = new SimDisk({ random: seededRandom(seed) });

@@ -71,8 +71,8 @@ describe('the checker', () => {
 
   const model = registerModel(0);
   const broken: Record<string, Judge> = {
-    'takes all states for one': judgeWith({ ...model, key: () => 0 }),
-    'takes every operation for a read': judgeWith({ ...model, readsOnly: () => true }),
+    'treats all states as equal': judgeWith({ ...model, key: () => 0 }),
+    'treats every operation as a read': judgeWith({ ...model, readsOnly: () => true }),
     'ignores real time': (operations) =>
       judgeWith(model)(
         operations.map((each) => ({
@@ -81,13 +81,13 @@ describe('the checker', () => {
           returnAt: each.returnAt === undefined ? undefined : 9,
         })),
       ),
-    'forgets operations without an outcome': (operations) =>
+    'drops indeterminate operations': (operations) =>
       judgeWith(model)(operations.filter(({ returnAt }) => returnAt !== undefined)),
-    'makes operations without an outcome happen at once': (operations) =>
+    'applies indeterminate operations immediately': (operations) =>
       judgeWith(model)(
         operations.map((each) => ({ ...each, returnAt: each.returnAt ?? each.callAt })),
       ),
-    'takes touching operations for consecutive ones': (operations) =>
+    'treats touching operations as consecutive': (operations) =>
       judgeWith(model)(
         operations.map((each) => ({
           ...each,
@@ -103,7 +103,7 @@ describe('the checker', () => {
   }
 });
 
-/** Histories of up to six operations at drawn times, some of them without return or answer. */
+/** Random histories of up to six operations, some without a return or a result. */
 function histories<Input, Output>(
   asked: fc.Arbitrary<readonly [Input, Output]>,
 ): fc.Arbitrary<Operation<Input, Output>[]> {
@@ -143,7 +143,7 @@ describe('every model', () => {
   };
   const both = new Set(['linearizable', 'violated']);
 
-  it('is searched to the verdict that its definition gives: a key-value store', () => {
+  it('agrees with the definition: a key-value store', () => {
     const key = fc.constantFrom('k', 'l');
     const text = fc.constantFrom('x', 'y');
     const asked: fc.Arbitrary<readonly [KeyValueInput, KeyValueOutput]> = fc.oneof(
@@ -160,7 +160,7 @@ describe('every model', () => {
     expect(agrees(keyValueModel(), asked)).toEqual(both);
   });
 
-  it('is searched to the verdict that its definition gives: a queue', () => {
+  it('agrees with the definition: a queue', () => {
     const asked: fc.Arbitrary<readonly [QueueInput, QueueOutput]> = fc.oneof(
       fc.constantFrom(1, '1').map((value) => [{ kind: 'enqueue', value }, {}] as const),
       fc.constantFrom(undefined, 1, '1').map((value) => [{ kind: 'dequeue' }, { value }] as const),
@@ -168,7 +168,7 @@ describe('every model', () => {
     expect(agrees(queueModel(), asked)).toEqual(both);
   });
 
-  it('is searched to the verdict that its definition gives: a lock', () => {
+  it('agrees with the definition: a lock', () => {
     const asked: fc.Arbitrary<readonly [LockInput, LockOutput]> = fc
       .tuple(
         fc.constantFrom('acquire', 'release'),
@@ -184,7 +184,7 @@ describe('every model', () => {
   });
 });
 
-describe('operations of which nobody heard', () => {
+describe('indeterminate operations', () => {
   const open = (count: number): RegisterOperation[] =>
     Array.from({ length: count }, (_, value) => ({
       input: { kind: 'write', value: value + 1 },
@@ -210,7 +210,7 @@ describe('operations of which nobody heard', () => {
     expect(result.configurations).toBeLessThan(10_000);
   });
 
-  it('leave a verdict open when the memory given does not suffice, and never overstep it', () => {
+  it('give an undecided verdict at the memory limit, and never exceed it', () => {
     const asked = open(40).map(({ input, ...rest }) => {
       const value = 'value' in input ? `${input.value} ` : '';
       return { ...rest, input: { kind: 'append', key: 'k', value } as const };
@@ -225,7 +225,7 @@ describe('operations of which nobody heard', () => {
 });
 
 describe('the versioned model', () => {
-  it('explains every history that a store with versions of its own produces', () => {
+  it('accepts every history of a correct versioned store', () => {
     const key = fc.constantFrom('a', 'b');
     const version = fc.integer({ min: 0, max: 12 });
     const input = fc.oneof<fc.Arbitrary<VersionedInput>[]>(
@@ -261,7 +261,7 @@ describe('the versioned model', () => {
       'an unknown version that was ruled out',
       [put(0, undefined), cas(2, 3, { ok: false }), get(4, 'x', 3)],
     ],
-  ])('sees through %s', (_, operations) => {
+  ])('detects %s', (_, operations) => {
     expect(checkLinearizability(versionedModel, operations).verdict).toBe('violated');
   });
 });
@@ -283,7 +283,7 @@ function cas(at: number, version: number, output: VersionedOutput): VersionedOpe
   return { input, output, callAt: at, returnAt: at + 1 };
 }
 
-/** A store whose versions are positions in one log; some answers and some operations get lost. */
+/** A store whose versions are log positions, and which loses some requests and responses. */
 function runStore(
   steps: readonly (readonly [VersionedInput, boolean, boolean])[],
 ): VersionedOperation[] {

@@ -1,6 +1,6 @@
 /**
- * The simulator and the ports as plain JavaScript in a folder of their own: Node 20 loads no
- * TypeScript into threads and processes. Only types are taken away, so no bundler is needed.
+ * Compiles the simulator and its ports to JavaScript in a temporary folder, because Node 20 cannot
+ * load TypeScript in workers or child processes. It only strips types and needs no bundler.
  */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -11,7 +11,7 @@ const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
 const manifest = createRequire(import.meta.url).resolve('vitest/package.json');
 const FIXTURE = 'packages/sim/test/runner/fixture/broken.simulation.ts';
 
-/** Runs the fixture in a vitest of its own, and returns what it prints. */
+/** Runs the fixture in a separate vitest process and returns its output. */
 function runFixture(environment: Record<string, string>): Promise<{ code: unknown; out: string }> {
   const config = 'packages/sim/test/runner/fixture/vitest.config.ts';
   const args = [join(manifest, '../vitest.mjs'), 'run', '--no-color', '--config', config];
@@ -29,7 +29,7 @@ describe('a simulation that fails', () => {
   const folder = mkdtempSync(join(tmpdir(), 'ds-sim-artifacts-'));
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-  it('says which seed, which property and how to have it again, and writes what is asked', async () => {
+  it('reports seed, property and replay command, and writes the artifacts', async () => {
     const { code, out } = await runFixture({ DS_ARTIFACTS: join(folder, 'new') });
     expect(code).toBe(1);
     expect(out).toContain('1 of 14 runs failed (seeds 14)');
@@ -44,7 +44,7 @@ describe('a simulation that fails', () => {
     expect(out).toContain('met 1,2');
   });
 
-  it('obeys the environment, and then judges nothing', async () => {
+  it('honours DS_SEED, and then skips the evidence check', async () => {
     const { code, out } = await runFixture({ DS_SEED: '3' });
     expect([code, out.includes('failed (seeds')]).toEqual([0, false]);
     expect(existsSync(join(folder, 'seed-3.svg'))).toBe(false);
@@ -53,7 +53,7 @@ describe('a simulation that fails', () => {
 
 const ran: number[] = [];
 simulation(
-  'a simulation that passes hands its results on, in order',
+  'a passing simulation reports its results in seed order',
   { seeds: 5, firstSeed: 2, onRun: (seed) => ran.push(seed), evidence: judge },
   (seed) => seed * 2,
 );

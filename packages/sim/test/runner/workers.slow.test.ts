@@ -68,7 +68,7 @@ describe('exploring over worker threads', () => {
     return JSON.parse(stdout) as Outcome;
   };
 
-  it('finds what one thread finds, however many there are', async () => {
+  it('gives the same result for any number of threads', async () => {
     const options = { seeds: 60, firstSeed: 11 };
     const alone = await run({ ...options, threads: 0 });
     expect(alone.error).toContain(
@@ -88,7 +88,7 @@ describe('exploring over worker threads', () => {
     expect(await run({ ...options, threads: 3 })).toEqual(alone);
   });
 
-  it('ends a run that never ends, and goes on with the next seed', async () => {
+  it('terminates an endless run and continues with the next seed', async () => {
     const options = { seeds: 4, firstSeed: 1_000, maxFailures: 4, maxRunMs: 2_000, threads: 2 };
     const { error, cause, results } = await run(options);
     expect(cause).toMatchObject({ code: 'SIM_ENDLESS' });
@@ -117,7 +117,7 @@ describe('exploring over worker threads', () => {
     expect(progress).toBeLessThan(500);
   });
 
-  it('refuses what means nothing', async () => {
+  it('rejects invalid options', async () => {
     const scenario = 'file:///nowhere.js';
     for (const wrong of [{ workers: 0 }, { workers: 1.5 }, { maxRunMs: 0 }, { seeds: 0 }]) {
       await expect(exploreInWorkers({ scenario, ...wrong })).rejects.toThrow(RangeError);
@@ -126,6 +126,6 @@ describe('exploring over worker threads', () => {
       exploreInWorkers({ scenario, signal: AbortSignal.abort(new Error('no')) }),
     ).rejects.toThrow('no');
     // These are the sources, which no thread can load.
-    await expect(exploreInWorkers({ scenario })).rejects.toThrow('no TypeScript');
+    await expect(exploreInWorkers({ scenario })).rejects.toThrow('cannot load TypeScript');
   });
 });

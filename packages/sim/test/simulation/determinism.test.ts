@@ -25,7 +25,7 @@ for (let i = 0; i < count; i += 1) hashes.push((await runRegister(first + i)).ha
 console.log(JSON.stringify(hashes));
 `;
 
-describe('one seed is one run', () => {
+describe('a seed determines its run', () => {
   let compiled: Compiled;
   beforeAll(() => {
     compiled = compile();
@@ -50,8 +50,8 @@ describe('one seed is one run', () => {
   });
 });
 
-describe('chance in one place shifts no other', () => {
-  /** What `b` draws and hears, while `a` draws so many numbers of its own each time. */
+describe('RNG streams are independent', () => {
+  /** Records the random numbers and messages of `b`, while `a` consumes `drawsOfA` per step. */
   const run = async (drawsOfA: number, forks: readonly string[] = []): Promise<unknown[]> => {
     const network = { loss: 0.2, duplicate: 0.2, reorder: 0.2 };
     const world = new World({ seed: 77, network });
@@ -77,12 +77,12 @@ describe('chance in one place shifts no other', () => {
     return seen;
   };
 
-  it('neither a node’s draws nor those of a new fork reach the network or another node', async () => {
+  it('neither a node’s RNG use nor a new fork affects the network or another node', async () => {
     const before = await run(0);
     expect(before.length).toBeGreaterThan(1_000);
     expect(await run(3)).toEqual(before);
     expect(await run(0, ['something new', 'and another'])).toEqual(before);
-    // Whereas a draw from a stream that is in use does.
+    // Consuming a stream that is in use does change the run.
     expect(await run(0, ['network'])).not.toEqual(before);
   });
 });

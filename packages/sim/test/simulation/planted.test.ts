@@ -4,7 +4,7 @@ import { hunt, plantedBugs, toys } from '../planted.ts';
 
 describe('toy protocols', () => {
   for (const [name, run] of Object.entries(toys)) {
-    it(`the ${name} keeps its promise in 200 seeds`, async () => {
+    it(`the ${name} is correct for 200 seeds`, async () => {
       const { runs } = await explore({
         scenario: (seed, schedule) => run(seed, schedule),
         seeds: 200,
@@ -16,7 +16,7 @@ describe('toy protocols', () => {
   }
 });
 
-describe('a planted bug is found and its run made small', () => {
+describe('a planted bug is found and shrunk', () => {
   const { signal } = new AbortController();
   it.each(plantedBugs)('$name', async (bug) => {
     const caught = await hunt(bug, { firstSeed: 1, seeds: 10_000, signal, progress: () => {} });

@@ -95,7 +95,7 @@ class TakesACopyForGranted extends Server {
   }
 }
 
-/** Asks for one number after another, each again until it is acknowledged. */
+/** Submits numbers one at a time, retrying each until it is acknowledged. */
 function client({ transport, clock }: NodeEnvironment): { readonly acknowledged: number[] } {
   const acknowledged: number[] = [];
   const channel = transport.channel('copies', (plain) => plain as Message);
@@ -149,9 +149,9 @@ describe('a primary with a backup', () => {
   });
 
   it.each([
-    ['answers before the backup has', AnswersBeforeTheBackup],
-    ['answers before the disk has', AnswersBeforeTheDisk],
-    ['takes a copy for granted', TakesACopyForGranted],
+    ['acknowledges before the backup does', AnswersBeforeTheBackup],
+    ['acknowledges before its sync', AnswersBeforeTheDisk],
+    ['assumes that replication succeeded', TakesACopyForGranted],
   ])('is caught when it %s', async (_, Class) => {
     const error = await explore({ scenario: (seed) => run(seed, Class), seeds: 400 }).catch(
       (thrown: unknown) => thrown,

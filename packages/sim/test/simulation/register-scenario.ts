@@ -1,4 +1,4 @@
-/** One seeded run of the replicated register, through chaos and out of it, and its verdict. */
+/** One seeded run of the replicated register: a fault phase, a liveness phase and the check. */
 import {
   chaos,
   checkLinearizability,
@@ -25,7 +25,7 @@ export interface RegisterProtocol {
   readonly Client?: typeof Client;
 }
 
-/** Throws when the history is not linearizable, or nothing moves once the faults are over. */
+/** Throws if the history is not linearizable, or if there is no progress after faults stop. */
 export async function runRegister(
   seed: number,
   { Replica: ReplicaClass = Replica, Client: ClientClass = Client }: RegisterProtocol = {},
@@ -44,11 +44,11 @@ export async function runRegister(
   skewClocks(world, draw.clocks);
   const storm = chaos(world, {
     ...draw.chaos,
-    // A short run wants its crashes close together.
+    // The run is short, so crash more often.
     crashEveryMs: draw.chaos.crashEveryMs / 5,
     blackoutEveryMs: draw.chaos.blackoutEveryMs / 5,
     nodes: replicas,
-    // All may be down at once: what was acknowledged is on the disks of a majority.
+    // All replicas may be down together, because acknowledged writes are durable on a majority.
     maxDown: replicas.length,
     durationMs: 2_000,
     downMs: 100,

@@ -15,7 +15,7 @@ describe('a replicated register', () => {
   );
 
   const bugs: Record<string, { Replica?: typeof Replica; Client?: typeof Client }> = {
-    'a read does not write back what it saw': {
+    'a read skips the write-back phase': {
       Client: class extends Client {
         override writesBack(): boolean {
           return false;
@@ -34,14 +34,14 @@ describe('a replicated register', () => {
         override async persist(): Promise<void> {}
       },
     },
-    'a replica takes whatever comes last': {
+    'a replica accepts stale writes': {
       Replica: class extends Replica {
         override accepts(): boolean {
           return true;
         }
       },
     },
-    'a write does not look at newer ones first': {
+    'a write skips the query phase': {
       Client: class extends Client {
         #count = 0;
         override stampAfter(_newest: Stamped, index: number): number {

@@ -7,7 +7,7 @@ import type { Call, History, NodeEnvironment, RegisterInput, RegisterOutput } fr
 import { crc32, type File } from '@ds/storage';
 import type { Channel, NodeId } from '@ds/transport';
 
-/** A value and when it was written: larger stamps are newer, and no two writes share one. */
+/** A value with its unique timestamp. Larger stamps are newer. */
 export interface Stamped {
   readonly stamp: number;
   readonly value: number;
@@ -30,7 +30,7 @@ function openChannel({ transport }: NodeEnvironment): Channel<Message> {
   });
 }
 
-/** Keeps the newest state it has heard of, on disk before it says so. */
+/** Stores the newest state that it has received, and syncs it before acknowledging. */
 export class Replica {
   readonly #channel: Channel<Message>;
   readonly #file: File;
@@ -55,7 +55,7 @@ export class Replica {
     });
   }
 
-  /** When a state may be acknowledged. */
+  /** Resolves when the state may be acknowledged. */
   protected async persist(file: File): Promise<void> {
     await file.datasync();
   }
@@ -71,15 +71,15 @@ export class Replica {
       this.#file.write(this.#end, encode(state));
       this.#end += RECORD_BYTES;
     }
-    // Also an older state waits: the newer one it bows to may not be on disk yet.
+    // A stale write must wait too, because the newer state that supersedes it may not be durable.
     await this.persist(this.#file);
     this.#channel.send(from, { kind: 'stored', phase });
   }
 }
 
-/** Reads and writes at random, and writes down what it was told. */
+/** Issues random reads and writes, and records them in the history. */
 export class Client {
-  /** Operations that were answered. */
+  /** Number of completed operations. */
   completed = 0;
   readonly #environment: NodeEnvironment;
   readonly #channel: Channel<Message>;
@@ -120,7 +120,7 @@ export class Client {
     return Math.floor(replicas / 2) + 1;
   }
 
-  /** Whether a read makes sure that what it saw stays. */
+  /** Whether a read writes its value back to a quorum. */
   protected writesBack(): boolean {
     return true;
   }
@@ -162,7 +162,7 @@ export class Client {
     return states.reduce((a, b) => (b.stamp > a.stamp ? b : a), NOTHING);
   }
 
-  /** Asks all replicas, again and again, until enough have answered. */
+  /** Sends a request to all replicas, retrying until a quorum has responded. */
   async #ask(question: Message): Promise<Stamped[]> {
     this.#phase += 1;
     this.#answers = new Map();
@@ -196,7 +196,7 @@ function encode({ stamp, value }: Stamped): Uint8Array {
   return record;
 }
 
-/** The newest whole record; torn and lost ones are passed over. */
+/** Returns the newest intact record, skipping torn and lost ones. */
 function readNewest(file: File): Stamped {
   const record = new Uint8Array(RECORD_BYTES);
   const view = new DataView(record.buffer);

@@ -33,7 +33,7 @@ const NONE: ChaosPace = {
 const PACES = Object.keys(NONE) as (keyof ChaosPace)[];
 const IDS = ['a', 'b', 'c', 'd', 'e'];
 
-/** Greets everybody and writes all the time, to a disk that it does not trust. */
+/** Continuously messages all peers and writes to its disk, tolerating disk errors. */
 class Busy {
   readonly heard: string[] = [];
   readonly boot: number;
@@ -70,8 +70,8 @@ function busyWorld(seed: number, schedule?: Schedule): World {
   return world;
 }
 
-/** What shows, in the world's counts, that a kind of fault has struck. */
-const TRACES: Record<keyof ChaosPace, (world: World, storm: Chaos) => number> = {
+/** For each kind of fault, a counter that shows that it was injected. */
+const TRACES: Record<keyof ChaosPace, (world: World, nemesis: Chaos) => number> = {
   crashEveryMs: (world) => world.counts().crashes,
   blackoutEveryMs: (world) => world.counts().crashes,
   pauseEveryMs: (world) => world.counts().pauses,
@@ -88,45 +88,46 @@ const TRACES: Record<keyof ChaosPace, (world: World, storm: Chaos) => number> = 
     Object.entries(coverage(world))
       .filter(([what]) => /^disk \w+ (fail|short)$/.test(what))
       .reduce((sum, [, count]) => sum + count, 0),
-  rotEveryMs: (world, storm) =>
-    (coverage(world)['disk read rot'] ?? 0) + storm.report().damaged.length,
+  rotEveryMs: (world, nemesis) =>
+    (coverage(world)['disk read rot'] ?? 0) + nemesis.report().damaged.length,
   misdirectEveryMs: (world) => coverage(world)['disk write misdirect'] ?? 0,
   loseDiskEveryMs: (world) => world.counts().crashes,
 };
 
 describe('chaos', () => {
   for (const pace of PACES) {
-    it(`deals faults of one kind alone: ${pace}`, async () => {
+    it(`injects one kind of fault in isolation: ${pace}`, async () => {
       const world = busyWorld(3);
-      // A window in which two disks in five lag behind shows by the syncs that are missing.
+      // Slow disks show up as a reduced number of syncs.
       await world.runFor(100);
-      const storm = chaos(world, { ...NONE, [pace]: 60, spellMs: 2_000, durationMs: 3_000 });
+      const nemesis = chaos(world, { ...NONE, [pace]: 60, spellMs: 2_000, durationMs: 3_000 });
       await world.runFor(1_500);
-      expect(TRACES[pace](world, storm)).toBeGreaterThan(0);
-      const { dealt } = storm.report();
+      expect(TRACES[pace](world, nemesis)).toBeGreaterThan(0);
+      const { dealt } = nemesis.report();
       expect(Object.keys(dealt)).toHaveLength(1);
       expect(Object.values(dealt)[0]).toBeGreaterThan(0);
     });
   }
 
-  it('leaves no trace of any other kind when it deals none', async () => {
+  it('injects nothing when all kinds are disabled', async () => {
     const world = busyWorld(3);
     await world.runFor(100);
-    const storm = chaos(world, { ...NONE, durationMs: 3_000 });
+    const nemesis = chaos(world, { ...NONE, durationMs: 3_000 });
     await world.runFor(1_500);
     for (const pace of PACES) {
-      if (pace !== 'slowDiskEveryMs') expect([pace, TRACES[pace](world, storm)]).toEqual([pace, 0]);
+      if (pace !== 'slowDiskEveryMs')
+        expect([pace, TRACES[pace](world, nemesis)]).toEqual([pace, 0]);
     }
-    expect(storm.report()).toMatchObject({ dealt: {}, granted: {}, refused: {} });
+    expect(nemesis.report()).toMatchObject({ dealt: {}, granted: {}, refused: {} });
   });
 
-  it('makes all well again when it stops: every node is up, quick, connected and writes', async () => {
+  it('restores every node, link and disk when it stops', async () => {
     for (let seed = 1; seed <= 20; seed += 1) {
       const world = busyWorld(seed);
       const every = Object.fromEntries(PACES.map((pace) => [pace, 300]));
-      const storm = chaos(world, { ...every, durationMs: 3_000, maxDown: 5 });
+      const nemesis = chaos(world, { ...every, durationMs: 3_000, maxDown: 5 });
       await world.runFor(3_000);
-      expect(storm.active).toBe(false);
+      expect(nemesis.active).toBe(false);
       // Clogs and the backlog of slow nodes take their time.
       await world.runFor(5_000);
       const handles = IDS.map((id) => world.node<Busy>(id).handle);
@@ -168,7 +169,7 @@ describe('chaos', () => {
     expect(changes.filter((name) => name === 'old').length).toBeGreaterThan(3);
   });
 
-  it('refuses settings that mean nothing', () => {
+  it('rejects invalid options', () => {
     const world = busyWorld(1);
     for (const options of [
       { crashEveryMs: 0 },
@@ -205,7 +206,7 @@ describe('chaos', () => {
 });
 
 describe('a budget', () => {
-  it('keeps a majority up at every moment, and names what it refused', async () => {
+  it('keeps a majority up at all times, and counts denied faults', async () => {
     const world = busyWorld(2);
     let most = 0;
     world.always('a majority is up', () => {
@@ -213,7 +214,7 @@ describe('a budget', () => {
       most = Math.max(most, down);
       return down > 2 ? `${down} nodes are down` : undefined;
     });
-    const storm = chaos(world, {
+    const nemesis = chaos(world, {
       ...NONE,
       crashEveryMs: 20,
       blackoutEveryMs: 100,
@@ -223,7 +224,7 @@ describe('a budget', () => {
     });
     await world.runFor(5_000);
     expect(most).toBe(2);
-    const { refused, granted, assumption } = storm.report();
+    const { refused, granted, assumption } = nemesis.report();
     for (const kind of ['crash', 'blackout', 'pause', 'lose-disk']) {
       expect(refused[kind]).toBeGreaterThan(0);
       expect(granted[kind]).toBeGreaterThan(0);
@@ -233,13 +234,13 @@ describe('a budget', () => {
     );
   });
 
-  it('lets durable data be damaged on a minority only, however long the storm', async () => {
+  it('corrupts durable data on a minority only, however long the run', async () => {
     for (let seed = 1; seed <= 5; seed += 1) {
       const world = busyWorld(seed);
       const damage = { rotEveryMs: 30, misdirectEveryMs: 30, loseDiskEveryMs: 200 };
-      const storm = chaos(world, { ...NONE, ...damage, durationMs: 3_000 });
+      const nemesis = chaos(world, { ...NONE, ...damage, durationMs: 3_000 });
       await world.runFor(3_000);
-      const { damaged, granted } = storm.report();
+      const { damaged, granted } = nemesis.report();
       expect(damaged).toHaveLength(2);
       expect(granted.rot).toBeGreaterThan(20);
       for (const { id, disk } of world.nodes) {
@@ -250,25 +251,25 @@ describe('a budget', () => {
     }
   });
 
-  it('would be caught if it granted damage to everybody', async () => {
+  it('would be caught if it allowed corruption on every node', async () => {
     const world = busyWorld(1);
-    const storm = chaos(world, { ...NONE, rotEveryMs: 30, maxDamaged: 5, durationMs: 3_000 });
+    const nemesis = chaos(world, { ...NONE, rotEveryMs: 30, maxDamaged: 5, durationMs: 3_000 });
     await world.runFor(3_000);
-    expect(storm.report().damaged.length).toBeGreaterThan(2);
+    expect(nemesis.report().damaged.length).toBeGreaterThan(2);
   });
 
-  it('refuses damage altogether when none is allowed', async () => {
+  it('denies all corruption when maxDamaged is 0', async () => {
     const world = busyWorld(1);
-    const storm = chaos(world, { ...NONE, rotEveryMs: 50, misdirectEveryMs: 50, maxDamaged: 0 });
+    const nemesis = chaos(world, { ...NONE, rotEveryMs: 50, misdirectEveryMs: 50, maxDamaged: 0 });
     await world.runFor(2_000);
-    const { damaged, refused, granted, dealt } = storm.report();
+    const { damaged, refused, granted, dealt } = nemesis.report();
     expect([damaged, granted]).toEqual([[], {}]);
     expect(refused.rot).toBeGreaterThan(5);
     expect(refused.misdirect).toBeGreaterThan(5);
     expect(dealt).toEqual({ rot: 0, misdirect: 0 });
   });
 
-  it('has room again when a node has recovered, or was repaired', () => {
+  it('grants faults again after a node has recovered or been repaired', () => {
     const world = busyWorld(1);
     const budget = new FaultBudget(world, { maxDown: 1, maxDamaged: 1 });
     const random = seededRandom(1);
@@ -299,7 +300,7 @@ describe('a budget', () => {
 });
 
 describe('a swarm', () => {
-  it('draws for each seed another mix: every kind often, few kinds or many at a time', () => {
+  it('generates varied mixes that cover every kind, both sparse and dense', () => {
     const all = { staleTails: true, failingDisks: true, damage: true, lostDisks: true };
     const mixes = Array.from({ length: 400 }, (_, seed) => drawFaults(seededRandom(seed), all));
     for (const pace of PACES) {
@@ -318,14 +319,14 @@ describe('a swarm', () => {
     expect(mixes.filter(({ disk }) => disk.staleTail! > 0).length).toBeGreaterThan(100);
   });
 
-  it('damages nothing and lets no disk fail, unless the protocol says it lives with that', () => {
+  it('enables corruption and disk failures only if the protocol tolerates them', () => {
     const harmful = ['fullDisk', 'failDisk', 'rot', 'misdirect', 'loseDisk'] as const;
     for (let seed = 0; seed < 100; seed += 1) {
       const { chaos: pace, disk } = drawFaults(seededRandom(seed));
       expect(disk.staleTail).toBe(0);
       for (const kind of harmful) expect(pace[`${kind}EveryMs`]).toBe(Number.POSITIVE_INFINITY);
       const tolerant = drawFaults(seededRandom(seed), { failingDisks: true, damage: true });
-      // What else there is does not depend on it.
+      // The tolerance does not affect the other faults.
       expect(tolerant.chaos).toMatchObject({ crashEveryMs: pace.crashEveryMs });
       expect(tolerant.chaos.loseDiskEveryMs).toBe(Number.POSITIVE_INFINITY);
     }
@@ -343,7 +344,7 @@ describe('a clock', () => {
     expect(handle.monotonic()).toBe(100);
   });
 
-  it('of every node is wrong in its own way after skewing', () => {
+  it('is skewed differently on every node by skewClocks', () => {
     const world = busyWorld(1);
     skewClocks(world, { maxOffsetMs: 1_000, maxDriftPpm: 1_000 });
     const readings = world.nodes.map(({ clock }) => clock.wallMs);

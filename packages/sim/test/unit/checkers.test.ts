@@ -28,7 +28,7 @@ import {
 } from '@ds/sim';
 import { describe, expect, it } from 'vitest';
 
-/** When it was called and returned; -1: it never returned. */
+/** An operation with its call and return times; -1 means that it never returned. */
 type Row<Input, Output> = readonly [
   process: string,
   input: Input,
@@ -57,7 +57,7 @@ describe('sequential consistency', () => {
   const judge = (...rows: Row<RegisterInput, RegisterOutput>[]): string =>
     checkSequentialConsistency(registerModel(0), history(...rows)).verdict;
 
-  it('lets a process see the past, in an order that all agree on', () => {
+  it('allows stale reads if all processes agree on one order', () => {
     const stale: Row<RegisterInput, RegisterOutput>[] = [
       ['a', write(1), {}],
       ['b', read, { value: 0 }],
@@ -68,7 +68,7 @@ describe('sequential consistency', () => {
     expect(verdict).toBe('violated');
   });
 
-  it('refuses a process that goes back, and two that disagree on the order of two writes', () => {
+  it('rejects non-monotonic reads, and disagreement on the order of two writes', () => {
     expect(judge(['a', write(1), {}], ['b', read, { value: 1 }], ['b', read, { value: 0 }])).toBe(
       'violated',
     );
@@ -96,7 +96,7 @@ describe('sequential consistency', () => {
         ['b', read, { value: 1 }],
       ),
     ).toBe('sequential');
-    // Not before what its process had done before.
+    // It cannot take effect before the earlier operations of its process.
     expect(
       judge(
         ['a', read, { value: 1 }],
@@ -106,7 +106,7 @@ describe('sequential consistency', () => {
     ).toBe('violated');
   });
 
-  it('gives up within its bound, and says so', () => {
+  it('reports undecided at its limit', () => {
     const rows = Array.from({ length: 12 }, (_, i) => [`p${i}`, write(i), {}] as const);
     const impossible = history<RegisterInput, RegisterOutput>(...rows, [
       'q',
@@ -127,7 +127,7 @@ describe('session guarantees', () => {
   const v = (version: number): SessionOutput => ({ version });
   type SessionRow = Row<SessionInput, SessionOutput>;
 
-  it('are kept by a history that keeps them, which put them to the test', () => {
+  it('hold for a correct history that exercises them', () => {
     const result = checkSessionGuarantees(
       history<SessionInput, SessionOutput>(
         ['a', w('x'), v(1)],
@@ -167,7 +167,7 @@ describe('session guarantees', () => {
     ],
   };
   for (const [guarantee, rows] of Object.entries(broken)) {
-    it(`notices the one broken promise: ${guarantee}`, () => {
+    it(`detects a single violated guarantee: ${guarantee}`, () => {
       const { verdict, violations } = checkSessionGuarantees(history(...rows));
       expect(verdict).toBe('violated');
       expect(violations.map((each) => [each.guarantee, each.operation])).toEqual([
@@ -193,7 +193,7 @@ describe('convergence', () => {
     });
   });
 
-  it('is violated when they differ at the bound, or part again', () => {
+  it('is violated when replicas differ at the bound or diverge again', () => {
     const late = seen([9, 'a', 'x'], [16, 'a', 'y'], [16, 'b', 'x'], [30, 'b', 'y']);
     const result = checkConvergence(late, bound);
     expect(result).toMatchObject({ verdict: 'violated', divergedForMs: 6 });
@@ -202,7 +202,7 @@ describe('convergence', () => {
     expect(checkConvergence(parting, bound).verdict).toBe('violated');
   });
 
-  it('is not judged without observations that could have shown the opposite', () => {
+  it('rejects observations that could not have shown divergence', () => {
     const weak = [
       seen([16, 'a', 'x'], [16, 'b', 'x']),
       seen([9, 'a', 'x'], [16, 'b', 'y']),
@@ -219,7 +219,7 @@ describe('a set, a counter, a bank, ids', () => {
   const judgeSet = (...rows: Row<SetInput, SetOutput>[]): string[] =>
     checkSet(history(...rows)).violations.map(({ message }) => message);
 
-  it('a set shows what was added, and nothing else', () => {
+  it('a set contains exactly the added elements', () => {
     expect(
       judgeSet(
         ['a', add(1), {}],
@@ -236,7 +236,7 @@ describe('a set, a counter, a bank, ids', () => {
     ]);
   });
 
-  it('a counter stays between what was surely and what was perhaps added', () => {
+  it('a counter stays between its definite and possible sums', () => {
     const up = (amount: number): CounterInput => ({ kind: 'add', amount });
     const shows = (value: number): string =>
       checkCounter(
@@ -250,7 +250,7 @@ describe('a set, a counter, a bank, ids', () => {
     expect([2, 3, 5, 8, 9].map(shows)).toEqual(['violated', 'valid', 'valid', 'valid', 'violated']);
   });
 
-  it('a bank makes no money, loses none, and lends none', () => {
+  it('a bank conserves money and has no negative balance', () => {
     const judge = (a: number, b: number, allowNegative = false): string =>
       checkBank(history<BankInput, BankOutput>(['c', read, { balances: { a, b } }]), {
         total: 10,
@@ -262,7 +262,7 @@ describe('a set, a counter, a bank, ids', () => {
     expect(judge(-1, 11, true)).toBe('valid');
   });
 
-  it('ids are given once', () => {
+  it('ids are unique', () => {
     const give = (...ids: number[]): string =>
       checkUniqueIds(history(...ids.map((id) => ['a', {}, { id }] as const))).verdict;
     expect([give(1, 2, 3), give(1, 2, 1)]).toEqual(['valid', 'violated']);
@@ -275,7 +275,7 @@ describe('a queue and a lock', () => {
   const judgeQueue = (...rows: Row<QueueInput, QueueOutput>[]): string =>
     checkLinearizability(queueModel(), history(...rows)).verdict;
 
-  it('a queue gives first what came first, each once, and is empty only when it is', () => {
+  it('a queue is FIFO, returns each item once, and never falsely reports empty', () => {
     const [one, two] = [['a', put(1), {}] as const, ['a', put(2), {}] as const];
     const taken = (value?: number) => ['b', take, { value }] as const;
     expect(judgeQueue(one, two, taken(1), taken(2), taken())).toBe('linearizable');

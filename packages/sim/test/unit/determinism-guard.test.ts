@@ -32,12 +32,12 @@ async function failureOf(
   }
 }
 
-describe('hosted code that reaches past its ports is told so', () => {
+describe('node code that bypasses its ports fails the run', () => {
   it.each(Object.entries(uses))('%s', async (what, use) => {
     const error = await failureOf(({ clock }) => void clock.setTimer(3, use));
     expect(error).toMatchObject({ code: 'SIM_REAL_WORLD', seed: 5, node: 'bad', atMs: 3 });
     expect(error?.message).toContain(`node 'bad' used ${what}, at 3 ms of seed 5`);
-    expect((error as { cause: Error }).cause.stack).toContain('real-world.test.ts');
+    expect((error as { cause: Error }).cause.stack).toContain('determinism-guard.test.ts');
   });
 
   it('in a factory, after an await, under runForSync, and when it catches the error', async () => {
@@ -53,7 +53,7 @@ describe('hosted code that reaches past its ports is told so', () => {
       try {
         now();
       } catch {
-        // As a protocol would that takes every error for the network's.
+        // Like a protocol that treats every error as a network error.
       }
     };
     expect(await failureOf(({ clock }) => void clock.setTimer(2, quiet))).toMatchObject({ code });
@@ -62,7 +62,7 @@ describe('hosted code that reaches past its ports is told so', () => {
     expect(() => world.runForSync(5)).toThrow("node 'bad' used Date.now");
   });
 
-  it('in the handler of a message, where the receiver is to blame', async () => {
+  it('in a message handler, attributed to the receiver', async () => {
     const world = new World({ seed: 6 });
     for (const id of ['a', 'b']) {
       world.addNode(id, ({ transport }) => {
@@ -76,8 +76,8 @@ describe('hosted code that reaches past its ports is told so', () => {
   });
 });
 
-describe('everyone else goes on as before', () => {
-  it('dates that are given, microtasks and promises are nobody’s business', async () => {
+describe('the guard does not affect', () => {
+  it('explicit dates, microtasks and promises', async () => {
     let seen = '';
     const error = await failureOf(({ clock }) => {
       clock.setTimer(1, () => {
@@ -90,7 +90,7 @@ describe('everyone else goes on as before', () => {
     expect(seen).toContain('1970');
   });
 
-  it('the test itself, also between two events, and the host meanwhile', async () => {
+  it('the test itself, even between events, or the host', async () => {
     const world = new World({ seed: 1 });
     let events = 0;
     world.addNode('busy', ({ clock }) => {
@@ -109,7 +109,7 @@ describe('everyone else goes on as before', () => {
     expect(events).toBeGreaterThan(1);
   });
 
-  it('the globals are themselves again afterwards', async () => {
+  it('the globals after the run', async () => {
     const taken = (): unknown[] => [setTimeout, Date, Date.now, Math.random, AbortSignal.timeout];
     const before = taken();
     let during: unknown[] = [];

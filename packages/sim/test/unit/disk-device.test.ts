@@ -21,7 +21,7 @@ function contentOf(disk: SimDisk, path = 'a'): Uint8Array {
   return content;
 }
 
-/** A file that a power cut leaves as it is. */
+/** Creates a file that is fully durable. */
 async function synced(disk: SimDisk, content: Uint8Array, path = 'a'): Promise<File> {
   const file = disk.fileSystem().open(path, { mode: 'create' });
   file.write(0, content);
@@ -50,7 +50,7 @@ describe('preallocated space', () => {
 });
 
 describe('a short write', () => {
-  it('throws, and leaves a beginning of itself that is neither nothing nor all', async () => {
+  it('throws and leaves a non-empty, incomplete prefix', async () => {
     const lengths = new Set<number>();
     for (let seed = 0; seed < 50; seed += 1) {
       const disk = newDisk(seed);
@@ -66,7 +66,7 @@ describe('a short write', () => {
     expect(lengths).toEqual(new Set([1, 2, 3]));
   });
 
-  it('is also what a disk makes of a write for which there is too little space', () => {
+  it('also occurs when the disk has too little space', () => {
     const disk = newDisk(1, { capacityBytes: 10 });
     const file = disk.fileSystem().open('a', { mode: 'create' });
     expect(codeOf(() => file.write(0, new Uint8Array(16).fill(7)))).toBe('STORAGE_FULL');
@@ -77,7 +77,7 @@ describe('a short write', () => {
 });
 
 describe('a disk that is full', () => {
-  it('has room again when its capacity is raised', async () => {
+  it('accepts writes again when its capacity is raised', async () => {
     const disk = newDisk(1, { capacityBytes: 100 });
     const file = await synced(disk, new Uint8Array(100));
     expect(codeOf(() => file.write(100, Uint8Array.of(1)))).toBe('STORAGE_FULL');
@@ -89,8 +89,8 @@ describe('a disk that is full', () => {
   });
 });
 
-describe('the tail of a file that grew before the power went', () => {
-  /** What may lie there: every value that was found in the new part, over many power cuts. */
+describe('the tail of a file that grew before a power loss', () => {
+  /** Collects every byte value found in the new region over many power losses. */
   async function found(staleTail: number, prepare: (disk: SimDisk) => void): Promise<Set<number>> {
     const values = new Set<number>();
     for (let seed = 0; seed < 200; seed += 1) {
@@ -111,7 +111,7 @@ describe('the tail of a file that grew before the power went', () => {
   const append = (disk: SimDisk): void =>
     disk.fileSystem().open('a', { mode: 'write' }).write(4, new Uint8Array(1_500).fill(2));
 
-  it('holds zeros where the bytes never came', async () => {
+  it('holds zeros where the data was lost', async () => {
     expect(await found(0, preallocate)).toEqual(new Set([0]));
     expect(await found(0, append)).toEqual(new Set([0, 2]));
   });
@@ -121,7 +121,7 @@ describe('the tail of a file that grew before the power went', () => {
     expect(await found(0.5, append)).toEqual(new Set([0, 2, 9]));
   });
 
-  it('holds bytes of its own past when it had been cut', async () => {
+  it('holds its own old bytes after a truncation', async () => {
     const values = new Set<number>();
     for (let seed = 0; seed < 100; seed += 1) {
       const disk = newDisk(seed, { staleTail: 1 });
@@ -150,7 +150,7 @@ describe('the tail of a file that grew before the power went', () => {
 });
 
 describe('latent bit rot', () => {
-  it('changes one bit of what a read asks for, for good', async () => {
+  it('permanently flips one bit in the range being read', async () => {
     for (let seed = 0; seed < 30; seed += 1) {
       const disk = newDisk(seed);
       const file = await synced(disk, new Uint8Array(100));
@@ -167,7 +167,7 @@ describe('latent bit rot', () => {
     }
   });
 
-  it('prefers what was synced to what the next sync would mend', async () => {
+  it('prefers synced bytes to those that the next sync would overwrite', async () => {
     for (let seed = 0; seed < 30; seed += 1) {
       const disk = newDisk(seed);
       const file = await synced(disk, new Uint8Array(100));
@@ -181,7 +181,7 @@ describe('latent bit rot', () => {
 });
 
 describe('a misdirected write', () => {
-  it('reads back until the power goes; then its place is as before and another one is damaged', async () => {
+  it('reads back until a power loss, then leaves its target stale and corrupts another sector', async () => {
     for (let seed = 0; seed < 30; seed += 1) {
       const disk = newDisk(seed);
       const file = await synced(disk, new Uint8Array(4_096).fill(1));
@@ -210,7 +210,7 @@ describe('a misdirected write', () => {
   });
 });
 
-describe('a disk that takes its time', () => {
+describe('disk latency', () => {
   async function syncMs(options: Partial<DiskOptions>, bytes: number): Promise<number> {
     const sync = { kind: 'constant', ms: 2 } as const;
     const world = new World({ seed: 1, disk: { sync, ...options } });
@@ -230,7 +230,7 @@ describe('a disk that takes its time', () => {
     expect(await syncMs({ bytesPerMs: 1_000 }, 50_000)).toBe(52);
   });
 
-  it('takes a multiple of it all when it limps', async () => {
+  it('is multiplied by slowdown', async () => {
     expect(await syncMs({ bytesPerMs: 1_000, slowdown: 20 }, 50_000)).toBe(1_040);
   });
 });
@@ -261,8 +261,8 @@ describe('a lost disk', () => {
 });
 
 describe('a crash during recovery', () => {
-  it('can strike at every call of it, and of the recovery after that', async () => {
-    /** Appends a record; at the start it cuts off what is no whole record. */
+  it('can hit every call of the recovery, and of the next recovery', async () => {
+    /** Truncates any torn record on open, then appends a record. */
     const open = async (disk: SimDisk): Promise<File> => {
       const fileSystem = disk.fileSystem();
       const file = fileSystem.open('log', { mode: 'write' });
@@ -301,8 +301,8 @@ describe('a crash during recovery', () => {
   });
 });
 
-describe('what was reached', () => {
-  it('is counted by kind of call, and by the fault it met', async () => {
+describe('disk coverage', () => {
+  it('is counted by operation and by injected fault', async () => {
     const disk = newDisk(1);
     const file = await synced(disk, Uint8Array.of(1));
     disk.failNext('datasync', 'fail');

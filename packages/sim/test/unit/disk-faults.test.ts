@@ -13,7 +13,7 @@ function codeOf(action: () => unknown): string {
   }
 }
 
-/** A little program over the whole port. */
+/** A short program that uses every call of the port. */
 async function program(disk: SimDisk): Promise<void> {
   const fileSystem = disk.fileSystem();
   fileSystem.mkdir('d');
@@ -57,7 +57,7 @@ describe('at every call index', () => {
   });
 });
 
-it('a full device refuses calls as one, but a sync that fails for it leaves all in doubt', async () => {
+it('a full disk throws STORAGE_FULL, except in a sync, which throws STORAGE_IO', async () => {
   const codes = new Set<string>();
   for (let index = 0; index < (await callsOfProgram()); index += 1) {
     const disk = newDisk();
@@ -87,7 +87,7 @@ describe('after a crash', () => {
     disk.fileSystem().lock('lock');
   });
 
-  it('a killed process loses nothing, and what it wrote is still not durable', () => {
+  it('a process kill loses no data, but does not make it durable', () => {
     const found = new Set<number>();
     for (let seed = 0; seed < 40; seed += 1) {
       const disk = new SimDisk({ random: seededRandom(seed) });
@@ -129,7 +129,7 @@ describe('a failed datasync', () => {
 });
 
 describe('a disk', () => {
-  it('flips the bit it is told to, for now and after a crash', async () => {
+  it('flips the requested bit, both now and after a crash', async () => {
     const disk = newDisk();
     const file = disk.fileSystem().open('a', { mode: 'create' });
     file.write(0, Uint8Array.of(0, 0, 0));
@@ -159,7 +159,7 @@ describe('a disk', () => {
     expect(disk.status().bytes).toBe(1_000);
   });
 
-  it('refuses settings that mean nothing', () => {
+  it('rejects invalid options', () => {
     const random = seededRandom(1);
     expect(() => new SimDisk({ random, failSync: 2 })).toThrow(RangeError);
     expect(() => new SimDisk({ random, capacityBytes: Number.POSITIVE_INFINITY })).toThrow(

@@ -18,7 +18,7 @@ const failsAt =
   };
 
 describe('exploring seeds', () => {
-  it('runs each seed once and tells of the progress', async () => {
+  it('runs each seed once and reports progress', async () => {
     const seen: number[] = [];
     const progress: string[] = [];
     const { runs, failures } = await explore({
@@ -43,7 +43,7 @@ describe('exploring seeds', () => {
     );
   });
 
-  it('collects as many failures as it is told', async () => {
+  it('collects up to maxFailures failures', async () => {
     const { runs, failures } = await collectFailures({
       scenario: failsAt(2, 3, 8, 9),
       seeds: 20,
@@ -57,7 +57,7 @@ describe('exploring seeds', () => {
     ]);
   });
 
-  it('obeys DS_SEED, DS_SEEDS and DS_FIRST_SEED of the environment it is handed', async () => {
+  it('honours DS_SEED, DS_SEEDS and DS_FIRST_SEED in the given environment', async () => {
     const seen: number[] = [];
     const scenario = (seed: number): number => seen.push(seed);
     await explore({ scenario, seeds: 50, environment: { DS_SEED: '17' } });
@@ -79,7 +79,7 @@ describe('exploring seeds', () => {
 });
 
 describe('swarm testing', () => {
-  it('draws another mix for another seed, each kind now there and now absent', () => {
+  it('generates a different mix per seed, with each kind sometimes absent', () => {
     const mixes = Array.from({ length: 200 }, (_, seed) => drawFaults(seededRandom(seed)));
     for (const kind of ['loss', 'duplicate', 'reorder'] as const) {
       const off = mixes.filter(({ network }) => network[kind] === 0).length;
@@ -93,7 +93,7 @@ describe('swarm testing', () => {
     expect(drawFaults(seededRandom(3))).toEqual(mixes[3]);
   });
 
-  it('gives every node a wrong clock of its own', async () => {
+  it('skews the clock of every node differently', async () => {
     const world = new World({ seed: 1 });
     const clocks = ['a', 'b', 'c'].map((id) => world.addNode(id, ({ clock }) => clock).handle);
     skewClocks(world, { maxOffsetMs: 1_000, maxDriftPpm: 500 });
@@ -105,7 +105,7 @@ describe('swarm testing', () => {
 });
 
 describe('chaos', () => {
-  it('keeps a majority up by default, and leaves all well when it stops', async () => {
+  it('keeps a majority up by default, and restores all nodes when it stops', async () => {
     const totals = { crashes: 0, pauses: 0, partitions: 0 };
     for (let seed = 0; seed < 20; seed += 1) {
       const world = new World({ seed, network: { loss: 0.5 } });
@@ -129,7 +129,7 @@ describe('chaos', () => {
     for (const total of Object.values(totals)) expect(total).toBeGreaterThan(20);
   });
 
-  it('refuses settings that mean nothing', () => {
+  it('rejects invalid options', () => {
     const world = new World({ seed: 1 });
     expect(() => chaos(world, { crashEveryMs: 0 })).toThrow(RangeError);
     expect(() => chaos(world, { durationMs: Number.POSITIVE_INFINITY })).toThrow(RangeError);

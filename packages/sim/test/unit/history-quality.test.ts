@@ -31,7 +31,7 @@ const operations: Operation<RegisterInput, RegisterOutput>[] = [
 ];
 
 describe('the strength of a history', () => {
-  it('counts its operations, those that overlap, and those that nobody knows of', () => {
+  it('counts total, overlapping and indeterminate operations', () => {
     expect(strengthOf(operations)).toEqual({
       operations: 4,
       unknownOutcomes: 1,
@@ -46,11 +46,11 @@ describe('the strength of a history', () => {
     [{ minOperations: 5 }, '4 operations of at least 5'],
     [{ minContention: 0.6 }, '50.0 % overlap'],
     [{ maxAmbiguousShare: 0.2 }, '25.0 % ambiguous'],
-  ])('has to reach its floor: %j', (floor, message) => {
+  ])('must reach its floor: %j', (floor, message) => {
     expect(() => checkStrength(strengthOf(operations), floor)).toThrow(message);
   });
 
-  it('is asked of every checker: an idle history proves nothing', () => {
+  it('is enforced by every checker', () => {
     const checks = [
       () => checkLinearizability(registerModel(0), [], { floor: {} }),
       () => checkSequentialConsistency(registerModel(0), []),
@@ -90,7 +90,7 @@ describe('a counter-example', () => {
     );
   });
 
-  it('is drawn as SVG, the operation that nothing explains marked', () => {
+  it('is drawn as SVG with the violating operation highlighted', () => {
     const svg = timelineSvg(wrong, { ...options, caption: 'a < b & "c"' });
     expect(svg).toMatch(/^<svg [^>]*>[\s\S]*<\/svg>\n$/);
     expect(svg.match(/class="bad"/g)).toHaveLength(1);
@@ -98,7 +98,7 @@ describe('a counter-example', () => {
     expect(svg).toContain('a &lt; b &amp; &quot;c&quot;');
   });
 
-  it('is cut out of a long history around what is marked', () => {
+  it('is cropped to a window around the marked operation', () => {
     const long = Array.from({ length: 500 }, (_, i) => write(i, i * 2, i * 2 + 1));
     const text = timelineText(long, { marked: [300], maxOperations: 8 });
     expect(text.split('\n')).toHaveLength(8);

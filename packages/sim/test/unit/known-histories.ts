@@ -1,4 +1,4 @@
-/** The files of linearizability/ in the folder of known answers, read into histories. */
+/** Parses the reference histories in the linearizability/ folder of known answers. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type {
@@ -12,7 +12,7 @@ import type {
 const root = fileURLToPath(new URL('../../../../', import.meta.url));
 const folder = `${process.env.DS_DATA ?? `${root}../shared/data`}/linearizability`;
 
-/** Whether the folder is there. Where CI=true it has to be. */
+/** Whether the folder exists. It is required when CI=true. */
 export const present: boolean = existsSync(`${folder}/verdicts.json`);
 
 export const verdicts: Record<string, boolean> = present
@@ -28,7 +28,7 @@ type Mutable<Input, Output> = {
   -readonly [K in keyof Operation<Input, Output>]: Operation<Input, Output>[K];
 };
 
-/** One compare-and-set register, as etcd was tested by Jepsen. */
+/** Parses a Jepsen history of a compare-and-set register in etcd. */
 export function readRegisterHistory(file: string): Operation<RegisterInput, RegisterOutput>[] {
   const history: Mutable<RegisterInput, RegisterOutput>[] = [];
   const open = new Map<string, Mutable<RegisterInput, RegisterOutput>>();
@@ -67,7 +67,7 @@ export function readRegisterHistory(file: string): Operation<RegisterInput, Regi
 const KEY_VALUE_LINE =
   /^\{:process (\d+), :type :(invoke|ok), :f :(\w+), :key "(.*)", :value (nil|"(.*)")\}$/;
 
-/** A store of strings under keys, as the labs of MIT 6.824 were tested. */
+/** Parses a key-value history from the MIT 6.824 labs. */
 export function readKeyValueHistory(file: string): Operation<KeyValueInput, KeyValueOutput>[] {
   const history: Mutable<KeyValueInput, KeyValueOutput>[] = [];
   const open = new Map<string, Mutable<KeyValueInput, KeyValueOutput>>();

@@ -55,7 +55,7 @@ describe('a distribution of delays', () => {
     }
   });
 
-  it('is refused when it is out of order, negative or endless', () => {
+  it('is rejected if its parameters are out of order, negative or infinite', () => {
     const wrong = [
       { kind: 'constant', ms: -1 },
       { kind: 'constant', ms: Number.NaN },

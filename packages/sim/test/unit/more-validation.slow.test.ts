@@ -1,4 +1,4 @@
-/** The borders of the other entries: `/engines`, `/kill-loop`, `/workers`, `/vitest`. */
+/** Argument validation of the entry points `/engines`, `/kill-loop`, `/workers` and `/vitest`. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -25,7 +25,7 @@ const program = join(folder, 'ends-at-once.mjs');
 writeFileSync(program, '');
 
 const { signal } = new AbortController();
-/** Without a fault to try, all that is left is the looking at what was given. */
+/** An engine with no faults enabled, so that only argument validation runs. */
 const engine = (): engines.Engine => ({
   open: ({ fileSystem, directory }) => new WholeFileStore(fileSystem, directory).open(),
   fileKind: () => 'file',
@@ -42,7 +42,7 @@ const at = { callIndex: 3, fault: 'kill' };
 const inner = new MemoryFileSystem();
 
 sweepValidation(engines, {
-  callKind: 'called by the trials with an engine that they have looked at',
+  callKind: 'only called with an engine that is already validated',
   coverageTable: { args: () => [{ points: 1, 'write log: kill': 1 }], anyKey: ['0'] },
   corruptEveryByte: {
     args: () => [
@@ -115,7 +115,7 @@ sweepValidation<typeof workers>(await import(inJavaScript), {
 sweepValidation(vitest, {
   simulation: {
     args: () => ['title', { seeds: 1, timeoutMs: 5, evidence: () => {} }, async () => {}],
-    // No test can be declared within another: who gets as far as that was not refused by us.
+    // Vitest forbids nested tests, so this error means that validation has passed.
     call: (...args: Parameters<typeof vitest.simulation>) => {
       try {
         vitest.simulation(...args);

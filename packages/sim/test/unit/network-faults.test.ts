@@ -2,7 +2,7 @@ import { type Link, type NodeEnvironment, World, type WorldOptions } from '@ds/s
 import type { Channel, SendResult } from '@ds/transport';
 import { describe, expect, it } from 'vitest';
 
-/** Sends numbers, and keeps what it gets and when. */
+/** Sends numbers and records those it receives, with their arrival times. */
 class Talker {
   readonly heard: number[] = [];
   readonly atMs: number[] = [];
@@ -50,7 +50,7 @@ async function pair(options: Partial<WorldOptions> = {}): Promise<Pair> {
 }
 
 describe('a clogged direction', () => {
-  it('holds up what is under way and what is sent, and then delivers it once and in order', async () => {
+  it('holds in-flight and new messages, then delivers them once and in order', async () => {
     const { world, a, b, there } = await pair({
       network: { delay: { minMs: 1, meanMs: 8, maxMs: 40 } },
     });
@@ -70,7 +70,7 @@ describe('a clogged direction', () => {
     expect(world.counts().lost).toBe(0);
   });
 
-  it('leaves the way back alone, and both ends connected', async () => {
+  it('affects neither the reverse direction nor the connection', async () => {
     const { world, a, b, there } = await pair();
     there.clog(5_000);
     b.say('a', 1);
@@ -81,7 +81,7 @@ describe('a clogged direction', () => {
   });
 });
 
-describe('a narrow direction', () => {
+describe('a bandwidth-limited direction', () => {
   it('takes time by the byte, one message after another', async () => {
     const { world, a, b } = await pair({ network: { bytesPerMs: 10 } });
     const start = world.now;
@@ -94,7 +94,7 @@ describe('a narrow direction', () => {
     expect(took).toEqual([101, 111, 120]);
   });
 
-  it('is saturated when it is full, and says when there is room', async () => {
+  it('applies backpressure when full, and signals when it has drained', async () => {
     const network = { bytesPerMs: 10, maxMessageBytes: 100, maxQueuedBytes: 250 };
     const { world, a, b } = await pair({ network });
     const results = [1, 2, 3].map(() => a.say('b', new Uint8Array(90)));
@@ -103,7 +103,7 @@ describe('a narrow direction', () => {
     expect([b.heard.length, a.drains, world.counts().dropped]).toEqual([2, 1, 0]);
   });
 
-  it('drops what is too much when it is told to, and the sender never knows', async () => {
+  it('silently drops excess messages with whenFull set to drop', async () => {
     const network = {
       bytesPerMs: 10,
       maxMessageBytes: 100,
@@ -119,7 +119,7 @@ describe('a narrow direction', () => {
 });
 
 describe('settings of one direction', () => {
-  it('win over those of the network, leave the way back alone, and can be taken away', async () => {
+  it('override the network options in one direction, and can be removed', async () => {
     const { world, a, b, there } = await pair();
     there.configure({ loss: 1 });
     world.configureNetwork({ loss: 0 });
@@ -139,7 +139,7 @@ describe('settings of one direction', () => {
     expect(b.heard).toEqual([3, 4]);
   });
 
-  it('refuse what means nothing', async () => {
+  it('are validated', async () => {
     const { there, world } = await pair();
     const wrong = [
       { loss: 2 },
@@ -157,7 +157,7 @@ describe('settings of one direction', () => {
 });
 
 describe('a flapping link', () => {
-  it('loses both ways while it is down, comes back again and again, and ends when told to', async () => {
+  it('loses messages in both directions while down, recovers repeatedly, and can be stopped', async () => {
     const { world, a, b, there } = await pair({ network: { detect: ONE_MS, connect: ONE_MS } });
     const changes: string[] = [];
     a.environment.transport.onPeer(({ kind }) => changes.push(kind));
@@ -215,7 +215,7 @@ describe('a slow node', () => {
     expect(b.atMs.map((at) => at - start)).toEqual([41, 61]);
   });
 
-  it('is quick again once it has caught up, and nothing overtakes meanwhile', async () => {
+  it('returns to normal speed after its backlog, preserving order', async () => {
     const { world, a, b } = await pair();
     world.slow('b', 30);
     for (const n of [1, 2, 3]) a.say('b', n);

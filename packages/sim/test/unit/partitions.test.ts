@@ -15,21 +15,21 @@ import { describe, expect, it } from 'vitest';
 
 const nodesOf = (count: number): string[] => Array.from({ length: count }, (_, i) => `n${i}`);
 
-/** Whom a node can exchange messages with, itself included. */
+/** The nodes that `id` can exchange messages with, including itself. */
 function reached(nodes: readonly string[], { cut }: Partition, id: string): Set<string> {
   const lost = new Set(cut.flatMap(([from, to]) => (from === id ? [to] : to === id ? [from] : [])));
   return new Set(nodes.filter((other) => !lost.has(other)));
 }
 
 describe('a partition', () => {
-  it('isolates one node and nobody else', () => {
+  it('isolates exactly one node', () => {
     const nodes = nodesOf(4);
     const partition = isolateOne(nodes, 'n2');
     expect(reached(nodes, partition, 'n2')).toEqual(new Set(['n2']));
     expect(reached(nodes, partition, 'n0')).toEqual(new Set(['n0', 'n1', 'n3']));
   });
 
-  it('into halves lets nobody reach the other half', () => {
+  it('into halves blocks all traffic between them', () => {
     const nodes = nodesOf(5);
     const partition = halves(nodes, ['n0', 'n3']);
     expect(reached(nodes, partition, 'n3')).toEqual(new Set(['n0', 'n3']));
@@ -60,7 +60,7 @@ describe('a partition', () => {
     );
   });
 
-  it('one way makes a node deaf or mute, and leaves its other ear or mouth', async () => {
+  it('that is one-way blocks only sending or only receiving', async () => {
     for (const impairment of ['deaf', 'mute'] as const) {
       const world = new World({ seed: 3 });
       const heard = new Map<string, string[]>();
@@ -85,7 +85,7 @@ describe('a partition', () => {
     }
   });
 
-  it('that is drawn takes every shape, and always cuts something', () => {
+  it('that is random takes every shape, and always blocks a link', () => {
     const random = seededRandom(4);
     for (const count of [2, 3, 5]) {
       const kinds = new Set<string>();

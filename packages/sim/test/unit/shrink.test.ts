@@ -39,19 +39,19 @@ describe('shrinking', () => {
     expect((shrunk.error as SimulationError).property).toBe('three or seven');
   });
 
-  it('slips to another failure when told that any will do', async () => {
+  it('may switch to another failure if sameFailure accepts any', async () => {
     const shrunk = await shrink({ scenario, seed: 1, ...failing(1), sameFailure: () => true });
     expect(shrunk.steps.length).toBeLessThan(3);
   });
 
-  it('says when its runs did not suffice', async () => {
+  it('reports when it reached maxRuns', async () => {
     const shrunk = await shrink({ scenario, seed: 1, ...failing(1), maxRuns: 2 });
     expect(shrunk.minimal).toBe(false);
     expect(shrunk.steps.length).toBeGreaterThan(1);
     await expect(shrink({ scenario, seed: 1, ...failing(1), maxRuns: 0 })).rejects.toThrow();
   });
 
-  /** Two nodes that talk over a bad network; it fails when b has heard three numbers. */
+  /** Two nodes on a faulty network. Fails when b has received three numbers. */
   const talk = (seed: number, schedule?: Schedule<World>, answers = true): void => {
     const delay = { minMs: 1, meanMs: 10, maxMs: 60 };
     const world = new World({ seed, schedule, network: { loss: 0.1, reorder: 0.2, delay } });
@@ -85,7 +85,7 @@ describe('shrinking', () => {
     throw new Error('it did not fail');
   };
 
-  it('keeps the property, gets no step more, ends within its bound, can be run again', async () => {
+  it('preserves the property, adds no step, respects its limit, and is reproducible', async () => {
     for (let seed = 1; seed <= 40; seed += 1) {
       const { error, schedule } = fails(talk, seed);
       for (const maxRuns of [1, 5, 25, 1_000]) {
@@ -105,8 +105,8 @@ describe('shrinking', () => {
     }
   });
 
-  it('spares every fault that can be spared, also where more happens without it', async () => {
-    // Workers count in pairs. Faults only keep them from counting; some run into the bad number.
+  it('omits every unnecessary fault, even if that adds events', async () => {
+    // Workers count in pairs. Faults only stall them, and some reach the failing number.
     const count = (seed: number, schedule?: Schedule<World>): void => {
       const world = new World({ seed, schedule });
       const counted = new Map<string, number>();
@@ -144,7 +144,7 @@ describe('shrinking', () => {
     expect(grown).toBeGreaterThan(0);
   });
 
-  it('leaves no message late that need not be', async () => {
+  it('removes every unnecessary message delay', async () => {
     const oneWay = (seed: number, schedule?: Schedule<World>): void => talk(seed, schedule, false);
     for (let seed = 1; seed <= 20; seed += 1) {
       const { error, schedule } = fails(oneWay, seed);
@@ -157,7 +157,7 @@ describe('shrinking', () => {
     }
   });
 
-  it('keeps the one message late that has to be', async () => {
+  it('keeps the one necessary message delay', async () => {
     // It fails when a message takes longer than the time until the next one.
     const late = (seed: number, schedule?: Schedule<World>): void => {
       const delay = { minMs: 1, meanMs: 4, maxMs: 60 };
@@ -197,7 +197,7 @@ describe('shrinking', () => {
     expect(judged).toBeGreaterThan(10);
   });
 
-  it('says so when a failure does not come again', async () => {
+  it('reports a failure that does not reproduce', async () => {
     const { error, steps } = failing(1);
     const calm = (seed: number, schedule: Schedule<World>): void => {
       new World({ seed, schedule }).runForSync(10);
@@ -232,7 +232,7 @@ describe('shrinking', () => {
     expect(JSON.parse(lines.at(-1)!)).toMatchObject({ kind: 'violated' });
   });
 
-  it('takes two failures for one when only numbers and names differ', () => {
+  it('equates failures that differ only in numbers and names', () => {
     const lost = (text: string): string => failureSignature(new Error(text));
     expect(lost('r1 has lost 17')).toBe(lost('r2 has lost 4'));
     expect(lost('r1 has lost 17')).not.toBe(lost('r1 has kept 17'));

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 describe('a soak', () => {
   const options = { firstSeed: 5, seeds: 4, signal: new AbortController().signal };
 
-  it('runs every seed, keeps what failed, and sums up what the others covered', async () => {
+  it('runs every seed, collects the failures, and sums the coverage of the rest', async () => {
     const words: string[] = [];
     const progress = (text: string): number => words.push(text);
     const result = await soak({ ...options, progress }, async (seed) => {
@@ -19,7 +19,7 @@ describe('a soak', () => {
     expect(words).toEqual(['0 of 4 seeds, 0 failed']);
   });
 
-  it('that is aborted tells what it has found so far', async () => {
+  it('that is aborted returns its results so far', async () => {
     const controller = new AbortController();
     const { seeds, coverage } = await soak(
       { ...options, signal: controller.signal, progress: () => {} },

@@ -15,7 +15,7 @@ const ticking = ({ clock }: NodeEnvironment): void => {
 };
 
 describe('a scenario that never ends', () => {
-  it('is ended when its events are spent, and the last node is named', async () => {
+  it('fails at maxEvents and names the last node', async () => {
     const scenario = async (seed: number): Promise<void> => {
       const world = new World({ seed, maxEvents: 500 });
       world.addNode('ticker', ticking);
@@ -26,7 +26,7 @@ describe('a scenario that never ends', () => {
     expect(error.cause).toMatchObject({ code: 'SIM_ENDLESS', seed: 7, node: 'ticker', atMs: 501 });
   });
 
-  it('is ended when its virtual time is spent, also when nothing happens in it', async () => {
+  it('fails at maxVirtualMs, even if it is idle', async () => {
     for (const populate of [ticking, () => {}]) {
       const world = new World({ seed: 8, maxVirtualMs: 1_000 });
       world.addNode('a', populate);
@@ -37,7 +37,7 @@ describe('a scenario that never ends', () => {
     }
   });
 
-  it('has budgets that mean something', () => {
+  it('rejects invalid limits', () => {
     for (const name of ['maxEvents', 'maxVirtualMs', 'maxEventsPerInstant']) {
       for (const value of [0, Number.NaN, Number.POSITIVE_INFINITY]) {
         expect(() => new World({ seed: 1, [name]: value })).toThrow(RangeError);
@@ -46,7 +46,7 @@ describe('a scenario that never ends', () => {
   });
 });
 
-describe('a scenario that promised to leave nothing behind', () => {
+describe('the leak check', () => {
   const close = async (factory: (environment: NodeEnvironment) => unknown): Promise<void> => {
     const world = new World({ seed: 9, checkLeaks: true });
     world.addNode('tidy', ({ clock }) => {
@@ -59,23 +59,23 @@ describe('a scenario that promised to leave nothing behind', () => {
     await world.close();
   };
 
-  it('is held to it: a timer', async () => {
+  it('detects a timer', async () => {
     const error = await rejection(close(({ clock }) => void clock.setTimer(1_000, () => {})));
     expect(error).toMatchObject({ code: 'SIM_LEFT_BEHIND', seed: 9, node: 'untidy' });
     expect(error.message).toContain('1 timers (the next in 900 ms)');
-    expect((error.cause as Error).stack).toContain('endings.test.ts');
+    expect((error.cause as Error).stack).toContain('termination.test.ts');
   });
 
-  it('is held to it: a sync that nobody waited for', async () => {
+  it('detects an unawaited sync', async () => {
     const untidy = ({ fileSystem }: NodeEnvironment) => ({
       stop: () => void fileSystem.syncDirectory('/'),
     });
     const error = await rejection(close(untidy));
     expect(error).toMatchObject({ code: 'SIM_LEFT_BEHIND', node: 'untidy' });
-    expect(error.message).toContain('1 syncs under way');
+    expect(error.message).toContain('1 syncs in flight');
   });
 
-  it('is held to it: an open request', async () => {
+  it('detects an open request', async () => {
     const untidy = ({ transport, clock, random }: NodeEnvironment): void => {
       const decodeRequest = String;
       const decodeResponse = String;
@@ -90,7 +90,7 @@ describe('a scenario that promised to leave nothing behind', () => {
     expect(error).toMatchObject({ code: 'SIM_LEFT_BEHIND', node: 'untidy' });
   });
 
-  it('passes when it has kept its promise, and one that promised nothing is let be', async () => {
+  it('passes without leaks, and is off by default', async () => {
     await close(() => ({}));
     const world = new World({ seed: 9 });
     world.addNode('untidy', ({ clock }) => void clock.setTimer(1_000, () => {}));
@@ -109,7 +109,7 @@ describe('when the faults are over', () => {
     return counting;
   };
 
-  it('a quorum has to make progress in time, without those that stay down', async () => {
+  it('a quorum must progress in time without the nodes that stay down', async () => {
     const world = new World({ seed: 10 });
     const [a, b] = ['a', 'b', 'c'].map((id) => world.addNode(id, counter).handle);
     await mustProgress(world, {
@@ -122,7 +122,7 @@ describe('when the faults are over', () => {
     expect(world.node('c').state).toBe('crashed');
   });
 
-  it('a stall tells what stands still, and what each node waits for', async () => {
+  it('a stall reports the stalled counters and the pending events of each node', async () => {
     const world = new World({ seed: 10 });
     const a = world.addNode('a', counter).handle;
     const b = world.addNode('b', counter).handle;
@@ -130,7 +130,7 @@ describe('when the faults are over', () => {
     const progress = { 'reads of a': () => a.count, 'reads of b': () => b.count };
     const error = await rejection(mustProgress(world, { progress, withinMs: 100 }));
     expect(error).toMatchObject({ code: 'SIM_STALLED', seed: 10, atMs: 100 });
-    expect(error.message).toContain('within 100 ms of calm: reads of b at 1 of 2');
+    expect(error.message).toContain('within 100 ms without faults: reads of b at 1 of 2');
     expect(error.message).not.toContain('reads of a');
     expect(error.message).toMatch(/a: running \(boot 1\), 1 timers/);
     expect(error.message).toMatch(/b: paused \(boot 1\), 1 timers/);

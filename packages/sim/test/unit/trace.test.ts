@@ -1,7 +1,7 @@
 import { World } from '@ds/sim';
 import { describe, expect, it } from 'vitest';
 
-/** Connects a with b; the result says something from a to b. */
+/** Connects a with b, and returns a function that sends from a to b. */
 async function pair(world: World): Promise<(message: unknown) => void> {
   const [a, b] = ['a', 'b'].map((id) =>
     world.addNode(id, ({ transport }) => {
@@ -18,7 +18,7 @@ async function pair(world: World): Promise<(message: unknown) => void> {
 }
 
 describe('a trace', () => {
-  it('lists what happened, with what was recorded', async () => {
+  it('lists built-in and recorded events', async () => {
     const world = new World({ seed: 1, trace: true });
     const say = await pair(world);
     say({ n: 1 });
@@ -43,7 +43,7 @@ describe('a trace', () => {
     });
   });
 
-  it('hashes what was recorded and said', async () => {
+  it('hashes recorded data and messages', async () => {
     const hashOf = async (message: unknown, fact: unknown): Promise<string> => {
       const world = new World({ seed: 1 });
       const say = await pair(world);
@@ -63,7 +63,7 @@ describe('a trace', () => {
 });
 
 describe('forks of the seed', () => {
-  it('are independent: a draw more in one shifts no other', () => {
+  it('are independent of each other', () => {
     const [first, second] = [new World({ seed: 9 }), new World({ seed: 9 })];
     first.fork('x')();
     const draws = (world: World): number[] => Array.from({ length: 5 }, world.fork('y'));

@@ -13,7 +13,7 @@ function world(): sim.World {
   return made;
 }
 
-/** Judges a history of reads, which every model and checker takes; it is the recorder's to check. */
+/** Checks a history of reads, which every model accepts. The history itself is not validated. */
 function judging(check: (history: never, options: never) => unknown, options: object): ValidCall {
   const history = new History<object, object>();
   for (const id of ['x', 'y']) history.call({ kind: 'read' }, id).returned({ id });
@@ -27,7 +27,7 @@ const OBSERVED = [
 ];
 const floor = { minOperations: 1, minContention: 0, maxAmbiguousShare: 1 };
 const limits = { maxBytes: 1_000_000, maxSteps: 1_000 };
-/** Some numbers of seeds take for ever: what ends them has to get its turn. */
+/** Yields to the event loop, so that a timeout can abort a huge seed count. */
 const turn = (): Promise<object> => new Promise((resolve) => setImmediate(resolve, {}));
 const exploring = {
   args: () => [
@@ -41,13 +41,13 @@ const soaking = () => ({
   ...{ firstSeed: 1, seeds: 2, progress: () => {} },
   signal: AbortSignal.timeout(100),
 });
-/** Only what is spoiled differs from the world's own way to call it. */
+/** Calls a function with a valid world, so that only the other arguments are mutated. */
 const inWorld = (call: (world: sim.World, ...args: never[]) => unknown, ...args: unknown[]) => ({
   args: () => args,
   call: (...given: never[]) => call(world(), ...given),
 });
 
-const PICTURE = 'draws what the simulator has recorded';
+const PICTURE = 'renders traces that the simulator has recorded';
 const MODEL = { args: () => [] };
 
 sweepValidation(sim, {
@@ -94,13 +94,13 @@ sweepValidation(sim, {
     ],
     methods: { configure: { args: () => [{ failSync: 0.5 }] }, crash: none, status: none },
   },
-  SimulationError: 'says what whoever throws it has to say',
+  SimulationError: 'an error class, which accepts any message',
   chaos: inWorld((each, options) => sim.chaos(each, options), {
     crashEveryMs: 5,
     maxDown: 1,
     nodes: ['a', 'b', 'c'],
   }),
-  // What chaos is given holds the options of both.
+  // chaos passes its own options to the budget too.
   FaultBudget: {
     ...inWorld((each, options) => new sim.FaultBudget(each, options), {
       nodes,

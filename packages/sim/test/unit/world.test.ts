@@ -1,7 +1,7 @@
 import { type NodeEnvironment, SimulationError, World } from '@ds/sim';
 import { describe, expect, it } from 'vitest';
 
-/** Sends numbers and keeps what it gets. */
+/** Sends numbers and records those it receives. */
 class Talker {
   readonly received: unknown[] = [];
   readonly environment: NodeEnvironment;
@@ -118,7 +118,7 @@ describe('a crashed node', () => {
     expect(b.received).toEqual([]);
   });
 
-  it('may still be heard, and is missed by the others only later', async () => {
+  it('may still have messages delivered, and is detected only later', async () => {
     const world = new World({ seed: 1 });
     const [a, b] = await pairOfTalkers(world);
     const events: string[] = [];
@@ -139,7 +139,7 @@ describe('a crashed node', () => {
     expect(world.node<Talker>('a').handle.environment.boot).toBe(2);
   });
 
-  it('starts again on what its disk kept', async () => {
+  it('restarts with the surviving disk contents', async () => {
     const world = new World({ seed: 3 });
     const factory = async ({ fileSystem }: NodeEnvironment): Promise<number> => {
       const file = fileSystem.open('boots', { mode: 'write' });
@@ -162,10 +162,10 @@ describe('a crashed node', () => {
     expect(node.handle).toBeGreaterThanOrEqual(1);
   });
 
-  it('takes the same way when a disk call crashes it, and nobody is blamed', async () => {
+  it('behaves the same after a crash in a disk call, without failing the run', async () => {
     const world = new World({ seed: 1 });
     const node = world.addNode('a', ({ clock, fileSystem }) => {
-      // Nothing handles what this rejects with: the machine is gone.
+      // The rejection is unhandled, because the node has crashed.
       const work = async (): Promise<void> => {
         await Promise.resolve();
         fileSystem.open('f', { mode: 'write' });
@@ -180,7 +180,7 @@ describe('a crashed node', () => {
 });
 
 describe('a paused node', () => {
-  it('does nothing until it resumes, and then all of it in order', async () => {
+  it('processes no events until it resumes, and then all in order', async () => {
     const world = new World({ seed: 1 });
     const [a, b] = await pairOfTalkers(world);
     const at: number[] = [];
@@ -218,7 +218,7 @@ describe('a suspended node', () => {
     expect(clock.monotonic()).toBeCloseTo(before.monotonicMs);
     await world.runFor(20);
     expect(fired).toEqual([5_010]);
-    // Power that goes meanwhile takes nothing from the next life.
+    // A power loss during suspend must not affect the next incarnation's clock.
     world.suspend('b');
     await world.runFor(100);
     world.restart('b');
@@ -254,7 +254,7 @@ describe('the network', () => {
     expect(() => world.partition([['a'], ['x']])).toThrow("there is no node 'x'");
   });
 
-  it('loses, doubles and reorders as often as it is told', async () => {
+  it('loses, duplicates and reorders at the configured rates', async () => {
     const world = new World({ seed: 1, network: { loss: 0.2, duplicate: 0.1, reorder: 0.3 } });
     const [a, b] = await pairOfTalkers(world);
     for (let i = 0; i < 5_000; i += 1) a.say('b', i);
@@ -315,7 +315,7 @@ describe('an error names the seed, the node, the time and the cause', () => {
         throw new Error('boom');
       });
     },
-    'rejected where nobody looks': ({ clock }) => {
+    'an unhandled rejection': ({ clock }) => {
       const work = async (): Promise<void> => {
         throw new Error('boom');
       };
@@ -347,7 +347,7 @@ describe('an error names the seed, the node, the time and the cause', () => {
     });
   }
 
-  it('but a rejection of the test itself goes where it would have gone', async () => {
+  it('but a rejection in the test itself reaches the original listeners', async () => {
     const before = process.listeners('unhandledRejection');
     const heard: unknown[] = [];
     const listener = (reason: unknown): void => void heard.push((reason as Error).message);
@@ -375,7 +375,7 @@ describe('an error names the seed, the node, the time and the cause', () => {
     );
   });
 
-  it('what was not reached tells what each node waits for', async () => {
+  it('a timeout lists the pending events of each node', async () => {
     const world = new World({ seed: 78 });
     await pairOfTalkers(world);
     world.node<Talker>('a').handle.environment.clock.setTimer(500, () => {});
@@ -388,7 +388,7 @@ describe('an error names the seed, the node, the time and the cause', () => {
     expect(error.message).toContain('c: crashed');
   });
 
-  it('a node that lets time stand still', async () => {
+  it('a node in a livelock', async () => {
     const world = new World({ seed: 79, maxEventsPerInstant: 1_000 });
     world.addNode('spinner', ({ clock }) => {
       const spin = (): void => void clock.setTimer(0, spin);
@@ -423,7 +423,7 @@ describe('an error names the seed, the node, the time and the cause', () => {
 });
 
 describe('stopping', () => {
-  it('waits in virtual time for stop(), and the others learn of it at once', async () => {
+  it('awaits stop() in virtual time, and peers detect it promptly', async () => {
     const world = new World({ seed: 1 });
     let stopped = 0;
     const factory = ({ clock, transport }: NodeEnvironment) => ({

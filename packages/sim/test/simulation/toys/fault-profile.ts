@@ -1,14 +1,14 @@
 /**
- * Bad luck for a short run of a toy protocol: which kinds, how strong and when, all of it drawn
- * before the run, so that what is left out of a shrunk schedule shifts nothing else.
+ * Faults for a short run of a toy protocol. Their kinds, intensities and times are all generated
+ * before the run, so that omitting one during shrinking does not shift the others.
  */
 import { type NetworkOptions, type Schedule, seededRandom, World } from '@ds/sim';
 
-export interface Weather {
+export interface FaultProfile {
   readonly seed: number;
   readonly schedule: Schedule<World> | undefined;
   readonly nodes: readonly string[];
-  /** What a crash leaves of the disk; without it nobody crashes. */
+  /** The effect of a crash on the disk. If absent, no node crashes. */
   readonly crash?: 'random' | 'process';
   readonly network?: Partial<NetworkOptions>;
 }
@@ -16,8 +16,8 @@ export interface Weather {
 /** When the last fault is over. */
 export const CALM_MS = 200;
 
-/** A world whose network is bad in this seed's way. */
-export function worldIn({ seed, schedule, network }: Weather): World {
+/** Creates a world with this seed's network faults. */
+export function worldIn({ seed, schedule, network }: FaultProfile): World {
   const random = seededRandom(seed, 'network weather');
   const some = (most: number): number => (random() < 0.5 ? random() * most : 0);
   return new World({
@@ -35,8 +35,8 @@ export function worldIn({ seed, schedule, network }: Weather): World {
   });
 }
 
-/** Lets crashes, pauses and partitions happen until {@link CALM_MS}; then all is well. */
-export function strike(world: World, { seed, nodes, crash }: Weather): void {
+/** Injects crashes, pauses and partitions until {@link CALM_MS}. */
+export function injectFaults(world: World, { seed, nodes, crash }: FaultProfile): void {
   const random = seededRandom(seed, 'node weather');
   const when = (): number => random() * (CALM_MS - 60);
   const who = (): string => nodes[Math.floor(random() * nodes.length)]!;
@@ -65,10 +65,10 @@ export function strike(world: World, { seed, nodes, crash }: Weather): void {
   });
 }
 
-/** Lets `count` operations happen at drawn times, each of which a smaller run may do without. */
+/** Schedules `count` operations at random times. The shrinker may omit each. */
 export function operate(
   world: World,
-  { seed, nodes }: Weather,
+  { seed, nodes }: FaultProfile,
   count: number,
   operation: (node: string, n: number, draw: number) => void,
 ): void {

@@ -1,11 +1,11 @@
 /**
- * A lock with a lease: a server lends it for a while, and a holder stops believing in it, by its
- * own clock, before the server lends it again. Clocks drift, by at most `MAX_DRIFT`.
+ * A lease-based lock. The holder's lease expires on its own clock before the server grants the lock
+ * again. Clocks drift by at most `MAX_DRIFT`.
  */
 import type { NodeEnvironment, Schedule, World } from '@ds/sim';
 import { seededRandom } from '@ds/sim';
 import type { Channel, NodeId } from '@ds/transport';
-import { CALM_MS, operate, strike, type Weather, worldIn } from './fault-profile.ts';
+import { CALM_MS, type FaultProfile, injectFaults, operate, worldIn } from './fault-profile.ts';
 
 type Message =
   | { readonly kind: 'acquire'; readonly request: number }
@@ -35,7 +35,7 @@ export class LeaseServer {
     });
   }
 
-  /** As long as the longest lease, on the slowest clock of a holder and the fastest of a server. */
+  /** Covers the longest lease, assuming the slowest holder clock and the fastest server clock. */
   protected leaseMs(): number {
     return LEASE_MS * ((1 + MAX_DRIFT) / (1 - MAX_DRIFT));
   }
@@ -64,7 +64,7 @@ export class LeaseServer {
 export class LeaseClient {
   readonly #environment: NodeEnvironment;
   readonly #channel: Channel<Message>;
-  /** The request that waits for its answer, or was granted. */
+  /** The pending or granted request. */
   #request = NONE;
   #askedAtMs = 0;
   #untilMs = 0;
@@ -99,12 +99,12 @@ export class LeaseClient {
     if (this.forgetsWhatItReleased()) this.#request = NONE;
   }
 
-  /** A lease runs from the question, since nobody knows when the answer was given. */
+  /** A lease starts when it was requested, because the time of the grant is unknown. */
   protected leaseStartMs(askedAtMs: number, _answeredAtMs: number): number {
     return askedAtMs;
   }
 
-  /** Or a second copy of the grant would lend again what has been given back. */
+  /** Otherwise a duplicated grant would reacquire a released lock. */
   protected forgetsWhatItReleased(): boolean {
     return true;
   }
@@ -125,7 +125,7 @@ export async function runLeaseToy(
   { Server = LeaseServer, Client = LeaseClient }: LeaseProtocol = {},
 ): Promise<void> {
   const clients = ['a', 'b'];
-  const weather: Weather = { seed, schedule, nodes: ['server', ...clients], crash: 'process' };
+  const weather: FaultProfile = { seed, schedule, nodes: ['server', ...clients], crash: 'process' };
   const world = worldIn(weather);
   world.addNode('server', (environment) => new Server(environment));
   for (const id of clients) world.addNode(id, (environment) => new Client(environment));
@@ -138,7 +138,7 @@ export async function runLeaseToy(
     world.record('acquire or release', n, id);
     world.node<LeaseClient>(id).handle.acquire(n);
   });
-  strike(world, weather);
+  injectFaults(world, weather);
   world.always('one holder at a time', () => {
     const holders = clients.filter((id) => {
       const node = world.node<LeaseClient>(id);
@@ -151,35 +151,35 @@ export async function runLeaseToy(
 }
 
 export const leaseBugs: Readonly<Record<string, LeaseProtocol>> = {
-  'a second copy of a grant lends what was given back': {
+  'a duplicated grant reacquires a released lock': {
     Client: class extends LeaseClient {
       protected override forgetsWhatItReleased(): boolean {
         return false;
       }
     },
   },
-  'a lease runs from the answer': {
+  'a lease starts at the response': {
     Client: class extends LeaseClient {
       protected override leaseStartMs(_askedAtMs: number, answeredAtMs: number): number {
         return answeredAtMs;
       }
     },
   },
-  'nobody allows for clocks that drift': {
+  'clock drift is ignored': {
     Server: class extends LeaseServer {
       protected override leaseMs(): number {
         return LEASE_MS;
       }
     },
   },
-  'a restarted server lends at once': {
+  'a restarted server grants immediately': {
     Server: class extends LeaseServer {
       protected override waitAfterRestartMs(): number {
         return 0;
       }
     },
   },
-  'a late release frees the lock for all': {
+  'a late release frees the lock of another holder': {
     Server: class extends LeaseServer {
       protected override mayRelease(): boolean {
         return true;

@@ -2,7 +2,7 @@
 import type { NodeEnvironment, Schedule, World } from '@ds/sim';
 import type { File } from '@ds/storage';
 import type { Channel } from '@ds/transport';
-import { CALM_MS, operate, strike, type Weather, worldIn } from './fault-profile.ts';
+import { CALM_MS, type FaultProfile, injectFaults, operate, worldIn } from './fault-profile.ts';
 
 type Message = { readonly kind: 'copy' | 'copied'; readonly n: number };
 
@@ -14,7 +14,9 @@ export class BackedUpNode {
   readonly #channel: Channel<Message>;
   readonly #waiting = new Map<number, () => void>();
 
-  /** Hears nobody before its file has a name that lasts: what it synced would go with the name. */
+  /**
+   * Accepts no messages until the file's directory entry is durable, or synced data could be lost.
+   */
   static async open(environment: NodeEnvironment): Promise<BackedUpNode> {
     const file = environment.fileSystem.open('numbers', { mode: 'write' });
     await environment.fileSystem.syncDirectory('/');
@@ -50,7 +52,7 @@ export class BackedUpNode {
     done();
   }
 
-  /** When the primary's own copy counts. */
+  /** Resolves when the primary's own copy is durable. */
   protected persist(n: number): Promise<void> {
     return this.#keep(n);
   }
@@ -66,7 +68,7 @@ export async function runPrimaryBackupToy(
   schedule?: Schedule<World>,
   Node: typeof BackedUpNode = BackedUpNode,
 ): Promise<void> {
-  const weather: Weather = { seed, schedule, nodes: NODES, crash: 'random' };
+  const weather: FaultProfile = { seed, schedule, nodes: NODES, crash: 'random' };
   const world = worldIn(weather);
   const acknowledged: number[] = [];
   for (const id of NODES) world.addNode(id, (environment) => Node.open(environment));
@@ -77,7 +79,7 @@ export async function runPrimaryBackupToy(
       world.record('acknowledged', n, id);
     });
   });
-  strike(world, weather);
+  injectFaults(world, weather);
   world.always('acknowledged numbers stay', () => {
     for (const id of NODES) {
       const { state } = world.node(id);
@@ -93,7 +95,7 @@ export async function runPrimaryBackupToy(
 }
 
 export const primaryBackupBugs: Readonly<Record<string, typeof BackedUpNode>> = {
-  'the primary answers before the backup has': class extends BackedUpNode {
+  'the primary acknowledges before the backup does': class extends BackedUpNode {
     protected override forward(n: number, done: () => void): void {
       done();
       super.forward(n, () => {});

@@ -10,7 +10,7 @@ import {
   type World,
 } from '@ds/sim';
 import type { Channel, NodeId } from '@ds/transport';
-import { CALM_MS, operate, strike, type Weather, worldIn } from './fault-profile.ts';
+import { CALM_MS, type FaultProfile, injectFaults, operate, worldIn } from './fault-profile.ts';
 
 interface Stamped {
   readonly stamp: number;
@@ -65,7 +65,7 @@ export class RegisterNode {
 
   write(value: number, done: () => void): void {
     this.#ask({ kind: 'query', phase: 0 }, (states) => {
-      // Two writes of one node at a time may see the same newest stamp: neither takes it twice.
+      // Concurrent writes of one node may see the same newest stamp, and must not reuse a stamp.
       let stamp = this.stampAfter(newestOf(states), this.#index);
       while (stamp <= this.#issued) stamp += NODES.length + 1;
       this.#issued = stamp;
@@ -108,7 +108,7 @@ export async function runRegisterToy(
   schedule?: Schedule<World>,
   Node: typeof RegisterNode = RegisterNode,
 ): Promise<void> {
-  const weather: Weather = { seed, schedule, nodes: NODES };
+  const weather: FaultProfile = { seed, schedule, nodes: NODES };
   const world = worldIn(weather);
   const history = new History<RegisterInput, RegisterOutput>();
   const nodes = new Map(
@@ -128,7 +128,7 @@ export async function runRegisterToy(
     if (input.kind === 'read') handle.read((value) => done({ value }));
     else handle.write(input.value, () => done({}));
   });
-  strike(world, weather);
+  injectFaults(world, weather);
   world.always('linearizable', () => {
     if (judged) return undefined;
     judged = true;
@@ -139,7 +139,7 @@ export async function runRegisterToy(
 }
 
 export const registerBugs: Readonly<Record<string, typeof RegisterNode>> = {
-  'a read does not write back what it saw': class extends RegisterNode {
+  'a read skips the write-back phase': class extends RegisterNode {
     protected override writesBack(): boolean {
       return false;
     }
@@ -154,12 +154,12 @@ export const registerBugs: Readonly<Record<string, typeof RegisterNode>> = {
       return super.stampAfter(newest, 0);
     }
   },
-  'a replica takes whatever comes last': class extends RegisterNode {
+  'a replica accepts stale writes': class extends RegisterNode {
     protected override accepts(): boolean {
       return true;
     }
   },
-  'a write does not look at newer ones first': class extends RegisterNode {
+  'a write skips the query phase': class extends RegisterNode {
     #count = 0;
     protected override stampAfter(_newest: Stamped, index: number): number {
       this.#count += 1;

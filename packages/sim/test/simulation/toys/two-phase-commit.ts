@@ -1,7 +1,7 @@
-/** Two-phase commit: a coordinator and two participants, whose notes survive their crashes. */
+/** Two-phase commit with one coordinator and two participants, whose logs survive crashes. */
 import type { NodeEnvironment, Schedule, World } from '@ds/sim';
 import type { Channel } from '@ds/transport';
-import { CALM_MS, operate, strike, type Weather, worldIn } from './fault-profile.ts';
+import { CALM_MS, type FaultProfile, injectFaults, operate, worldIn } from './fault-profile.ts';
 
 type Outcome = 'commit' | 'abort';
 type Message =
@@ -12,11 +12,11 @@ const PARTICIPANTS = ['p', 'q'];
 const ASK_MS = 15;
 const GIVE_UP_MS = 40;
 
-/** Coordinator or participant; what it wrote down about a transaction survives a crash. */
+/** A coordinator or participant. Its transaction log survives a crash. */
 export class CommitNode {
   readonly #environment: NodeEnvironment;
   protected readonly channel: Channel<Message>;
-  /** `undefined` again after a crash. */
+  /** Votes received. Volatile, so a crash clears them. */
   readonly #yes = new Map<number, Set<string>>();
   /** On stable storage. */
   readonly notes: Map<number, 'prepared' | Outcome>;
@@ -42,22 +42,22 @@ export class CommitNode {
     this.#environment.clock.setTimer(GIVE_UP_MS, () => this.#decide(tx, 'abort'));
   }
 
-  /** How many have to say yes. */
+  /** Number of yes votes needed to commit. */
   protected votesNeeded(): number {
     return PARTICIPANTS.length;
   }
 
-  /** As the coordinator: what is decided stays decided. */
+  /** As the coordinator: a decision is final. */
   protected mayDecide(tx: number, _outcome: Outcome): boolean {
     return !this.notes.has(tx);
   }
 
-  /** As the coordinator: makes a decision last. */
+  /** As the coordinator: makes a decision durable. */
   protected log(tx: number, outcome: Outcome): void {
     this.notes.set(tx, outcome);
   }
 
-  /** As a participant that said yes and heard nothing. */
+  /** Called on a prepared participant that has not received the decision. */
   protected inDoubt(tx: number): void {
     this.channel.send('coordinator', { kind: 'ask', tx });
     this.#askSoon(tx);
@@ -71,7 +71,7 @@ export class CommitNode {
       const votes = this.#yes.get(tx)?.add(from);
       if (votes !== undefined && votes.size >= this.votesNeeded()) this.#decide(tx, 'commit');
     } else if (kind === 'ask') {
-      // Of what it does not remember it had not decided: nobody has committed.
+      // Presumed abort: a transaction that the coordinator has no record of was never committed.
       if (this.#yes.has(tx) && !this.notes.has(tx)) return;
       this.#decide(tx, 'abort');
       const outcome = this.notes.get(tx) === 'commit' ? 'commit' : 'abort';
@@ -81,7 +81,7 @@ export class CommitNode {
 
   #vote(tx: number): void {
     if (this.notes.has(tx)) return;
-    // Every third transaction is one that q cannot do.
+    // Participant q votes no on every third transaction.
     if (this.#environment.self === 'q' && tx % 3 === 0) {
       this.finish(tx, 'abort');
       this.channel.send('coordinator', { kind: 'no', tx });
@@ -120,7 +120,7 @@ export async function runCommitToy(
   Node: typeof CommitNode = CommitNode,
 ): Promise<void> {
   const nodes = ['coordinator', ...PARTICIPANTS];
-  const weather: Weather = { seed, schedule, nodes, crash: 'process' };
+  const weather: FaultProfile = { seed, schedule, nodes, crash: 'process' };
   const world = worldIn(weather);
   const outcomes = new Map<number, Outcome>();
   let wrong: string | undefined;
@@ -139,7 +139,7 @@ export async function runCommitToy(
     world.record('begin', tx, id);
     world.node<CommitNode>(id).handle.begin(tx);
   });
-  strike(world, weather);
+  injectFaults(world, weather);
   world.always('all or nothing', () => wrong);
   world.runForSync(CALM_MS * 2);
   await world.close();
@@ -151,7 +151,7 @@ export const commitBugs: Readonly<Record<string, typeof CommitNode>> = {
       return 1;
     }
   },
-  'a participant in doubt aborts by itself': class extends CommitNode {
+  'an in-doubt participant aborts unilaterally': class extends CommitNode {
     protected override inDoubt(tx: number): void {
       this.finish(tx, 'abort');
     }
