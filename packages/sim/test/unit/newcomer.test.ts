@@ -6,8 +6,8 @@ import { scenario } from '../../examples/two-copies.ts';
 const page = (name: string): string =>
   readFileSync(new URL(`../../${name}`, import.meta.url), 'utf8');
 
-describe("the page's example", () => {
-  it('finds, shrinks and draws the bug, and the picture is the one it draws', async () => {
+describe("the tutorial's example", () => {
+  it('finds and shrinks the bug, and produces the documented diagram', async () => {
     const artifacts = new Map<string, string>();
     const error = await explore({
       scenario,
@@ -19,9 +19,9 @@ describe("the page's example", () => {
     expect(property).toBe('linearizable');
     const [, svg] = [...artifacts].find(([name]) => name.endsWith('.svg'))!;
     await expect(svg).toMatchFileSnapshot('../../docs/two-copies.svg');
-    // What it prints stands on the page, word for word.
-    expect(page('README.md')).toContain(message);
+    // The tutorial quotes the output and the source verbatim.
+    expect(page('docs/tutorial.md')).toContain(message);
     const body = page('examples/two-copies.ts').split('export ')[1]!.trim();
-    expect(page('README.md')).toContain(body);
+    expect(page('docs/tutorial.md')).toContain(body);
   });
 });
