@@ -2,7 +2,7 @@
  * Runs a workload on a simulated machine, tracks which writes the store has acknowledged, and
  * checks that it retains them.
  */
-import { type Batch, isShortage, type KeyValueStore, type Snapshot } from '@ds/storage';
+import { type Batch, isResourceExhausted, type KeyValueStore, type Snapshot } from '@ds/storage';
 import { seededRandom } from '../kernel/random.ts';
 import type { Engine, StoreCopy } from './engine.ts';
 import type { FaultKind } from './fault-kinds.ts';
@@ -142,7 +142,7 @@ export class Run {
     try {
       await store.write(batch, { durable });
     } catch (error) {
-      if (isShortage(error)) this.progress.refused.add(index);
+      if (isResourceExhausted(error)) this.progress.refused.add(index);
       throw error;
     }
   }

@@ -125,8 +125,8 @@ export async function runLeaseToy(
   { Server = LeaseServer, Client = LeaseClient }: LeaseProtocol = {},
 ): Promise<void> {
   const clients = ['a', 'b'];
-  const weather: FaultProfile = { seed, schedule, nodes: ['server', ...clients], crash: 'process' };
-  const world = worldIn(weather);
+  const profile: FaultProfile = { seed, schedule, nodes: ['server', ...clients], crash: 'process' };
+  const world = worldIn(profile);
   world.addNode('server', (environment) => new Server(environment));
   for (const id of clients) world.addNode(id, (environment) => new Client(environment));
   const random = seededRandom(seed, 'drift');
@@ -134,11 +134,11 @@ export async function runLeaseToy(
     const drift = (random() * 2 - 1) * MAX_DRIFT * 1e6;
     if (world.takes(`skew-clock ${id}`)) clock.setDrift(drift);
   }
-  operate(world, { ...weather, nodes: clients }, 20, (id, n) => {
+  operate(world, { ...profile, nodes: clients }, 20, (id, n) => {
     world.record('acquire or release', n, id);
     world.node<LeaseClient>(id).handle.acquire(n);
   });
-  injectFaults(world, weather);
+  injectFaults(world, profile);
   world.always('one holder at a time', () => {
     const holders = clients.filter((id) => {
       const node = world.node<LeaseClient>(id);

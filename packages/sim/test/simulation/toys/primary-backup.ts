@@ -68,18 +68,18 @@ export async function runPrimaryBackupToy(
   schedule?: Schedule<World>,
   Node: typeof BackedUpNode = BackedUpNode,
 ): Promise<void> {
-  const weather: FaultProfile = { seed, schedule, nodes: NODES, crash: 'random' };
-  const world = worldIn(weather);
+  const profile: FaultProfile = { seed, schedule, nodes: NODES, crash: 'random' };
+  const world = worldIn(profile);
   const acknowledged: number[] = [];
   for (const id of NODES) world.addNode(id, (environment) => Node.open(environment));
-  operate(world, { ...weather, nodes: ['primary'] }, 8, (id, n) => {
+  operate(world, { ...profile, nodes: ['primary'] }, 8, (id, n) => {
     world.record('append', n, id);
     return world.node<BackedUpNode>(id).handle.append(n, () => {
       acknowledged.push(n);
       world.record('acknowledged', n, id);
     });
   });
-  injectFaults(world, weather);
+  injectFaults(world, profile);
   world.always('acknowledged numbers stay', () => {
     for (const id of NODES) {
       const { state } = world.node(id);

@@ -108,14 +108,14 @@ export async function runRegisterToy(
   schedule?: Schedule<World>,
   Node: typeof RegisterNode = RegisterNode,
 ): Promise<void> {
-  const weather: FaultProfile = { seed, schedule, nodes: NODES };
-  const world = worldIn(weather);
+  const profile: FaultProfile = { seed, schedule, nodes: NODES };
+  const world = worldIn(profile);
   const history = new History<RegisterInput, RegisterOutput>();
   const nodes = new Map(
     NODES.map((id) => [id, world.addNode(id, (environment) => new Node(environment))]),
   );
   let judged = true;
-  operate(world, weather, 8, (id, n, draw) => {
+  operate(world, profile, 8, (id, n, draw) => {
     const { handle } = nodes.get(id)!;
     const input = draw < 0.5 ? ({ kind: 'read' } as const) : ({ kind: 'write', value: n } as const);
     const call = history.call(input, id);
@@ -128,7 +128,7 @@ export async function runRegisterToy(
     if (input.kind === 'read') handle.read((value) => done({ value }));
     else handle.write(input.value, () => done({}));
   });
-  injectFaults(world, weather);
+  injectFaults(world, profile);
   world.always('linearizable', () => {
     if (judged) return undefined;
     judged = true;

@@ -120,8 +120,8 @@ export async function runCommitToy(
   Node: typeof CommitNode = CommitNode,
 ): Promise<void> {
   const nodes = ['coordinator', ...PARTICIPANTS];
-  const weather: FaultProfile = { seed, schedule, nodes, crash: 'process' };
-  const world = worldIn(weather);
+  const profile: FaultProfile = { seed, schedule, nodes, crash: 'process' };
+  const world = worldIn(profile);
   const outcomes = new Map<number, Outcome>();
   let wrong: string | undefined;
   for (const id of nodes) {
@@ -135,11 +135,11 @@ export async function runCommitToy(
       });
     });
   }
-  operate(world, { ...weather, nodes: ['coordinator'] }, 5, (id, tx) => {
+  operate(world, { ...profile, nodes: ['coordinator'] }, 5, (id, tx) => {
     world.record('begin', tx, id);
     world.node<CommitNode>(id).handle.begin(tx);
   });
-  injectFaults(world, weather);
+  injectFaults(world, profile);
   world.always('all or nothing', () => wrong);
   world.runForSync(CALM_MS * 2);
   await world.close();
