@@ -58,7 +58,7 @@ function describe({ traceHash, shrunk, error }: Failure): string {
     const listed = steps.filter(({ name }) => !isMessage(name));
     const isFault = ({ name }: ScheduledStep): boolean => !isMessage(name) && !isDelay(name);
     const [all, faults] = [original.filter(isFault), listed.filter(isFault)];
-    const least = minimal ? 'minimal' : 'run limit reached';
+    const least = minimal ? 'none can be spared' : 'run limit reached';
     lines.push(
       `shrunk from ${all.length} to ${faults.length} steps in ${runs} runs (${least}), ` +
         `${events} events:`,
