@@ -29,7 +29,7 @@ describe('a node', () => {
     const a = await open('a', { listen: { host, port: 0 } });
     const b = await open('b', { peers: { a: `ws://${dialled}:${a.port}` } });
     await until(() => [...b.peers()].length === 1, 'the connection');
-    await expect(openNode('c', { listen: { host, port: a.port! } })).rejects.toThrow(/is taken/);
+    await expect(openNode('c', { listen: { host, port: a.port! } })).rejects.toThrow(/is in use/);
   });
 
   it('uses TLS on a shared server with a self-signed certificate, for peers that trust it', async () => {
