@@ -183,7 +183,7 @@ export class ChannelTable {
     channel.messages.emit(from, message);
   }
 
-  /** Tells every channel that `peer` has room again, if anybody was told that it had none. */
+  /** Fires `onDrain` on every channel, if a send to `peer` has returned `saturated`. */
   drain(peer: NodeId): void {
     if (!this.#saturated.delete(peer)) return;
     for (const channel of this.#channels.values()) channel.drains.emit(peer);

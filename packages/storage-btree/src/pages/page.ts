@@ -41,10 +41,10 @@ export const SLOT_BYTES = 2;
 
 /** Key and cell size limits for a page size, chosen so that two maximal cells always fit. */
 export function pageLimits(pageBytes: number): { maxKeyBytes: number; maxCellBytes: number } {
-  const room = pageBytes - PAGE_HEADER_BYTES;
+  const capacity = pageBytes - PAGE_HEADER_BYTES;
   return {
-    maxKeyBytes: (room >> 2) - CHILD_BYTES - 4,
-    maxCellBytes: Math.min((room >> 1) - SLOT_BYTES, OVERFLOW - 1),
+    maxKeyBytes: (capacity >> 2) - CHILD_BYTES - 4,
+    maxCellBytes: Math.min((capacity >> 1) - SLOT_BYTES, OVERFLOW - 1),
   };
 }
 

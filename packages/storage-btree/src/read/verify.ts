@@ -69,13 +69,13 @@ class Walk {
   }
 
   report(): TreeReport {
-    const room = this.#leaves * this.#source.pager.file.pageBytes;
+    const capacity = this.#leaves * this.#source.pager.file.pageBytes;
     return {
       entries: this.#entries,
       leaves: this.#leaves,
       branches: this.#branches,
       outsidePages: this.#overflowPages,
-      leafFill: room === 0 ? 0 : this.#leafBytes / room,
+      leafFill: capacity === 0 ? 0 : this.#leafBytes / capacity,
     };
   }
 

@@ -73,12 +73,12 @@ describe('a client listener under attack', { timeout: 120_000 }, () => {
     const hostile = new HostileHandshakes(seed);
     for (let i = 0; i < UNAUTHENTICATED_PEERS; i += 1) {
       const before = refusals(listener);
-      const stranger = await attacker(listener.port);
+      const outsider = await attacker(listener.port);
       // Send until the listener closes the connection. An honest client would send only two frames.
       let open = true;
-      void stranger.closed.then(() => (open = false));
-      for (let sent = 0; open && sent < 3; sent += 1) stranger.send(hostile.next());
-      await stranger.closed;
+      void outsider.closed.then(() => (open = false));
+      for (let sent = 0; open && sent < 3; sent += 1) outsider.send(hostile.next());
+      await outsider.closed;
       expect(refusals(listener), `replay with seed ${seed}`).toBe(before + 1);
     }
     expect([...listener.peers()]).toEqual(['friend']);

@@ -54,9 +54,9 @@ describe('a node under attack', { timeout: 120_000 }, () => {
     const { dropped } = victim.status();
     for (let i = 0; i < UNAUTHENTICATED_PEERS; i += 1) {
       const before = refusals(victim);
-      const stranger = await attacker(victim.port!);
-      stranger.send(hostile.next().bytes);
-      await stranger.closed;
+      const outsider = await attacker(victim.port!);
+      outsider.send(hostile.next().bytes);
+      await outsider.closed;
       expect(refusals(victim), `replay with seed ${seed}`).toBe(before + 1);
     }
     expect(victim.status().dropped).toEqual(dropped);

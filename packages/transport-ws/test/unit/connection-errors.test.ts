@@ -92,8 +92,8 @@ describe('an unreachable peer', () => {
     expect((cause as Error).message).toBe(
       'no connection with "b" at ws://127.0.0.1:1: connect ECONNREFUSED 127.0.0.1:1',
     );
-    const stranger = await failureOf(a, 'sever');
-    expect((stranger.cause as Error).message).toBe(
+    const unknownPeer = await failureOf(a, 'sever');
+    expect((unknownPeer.cause as Error).message).toBe(
       'no address is known for "sever", and it has not connected',
     );
     expect(a.problemWith('a')).toBeUndefined();

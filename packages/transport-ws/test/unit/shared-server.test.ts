@@ -140,12 +140,12 @@ describe('a client listener on a shared server', () => {
     expect(await ask(port, '/one')).toBe('HTTP/1.1 101 Switching Protocols');
     expect(await ask(port, '/two?x')).toBe('HTTP/1.1 101 Switching Protocols');
     expect(await ask(port, '/three')).toBe('HTTP/1.1 404 Not Found');
-    const stranger = (request: { url?: string }, tcp: { end(text: string): void }): void => {
+    const outsider = (request: { url?: string }, tcp: { end(text: string): void }): void => {
       if (request.url === '/three') tcp.end('HTTP/1.1 418 Mine\r\n\r\n');
     };
-    server.on('upgrade', stranger);
+    server.on('upgrade', outsider);
     expect(await ask(port, '/three')).toBe('HTTP/1.1 418 Mine');
-    server.off('upgrade', stranger);
+    server.off('upgrade', outsider);
     await one.close();
     expect(await ask(port, '/one')).toBe('HTTP/1.1 404 Not Found');
     expect(await ask(port, '/two')).toBe('HTTP/1.1 101 Switching Protocols');
@@ -159,9 +159,9 @@ describe('a client listener on a shared server', () => {
       handshakeTimeoutMs: 50,
     });
     const url = `ws://127.0.0.1:${portOf(server)}/listener`;
-    const closes = [new WebSocket(url), new WebSocket(url)].map((stranger) => {
-      stranger.on('error', () => {});
-      return new Promise((resolve) => stranger.on('close', resolve));
+    const closes = [new WebSocket(url), new WebSocket(url)].map((outsider) => {
+      outsider.on('error', () => {});
+      return new Promise((resolve) => outsider.on('close', resolve));
     });
     await Promise.all(closes);
     expect(listener.status().refused).toMatchObject({
@@ -174,16 +174,16 @@ describe('a client listener on a shared server', () => {
     const server = await serve();
     await doorOn(server, '/listener');
     // This client never closes its side and keeps sending.
-    const stranger = connect({ port: portOf(server), host: '127.0.0.1', allowHalfOpen: true });
-    stranger.on('error', () => {});
-    stranger.write('GET /nowhere HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\n');
-    stranger.write('Upgrade: websocket\r\n\r\n');
-    await new Promise((resolve) => stranger.once('data', resolve));
-    stranger.write('more');
+    const outsider = connect({ port: portOf(server), host: '127.0.0.1', allowHalfOpen: true });
+    outsider.on('error', () => {});
+    outsider.write('GET /nowhere HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\n');
+    outsider.write('Upgrade: websocket\r\n\r\n');
+    await new Promise((resolve) => outsider.once('data', resolve));
+    outsider.write('more');
     const connections = (): Promise<number> =>
       new Promise((resolve) => server.getConnections((_, count) => resolve(count)));
     while ((await connections()) > 0) await new Promise((resolve) => setImmediate(resolve));
-    stranger.destroy();
+    outsider.destroy();
   });
 
   it('can also serve cluster nodes', async () => {

@@ -29,14 +29,14 @@ const common = () => ({
 const client = () => ({
   ...common(),
   self: 'alice/1',
-  nodes: { door: 'ws://127.0.0.1:1' },
+  nodes: { listener: 'ws://127.0.0.1:1' },
   token: 'secret',
   random: () => 0.5,
   backoff: { initialMs: 10, maxMs: 50 },
 });
 
 const methods = { channel, onPeer: listener };
-const problemWith = { args: () => ['door'] };
+const problemWith = { args: () => ['listener'] };
 
 sweepValidation(node, {
   openWebSocketTransport: {
@@ -69,8 +69,8 @@ sweepValidation(node, {
     args: () => [
       {
         ...common(),
-        self: 'door',
-        listen: { server, path: '/door' },
+        self: 'listener',
+        listen: { server, path: '/listener' },
         authenticate: () => ({ id: 'alice' }),
         origins: ['https://notes.example'],
         maxClients: 10,

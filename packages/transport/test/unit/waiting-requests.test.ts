@@ -94,8 +94,8 @@ describe('a request with wait: true', () => {
       expect(error).toMatchObject({ code: 'REQUEST_UNREACHABLE', cause: problem });
       expect(error.message).toBe(problem.message);
     }
-    const stranger = failure(asking.request('c', 1, { timeoutMs: 50 }));
-    expect(await stranger).toMatchObject({ code: 'REQUEST_UNREACHABLE', cause: undefined });
+    const unknownPeer = failure(asking.request('c', 1, { timeoutMs: 50 }));
+    expect(await unknownPeer).toMatchObject({ code: 'REQUEST_UNREACHABLE', cause: undefined });
   });
 
   it('rejects with the reason of its signal, which then has a cause', async () => {
