@@ -1,4 +1,4 @@
-/** A module of the Level ecosystem at work on a store of ours: level-read-stream. */
+/** Runs level-read-stream, a module of the Level ecosystem, on a `MemoryStore`. */
 import { MemoryStore } from '@ds/storage/memory';
 import { StoreLevel } from '@ds/storage-level';
 import { EntryStream } from 'level-read-stream';

@@ -1,6 +1,6 @@
 /**
- * Two sublevels of one database, JSON in one of them, and one batch over both that a power cut
- * cannot tear apart. Here in memory; `openLsmStore` of `@ds/storage-lsm` keeps it on a disk.
+ * Updates two sublevels, one of them JSON-encoded, in one atomic batch. The store is in memory; use
+ * `openLsmStore` of `@ds/storage-lsm` to persist it.
  */
 import { MemoryStore } from '@ds/storage/memory';
 import { StoreLevel } from '@ds/storage-level';

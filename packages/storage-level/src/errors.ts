@@ -1,13 +1,13 @@
 /**
- * Gives our errors Level's codes, because the modules of the Level ecosystem match on these.
+ * Maps `StorageError` codes to Level's error codes, which modules of the Level ecosystem match on.
  *
- * The original error is the `cause`, with its own code, path and offset. The other codes of Level
+ * The original error is kept as `cause`, with its code, path and offset. Level's other codes
  * (`LEVEL_DECODE_ERROR`, `LEVEL_ITERATOR_BUSY`, ...) come from abstract-level.
  */
 import { CodedError } from '@ds/internal';
 import { StorageError, type StorageErrorCode } from '@ds/storage';
 
-/** What this package adds to Level's own errors; the README has a heading for each. */
+/** The Level error codes that this package raises; see docs/errors.md. */
 export type StoreLevelErrorCode =
   | 'LEVEL_DATABASE_NOT_OPEN'
   | 'LEVEL_LOCKED'
@@ -19,14 +19,14 @@ export type StoreLevelErrorCode =
   | 'LEVEL_READONLY'
   | 'LEVEL_ABORTED';
 
-/** An error with a code of Level; `cause` is the `StorageError` where there is one. */
+/** An error with a Level code. `cause` is the underlying `StorageError`, if there is one. */
 export class StoreLevelError extends CodedError<StoreLevelErrorCode> {
   protected static override readonly codePrefix = 'LEVEL_';
   override readonly name: string;
 
   constructor(code: StoreLevelErrorCode, message: string, options?: ErrorOptions) {
     super(code, message, options);
-    // The name that the web gives to an aborted operation, and Level too.
+    // Both the web platform and Level use this name for an aborted operation.
     this.name = code === 'LEVEL_ABORTED' ? 'AbortError' : 'StoreLevelError';
   }
 }
@@ -40,7 +40,8 @@ const CODES: Readonly<Record<StorageErrorCode, StoreLevelErrorCode>> = {
   STORAGE_CLOSED: 'LEVEL_DATABASE_NOT_OPEN',
   STORAGE_INVALID_KEY: 'LEVEL_INVALID_KEY',
   STORAGE_INVALID_VALUE: 'LEVEL_INVALID_VALUE',
-  // Level has checked ranges already, except that their bounds are bytes.
+  // abstract-level has validated the range, so the only remaining fault is a bound that is not
+  // bytes.
   STORAGE_INVALID_RANGE: 'LEVEL_INVALID_KEY',
   STORAGE_INVALID_ARGUMENT: 'LEVEL_NOT_SUPPORTED',
   STORAGE_CHANGED: 'LEVEL_IO_ERROR',
@@ -54,7 +55,7 @@ const CODES: Readonly<Record<StorageErrorCode, StoreLevelErrorCode>> = {
   STORAGE_NOT_A_FILE: 'LEVEL_IO_ERROR',
 };
 
-/** A `StorageError` as Level's error; anything else as it is. */
+/** Wraps a `StorageError` in a `StoreLevelError`; returns any other error unchanged. */
 export function levelError(error: unknown): unknown {
   if (!(error instanceof StorageError)) return error;
   return new StoreLevelError(CODES[error.code], error.message, { cause: error });

@@ -1,8 +1,8 @@
 /**
- * Level's three iterators over a {@link RangeCursor}.
+ * Level's entry, key and value iterators, implemented over a {@link RangeCursor}.
  *
- * What they return belongs to the caller, and is copied only once. If both key and value are
- * wanted, the store copies them; if only one is, the iterator reads views and copies that one.
+ * Results belong to the caller and are copied exactly once: by the store if both key and value are
+ * requested, and otherwise by the iterator, from a view.
  */
 import type { Entry } from '@ds/storage';
 import type { Yielder } from '@ds/storage/engine';
@@ -22,9 +22,9 @@ export function readsViews({ keys = true, values = true }: IteratorOptions): boo
 export class StoreIterator<D, K, V> extends AbstractIterator<D, K, V> {
   readonly #steps: Steps<EncodedEntry>;
 
-  constructor(db: D, options: IteratorOptions, cursor: RangeCursor, pace: Yielder) {
+  constructor(db: D, options: IteratorOptions, cursor: RangeCursor, yielder: Yielder) {
     super(db, options as object);
-    this.#steps = new Steps({ cursor, pace, signal: options.signal }, entryPicker(options));
+    this.#steps = new Steps({ cursor, yielder, signal: options.signal }, entryPicker(options));
   }
 
   protected _next(): Promise<EncodedEntry | undefined> {
@@ -47,9 +47,9 @@ export class StoreIterator<D, K, V> extends AbstractIterator<D, K, V> {
 export class StoreKeyIterator<D, K> extends AbstractKeyIterator<D, K> {
   readonly #steps: Steps<Uint8Array>;
 
-  constructor(db: D, options: IteratorOptions, cursor: RangeCursor, pace: Yielder) {
+  constructor(db: D, options: IteratorOptions, cursor: RangeCursor, yielder: Yielder) {
     super(db, options as object);
-    this.#steps = new Steps({ cursor, pace, signal: options.signal }, copyKey);
+    this.#steps = new Steps({ cursor, yielder, signal: options.signal }, copyKey);
   }
 
   protected _next(): Promise<Uint8Array | undefined> {
@@ -72,9 +72,9 @@ export class StoreKeyIterator<D, K> extends AbstractKeyIterator<D, K> {
 export class StoreValueIterator<D, K, V> extends AbstractValueIterator<D, K, V> {
   readonly #steps: Steps<Uint8Array>;
 
-  constructor(db: D, options: IteratorOptions, cursor: RangeCursor, pace: Yielder) {
+  constructor(db: D, options: IteratorOptions, cursor: RangeCursor, yielder: Yielder) {
     super(db, options as object);
-    this.#steps = new Steps({ cursor, pace, signal: options.signal }, copyValue);
+    this.#steps = new Steps({ cursor, yielder, signal: options.signal }, copyValue);
   }
 
   protected _next(): Promise<Uint8Array | undefined> {
@@ -96,37 +96,37 @@ export class StoreValueIterator<D, K, V> extends AbstractValueIterator<D, K, V> 
 
 interface StepsOptions {
   readonly cursor: RangeCursor;
-  readonly pace: Yielder;
+  readonly yielder: Yielder;
   readonly signal: AbortSignal | null | undefined;
 }
 
-/** What the three have in common. They differ only in what they take of an entry. */
+/** Iteration logic shared by the three iterators. `pick` selects the part of an entry to return. */
 class Steps<T> {
   readonly #cursor: RangeCursor;
-  readonly #pace: Yielder;
+  readonly #yielder: Yielder;
   readonly #signal: AbortSignal | null | undefined;
   readonly #pick: (entry: Entry) => T;
 
-  constructor({ cursor, pace, signal }: StepsOptions, pick: (entry: Entry) => T) {
+  constructor({ cursor, yielder: pace, signal }: StepsOptions, pick: (entry: Entry) => T) {
     this.#cursor = cursor;
-    this.#pace = pace;
+    this.#yielder = pace;
     this.#signal = signal;
     this.#pick = pick;
   }
 
   async next(): Promise<T | undefined> {
-    const turn = this.#pace.due();
+    const turn = this.#yielder.due();
     if (turn !== undefined) await turn;
-    if (this.#signal != null) await this.#goAhead(this.#signal);
+    if (this.#signal != null) await this.#throwIfAborted(this.#signal);
     const entry = this.#cursor.next();
     return entry && this.#pick(entry);
   }
 
   async take(size: number): Promise<T[]> {
-    if (this.#signal != null) await this.#goAhead(this.#signal);
+    if (this.#signal != null) await this.#throwIfAborted(this.#signal);
     const items: T[] = [];
     while (items.length < size) {
-      const turn = this.#pace.due();
+      const turn = this.#yielder.due();
       if (turn !== undefined) await turn;
       const entry = this.#cursor.next();
       if (entry === undefined) break;
@@ -136,14 +136,14 @@ class Steps<T> {
   }
 
   /**
-   * Reading is synchronous, so this is where an abort can come in between: right after the call,
-   * or while `all` takes its thousands.
+   * Yields one microtask, then throws if `signal` is aborted. Reads are synchronous, so this is the
+   * only point that observes an abort: right after the call, or between the batches of `all()`.
    */
-  async #goAhead(signal: AbortSignal): Promise<void> {
+  async #throwIfAborted(signal: AbortSignal): Promise<void> {
     await undefined;
     if (!signal.aborted) return;
     const options = { cause: signal.reason };
-    throw new StoreLevelError('LEVEL_ABORTED', 'the read has been aborted', options);
+    throw new StoreLevelError('LEVEL_ABORTED', 'the read was aborted', options);
   }
 
   seek(target: Uint8Array): void {

@@ -1,11 +1,11 @@
 /**
- * Tells callers why a database is not open.
+ * Attaches the cause of a failed `open()` to later "database is not open" errors.
  *
- * Most programs never wait for `open()`: the first to hear of a failure is a `get` or a `put`, and
- * abstract-level refuses it with a bare "not open". Here such a refusal gets the reason as `cause`.
+ * Most programs never await `open()`, so the first call to fail is a `get` or `put`, which
+ * abstract-level rejects without a `cause`.
  *
- * Cost: none while the database works. The methods are replaced when opening fails, and restored
- * when it is tried again.
+ * Cost: none while the database is open. The methods are wrapped when opening fails and restored
+ * when it is retried.
  */
 import type { AbstractLevel } from 'abstract-level';
 
@@ -25,10 +25,10 @@ interface Hooks {
 
 type Database = AbstractLevel<unknown, unknown, unknown>;
 
-/** Why each database did not open the last time. */
+/** The error of each database's last failed `open()`. */
 const reasons = new WeakMap<object, unknown>();
 
-/** Makes `database` and all its sublevels give the reason when they refuse a call. */
+/** Makes `database` and its sublevels report the open error as `cause` when they reject a call. */
 export function attachOpenError<D extends object>(database: D): D {
   const hooks = database as unknown as Hooks;
   const { _open: open, _sublevel: sublevel, deferAsync: defer } = hooks;
@@ -45,13 +45,13 @@ export function attachOpenError<D extends object>(database: D): D {
       await open.call(database, options);
     } catch (error) {
       const { parent } = database as { parent?: object | null };
-      // abstract-level tells a sublevel only that its parent is not open.
+      // A sublevel's own error only says that its parent is not open, so use the parent's error.
       reasons.set(database, (parent && reasons.get(parent)) ?? error);
       for (const name of CALLS) explainCall(database, name, explain);
       throw error;
     }
   };
-  // Calls that wait for the database to open.
+  // Covers calls that were deferred until the database opens.
   hooks.deferAsync = (call, options) => defer.call(database, () => call().catch(explain), options);
   hooks._sublevel = (...call) => attachOpenError(sublevel.apply(database, call));
   return database;

@@ -1,41 +1,46 @@
-/** The options of users, and those that abstract-level passes to its private methods. */
+/** Public options, and the options that abstract-level passes to its private methods. */
 import { callable, type Fields, flag, object, validator } from '@ds/internal';
 import { type Bounds, type DeleteRange, halfOpen } from '@ds/storage';
 import type { YielderClock } from '@ds/storage/engine';
 import type { AbstractDatabaseOptions, AbstractSnapshot } from 'abstract-level';
 import { toStoredKey } from './stored-key.ts';
 
-/** On `put`, `del`, `batch`, `clear` and the `write` of a chained batch. */
+/** Accepted by `put`, `del`, `batch`, `clear` and the `write` of a chained batch. */
 export interface SyncOption {
-  /** Resolve only when the write would survive a power cut. @default that of the database */
+  /**
+   * Resolve only when the write is durable.
+   * @default the database's `sync` option
+   */
   readonly sync?: boolean | undefined;
 }
 
 export interface StoreLevelOptions<K = string, V = string> extends AbstractDatabaseOptions<K, V> {
   /**
-   * The `sync` of writes that do not set it. Use `true` for modules that never set it. @default
-   * false
+   * Default `sync` for all writes. Use `true` with modules that never set it.
+   * @default false
    */
   readonly sync?: boolean | undefined;
   /**
-   * Whether there is a database already, asked before it is opened; `createIfMissing: false` and
-   * `errorIfExists: true` need it. @default neither is supported
+   * Reports whether the database already exists; called before opening. Required by
+   * `createIfMissing: false` and `errorIfExists: true`.
+   * @default neither option is supported
    */
   readonly exists?: (() => boolean | Promise<boolean>) | undefined;
   /**
-   * Whether data outlives the process; for the manifest. Use false for a `MemoryStore`. @default
-   * true
+   * Whether data outlives the process, as reported by `db.supports`. Use `false` for a
+   * `MemoryStore`.
+   * @default true
    */
   readonly permanence?: boolean | undefined;
-  /** Decides when a loop of awaited calls lets the rest of the program run. @default systemClock */
+  /** Decides when a loop of awaited calls yields to the event loop. @default systemClock */
   readonly clock?: YielderClock | undefined;
 }
 
-const encoding = validator('the name of an encoding, or one', (value) =>
+const encoding = validator('an encoding or its name', (value) =>
   ['string', 'object'].includes(typeof value),
 );
 
-/** Every option of the constructor, Level's own among them. */
+/** Validators for all constructor options, including those of abstract-level. */
 export const DATABASE_OPTIONS: Fields<StoreLevelOptions<unknown, unknown>> = {
   sync: flag,
   exists: callable,
@@ -47,30 +52,34 @@ export const DATABASE_OPTIONS: Fields<StoreLevelOptions<unknown, unknown>> = {
   errorIfExists: flag,
 };
 
-/** Of a read; Level holds the snapshot while the read goes on. */
+/** Options of a read. abstract-level keeps the snapshot open for the duration of the read. */
 export interface ReadOptions {
   readonly snapshot?: AbstractSnapshot | null | undefined;
 }
 
-/** Of an iterator or `clear`, encoded. Where a side is bounded twice the inclusive bound counts. */
+/**
+ * Encoded range of an iterator or `clear`. `gte` takes precedence over `gt`, and `lte` over `lt`.
+ */
 export interface RangeOptions extends ReadOptions {
   readonly gt?: Uint8Array;
   readonly gte?: Uint8Array;
   readonly lt?: Uint8Array;
   readonly lte?: Uint8Array;
   readonly reverse: boolean;
-  /** -1 for none. */
+  /** -1 means no limit. */
   readonly limit: number;
 }
 
-/** Of an iterator. */
 export interface IteratorOptions extends RangeOptions {
   readonly keys?: boolean;
   readonly values?: boolean;
   readonly signal?: AbortSignal | null | undefined;
 }
 
-/** The bounds as the store takes them. They are copied, because the caller may reuse a buffer. */
+/**
+ * Converts a Level range to store bounds. Copies the keys, because the caller may reuse its
+ * buffers.
+ */
 export function storedBounds({ gt, gte, lt, lte, reverse }: RangeOptions): Bounds {
   return {
     ...(gte !== undefined
@@ -84,8 +93,8 @@ export function storedBounds({ gt, gte, lt, lte, reverse }: RangeOptions): Bound
 }
 
 /**
- * All keys within `bounds` as one operation. It uses only `gte` and `lt`: a store written for
- * release 78e7923 would ignore other bounds, and delete too much.
+ * Builds a `deleteRange` for `bounds`. It uses only `gte` and `lt`, because a store written for
+ * release 78e7923 would ignore other bounds and delete too much.
  */
 export function deletionOf(bounds: Bounds): DeleteRange {
   const { lower: gte, upper: lt } = halfOpen(bounds);

@@ -1,11 +1,11 @@
 /**
- * A place in a range that can be moved: what lies between Level's iterators and a store's ranges.
+ * A seekable cursor that adapts a store's ranges to Level's iterators.
  *
- * A store's range cannot seek, so a seek begins another one. All of them read one snapshot, taken
- * when the iterator is made: that is what Level calls an implicit snapshot. The snapshot, and the
- * old data that the engine keeps for it, are held until `close`.
+ * A store's range cannot seek, so each seek starts a new range. All ranges read the snapshot taken
+ * when the iterator was created (Level's implicit snapshot). The snapshot, and the old versions
+ * that the engine retains for it, are held until `close`.
  *
- * Cost: a snapshot per iterator, a range per seek, and nothing before the first entry is asked for.
+ * Cost: one snapshot per iterator and one range per seek. Nothing is read before the first `next`.
  */
 import { type Bounds, type Entry, type Reader, withinBounds } from '@ds/storage';
 import { levelError } from './errors.ts';
@@ -14,7 +14,7 @@ export class RangeCursor {
   readonly #reader: Reader;
   readonly #release: () => void;
   readonly #bounds: Bounds;
-  /** The bounds from the last seek's target on; undefined when that was outside the range. */
+  /** The bounds remaining after the last seek; undefined if its target was outside the range. */
   #rest: Bounds | undefined;
   #range: Iterator<Entry> | undefined;
 
@@ -26,7 +26,7 @@ export class RangeCursor {
     this.#release = release;
   }
 
-  /** The next entry, as a view where the bounds ask for views; undefined at the end. */
+  /** Returns the next entry (a view if the bounds request views), or undefined at the end. */
   next(): Entry | undefined {
     if (this.#rest === undefined) return undefined;
     try {

@@ -1,15 +1,13 @@
 /**
- * A Level database over any store of ours.
+ * An abstract-level database over any `KeyValueStore`.
  *
- * abstract-level does what the public methods have in common: encodings, sublevels, hooks, events,
- * the waiting for `open`. This file has the rest: the methods that begin with an underscore, which
- * get encoded bytes.
+ * abstract-level implements encodings, sublevels, hooks, events and deferred open. This file
+ * implements its private API: the underscore methods, which receive encoded bytes.
  *
- * Invariants: whoever opened the store closes it; a write is one `write` of the store, a batch
- * therefore whole; each iterator reads one moment; every error has a code of Level.
+ * Invariants: the database closes the store only if it opened it; each write is one atomic `write`
+ * of the store; each iterator reads one snapshot; every error has a Level code.
  *
- * Cost over the store's own calls: the encodings, and abstract-level's promises around each call;
- * `getSync` has none.
+ * Overhead over the store: encodings, and abstract-level's promises (none for `getSync`).
  *
  * Source: abstract-level 3, "Private API for implementors".
  */
@@ -46,39 +44,40 @@ import { RangeCursor } from './range-cursor.ts';
 import { toStoredKey } from './stored-key.ts';
 
 class StoreSnapshot extends AbstractSnapshot {
-  /** The store that the snapshot was taken of. */
+  /** Identifies the store, so that a snapshot of another database can be rejected. */
   readonly store: KeyValueStore;
-  /** That store as it was. */
   readonly reader: Reader;
   readonly #release: () => void;
 
   constructor(store: KeyValueStore, options: object) {
     const held = store.snapshot();
-    // The options hold its owner, a database or a sublevel, though the types do not say so.
+    // abstract-level expects the owning database or sublevel in `options`; its types omit the
+    // parameter.
     super(...([options] as unknown as []));
     this.store = store;
     this.reader = held;
     this.#release = () => held.release();
   }
 
-  /** Called once no read uses it any more. */
+  /** Called by abstract-level once no read is using the snapshot. */
   protected async _close(): Promise<void> {
     this.#release();
   }
 }
 
 /**
- * An open store, which its owner closes; or a function that opens one, which `close` then closes.
+ * An open store, which the caller closes, or a function that opens a store, which the database
+ * closes.
  */
 export type StoreSource = KeyValueStore | (() => KeyValueStore | Promise<KeyValueStore>);
 
-/** A reader, and what some engines do faster than by one `get` after another. */
+/** A `Reader` with the optional fast paths that some engines provide. */
 export interface LevelReader extends Reader {
   has?(key: Uint8Array): boolean;
   getMany?(keys: readonly Uint8Array[]): (Uint8Array | undefined)[];
 }
 
-/** An operation of a batch, encoded. */
+/** A batch operation after encoding. */
 type EncodedOperation =
   | { readonly type: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }
   | { readonly type: 'del'; readonly key: Uint8Array };
@@ -92,19 +91,19 @@ const DURABLE: WriteOptions = { durable: true };
 const KEYS_PER_CLEAR = 1_000;
 
 /**
- * A database of the Level ecosystem; see abstract-level for its methods.
+ * A Level database; see abstract-level for its methods.
  *
- * Besides Level's options for one call, `put`, `del`, `batch` and `clear` take `sync`.
+ * In addition to Level's per-call options, `put`, `del`, `batch` and `clear` accept `sync`.
  */
 export class StoreLevel<K = string, V = string> extends AbstractLevel<Uint8Array, K, V> {
   readonly #source: StoreSource;
   readonly #exists: StoreLevelOptions['exists'];
   readonly #sync: boolean;
-  readonly #pace: Yielder;
+  readonly #yielder: Yielder;
   #store: KeyValueStore | undefined;
 
   constructor(source: StoreSource, options: StoreLevelOptions<K, V> = {}) {
-    // All other options belong to abstract-level's hooks, and are passed on.
+    // Unknown options may belong to abstract-level hooks, so they are forwarded unchecked.
     const others = Object.fromEntries(Object.keys(Object(options)).map((name) => [name, ANYTHING]));
     checkOptions<object>('StoreLevel', options, { ...others, ...DATABASE_OPTIONS });
     const { sync = false, exists, permanence = true, clock = systemClock, ...forward } = options;
@@ -113,12 +112,12 @@ export class StoreLevel<K = string, V = string> extends AbstractLevel<Uint8Array
     this.#source = source;
     this.#exists = exists;
     this.#sync = sync;
-    this.#pace = new Yielder(clock);
+    this.#yielder = new Yielder(clock);
     attachOpenError(this);
   }
 
   /**
-   * The store itself, for calls that Level does not have: `status()`, `sync()`.
+   * The underlying store, for methods that Level lacks, such as `status()` and `sync()`.
    * @throws {StoreLevelError} `LEVEL_DATABASE_NOT_OPEN`
    */
   get store(): KeyValueStore {
@@ -175,7 +174,7 @@ export class StoreLevel<K = string, V = string> extends AbstractLevel<Uint8Array
     }
   }
 
-  /** If closing fails, the error is thrown once, and the store counts as closed all the same. */
+  /** If closing fails, the error is thrown once and the store is still treated as closed. */
   protected async _close(): Promise<void> {
     const store = this.#store;
     this.#store = undefined;
@@ -188,7 +187,7 @@ export class StoreLevel<K = string, V = string> extends AbstractLevel<Uint8Array
   }
 
   protected async _get(key: Uint8Array, options: ReadOptions): Promise<Uint8Array | undefined> {
-    return this.#paced(this._getSync(key, options));
+    return this.#afterYield(this._getSync(key, options));
   }
 
   protected _getSync(key: Uint8Array, options: ReadOptions): Uint8Array | undefined {
@@ -207,7 +206,7 @@ export class StoreLevel<K = string, V = string> extends AbstractLevel<Uint8Array
       const reader = this.#reader(options);
       const stored = keys.map(toStoredKey);
       const values = reader.getMany?.(stored) ?? stored.map((key) => reader.get(key));
-      return this.#paced(values, keys.length);
+      return this.#afterYield(values, keys.length);
     } catch (error) {
       throw levelError(error);
     }
@@ -223,7 +222,7 @@ export class StoreLevel<K = string, V = string> extends AbstractLevel<Uint8Array
       const reader = this.#reader(options);
       const stored = keys.map(toStoredKey);
       const found = stored.map((key) => reader.has?.(key) ?? reader.get(key) !== undefined);
-      return this.#paced(found, keys.length);
+      return this.#afterYield(found, keys.length);
     } catch (error) {
       throw levelError(error);
     }
@@ -248,8 +247,8 @@ export class StoreLevel<K = string, V = string> extends AbstractLevel<Uint8Array
   }
 
   /**
-   * One atomic `deleteRange`. With a limit or a snapshot it deletes single keys, in several
-   * batches.
+   * Issues one atomic `deleteRange`. With a limit or a snapshot, deletes keys individually, in
+   * several batches.
    */
   protected async _clear(options: RangeOptions & SyncOption): Promise<void> {
     const bounds = storedBounds(options);
@@ -270,17 +269,17 @@ export class StoreLevel<K = string, V = string> extends AbstractLevel<Uint8Array
 
   protected _iterator(options: IteratorOptions): StoreIterator<this, K, V> {
     const bounds = { ...storedBounds(options), views: readsViews(options) };
-    return new StoreIterator(this, options, this.#cursor(options, bounds), this.#pace);
+    return new StoreIterator(this, options, this.#cursor(options, bounds), this.#yielder);
   }
 
   protected _keys(options: IteratorOptions): StoreKeyIterator<this, K> {
     const bounds = { ...storedBounds(options), views: true };
-    return new StoreKeyIterator(this, options, this.#cursor(options, bounds), this.#pace);
+    return new StoreKeyIterator(this, options, this.#cursor(options, bounds), this.#yielder);
   }
 
   protected _values(options: IteratorOptions): StoreValueIterator<this, K, V> {
     const bounds = { ...storedBounds(options), views: true };
-    return new StoreValueIterator(this, options, this.#cursor(options, bounds), this.#pace);
+    return new StoreValueIterator(this, options, this.#cursor(options, bounds), this.#yielder);
   }
 
   protected _snapshot(options: object): StoreSnapshot {
@@ -294,12 +293,12 @@ export class StoreLevel<K = string, V = string> extends AbstractLevel<Uint8Array
   async #checkExistence({ createIfMissing, errorIfExists }: AbstractOpenOptions): Promise<void> {
     if (createIfMissing !== false && errorIfExists !== true) return;
     if (this.#exists === undefined) {
-      const message = 'createIfMissing and errorIfExists need the option exists: () => boolean';
+      const message = 'createIfMissing and errorIfExists require the option exists: () => boolean';
       throw new StoreLevelError('LEVEL_NOT_SUPPORTED', message);
     }
     const isThere = await this.#exists();
     if (isThere && errorIfExists === true) {
-      throw new StoreLevelError('LEVEL_DATABASE_NOT_OPEN', 'the database exists already');
+      throw new StoreLevelError('LEVEL_DATABASE_NOT_OPEN', 'the database already exists');
     }
     if (!isThere && createIfMissing === false) {
       throw new StoreLevelError('LEVEL_DATABASE_NOT_OPEN', 'the database does not exist');
@@ -309,26 +308,26 @@ export class StoreLevel<K = string, V = string> extends AbstractLevel<Uint8Array
   async #write(batch: readonly Operation[], { sync = this.#sync }: SyncOption): Promise<void> {
     try {
       await this.store.write(batch, sync ? DURABLE : BUFFERED);
-      const turn = this.#pace.due(batch.length);
+      const turn = this.#yielder.due(batch.length);
       if (turn !== undefined) await turn;
     } catch (error) {
       throw levelError(error);
     }
   }
 
-  /** Returns what was read, after the rest of the program has had a turn if it is due. */
-  #paced<T>(result: T, pieces = 1): T | Promise<T> {
-    return this.#pace.due(pieces)?.then(() => result) ?? result;
+  /** Returns `result`, after yielding to the event loop if a yield is due. */
+  #afterYield<T>(result: T, pieces = 1): T | Promise<T> {
+    return this.#yielder.due(pieces)?.then(() => result) ?? result;
   }
 
   #reader({ snapshot }: ReadOptions): LevelReader {
     const { store } = this;
     if (snapshot == null) return store;
     if (snapshot instanceof StoreSnapshot && snapshot.store === store) return snapshot.reader;
-    throw new TypeError('the snapshot is of another database');
+    throw new TypeError('the snapshot belongs to another database');
   }
 
-  /** Reads the snapshot in `options`, or takes one now, which the cursor releases. */
+  /** Opens a cursor on the snapshot in `options`, or on a new snapshot that the cursor releases. */
   #cursor(options: ReadOptions, bounds: Bounds): RangeCursor {
     try {
       if (options.snapshot != null) {
@@ -342,12 +341,12 @@ export class StoreLevel<K = string, V = string> extends AbstractLevel<Uint8Array
   }
 }
 
-/** What Level's modules may ask of the database. */
+/** Builds the feature manifest, `db.supports`. */
 function manifest(
   permanence: boolean,
   canTellExistence: boolean,
 ): Partial<AbstractLevel<unknown>['supports']> {
-  const getSync = { getSync: true }; // The types do not have it yet.
+  const getSync = { getSync: true }; // Missing from abstract-level's types.
   return {
     ...getSync,
     encodings: { view: true },
@@ -364,7 +363,7 @@ function manifest(
 
 function checkStore(store: KeyValueStore): void {
   if (typeof store?.write === 'function' && typeof store.range === 'function') return;
-  throw new TypeError('a StoreLevel is made of a KeyValueStore, or of a function that opens one');
+  throw new TypeError('StoreLevel: source must be a KeyValueStore or a function that opens one');
 }
 
 function nextDeletions(cursor: RangeCursor): Operation[] {

@@ -1,21 +1,21 @@
 /**
- * Keys as they are stored: Level allows the empty key, our engines do not.
+ * Order-preserving key encoding that supports the empty key, which Level allows and stores reject.
  *
- * A key that has only zero bytes, or none, is stored with one more zero byte; every other key as it
- * is. Such keys come before all others, and stay in order among themselves. So the order is kept,
- * and bounds and seeks work as before.
+ * A key that is empty or all zeros is stored with one extra zero byte; every other key is stored
+ * unchanged. All-zero keys sort before all others and keep their relative order, so bounds and
+ * seeks are unaffected.
  *
- * Cost: a look at the first byte; a copy only for these keys.
+ * Cost: usually one byte comparison. Only all-zero keys are copied.
  */
 
 import { successor } from '@ds/storage/engine';
 
-/** The key to look up and to write. */
+/** Encodes a Level key for the store. */
 export function toStoredKey(key: Uint8Array): Uint8Array {
   return isZeros(key) ? successor(key) : key;
 }
 
-/** The caller's key again; shares the memory of `stored`. */
+/** Decodes a stored key. The result shares memory with `stored`. */
 export function fromStoredKey(stored: Uint8Array): Uint8Array {
   return isZeros(stored) ? stored.subarray(0, -1) : stored;
 }

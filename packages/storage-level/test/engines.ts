@@ -1,4 +1,4 @@
-/** The engines that all of Level has to run on; another one is one line in `ENGINES`. */
+/** The engines on which the Level suite runs. Add an engine with one line in `ENGINES`. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -9,10 +9,10 @@ import { openBtreeStore } from '@ds/storage-btree';
 import { openLsmStore } from '@ds/storage-lsm';
 import { StoreLevel, type StoreLevelOptions, type StoreSource } from '../src/index.ts';
 
-/** Databases on one engine, each on a place of its own. */
+/** Creates databases on one engine, each in its own directory. */
 export interface Engine {
   create(options?: object): StoreLevel;
-  /** Removes what the databases have left. */
+  /** Removes the databases' files. */
   dispose(): void;
 }
 
@@ -27,7 +27,7 @@ const ON_CLASSIC_LEVEL = 5_168;
 
 interface Subject {
   open(): Engine;
-  /** At least as many does it have to make here. */
+  /** Minimum number of assertions expected on this engine. */
   readonly assertions: number;
 }
 
@@ -52,7 +52,7 @@ function inFileSystem(open: OpenStore): Engine {
 
 function onFiles(open: OpenStore): Engine {
   const directory = mkdtempSync(join(tmpdir(), 'ds-level-'));
-  // A lock that other processes see takes one of its own, and the suite opens 1,500 databases.
+  // A cross-process lock spawns a process, and the suite opens 1,500 databases.
   const locks = new MemoryFileSystem();
   const lock: FileSystem['lock'] = (path) => {
     locks.mkdir(dirname(path));

@@ -1,6 +1,6 @@
 /**
- * Runs the suite that abstract-level ships, with tape, and reports what tape saw: every assertion
- * counts, and what was left out is listed like what failed.
+ * Runs abstract-level's test suite with tape, counts its assertions, and lists both failed and
+ * skipped ones.
  */
 import { inspect } from 'node:util';
 import type { AbstractLevel } from 'abstract-level';
@@ -10,14 +10,14 @@ import tape from 'tape';
 export interface SuiteReport {
   readonly tests: number;
   readonly assertions: number;
-  /** Of each assertion that did not hold: its test, its name, what was expected and what came. */
+  /** For each failed assertion: its test, its name, and the expected and actual values. */
   readonly failures: readonly string[];
-  /** Tests and assertions that tape was told to skip or to expect to fail. */
+  /** Tests and assertions marked as skipped or expected to fail. */
   readonly leftOut: readonly string[];
 }
 
 export interface SuiteSubject {
-  /** A database, not opened yet, on a place of its own. */
+  /** Creates an unopened database in its own directory. */
   create(options?: object): Pick<AbstractLevel<Uint8Array>, 'supports'>;
 }
 
@@ -41,7 +41,7 @@ export async function runSuite(
   names: RegExp = /(?:)/,
 ): Promise<SuiteReport> {
   const { stackTraceLimit } = Error;
-  // Tape compares values by way of thousands of errors, and vitest asks for 100 lines of each.
+  // Tape's comparisons create thousands of errors, and vitest captures 100 stack frames for each.
   Error.stackTraceLimit = 10;
   const harness = tape.createHarness();
   const rows = rowsOf(harness);

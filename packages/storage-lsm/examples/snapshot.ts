@@ -1,4 +1,4 @@
-/** A snapshot shows the store as it was, whatever is written meanwhile. */
+/** A snapshot is a point-in-time view that later writes do not affect. */
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { openLsmStore } from '@ds/storage-lsm';
 

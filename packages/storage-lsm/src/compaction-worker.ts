@@ -1,6 +1,6 @@
 /**
- * The program of the worker thread that merges tables: jobs come in as messages and events go out.
- * It is started by start-worker.ts, and does one job after another.
+ * Entry point of the compaction worker thread, started by start-worker.ts. Receives jobs as
+ * messages, runs them sequentially and posts their events.
  */
 import { parentPort } from 'node:worker_threads';
 import { nodeFileSystem } from '@ds/storage/node';

@@ -1,17 +1,17 @@
-/** Options for a store on Node: Node's zlib as a block codec, and its threads for merging. */
+/** Node-specific store options: a zlib block codec and a worker-thread compactor. */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { BlockCodec } from './block/block-codec.ts';
 
 export { type WorkerCompactorOptions, workerCompactor } from './compaction/start-worker.ts';
 
 /**
- * Raw deflate (RFC 1951) by zlib at its fastest level: codec 1. A call costs some 20 us, however
- * small the block is. So use larger blocks: `blockBytes` of 16 KiB.
+ * Codec 1: raw deflate (RFC 1951) at zlib's fastest level. Each call has a fixed overhead of about
+ * 20 us, so set `blockBytes` to 16 KiB.
  */
 export function deflateCodec(): BlockCodec {
   return {
     id: 1,
-    // The format's own bound is 258 bytes for two bits.
+    // Deflate expands at most two bits to 258 bytes.
     maxExpansion: 1040,
     compress: (block) => deflateRawSync(block, { level: 1 }),
     decompress: (compressed, length) => inflateRawSync(compressed, { maxOutputLength: length }),

@@ -1,20 +1,20 @@
-/** Opening a store: its directory, its lock, its recovery. */
+/** Opens a store: creates the directory, takes the lock and runs recovery. */
 
 import { openDirectory } from '@ds/storage';
 import { readWhileWriterActive, takeLock } from '@ds/storage/engine';
 import type { Compactor } from './compaction/compactor.ts';
 import { LOCK_NAME } from './files/file-names.ts';
 import { type LsmStoreOptions, type ReadOnlyLsmStoreOptions, resolveOptions } from './options.ts';
-import { openToRead, type ReadOnlyLsmStore } from './read-only-store.ts';
+import { openReadOnly, type ReadOnlyLsmStore } from './read-only-store.ts';
 import { findStoreId, recover } from './recovery.ts';
 import { SAFE_DECISIONS, type SafetyDecisions } from './safety-rules.ts';
 import { LsmStore } from './store.ts';
 
 /**
- * Opens the store in `directory`, or begins one, and recovers what a crash left.
+ * Opens or creates the store in `directory`, and recovers from any earlier crash.
  * @throws {StorageError} `STORAGE_LOCKED`, `STORAGE_CORRUPT`, `STORAGE_FORMAT`,
- *   `STORAGE_NOT_A_DIRECTORY`, and what the file system throws; with `readOnly`,
- *   `STORAGE_NOT_FOUND` where there is no store
+ *   `STORAGE_NOT_A_DIRECTORY` or any file system error; with `readOnly`, `STORAGE_NOT_FOUND` if
+ *   there is no store
  */
 export async function openLsmStore(options: ReadOnlyLsmStoreOptions): Promise<ReadOnlyLsmStore>;
 export async function openLsmStore(options: LsmStoreOptions): Promise<LsmStore>;
@@ -22,14 +22,14 @@ export async function openLsmStore(
   options: LsmStoreOptions | ReadOnlyLsmStoreOptions,
 ): Promise<LsmStore | ReadOnlyLsmStore> {
   return options?.readOnly === true
-    ? openToRead(resolveOptions(options))
+    ? openReadOnly(resolveOptions(options))
     : openWithDecisions(options, SAFE_DECISIONS);
 }
 
-/** A compactor reports to one store, which closes it. So no two stores may share one. */
+/** A compactor reports to one store, which also closes it, so stores must not share one. */
 const compactorsInUse = new WeakSet<Compactor>();
 
-/** @internal For tests that plant a mistake in one decision. */
+/** @internal Lets mutation tests replace a safety rule. */
 export async function openWithDecisions(
   options: LsmStoreOptions,
   decisions: SafetyDecisions,
@@ -37,11 +37,11 @@ export async function openWithDecisions(
   const settings = resolveOptions(options, decisions);
   const { fileSystem, compactor } = settings;
   if (compactor !== undefined && compactorsInUse.has(compactor)) {
-    throw new TypeError('openLsmStore: compactor belongs to another store; make one for each');
+    throw new TypeError('openLsmStore: compactor belongs to another store; create one per store');
   }
   const directory = await openDirectory(fileSystem, settings.directory);
-  // Checked before the lock, which leaves files in the directory, and it may be somebody else's.
-  // Checked again under the lock.
+  // Check for foreign files before locking, because the lock leaves files in the directory. The
+  // check is repeated under the lock.
   readWhileWriterActive(directory, () => findStoreId(fileSystem, directory, decisions));
   const lock = takeLock(fileSystem, `${directory}/${LOCK_NAME}`);
   try {

@@ -1,4 +1,4 @@
-/** The options of a store, and their checked form with all defaults filled in. */
+/** Store options, their validation and their defaults. */
 import {
   arrayOf,
   checkOptions,
@@ -20,76 +20,96 @@ const KIB = 1024;
 const MIB = 1024 * KIB;
 
 export interface LsmStoreOptions {
-  /** Where the files lie; made when absent. It belongs to this store alone. */
+  /** Data directory, created if absent. It must not be shared with another store. */
   readonly directory: string;
-  /** `nodeFileSystem()` of `@ds/storage/node`, `new MemoryFileSystem()` of `@ds/storage/memory`. */
+  /**
+   * `nodeFileSystem()` of `@ds/storage/node`, or `new MemoryFileSystem()` of `@ds/storage/memory`.
+   */
   readonly fileSystem: BasicFileSystem;
   /** See {@link ReadOnlyLsmStoreOptions}. @default false */
   readonly readOnly?: false;
-  /** The longest key, in bytes. @default 16384 (16 KiB) */
+  /** Maximum key length in bytes. @default 16384 (16 KiB) */
   readonly maxKeyBytes?: number;
-  /** The longest value, in bytes. @default 67108864 (64 MiB) */
+  /** Maximum value length in bytes. @default 67108864 (64 MiB) */
   readonly maxValueBytes?: number;
-  /** The memory a memtable takes before it is written out as a table. @default 8388608 (8 MiB) */
+  /** Memtable size that triggers a flush to a table. @default 8388608 (8 MiB) */
   readonly memtableBytes?: number;
-  /** So many full memtables may wait to be written out; with more, writers are held. @default 2 */
+  /** Full memtables that may await a flush before writes stall. @default 2 */
   readonly maxImmutableMemtables?: number;
-  /** The memory for data blocks that were read, in bytes. @default 25165824 (24 MiB) */
+  /** Size of the block cache in bytes. @default 25165824 (24 MiB) */
   readonly blockCacheBytes?: number;
-  /** Tables kept open; an open one holds its index and filter in memory. @default 500 */
+  /** Maximum number of open tables. Each keeps its index and filter in memory. @default 500 */
   readonly maxOpenTables?: number;
-  /** Where a data block ends, in bytes. @default 2048 (2 KiB) */
+  /** Target size of a data block in bytes. @default 2048 (2 KiB) */
   readonly blockBytes?: number;
-  /** Bits of Bloom filter per key: 12 give 0.4% of false alarms, 10 1%, 0 no filter. @default 12 */
+  /**
+   * Bloom filter bits per key. The false positive rate is 0.4% at 12 and 1% at 10; 0 disables
+   * filters.
+   * @default 12
+   */
   readonly bloomBitsPerKey?: number;
   /**
-   * Compresses new blocks, such as `deflateCodec()` of `@ds/storage-lsm/node`. Tables written
-   * without it, or with another one of `codecs`, stay readable. @default none
+   * Codec for new blocks, such as `deflateCodec()` of `@ds/storage-lsm/node`. Uncompressed tables,
+   * and tables written with one of `codecs`, remain readable.
+   * @default none
    */
   readonly compression?: BlockCodec | undefined;
-  /** Further codecs that older tables were written with. @default none */
+  /** Additional codecs, for reading older tables. @default none */
   readonly codecs?: readonly BlockCodec[];
-  /** Where a table ends, in bytes. @default 4194304 (4 MiB) */
+  /** Target size of a table in bytes. @default 4194304 (4 MiB) */
   readonly tableBytes?: number;
-  /** How much of the log is allocated ahead, in bytes. @default 1048576 (1 MiB) */
+  /** Preallocation step of the write-ahead log in bytes. @default 1048576 (1 MiB) */
   readonly logPreallocateBytes?: number;
   /**
-   * How much of the log may wait in memory, in bytes, while nobody needs it durable. With 0, a
-   * process that is killed loses nothing that was written; with more, it may lose the latest
-   * batches, as a power cut always may. For data that can be written again, such as a state machine
-   * behind a log of its own. @default 0
+   * Bytes of non-durable log records that may be buffered in memory. With 0, killing the process
+   * loses no acknowledged write. With more, it can lose the latest batches, as a power loss always
+   * can. Suitable for data that can be replayed, such as a state machine with its own log.
+   * @default 0
    */
   readonly logBufferBytes?: number;
-  /** How much a manifest grows before a new one takes its place, in bytes. @default 1048576 */
+  /**
+   * The manifest is rewritten once it exceeds twice its initial size plus this. @default 1048576
+   */
   readonly manifestGrowthBytes?: number;
-  /** Level-0 tables that make a merge into level 1 due. @default 4 */
+  /** Number of level-0 tables that triggers a compaction into level 1. @default 4 */
   readonly levelZeroTrigger?: number;
-  /** Level-0 tables from which writers are slowed down. @default 12 */
+  /** Number of level-0 tables at which writes are throttled. @default 12 */
   readonly levelZeroSlowdown?: number;
-  /** Level-0 tables from which a full memtable holds writers. @default 20 */
+  /** Number of level-0 tables at which writes stall once the memtable is full. @default 20 */
   readonly levelZeroStop?: number;
-  /** How much level 1 holds, in bytes; each level below holds 10 times more. @default 134217728 */
+  /** Target size of level 1 in bytes. Each deeper level is 10 times larger. @default 134217728 */
   readonly levelOneBytes?: number;
-  /** Bytes beyond the levels' sizes from which writers are slowed down. @default 536870912 */
+  /**
+   * Compaction debt (bytes above the levels' target sizes) at which writes are throttled.
+   * @default 536870912 (512 MiB)
+   */
   readonly slowdownDebtBytes?: number;
-  /** Bytes beyond those sizes from which a full memtable holds writers. @default 2147483648 */
+  /**
+   * Compaction debt at which writes stall once the memtable is full.
+   * @default 2147483648 (2 GiB), or `slowdownDebtBytes` if that is larger
+   */
   readonly stopDebtBytes?: number;
-  /** How much a flush or merge reads before it lets others run, in bytes. @default 131072 */
+  /** Bytes that a flush or compaction reads before yielding to the event loop. @default 131072 */
   readonly mergeSliceBytes?: number;
   /**
-   * Merges tables elsewhere, such as `workerCompactor()` of `@ds/storage-lsm/node`. The store
-   * closes it. Without one, the calling thread merges, in slices.
+   * Runs compactions off the calling thread, such as `workerCompactor()` of `@ds/storage-lsm/node`.
+   * The store closes it.
+   * @default compactions run on the calling thread, in slices
    */
   readonly compactor?: Compactor | undefined;
-  /** How long a compactor may be silent before the calling thread does its job. @default 30000 */
+  /**
+   * Time without progress after which the compactor's job is cancelled and rerun on the calling
+   * thread.
+   * @default 30000
+   */
   readonly compactorTimeoutMs?: number;
   /** @deprecated Use `compactorTimeoutMs`. */
   readonly compactorPatienceMs?: number;
 }
 
 /**
- * Opens an existing store for reading only: no file is created, changed, removed or locked. For a
- * checkpoint, or a directory that nobody has open for writing.
+ * Opens an existing store read-only: no file is created, modified, removed or locked. Works on a
+ * checkpoint, a closed store, or a store that another process is writing.
  */
 export interface ReadOnlyLsmStoreOptions extends Omit<LsmStoreOptions, 'readOnly'> {
   readonly readOnly: true;
@@ -106,13 +126,13 @@ export interface Settings
   readonly decisions: SafetyDecisions;
 }
 
-/** The same, for a directory whose store is known. */
+/** The settings plus the identity of the opened store. */
 export interface ResolvedOptions extends Settings {
-  /** What each file of the store carries in its header. */
+  /** The id stored in the header of each of the store's files. */
   readonly storeId: number;
 }
 
-/** What each option may be. */
+/** Validators for all options. */
 const FIELDS: Fields<Omit<CurrentOptions, 'readOnly'> & { readonly readOnly?: boolean }> = {
   directory: required(name),
   fileSystem: required(
@@ -144,7 +164,7 @@ const FIELDS: Fields<Omit<CurrentOptions, 'readOnly'> & { readonly readOnly?: bo
   compactorTimeoutMs: integer(1, 3_600_000),
 };
 
-/** @throws {TypeError | RangeError} with a sentence that names the option */
+/** @throws {TypeError | RangeError} with a message that names the invalid option */
 export function resolveOptions(
   options: LsmStoreOptions | ReadOnlyLsmStoreOptions,
   decisions: SafetyDecisions = SAFE_DECISIONS,
@@ -204,5 +224,5 @@ function ascending(numbers: Readonly<Record<string, number>>): void {
   const values = Object.values(numbers);
   if (values.every((value, index) => index === 0 || value >= values[index - 1]!)) return;
   const [names, given] = [Object.keys(numbers).join(' <= '), values.join(', ')];
-  throw new RangeError(`openLsmStore: it has to be ${names}, got ${given}`);
+  throw new RangeError(`openLsmStore: options must satisfy ${names}, got ${given}`);
 }

@@ -1,10 +1,9 @@
 /**
- * A store opened for reading only. It shows what the files held when it was opened.
+ * A read-only store: a point-in-time view of the files as they were when it was opened.
  *
- * No file is made, changed, removed or locked: the logs are replayed into memory and stay there,
- * and each table's file is kept open, so that it can be read when the store's writer, in this
- * process or another, has removed it. Opening it beside a writer repeats the reading until all
- * files are from one moment.
+ * No file is created, modified, removed or locked. The logs are replayed into memory, and every
+ * table file is kept open so that it stays readable after a concurrent writer removes it. If a
+ * writer is active, opening retries until it has read a consistent set of files.
  */
 import {
   type Batch,
@@ -44,7 +43,7 @@ import { TableSet } from './table/table-set.ts';
  * @throws {StorageError} `STORAGE_NOT_FOUND`, `STORAGE_CHANGED`, `STORAGE_CORRUPT`,
  * `STORAGE_FORMAT`
  */
-export function openToRead(settings: Settings): ReadOnlyLsmStore {
+export function openReadOnly(settings: Settings): ReadOnlyLsmStore {
   const { fileSystem, decisions } = settings;
   const directory = fileSystem.resolve(settings.directory);
   return readWhileWriterActive(directory, () => {
@@ -52,14 +51,14 @@ export function openToRead(settings: Settings): ReadOnlyLsmStore {
     const options = { ...settings, directory, storeId };
     const state = readDirectory(options);
     if (state.manifestNumber === undefined) {
-      const message = `${directory} holds no store, and one opened for reading makes none`;
+      const message = `${directory} holds no store, and readOnly does not create one`;
       throw new StorageError('STORAGE_NOT_FOUND', message, { path: directory });
     }
     return new ReadOnlyLsmStore(options, state, new TableFiles(options, state));
   });
 }
 
-/** The files of all tables, open as long as the store is. */
+/** Keeps all table files open for the lifetime of the store. */
 class TableFiles implements Pick<FileSystem, 'open'> {
   readonly #files = new Map<string, File>();
 
@@ -75,7 +74,7 @@ class TableFiles implements Pick<FileSystem, 'open'> {
     }
   }
 
-  /** Lends a file: closing the returned one does nothing. */
+  /** Returns a borrowed handle whose `close` is a no-op. */
   open(path: string): File {
     const file = this.#files.get(path)!;
     return {
@@ -105,8 +104,8 @@ export class ReadOnlyLsmStore implements KeyValueStore {
   readonly #tables: TableSet;
   readonly #layers: Layers;
   readonly #sequence: number;
-  readonly #gaps: DeletedRangeCache;
-  readonly #pace: Yielder;
+  readonly #deletedRanges: DeletedRangeCache;
+  readonly #yielder: Yielder;
   #snapshots = 0;
   #isClosed = false;
 
@@ -121,8 +120,8 @@ export class ReadOnlyLsmStore implements KeyValueStore {
     this.#tables = new TableSet({ ...options, fileSystem: files });
     const { version, replay } = this.#state;
     this.#sequence = replay.lastSequence;
-    this.#gaps = new DeletedRangeCache(replay.lastSequence);
-    this.#pace = new Yielder(options.fileSystem.clock);
+    this.#deletedRanges = new DeletedRangeCache(replay.lastSequence);
+    this.#yielder = new Yielder(options.fileSystem.clock);
     this.#layers = {
       memtable: new Memtable(replay.lastSequence + 1, 0),
       immutables: replay.memtables.map((memtable) => ({ memtable })),
@@ -170,18 +169,18 @@ export class ReadOnlyLsmStore implements KeyValueStore {
     });
   }
 
-  /** Rejects: `STORAGE_READ_ONLY`, or what is wrong with the batch. */
+  /** Always rejects, with `STORAGE_READ_ONLY` or with the validation error of an invalid batch. */
   async write(batch: Batch, options?: WriteOptions): Promise<void> {
     this.#check();
     checkBatch(batch, this.#limits);
     isDurable(options);
     const { directory } = this.#options;
-    throw new StorageError('STORAGE_READ_ONLY', `the store in ${directory} is open for reading`, {
+    throw new StorageError('STORAGE_READ_ONLY', `the store in ${directory} is read-only`, {
       path: directory,
     });
   }
 
-  /** Resolves at once: nothing was written. */
+  /** Resolves immediately, since there are no writes to sync. */
   async sync(): Promise<void> {
     this.#check();
   }
@@ -192,7 +191,7 @@ export class ReadOnlyLsmStore implements KeyValueStore {
     return approximateSize(this.#state.version, this.#tables, bounds);
   }
 
-  /** See `LsmStore.verify`. Beside a writer it may reject with `STORAGE_CHANGED`. */
+  /** See `LsmStore.verify`. May reject with `STORAGE_CHANGED` if a writer is active. */
   async verify(options: VerifyOptions = {}): Promise<VerifyReport> {
     this.#check();
     try {
@@ -214,8 +213,8 @@ export class ReadOnlyLsmStore implements KeyValueStore {
         manifestNumbers: [manifestNumber],
         tables: this.#tables,
         levels: version.levels,
-        // The logs may end anywhere after a crash. The part that counts was replayed, and so
-        // verified.
+        // A crash can leave a torn tail, so no end offset is required. Replay has already verified
+        // the valid records.
         logs: logs.map((number) => ({ path: `${directory}/${logName(number)}`, number })),
         check: () => this.#check(),
       },
@@ -244,10 +243,10 @@ export class ReadOnlyLsmStore implements KeyValueStore {
 
   #rangeSource(check: () => void): RangeSource {
     const opened = { layers: this.#layers, sequence: this.#sequence, release: () => {} };
-    return { check, open: () => opened, gaps: this.#gaps, pace: this.#pace };
+    return { check, open: () => opened, gaps: this.#deletedRanges, pace: this.#yielder };
   }
 
-  /** Whether there are other logs and manifests now than when they were read. */
+  /** Whether the manifest or the set of logs has changed since opening. */
   #hasChanged(): boolean {
     const { directory } = this.#options;
     const now = readWhileWriterActive(directory, () => readDirectory(this.#options));

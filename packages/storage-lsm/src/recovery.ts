@@ -1,17 +1,17 @@
 /**
- * Makes a running store of the files in a directory, wherever a crash has stopped the last one.
+ * Crash recovery: rebuilds a running store from the files in a directory.
  *
- *  1. `lsm-current` names the manifest, its edits give the version. Every table that it names has
- *     to exist.
- *  2. The logs since the last flush are replayed and written out as tables.
- *  3. A new log and then a new manifest are made durable, and `lsm-current` is made to name it.
- *  4. Files of this store that nothing names any more are removed. Files of others never are.
+ * 1. Read the manifest that `lsm-current` points to, and fold its edits into a version. Every
+ *    referenced table must exist.
+ * 2. Replay the logs written since the last flush, and flush them to tables.
+ * 3. Sync a new log, then a new manifest, and point `lsm-current` to it.
+ * 4. Remove this store's unreferenced files. Foreign files are never removed.
  *
- * Nothing is removed or changed before step 3 is durable, so a crash on the way leaves all as it
- * was, for the next recovery.
+ * No existing file is modified or removed before step 3 is durable, so a crash during recovery is
+ * harmless.
  *
- * On a full disk steps 2 to 4 wait: the store goes on in the old logs and the old manifest, so that
- * it can be read, and deleted from.
+ * If the disk is full, steps 2 to 4 are deferred: the store appends to the old logs and manifest,
+ * so reads and deletions still work.
  */
 import { type FileSystem, isResourceExhausted, StorageError } from '@ds/storage';
 import {
@@ -53,7 +53,7 @@ export interface Recovered {
   readonly tables: TableSet;
   readonly log: WriteAheadLog;
   readonly lastSequence: number;
-  /** The contents of the logs, if they were not written out. */
+  /** The replayed log contents, if they could not be flushed. */
   readonly memtable?: Memtable | undefined;
 }
 
@@ -62,13 +62,14 @@ interface FoundFile {
   readonly file: NamedFile;
 }
 
-/** Numbers above this are ignored when a free number is chosen: the store will never get there. */
+/**
+ * Files with higher numbers are ignored when choosing a free number; the store never gets that far.
+ */
 const FAR_NUMBER = 2 ** 31;
 
 /**
- * The identity of the store in `directory`; `undefined` where one is still to be made. Changes
- * nothing.
- * @throws {StorageError} `STORAGE_FORMAT` where somebody else keeps data there
+ * Returns the id of the store in `directory`, or `undefined` if there is none yet. Read-only.
+ * @throws {StorageError} `STORAGE_FORMAT` if the directory holds another program's database
  */
 export function findStoreId(
   fileSystem: FileSystem,
@@ -85,8 +86,8 @@ export function findStoreId(
     'STORAGE_FORMAT',
     (name) => parseFileName(name) !== undefined,
   );
-  // Files of a store whose creation a crash has cut short. The store continues it, and may remove
-  // them.
+  // A crash may have interrupted the store's creation. Adopting the id in its files lets recovery
+  // remove them.
   for (const { name, file } of found) {
     if (!('format' in file)) continue;
     const path = `${directory}/${name}`;
@@ -100,14 +101,14 @@ export function findStoreId(
   return undefined;
 }
 
-/** What the files of a directory contain. Reading it changes nothing. */
+/** The state read from a directory's files. */
 export interface DirectoryState {
   readonly version: Version;
   readonly flushedSequence: number;
   readonly manifestNumber: number | undefined;
   readonly logs: readonly number[];
   readonly replay: LogReplay;
-  /** Every file number from here on is free. */
+  /** The first unused file number. */
   readonly freeNumber: number;
 }
 
@@ -133,21 +134,21 @@ export function readDirectory(options: ResolvedOptions): DirectoryState {
   return { version, flushedSequence, manifestNumber, logs, replay, freeNumber };
 }
 
-/** Recovers, or begins a new store in an empty directory. The lock is held. */
+/** Recovers the store, or creates one in an empty directory. The caller must hold the lock. */
 export async function recover(options: ResolvedOptions): Promise<Recovered> {
   const state = readDirectory(options);
   try {
-    return await inNewLog(state, options);
+    return await recoverIntoNewLog(state, options);
   } catch (error) {
     if (!isResourceExhausted(error) || state.manifestNumber === undefined) throw error;
-    return inOldLogs(state.manifestNumber, options);
+    return recoverInPlace(state.manifestNumber, options);
   }
 }
 
-/** For a full disk: the old records stay in their logs, and new ones are appended to them. */
-function inOldLogs(manifestNumber: number, options: ResolvedOptions): Recovered {
+/** Recovery on a full disk: keeps the old logs and appends new records to them. */
+function recoverInPlace(manifestNumber: number, options: ResolvedOptions): Recovered {
   const { decisions } = options;
-  // Into one memtable: when it has been written out, all of these logs can go.
+  // Replay into a single memtable, so that one flush makes all these logs obsolete.
   const state = readDirectory({ ...options, memtableBytes: Number.MAX_SAFE_INTEGER });
   const { version, flushedSequence, logs, replay, freeNumber } = state;
   const tables = new TableSet(options);
@@ -162,14 +163,17 @@ function inOldLogs(manifestNumber: number, options: ResolvedOptions): Recovered 
     syncedSequence: () => log.syncedSequence,
   });
   versions.resumeManifest(manifestNumber, decisions);
-  // First remove what the failed attempt has left, to get room.
+  // First free the space used by the failed recovery attempt.
   removeLeftovers(versions, new Set(replay.ends.map(({ number }) => number)), options);
   log.resume(replay.ends);
   const { lastSequence, memtables } = replay;
   return { versions, tables, log, lastSequence, memtable: memtables[0] };
 }
 
-async function inNewLog(state: DirectoryState, options: ResolvedOptions): Promise<Recovered> {
+async function recoverIntoNewLog(
+  state: DirectoryState,
+  options: ResolvedOptions,
+): Promise<Recovered> {
   const { fileSystem, directory, storeId, decisions } = options;
   const { version, replay, ...read } = state;
   const tables = new TableSet(options);
@@ -214,15 +218,15 @@ function listFiles(fileSystem: FileSystem, directory: string): FoundFile[] {
   });
 }
 
-/** The edits of the manifest in force; none for a new store. */
+/** Reads the edits of the current manifest; a new store has none. */
 function readEdits(
   found: readonly FoundFile[],
   options: ResolvedOptions,
 ): { manifestNumber: number | undefined; edits: VersionEdit[] } {
   const { fileSystem, directory, storeId, decisions } = options;
   if (!found.some(({ file }) => file.kind === 'current')) {
-    // Data is written only after this file. If there is no data, a crash has cut short the
-    // creation.
+    // Data is written only after `lsm-current`. Without data, a crash interrupted the store's
+    // creation; with data, the file was lost.
     if (found.some((each) => isOwn(each, options) && hasData(each))) {
       throw corrupt(`${directory}/${CURRENT_NAME}`, 0, 'the file is missing');
     }
@@ -287,15 +291,15 @@ function removeLeftovers(
   }
 }
 
-/** Whether a file is this store's by its header, not only by its name. */
+/** Whether a file's header, and not only its name, shows that it belongs to this store. */
 function isOwn(
   { name, file }: FoundFile,
   options: ResolvedOptions,
-  judge: typeof isMadeByStore = isMadeByStore,
+  isOwnFile: typeof isMadeByStore = isMadeByStore,
 ): boolean {
   const { fileSystem, directory, storeId } = options;
   if (!('format' in file)) return false;
-  return judge(fileSystem, `${directory}/${name}`, file.format, storeId);
+  return isOwnFile(fileSystem, `${directory}/${name}`, file.format, storeId);
 }
 
 /** The numbers of all files of a kind, ascending. */

@@ -1,14 +1,14 @@
 /**
- * The few decisions that crash safety and correctness depend on. They are gathered here so that
- * tests can replace one with a plausible mistake, to see that the checkers catch it. The product
- * always runs {@link SAFE_DECISIONS}.
+ * The rules on which crash safety and correctness depend. They are injectable so that mutation
+ * tests can replace one with a plausible bug and verify that the checkers catch it. Production code
+ * always uses {@link SAFE_DECISIONS}.
  */
 import { type LogDecisions, SAFE_LOG_DECISIONS } from '@ds/storage/engine';
 import { checkedTables, isOfJob, type JobDecisions } from './compaction/compaction-result.ts';
 import type { RetentionDecisions } from './compaction/retention.ts';
 
 export interface SafetyDecisions extends LogDecisions, RetentionDecisions, JobDecisions {
-  /** The number of the next operation after a recovery whose last operation was `lastSequence`. */
+  /** The sequence of the first operation after a recovery that ended at `lastSequence`. */
   firstSequenceAfterRecovery(lastSequence: number): number;
 }
 

@@ -1,4 +1,4 @@
-/** The status that a store reports. */
+/** The result of `LsmStore.status()`. */
 import type { StoreStatus } from '@ds/storage';
 import { type CompactionLimits, debtBytes } from './compaction/compaction.ts';
 import { totalBytes } from './levels/version.ts';
@@ -6,79 +6,77 @@ import type { Recovered } from './recovery.ts';
 import type { ReadStatistics } from './table/read-statistics.ts';
 import type { BackPressure, Pressure } from './write/back-pressure.ts';
 
-/** A merge under way. */
+/** A compaction in progress. */
 export interface CompactionStatus {
-  /** The level that it takes tables from. */
+  /** The source level. */
   readonly level: number;
-  /** How many entries it reads, and how many it has read so far. */
+  /** Total number of input entries; `entriesRead` counts those read so far. */
   readonly entries: number;
   readonly entriesRead: number;
-  /** Whether a compactor does it. */
+  /** Whether it runs in the `compactor` rather than on the store's thread. */
   readonly isElsewhere: boolean;
 }
 
 export interface LsmStatus extends StoreStatus, Readonly<ReadStatistics> {
   /**
-   * `'slowed'`: a write's promise may wait for a slice of a merge. `'held'`: batches wait their
-   * turn, because memtables or level 0 are full.
+   * `'slowed'`: writes are throttled and may wait for one slice of background work. `'held'`:
+   * writes are stalled and queued, because the memtables or level 0 are full.
    */
   readonly writers: 'flowing' | 'slowed' | 'held';
   readonly heldBatches: number;
-  /** What slows or holds them. */
+  /** The backlogs that cause throttling or stalls. */
   readonly pressure: Pressure;
-  /** Operations written so far, over the store's life. */
+  /** Number of operations written since the store was created. */
   readonly lastSequence: number;
-  /** Operations known to be durable. */
+  /** Highest sequence known to be durable. */
   readonly syncedSequence: number;
   readonly memtableBytes: number;
   readonly immutableMemtables: number;
   readonly levels: readonly { readonly tables: number; readonly bytes: number }[];
-  /** At least so many bytes are still to be merged. */
+  /** Compaction debt: a lower bound on the bytes still to be compacted. */
   readonly debtBytes: number;
   readonly openTables: number;
   readonly cachedBytes: number;
   /**
-   * Bytes written to logs and tables since opening. Moving a table between levels writes nothing.
+   * Bytes written to logs since opening; `tableBytesWritten` is the same for tables. Trivial moves
+   * write nothing.
    */
   readonly logBytesWritten: number;
   readonly tableBytesWritten: number;
-  /**
-   * Bytes written in all, divided by those written to the log, which are about those of the
-   * batches.
-   */
+  /** Total bytes written divided by log bytes, which approximate the size of the user's batches. */
   readonly writeAmplification: number;
-  /** Groups of durable writes synced since opening. */
+  /** Group commits since opening. */
   readonly syncs: number;
   readonly task: 'idle' | 'flush' | 'merge';
   readonly merge: CompactionStatus | undefined;
   readonly flushes: number;
   readonly merges: number;
-  /** Compactions that needed no merging. */
+  /** Trivial moves: compactions that rewrote no data. */
   readonly moves: number;
-  /** Merges that a compactor failed to do, and that the store's own thread did instead. */
+  /** Compactions that failed in the `compactor` and were rerun on the store's thread. */
   readonly failedJobs: number;
-  /** Why it failed at the last of them. */
+  /** The reason for the most recent of those failures. */
   readonly lastJobFailure: string | undefined;
 }
 
-/** The values that only the store itself knows. */
-type Whole = Pick<
+/** The fields that the store supplies directly. */
+type StoreFields = Pick<
   LsmStatus,
   | ('state' | 'snapshots' | 'lastSequence' | 'memtableBytes' | 'immutableMemtables' | 'syncs')
   | ('task' | 'merge' | 'flushes' | 'merges' | 'moves' | 'failedJobs' | 'lastJobFailure')
 >;
 
-/** Puts the status together, from the store and its parts. */
+/** Assembles the status from the store and its components. */
 export function statusOf(
   { versions, tables, log }: Recovered,
   limits: CompactionLimits,
   { writers, heldBatches, pressure }: BackPressure,
-  whole: Whole,
+  fields: StoreFields,
 ): LsmStatus {
   const { levels, levelBytes } = versions.current;
   const tableBytes = levels.reduce((sum, each) => sum + totalBytes(each), 0);
   return {
-    ...whole,
+    ...fields,
     bytes: tableBytes + log.bytes + versions.manifestBytes,
     writers,
     heldBatches,

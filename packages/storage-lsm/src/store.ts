@@ -1,9 +1,9 @@
 /**
- * The store: writes go to the log and the memtable, reads go through all layers, and an empty
- * memtable takes the place of a full one, which the background turns into a table.
+ * The LSM store. Writes go to the write-ahead log and the memtable; reads consult all layers. A
+ * full memtable is replaced by an empty one and flushed to a table in the background.
  *
- * Invariants: the log has every batch before the memtable shows it as durable; memtables, level 0
- * and the levels below hold ever older data; sequences rise by one per operation.
+ * Invariants: a batch is in the log before it is reported as durable; memtables, level 0 and each
+ * deeper level hold successively older data; each operation increments the sequence number by one.
  */
 import {
   type Batch,
@@ -66,7 +66,7 @@ export class LsmStore implements KeyValueStore {
   readonly #limits: Limits;
   readonly #recovered: Recovered;
   readonly #lock: Lock;
-  readonly #health: StoreState;
+  readonly #state: StoreState;
   readonly #commit: GroupCommit;
   readonly #background: Background;
   readonly #pressure: BackPressure;
@@ -75,13 +75,13 @@ export class LsmStore implements KeyValueStore {
   readonly #immutables: ImmutableMemtable[] = [];
   readonly #endOfKeys = (): Uint8Array => endOfKeys(this.#layers());
   readonly #memtables: MemtablePool;
-  readonly #gaps: DeletedRangeCache;
-  readonly #pace: Yielder;
+  readonly #deletedRanges: DeletedRangeCache;
+  readonly #yielder: Yielder;
   readonly #reserve: SpaceReserve;
   #memtable: Memtable;
   #segment: LogSegment;
   #lastSequence: number;
-  /** Writes up to this one have resolved or will do so next, durable or not. */
+  /** Highest sequence whose write has resolved or is about to, whether or not it is durable. */
   #acknowledgedSequence: number;
   #closing: Promise<void> | undefined;
 
@@ -95,26 +95,26 @@ export class LsmStore implements KeyValueStore {
     this.#recovered = recovered;
     this.#lock = lock;
     this.#lastSequence = lastSequence;
-    this.#gaps = new DeletedRangeCache(lastSequence);
-    this.#pace = new Yielder(options.fileSystem.clock);
+    this.#deletedRanges = new DeletedRangeCache(lastSequence);
+    this.#yielder = new Yielder(options.fileSystem.clock);
     this.#acknowledgedSequence = lastSequence;
     this.#memtables = new MemtablePool(options);
     this.#memtable = recovered.memtable ?? this.#memtables.take(lastSequence + 1);
     this.#segment = log.current;
     const newName = (): string => tableName(versions.newFileNumber());
-    // Enough to write out one or two memtables and to rewrite one table.
+    // Enough to flush up to two memtables and rewrite one table.
     const bytes = 2 * options.memtableBytes + options.tableBytes;
     this.#reserve = new SpaceReserve(
       { ...options, bytes, newName },
       recovered.memtable !== undefined,
     );
-    this.#health = new StoreState(options.directory, (error) => {
+    this.#state = new StoreState(options.directory, (error) => {
       this.#background.halt();
       this.#commit.reject(error);
       this.#pressure.reject(error);
       this.#manual.reject(error);
     });
-    const onFailure = (cause: unknown): StorageError => this.#health.fail(cause);
+    const onFailure = (cause: unknown): StorageError => this.#state.fail(cause);
     this.#commit = new GroupCommit({
       log,
       lastSequence: () => this.#lastSequence,
@@ -130,14 +130,14 @@ export class LsmStore implements KeyValueStore {
       immutables: this.#immutables,
       memtables: this.#memtables,
       reserve: this.#reserve,
-      isWaitedFor: () => this.#pressure.heldBatches > 0,
+      hasStalledWrites: () => this.#pressure.heldBatches > 0,
       rotate: () => {
         if (!this.#memtable.isEmpty) this.#rotate();
       },
       lastSequence: () => this.#lastSequence,
       onProgress: () => this.#pressure.onProgress(),
-      onShortage: (error) => {
-        this.#pressure.refuse(error);
+      onExhausted: (error) => {
+        this.#pressure.rejectUnlessDeletion(error);
         this.#manual.reject(error);
       },
       onFailure,
@@ -156,55 +156,58 @@ export class LsmStore implements KeyValueStore {
   write(batch: Batch, options?: WriteOptions): Promise<void> {
     let durable: boolean;
     try {
-      this.#health.checkWritable();
+      this.#state.checkWritable();
       checkBatch(batch, this.#limits);
       durable = isDurable(options);
     } catch (error) {
       return Promise.reject(error);
     }
     const mayPass = this.#reserve.isMissing && this.#pressure.heldBatches === 0;
-    if (!this.#pressure.holdsBack || (mayPass && isDeletion(batch))) {
+    if (!this.#pressure.isStalled || (mayPass && isDeletion(batch))) {
       return this.#apply(batch, durable, true);
     }
     return this.#hold(batch, durable);
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    this.#health.checkReadable();
+    this.#state.checkReadable();
     checkKey(key, this.#limits);
     return getAt(this.#layers(), key, this.#lastSequence);
   }
 
-  /** Whether `key` has a value: as `get`, without making a copy of it. */
+  /** Whether `key` has a value. Like `get`, but does not copy the value. */
   has(key: Uint8Array): boolean {
-    this.#health.checkReadable();
+    this.#state.checkReadable();
     checkKey(key, this.#limits);
     return hasAt(this.#layers(), key, this.#lastSequence);
   }
 
   /**
-   * The values of `keys`, in their order and all of one moment.
+   * Returns the values of `keys` in the same order, from one consistent state.
    * @throws {StorageError} `STORAGE_INVALID_KEY`, before anything is read
    */
   getMany(keys: readonly Uint8Array[]): (Uint8Array | undefined)[] {
-    this.#health.checkReadable();
+    this.#state.checkReadable();
     checkKeys(keys, this.#limits);
     const layers = this.#layers();
     return keys.map((key) => getAt(layers, key, this.#lastSequence));
   }
 
-  /** See `Reader.range`. Its end, a `break`, or closing the store releases the files it reads. */
+  /**
+   * See `Reader.range`. Its files stay pinned until it is exhausted, the loop breaks or the store
+   * closes.
+   */
   range(bounds: Bounds = {}): EntryRange {
-    const check = (): void => this.#health.checkReadable();
+    const check = (): void => this.#state.checkReadable();
     const source = this.#rangeSource(check, () => this.#lastSequence);
     return new Range(source, bounds);
   }
 
   snapshot(): Snapshot {
-    this.#health.checkReadable();
+    this.#state.checkReadable();
     const held = this.#snapshots.take(this.#lastSequence);
     return snapshotHandle({
-      check: () => this.#health.checkReadable(),
+      check: () => this.#state.checkReadable(),
       get: (key) => {
         checkKey(key, this.#limits);
         return getAt(this.#layers(), key, held.sequence);
@@ -223,21 +226,21 @@ export class LsmStore implements KeyValueStore {
   }
 
   /**
-   * Merges the tables of a range of keys down to the lowest level that has any. This frees the
-   * space of overwritten and deleted entries. Resolves when that is done. Other merges and writes
-   * go on meanwhile; when aborted, the merge under way is still finished.
+   * Compacts a key range down to the deepest level that contains any of it, which frees the space
+   * of overwritten and deleted entries. Writes and other compactions continue meanwhile. After an
+   * abort, the compaction in progress still completes.
    * @throws {StorageError} `STORAGE_CLOSED`, `STORAGE_FAILED`, `STORAGE_INVALID_RANGE`
    */
   async compactRange(
     bounds: CompactRangeBounds = {},
     options: CompactRangeOptions = {},
   ): Promise<void> {
-    this.#health.checkWritable();
+    this.#state.checkWritable();
     checkBounds(bounds);
     options.signal?.throwIfAborted();
-    // A full memtable may have to wait for room, as a batch does.
-    if (this.#pressure.holdsBack) await this.#hold([], false);
-    this.#health.checkWritable();
+    // Rotating the memtable is subject to the same write stall as a batch.
+    if (this.#pressure.isStalled) await this.#hold([], false);
+    this.#state.checkWritable();
     if (!this.#memtable.isEmpty) this.#rotate();
     const { versions } = this.#recovered;
     const done = this.#manual.add(versions.current, bounds, options);
@@ -246,13 +249,14 @@ export class LsmStore implements KeyValueStore {
   }
 
   /**
-   * Creates a copy of this store, as it is now, in `directory`, which has to be empty or absent and
-   * on the same device. Resolves when it is durable. Costs a link per table and a copy of the log.
-   * @throws {StorageError} `STORAGE_EXISTS` where there is a store, `STORAGE_CLOSED`,
-   *   `STORAGE_FAILED`, and what the file system throws; an unfinished copy does not open
+   * Creates a point-in-time copy of the store in `directory`, which must be empty or absent and on
+   * the same device. Resolves once the copy is durable. Costs one hard link per table and a copy of
+   * the log. An incomplete copy does not open.
+   * @throws {StorageError} `STORAGE_EXISTS` if the directory contains a store, `STORAGE_CLOSED`,
+   *   `STORAGE_FAILED`, or any file system error
    */
   async checkpoint(directory: string): Promise<void> {
-    this.#health.checkWritable();
+    this.#state.checkWritable();
     const { versions, log } = this.#recovered;
     const { fileSystem, directory: own, storeId } = this.#options;
     const flushLog = (): number => {
@@ -268,21 +272,21 @@ export class LsmStore implements KeyValueStore {
   }
 
   /**
-   * About how many bytes a range of keys takes in the tables: exact, except for a block at each end
-   * in each table. Overwritten and deleted entries count, memtables do not.
+   * Estimates the bytes that a key range occupies in tables, to within one block at each end in
+   * each table. Includes overwritten and deleted entries, and excludes memtables.
    */
   approximateSize(bounds: Bounds = {}): number {
-    this.#health.checkReadable();
+    this.#state.checkReadable();
     const { versions, tables } = this.#recovered;
     return approximateSize(versions.current, tables, bounds);
   }
 
   /**
-   * Reads every file and verifies every checksum, in slices that let everything else run.
-   * @throws {StorageError} `STORAGE_CORRUPT` at the first damage, with its file and offset
+   * Reads every file and verifies every checksum, yielding to the event loop between slices.
+   * @throws {StorageError} `STORAGE_CORRUPT` at the first corruption, with its file and offset
    */
   async verify(options: VerifyOptions = {}): Promise<VerifyReport> {
-    this.#health.checkReadable();
+    this.#state.checkReadable();
     this.#flushLog();
     const { versions, tables, log } = this.#recovered;
     const { fileSystem, directory, storeId, decisions } = this.#options;
@@ -295,7 +299,7 @@ export class LsmStore implements KeyValueStore {
         levels: version.levels,
         manifestNumbers: versions.manifestNumbers,
         logs: log.segments.map(({ path, number, offset }) => ({ path, number, offset })),
-        check: () => this.#health.checkReadable(),
+        check: () => this.#state.checkReadable(),
       };
       return await verifyFiles(source, options);
     } finally {
@@ -307,7 +311,7 @@ export class LsmStore implements KeyValueStore {
 
   status(): LsmStatus {
     return statusOf(this.#recovered, this.#options, this.#pressure, {
-      state: this.#health.state,
+      state: this.#state.state,
       snapshots: this.#snapshots.count,
       lastSequence: this.#lastSequence,
       memtableBytes: this.#memtable.bytes,
@@ -328,37 +332,37 @@ export class LsmStore implements KeyValueStore {
 
   async #close(): Promise<void> {
     const { versions, tables, log } = this.#recovered;
-    const hadFailed = this.#health.state === 'failed';
+    const hadFailed = this.#state.state === 'failed';
     const pending = this.#pressure.drained();
-    this.#health.beginClosing();
+    this.#state.beginClosing();
     try {
       await pending;
-      await this.#pace.turn;
+      await this.#yielder.turn;
       await this.#background.stop();
       this.#reserve.close();
-      this.#manual.reject(this.#health.closed());
+      this.#manual.reject(this.#state.closed());
       await this.#options.compactor?.close();
       await this.#commit.idle();
-      if (this.#health.failed) {
-        // Rejected writes have been reported already. `close` also reports a failure during
-        // closing, and acknowledged writes that closing should have made durable.
+      if (this.#state.failed) {
+        // Rejected writes have already reported the failure. `close` rejects only if the failure
+        // happened while closing, or if acknowledged writes did not become durable.
         const isMissing = log.syncedSequence < this.#acknowledgedSequence;
-        if (!hadFailed || isMissing) throw this.#health.failure();
+        if (!hadFailed || isMissing) throw this.#state.failure();
         return;
       }
       await this.#commit.finish();
-      await this.#background.removeBestEffort().catch(ignoreResourceExhaustion);
+      await this.#background.removeObsoleteFiles().catch(ignoreResourceExhaustion);
       log.removeSpare();
-      // With this claim in the manifest, a log that is cut short later is damage, and not the end
-      // that a crash left.
+      // Record the synced sequence in the manifest, so that a later truncation of the log is
+      // detected as corruption and not mistaken for a torn tail.
       await versions.apply({}).catch(ignoreResourceExhaustion);
-      // Fails if somebody has removed the directory: then nothing is left of the store.
+      // Fails if the directory has been removed, which means that the data is lost.
       await this.#options.fileSystem.syncDirectory(this.#options.directory);
     } finally {
       log.close();
       tables.closeAll();
       versions.close();
-      // So that a reference to the closed store does not keep its data in memory.
+      // Drop the buffers, so that a reference to the closed store does not retain its data.
       this.#memtable = new Memtable(this.#lastSequence + 1, 0);
       this.#memtables.close();
       this.#immutables.length = 0;
@@ -368,47 +372,49 @@ export class LsmStore implements KeyValueStore {
 
   #hold(batch: Batch, durable: boolean): Promise<void> {
     const held = this.#pressure.hold(batch, durable);
-    // After a shortage the background has stopped. This write needs it.
+    // The background loop stops after resource exhaustion, and this write depends on it.
     this.#background.wake();
     return held;
   }
 
-  /** With `mayWait`, a batch without room waits while the background makes some. */
+  /**
+   * Applies a batch. With `mayWait`, a batch that hits a full disk waits for space to be reclaimed.
+   */
   #apply(batch: Batch, durable: boolean, mayWait = false): Promise<void> {
     try {
-      this.#health.checkNotFailed();
+      this.#state.checkNotFailed();
       if (batch.length > 0) {
         if (this.#memtable.bytes >= this.#options.memtableBytes) this.#rotate(isDeletion(batch));
         const sequence = this.#lastSequence + 1;
         const operations = bounded(batch, this.#endOfKeys);
-        // Without room for it, this batch alone is refused.
-        this.#health.guard(() => this.#recovered.log.append(operations, sequence));
-        // A durable batch is written to the file together with its group.
-        if (!durable) this.#health.guard(() => this.#recovered.log.flushIfDue());
+        // If the disk is full, only this batch is rejected.
+        this.#state.guard(() => this.#recovered.log.append(operations, sequence));
+        // A durable batch is flushed later, by group commit.
+        if (!durable) this.#state.guard(() => this.#recovered.log.flushIfDue());
         insertBatch(this.#memtable, operations, sequence, this.#snapshots.newestSequence);
         this.#lastSequence += batch.length;
-        this.#gaps.written(operations, this.#lastSequence);
+        this.#deletedRanges.written(operations, this.#lastSequence);
       }
     } catch (error) {
       if (!mayWait || !isFull(error)) return Promise.reject(error);
-      this.#background.makeRoom(error);
+      this.#background.onDiskFull(error);
       return this.#hold(batch, durable);
     }
     if (durable) return this.#commit.request();
     this.#acknowledgedSequence = this.#lastSequence;
-    if (this.#pressure.isSlowing) return this.#pressure.pay(batch);
-    return this.#pace.due(batch.length) ?? DONE;
+    if (this.#pressure.isSlowing) return this.#pressure.throttle(batch);
+    return this.#yielder.due(batch.length) ?? DONE;
   }
 
   #flushLog(): void {
-    this.#health.guard(() => this.#recovered.log.flush());
+    this.#state.guard(() => this.#recovered.log.flush());
   }
 
   /**
-   * Replaces the full memtable by an empty one with its own log. If a shortage prevents the new
-   * log, the old memtable and log stay in use until they have twice their normal size.
+   * Switches to an empty memtable and a new log segment. If resource exhaustion prevents the new
+   * segment, the old memtable and segment stay in use up to twice their normal size.
    */
-  #rotate(mustGoOn = false): void {
+  #rotate(mustAccept = false): void {
     const { log, versions, tables } = this.#recovered;
     const nextSequence = this.#lastSequence + 1;
     const begin = (): LogSegment => log.rotate(versions.newFileNumber(), nextSequence);
@@ -417,8 +423,8 @@ export class LsmStore implements KeyValueStore {
       this.#immutables.push({ memtable: this.#memtable, segment: this.#segment });
       this.#segment = segment;
     } catch (error) {
-      if (!isResourceExhausted(error)) this.#health.fail(error);
-      else if (mustGoOn || this.#memtable.bytes < 2 * this.#options.memtableBytes) return;
+      if (!isResourceExhausted(error)) this.#state.fail(error);
+      else if (mustAccept || this.#memtable.bytes < 2 * this.#options.memtableBytes) return;
       throw error;
     }
     this.#memtable = this.#memtables.take(nextSequence);
@@ -445,14 +451,14 @@ export class LsmStore implements KeyValueStore {
         this.#recovered.versions.release(version);
         this.#background.wake();
       },
-      { gaps: this.#gaps, pace: this.#pace },
+      { gaps: this.#deletedRanges, pace: this.#yielder },
     );
   }
 }
 
 /**
- * Operation `i` gets the sequence `firstSequence + i`; `newestSnapshot` is the highest sequence
- * that a snapshot holds, 0 for none.
+ * Inserts a batch into the memtable. Operation `i` gets sequence `firstSequence + i`.
+ * `newestSnapshot` is the sequence of the newest open snapshot, or 0.
  */
 function insertBatch(
   memtable: Memtable,

@@ -1,13 +1,13 @@
 /**
- * The engine with one plausible mistake each, planted by replacing one decision or one call to the
- * file system: the fault points, which see a store from outside, have to notice.
- * `npm run planted -- storage-lsm` prints the table.
+ * Mutants of the engine, each with one safety rule or file system call replaced by a plausible bug.
+ * The black-box fault injection tests must catch each one. `npm run planted -- storage-lsm` prints
+ * the table.
  */
 import type { CaughtBug, SoakOptions } from '@ds/sim';
 import {
   alteredFileSystem,
   alteredFiles,
-  huntEngineBugs,
+  findEngineBugs,
   type PlantedEngine,
 } from '@ds/sim/engines';
 import { type File, type FileSystem, StorageError } from '@ds/storage';
@@ -69,7 +69,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
 };
 
-/** Files of some kinds, with some of their calls replaced. */
+/** Overrides some methods on files of the given kinds. */
 function withFiles(
   kinds: readonly string[],
   replaced: (file: File) => Partial<File>,
@@ -80,7 +80,7 @@ function withFiles(
     );
 }
 
-/** Every table that is begun takes the oldest log away, if there are two. */
+/** Removes the older of two logs whenever a table is created. */
 function removeLogsEarly(inner: FileSystem): FileSystem {
   const removed = new Set<string>();
   return alteredFileSystem(inner, {
@@ -114,5 +114,5 @@ export function plantedEngine(plant: Plant): PlantedEngine {
 
 export function run(options: SoakOptions): Promise<{ bugs: CaughtBug[] }> {
   const bugs = Object.entries(PLANTS).map(([name, plant]) => [name, plantedEngine(plant)] as const);
-  return huntEngineBugs(Object.fromEntries(bugs), options);
+  return findEngineBugs(Object.fromEntries(bugs), options);
 }

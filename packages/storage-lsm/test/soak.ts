@@ -1,7 +1,7 @@
 /**
- * The long run: `npm run soak -- storage-lsm`. Each seed takes some hundred points, every one a
- * workload, a call to the disk and a fault; 50 consecutive seeds take all calls of one workload.
- * A store also lives long on real files, and a real process is killed again and again.
+ * The soak test: `npm run soak -- storage-lsm`. Each seed runs a few hundred fault points, each a
+ * combination of workload, disk call and fault; 50 consecutive seeds cover all calls of one
+ * workload. It also runs an endurance test on real files and repeatedly kills a real process.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,11 +10,11 @@ import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { sweep } from '@ds/sim/engines';
 import { memoryInUse, soakWithKills } from '@ds/sim/kill-loop';
 import { nodeFileSystem } from '@ds/storage/node';
-import { longLife } from './long-life.ts';
+import { longLife } from './endurance.ts';
 import { killTrial } from './process/kill-trial.ts';
 import { lsmEngine } from './simulation/lsm-engine.ts';
 
-/** The long life: some 700 MB are written beside 10,000 seeds, and as much less beside fewer. */
+/** Size of the endurance test: about 700 MB for 10,000 seeds, and proportionally less for fewer. */
 function long(seeds: number): { lives: number; keys: number; operations: number } {
   const size = Math.min(200_000, Math.max(5_000, 20 * seeds));
   return { lives: 30, keys: size, operations: size };

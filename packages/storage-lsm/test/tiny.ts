@@ -1,4 +1,4 @@
-/** Limits so small that flushes and merges happen all the time. */
+/** Limits so small that flushes and compactions are frequent. */
 import type { LsmStoreOptions } from '../src/index.ts';
 
 export const TINY: Partial<LsmStoreOptions> = {

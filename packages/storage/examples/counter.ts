@@ -1,9 +1,9 @@
 /**
- * A counter that survives its process, written against the FileSystem port: here on the machine's
- * disk, in a test on a MemoryFileSystem. Run it twice.
+ * A persistent counter written against the `FileSystem` interface. Here it runs on disk; its test
+ * uses a `MemoryFileSystem`. Run it twice.
  *
- * A new value is written aside, synced, and renamed over the old one, so that after a power cut
- * the file holds the one or the other.
+ * The new value is written to a temporary file, synced, and renamed over the old one, so a power
+ * loss leaves either the old or the new value.
  */
 import { tmpdir } from 'node:os';
 import type { FileSystem } from '@ds/storage';

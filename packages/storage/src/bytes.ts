@@ -1,8 +1,8 @@
 /** Byte strings and their order. */
 
 /**
- * Orders byte strings as unsigned bytes, a prefix before what it prefixes: negative, 0 or positive.
- * Cost: O(common prefix). A loop, because for keys of usual length it is faster than the native
+ * Compares byte strings lexicographically as unsigned bytes; returns a negative number, 0 or a
+ * positive number. Cost: O(common prefix). For typical key lengths the loop is faster than a native
  * call.
  */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {

@@ -5,28 +5,31 @@
  */
 import { crc32 as portableCrc32 } from '@ds/internal';
 
-/** From this length on the call of a host's function costs less than the loop, in bytes. */
+/** Minimum length in bytes at which a native call is faster than the JavaScript loop. */
 const HOST_WORTH_BYTES = 128;
 
-/** A CRC-32 of this polynomial; `seed` continues an earlier one. */
+/** A CRC-32 implementation. `seed` is the checksum of the preceding bytes. */
 export type Crc32 = (bytes: Uint8Array, seed: number) => number;
 
 let host: Crc32 | undefined;
 
 /**
- * From now on, {@link crc32} uses the host's own CRC-32 for long ranges, for all callers. The
- * results are the same, only faster.
- * @throws {RangeError} when it computes something else
+ * Installs a native CRC-32 that {@link crc32} uses process-wide for long inputs. Results do not
+ * change.
+ * @throws {RangeError} if it disagrees with the portable implementation
  */
 export function useHostCrc32(own: Crc32): void {
   const probe = Uint8Array.from({ length: 300 }, (_, i) => i * 7);
   if (own(probe, 5) !== portableCrc32(probe, 0, probe.length, 5)) {
-    throw new RangeError('the host computes another checksum');
+    throw new RangeError('the native CRC-32 disagrees with the portable implementation');
   }
   host = own;
 }
 
-/** The CRC-32 of `bytes[start, end)`, as an unsigned number; `seed` continues an earlier one. */
+/**
+ * Returns the unsigned CRC-32 of `bytes[start, end)`. `seed` is the checksum of the preceding
+ * bytes.
+ */
 export function crc32(bytes: Uint8Array, start = 0, end: number = bytes.length, seed = 0): number {
   return host !== undefined && end - start >= HOST_WORTH_BYTES
     ? host(bytes.subarray(start, end), seed)

@@ -1,13 +1,13 @@
 /**
- * Does a file system, does an engine, keep the rules of its port? Run the suites on your own:
+ * Conformance suites for `FileSystem` and `KeyValueStore` implementations.
  *
  * ```ts
  * const { uncovered } = keyValueStoreConformance({ describe, it, expect, create, crash });
  * ```
  *
- * Some rules are about power cuts, failing syncs, damage and dead owners. For these you pass
- * functions that bring such a failure about, the abilities. A rule whose ability is missing is not
- * registered; its title is listed in `uncovered`, so that you know what was not checked.
+ * Rules about power loss, failed syncs, corruption and dead lock owners need fault injection
+ * functions, called abilities. A rule whose ability is missing is not registered, and its title is
+ * listed in `uncovered`.
  */
 
 export type { Coverage } from '@ds/internal';

@@ -1,6 +1,6 @@
 /**
- * The parts that all engines share: the log that survives crashes, the buffer of the newest
- * entries, and their encoding in bytes.
+ * Building blocks for storage engines: write-ahead log, group commit, recovery, memtable, cursors
+ * and byte codecs.
  */
 export { laterKey, successor } from './bytes.ts';
 export { completeFileSystem, takeLock } from './complete-file-system.ts';

@@ -1,6 +1,6 @@
 import { CodedError } from '@ds/internal';
 
-/** What can go wrong with files and engines, by code; the README has a heading for each. */
+/** Error codes of file systems and engines; see docs/errors.md. */
 export type StorageErrorCode =
   | 'STORAGE_NOT_FOUND'
   | 'STORAGE_EXISTS'
@@ -25,11 +25,11 @@ export type StorageErrorCode =
 export interface StorageErrorOptions extends ErrorOptions {
   /** The file or directory concerned. */
   readonly path?: string | undefined;
-  /** For `STORAGE_CORRUPT`: where in the file the damage was noticed, in bytes. */
+  /** For `STORAGE_CORRUPT`: the byte offset at which the corruption was detected. */
   readonly offset?: number | undefined;
 }
 
-/** The error of every file system and every engine behind these ports; match on `code`. */
+/** The error class of all file systems and engines. Match on `code`. */
 export class StorageError extends CodedError<StorageErrorCode> {
   protected static override readonly codePrefix = 'STORAGE_';
   override readonly name = 'StorageError';
@@ -44,8 +44,8 @@ export class StorageError extends CodedError<StorageErrorCode> {
 }
 
 /**
- * Whether something was short for a moment: space, or files that may be open. Nothing was written
- * then, so the same may be tried again.
+ * Whether `error` reports exhausted disk space or file descriptors. Nothing was written, so the
+ * operation can be retried.
  */
 export function isResourceExhausted(error: unknown): error is StorageError {
   return (
@@ -55,26 +55,29 @@ export function isResourceExhausted(error: unknown): error is StorageError {
 }
 
 /**
- * For `catch`, after work that can be done later just as well: throws everything but a shortage.
+ * A `catch` handler for deferrable work: ignores resource exhaustion and rethrows any other error.
  */
 export function ignoreResourceExhaustion(error: unknown): void {
   if (!isResourceExhausted(error)) throw error;
 }
 
 /**
- * Does something to a file that needs no new room. If there is no room all the same, the device has
- * failed: the caller relies on that room, so it is not a shortage that one can wait out.
+ * Runs a file operation that stays within preallocated space. If it still reports resource
+ * exhaustion, the device has failed, so the error becomes the non-retryable `STORAGE_IO`.
  */
 export function inPreallocatedSpace<T>(path: string, change: () => T): T {
   try {
     return change();
   } catch (cause) {
     if (!isResourceExhausted(cause)) throw cause;
-    throw new StorageError('STORAGE_IO', `${path} has lost its room`, { path, cause });
+    throw new StorageError('STORAGE_IO', `${path}: write failed within preallocated space`, {
+      path,
+      cause,
+    });
   }
 }
 
-/** Removes what is no longer needed. If a shortage prevents it, it stays until another time. */
+/** Removes obsolete files. On resource exhaustion they are left for a later attempt. */
 export function removeBestEffort(remove: () => void): void {
   try {
     remove();

@@ -1,11 +1,11 @@
-/** Checks the arguments of a file system's methods, in the same way for every implementation. */
+/** Argument validation shared by all `FileSystem` implementations. */
 import { argument, bytes, checkOptions, oneOf, required, text } from '@ds/internal';
 import type { OpenOptions } from './file-system.ts';
-import { checkWholeNumber } from './limits.ts';
+import { checkInteger } from './limits.ts';
 
 const MODE = { mode: required(oneOf('read', 'write', 'create')) };
 
-/** @throws {TypeError} for what is no string */
+/** @throws {TypeError} if `path` is not a string */
 export function checkPath(path: string): string {
   return argument('a path', path, text);
 }
@@ -16,8 +16,11 @@ export function checkOpening(path: string, options: OpenOptions): OpenOptions {
   return checkOptions('open', options, MODE);
 }
 
-/** Of a read or a write. @throws {RangeError} for an impossible position, a {@link TypeError} */
+/**
+ * Validates the arguments of a read or write.
+ * @throws {RangeError} for an invalid position; a {@link TypeError} if `data` is not a `Uint8Array`
+ */
 export function checkTransfer(position: number, data: Uint8Array): void {
-  checkWholeNumber('a position', position, 0);
-  if (!(data instanceof Uint8Array)) argument('what is read into or written', data, bytes);
+  checkInteger('a position', position, 0);
+  if (!(data instanceof Uint8Array)) argument('the buffer', data, bytes);
 }

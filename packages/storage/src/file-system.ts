@@ -1,36 +1,34 @@
 /**
- * What an engine asks of a disk.
+ * The file system interface that storage engines run on.
  *
- * Calls are synchronous, because they only reach the operating system's cache, and a promise would
- * cost more than the call. Only the two calls that wait for the device return promises. Nothing is
- * durable until one of those two has resolved:
+ * Most calls are synchronous, because they only reach the page cache and a promise would cost more
+ * than the call. Only the two calls that wait for the device return promises. Nothing is durable
+ * until one of them has resolved:
  *
- * | to survive a power cut                        | await                                       |
- * |-----------------------------------------------|---------------------------------------------|
- * | a file's bytes and size                       | its `datasync`                              |
- * | that a file was created, linked, removed      | `syncDirectory` of its directory            |
- * | that a file was renamed                       | the same; across two directories, of both   |
- * | that a directory was made                     | `syncDirectory` of it, or of its parent     |
+ * | to survive a power loss                  | await                                       |
+ * |------------------------------------------|---------------------------------------------|
+ * | a file's bytes and size                  | its `datasync`                              |
+ * | that a file was created, linked, removed | `syncDirectory` of its directory            |
+ * | that a file was renamed                  | the same; across two directories, of both   |
+ * | that a directory was created             | `syncDirectory` of it, or of its parent     |
  *
- * Rules every file system keeps, checked by `@ds/storage/conformance`:
- *  1. Reads see all earlier writes of this process at once, synced or not.
- *  2. `read` returns fewer bytes than asked only at the end of the file. `write` writes all or
- *     throws; after a throw any prefix may have been written.
- *  3. `rename` replaces its target in one step: after a crash the name holds the old file or the
- *     new one, never neither. `link` fails when its target exists.
- *  4. Bytes never written (a gap, the grown part of a file) read as zero.
- *  5. After a `datasync` that failed, the bytes it covered are in doubt: they may read back and yet
- *     be gone after a crash. Never retry it, and trust no other `datasync` of that file that was
- *     under way at the same time: stop writing, reopen, recover. It is `STORAGE_IO`, also where
- *     the reason was a full device.
- *  6. A lock is held by one owner at a time, and not by an owner that has died. No two locks have
- *     the same id.
- *  7. Errors are {@link StorageError}: `STORAGE_NOT_FOUND`, `STORAGE_EXISTS`,
- *     `STORAGE_NOT_A_DIRECTORY`, `STORAGE_NOT_A_FILE` (a directory, a pipe), `STORAGE_LOCKED`,
- *     `STORAGE_FULL` (no space left), `STORAGE_TOO_MANY_FILES` (open at once), `STORAGE_CLOSED`
- *     (a file used after `close`), `STORAGE_IO` (all else), each with `path` and `cause`.
- *  8. A removed file stays readable through what has it open. Its `datasync` may fail, since nobody
- *     would find the bytes again.
+ * Rules for every implementation, checked by `@ds/storage/conformance`:
+ * 1. Reads immediately see all earlier writes of this process, synced or not.
+ * 2. `read` returns fewer bytes than requested only at the end of the file. `write` writes
+ *    everything or throws; after a throw, any prefix may have been written.
+ * 3. `rename` replaces its target atomically: after a crash the name refers to the old or the new
+ *    file, never neither. `link` fails if its target exists.
+ * 4. Bytes never written (a hole, or the extended part of a file) read as zero.
+ * 5. After a failed `datasync`, the bytes that it covered may read back and still be lost in a
+ *    crash. Never retry it, and do not trust a concurrent `datasync` of the same file: stop
+ *    writing, reopen and recover. The error is `STORAGE_IO`, even if the cause was a full device.
+ * 6. A lock has one owner at a time and is released when its owner dies. Lock ids are unique.
+ * 7. Errors are {@link StorageError}, with `path` and `cause`: `STORAGE_NOT_FOUND`,
+ *    `STORAGE_EXISTS`, `STORAGE_NOT_A_DIRECTORY`, `STORAGE_NOT_A_FILE` (a directory or pipe),
+ *    `STORAGE_LOCKED`, `STORAGE_FULL` (no space left), `STORAGE_TOO_MANY_FILES` (no file descriptor
+ *    left), `STORAGE_CLOSED` (use after `close`) and `STORAGE_IO` (everything else).
+ * 8. A removed file stays readable through open handles. Its `datasync` may fail, because the data
+ *    would be unreachable.
  */
 
 import type { Clock } from '@ds/clock';
@@ -54,11 +52,11 @@ export interface File {
   read(position: number, target: Uint8Array): number;
   /** Writes all of `data` at `position`, growing the file as needed. */
   write(position: number, data: Uint8Array): void;
-  /** Cuts or grows (with zeros) the file to `size`. */
+  /** Truncates the file to `size`, or extends it with zeros. */
   truncate(size: number): void;
   /**
-   * Makes the file at least `size` bytes long, zeros beyond its old end, with its space taken on
-   * the device: later writes inside it neither grow the file nor run out of space. Never shrinks.
+   * Extends the file with zeros to at least `size` bytes and allocates the space on the device, so
+   * that later writes within it cannot run out of space. Never shrinks the file.
    */
   preallocate(size: number): void;
   size(): number;
@@ -72,45 +70,44 @@ export interface File {
 export interface Lock {
   readonly path: string;
   /**
-   * A whole number from 1 on that no earlier lock on this medium had. The owner can write it into
-   * its files, to recognise them later.
+   * A positive integer that no earlier lock on this medium had. The owner can store it in its files
+   * to recognise them later.
    */
   readonly id: number;
-  /** Gives the lock up. Idempotent. */
+  /** Releases the lock. Idempotent. */
   release(): void;
 }
 
 /** A tree of directories and files; paths are separated by `/`. */
 export interface FileSystem {
-  /** The path in a form that keeps its meaning: on Node, an absolute path. */
+  /** Returns a path that is independent of the working directory: on Node, an absolute path. */
   resolve(path: string): string;
   /**
-   * The clock of the machine. With it, an engine notices that it has held the thread for some
-   * milliseconds, and lets the rest of the program run. Without it, engines never do that; a
-   * simulator does not need it.
+   * Lets an engine yield to the event loop after a few milliseconds of work. Without a clock,
+   * engines never yield, which suits a simulator.
    */
   readonly clock?: Pick<Clock, 'monotonic' | 'setTimer'> | undefined;
   /**
-   * The memory of the machine, or of the container that the program runs in, in bytes. Caches
-   * without a configured size are sized by it.
+   * Memory of the host or container in bytes. Determines the size of caches that have no configured
+   * size.
    */
   readonly memoryBytes?: number | undefined;
   open(path: string, options: OpenOptions): File;
   /** Moves a file, replacing `to` if it exists. */
   rename(from: string, to: string): void;
-  /** Gives a file a second name. */
+  /** Creates a hard link. */
   link(existing: string, added: string): void;
   /** Removes a file. */
   remove(path: string): void;
   /** The names in a directory, files and directories alike, sorted. */
   list(directory: string): string[];
-  /** Makes a directory and those above it; harmless when it is there. */
+  /** Creates a directory and its parents. Does nothing if it exists. */
   mkdir(directory: string): void;
   /**
-   * Takes the lock at `path`, in an existing directory, for this owner until `release` or its
-   * death. May keep files there, even after the release: leave them alone. Until the release, paths
-   * into that directory lead to this directory, even when it is renamed, or they fail; they never
-   * lead to another one.
+   * Acquires the lock at `path`, in an existing directory, until `release` or the owner's death.
+   * The lock may keep files there even after release; do not remove them. While it is held, paths
+   * into that directory either resolve to it, even after a rename, or fail; they never resolve to
+   * another directory.
    * @throws {StorageError} `STORAGE_LOCKED`, naming the owner.
    */
   lock(path: string): Lock;

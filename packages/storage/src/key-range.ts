@@ -1,25 +1,23 @@
 /**
- * Ranges of keys, given by their ends, by a prefix, or by both.
- *
- * {@link halfOpen} turns all of these into one form, so that a store has to know only that one.
+ * Key ranges, specified by bounds, a prefix or both. {@link halfOpen} normalizes them, so a store
+ * needs to handle only one form.
  */
 import { argument, bytes } from '@ds/internal';
 import { compareBytes, laterKey, successor } from './bytes.ts';
 import type { Bounds, KeyRange } from './key-value-store.ts';
 
-/**
- * A range from `gte`, included, to `lt`, excluded. If an end is absent, the range is open there.
- */
+/** The range `[lower, upper)`. An undefined side is unbounded. */
 export interface HalfOpen {
   readonly lower: Uint8Array | undefined;
   readonly upper: Uint8Array | undefined;
 }
 
 /**
- * Turns bounds into this form. The bytes are copied, because the caller may change them afterwards.
+ * Normalizes bounds to a half-open range. Copies the keys, because the caller may modify them
+ * later.
  */
 export function halfOpen({ gt, gte, lt, lte, prefix }: KeyRange): HalfOpen {
-  // `slice` of a Node Buffer would be no copy.
+  // Not `slice`, which does not copy a Node `Buffer`.
   const lower = gt ? successor(gt) : gte && new Uint8Array(gte);
   const upper = lte ? successor(lte) : lt && new Uint8Array(lt);
   if (prefix === undefined) return { lower, upper };

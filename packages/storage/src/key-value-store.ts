@@ -1,37 +1,37 @@
 /**
- * What a protocol asks of an engine: an ordered map from bytes to bytes.
+ * The storage engine interface: an ordered map from bytes to bytes.
  *
- * Keys are 1 to `maxKeyBytes` bytes, ordered as unsigned bytes, a prefix before what it prefixes.
- * Values are 0 to `maxValueBytes` bytes.
+ * Keys are 1 to `maxKeyBytes` bytes and sort lexicographically as unsigned bytes. Values are 0 to
+ * `maxValueBytes` bytes.
  *
- * Rules every engine keeps, checked by `@ds/storage/conformance`:
- *  1. A batch becomes visible whole, and batches in the order of their `write` calls: when `write`
- *     returns, unless the engine is holding writers back, and in any case before its promise
- *     resolves. Within a batch a later operation on a key wins; a `deleteRange` counts as one on
- *     each key in its range, and deletes nothing when that is empty. So never compute a write from
- *     a `get` without awaiting the previous write of that key: one of two would be lost under load.
- *  2. `durable: true` delays the promise until the batch, and with it every earlier one, is synced.
- *     `sync()` does the same for all that was written before it.
- *  3. `write` only rejects; it never throws. A batch that is rejected as invalid changes nothing.
- *  4. The caller's buffers are borrowed until the promise settles and are not kept after it.
- *  5. What `get` and `range` return is the caller's own copy, unless the range asks for `views`:
- *     those are valid until the iterator's next step, and must not be written to.
- *  6. A range shows the store as it was when it was started, whatever is written meanwhile. Each
- *     loop over it starts anew; leave one early by `break`, which frees what it holds.
- *  7. A snapshot shows the store as it was when it was taken, until it is released.
- *  8. Bad input is a {@link StorageError}: `STORAGE_INVALID_KEY` (empty, too long or not bytes),
- *     `STORAGE_INVALID_VALUE`, `STORAGE_INVALID_RANGE` (both `gt` and `gte`, a bound that is not
- *     bytes, a limit that is not a whole number; a range that is merely empty yields nothing),
- *     `STORAGE_INVALID_ARGUMENT` (all else).
- *  9. After `close`: `STORAGE_CLOSED`. `close` is idempotent, waits for pending writes, and
- *     releases what is held; it syncs what was written.
- * 10. After a failed sync, or another write to the medium that failed, every write rejects, those
- *     still pending included, with `STORAGE_FAILED` until the store is reopened; reads go on.
- *     Damage is `STORAGE_CORRUPT`, with file and offset where there are any, never wrong or missing
- *     data.
- * 11. What a call does not say never means "everything", and what is not understood is refused: a
- *     name that an operation, a range or the options do not have, whatever its value, and a
- *     `deleteRange` without a bound. (`checkBatch`, `checkBounds` and `isDurable` see to it.)
+ * Rules for every engine, checked by `@ds/storage/conformance`:
+ * 1. Batches become visible atomically and in call order: when `write` returns, unless the engine
+ *    is applying backpressure, and always before the promise resolves. Within a batch, the last
+ *    operation on a key wins; a `deleteRange` counts as a delete of each key in its range, and an
+ *    empty range deletes nothing. Always await a key's previous write before a read-modify-write,
+ *    or updates can be lost under load.
+ * 2. `durable: true` delays the promise until the batch and all earlier ones are synced. `sync()`
+ *    does the same for all earlier writes.
+ * 3. `write` rejects and never throws. An invalid batch changes nothing.
+ * 4. The caller's buffers are borrowed until the promise settles, and are not retained.
+ * 5. `get` and `range` return copies, unless the range requests `views`. A view is valid until the
+ *    iterator's next step and must not be modified.
+ * 6. A range reads the state at the start of its iteration, regardless of later writes. Each loop
+ *    over it starts again. Leaving a loop with `break` releases its resources.
+ * 7. A snapshot reads the state at its creation, until it is released.
+ * 8. Invalid input is a {@link StorageError}: `STORAGE_INVALID_KEY` (empty, too long or not bytes),
+ *    `STORAGE_INVALID_VALUE`, `STORAGE_INVALID_RANGE` (both `gt` and `gte`, a bound that is not
+ *    bytes, a limit that is not a non-negative integer; an empty range is valid) or
+ *    `STORAGE_INVALID_ARGUMENT` (everything else).
+ * 9. After `close`, calls fail with `STORAGE_CLOSED`. `close` is idempotent, waits for pending
+ *    writes, syncs them and releases all resources.
+ * 10. After a failed sync or another failed write to the medium, all writes, including pending
+ *     ones, reject with `STORAGE_FAILED` until the store is reopened; reads continue. Corruption is
+ *     reported as `STORAGE_CORRUPT`, with file and offset where applicable, and never as wrong or
+ *     missing data.
+ * 11. An omitted argument never means "everything". Unknown fields of an operation, a range or the
+ *     options are rejected regardless of their value, and so is a `deleteRange` without a bound.
+ *     `checkBatch`, `checkBounds` and `isDurable` enforce this.
  */
 
 export type Operation =
@@ -52,27 +52,27 @@ export interface KeyRange {
   readonly prefix?: Uint8Array | undefined;
 }
 
-/** Deletes the keys of a range, which has at least one bound, or, with `all` alone, every key. */
+/** Deletes a key range. Requires at least one bound, or `all: true` alone to delete every key. */
 export interface DeleteRange extends KeyRange {
   readonly type: 'deleteRange';
   readonly all?: true | undefined;
 }
 
-/** Operations that take effect together. */
+/** Operations that are applied atomically. */
 export type Batch = readonly Operation[];
 
 export interface WriteOptions {
-  /** Resolve only when the batch would survive a power cut. @default false */
+  /** Resolve only when the batch would survive a power loss. @default false */
   readonly durable?: boolean;
 }
 
-/** Which entries, and in which order. Without bounds: all. */
+/** Selects the entries of a scan and their order. Without bounds, selects all entries. */
 export interface Bounds extends KeyRange {
   /** From the last key to the first. @default false */
   readonly reverse?: boolean | undefined;
-  /** At most this many entries, a whole number. @default no limit */
+  /** Maximum number of entries, a non-negative integer. @default no limit */
   readonly limit?: number | undefined;
-  /** Yield views that live until the next step instead of copies. @default false */
+  /** Yield views, valid until the next step, instead of copies. @default false */
   readonly views?: boolean | undefined;
 }
 
@@ -82,8 +82,8 @@ export interface Entry {
 }
 
 /**
- * Entries in order. Looped over by `for await`, they give way to the rest of the program every few
- * milliseconds; by `for`, the loop holds the thread until its end.
+ * Entries in key order. `for await` yields to the event loop every few milliseconds; a plain `for`
+ * blocks the thread until it ends.
  */
 export interface EntryRange extends Iterable<Entry>, AsyncIterable<Entry> {}
 
@@ -91,21 +91,23 @@ export interface EntryRange extends Iterable<Entry>, AsyncIterable<Entry> {}
 export interface Reader {
   /** The key's value, or `undefined`. Synchronous: a promise per read costs more than the read. */
   get(key: Uint8Array): Uint8Array | undefined;
-  /** Our own stores give an {@link EntryRange}. */
+  /** The engines of this project return an {@link EntryRange}. */
   range(bounds?: Bounds): Iterable<Entry>;
 }
 
-/** The store as it was at one moment. Holds resources until released. */
+/** A point-in-time view of the store. Holds resources until released. */
 export interface Snapshot extends Reader, Disposable {
-  /** Gives the snapshot up; reading from it afterwards is `STORAGE_CLOSED`. Idempotent. */
+  /** Releases the snapshot; later reads throw `STORAGE_CLOSED`. Idempotent. */
   release(): void;
 }
 
-/** A plain snapshot for people and tests; engines add fields of their own. */
+/** Plain-data status for monitoring and tests. Engines add their own fields. */
 export interface StoreStatus {
-  /** `'failed'` after a failed sync: reads go on, writes reject until reopened. */
+  /**
+   * `'failed'` after a failed sync: reads continue, and writes reject until the store is reopened.
+   */
   readonly state: 'open' | 'failed' | 'closed';
-  /** What the store takes on its medium, in bytes. */
+  /** Size of the store on its medium, in bytes. */
   readonly bytes: number;
   /** Snapshots taken and not released. */
   readonly snapshots: number;
@@ -119,7 +121,7 @@ export interface KeyValueStore extends Reader, AsyncDisposable {
   write(batch: Batch, options?: WriteOptions): Promise<void>;
   snapshot(): Snapshot;
   status(): StoreStatus;
-  /** Resolves when all that was written before would survive a power cut. */
+  /** Resolves once all earlier writes are durable. */
   sync(): Promise<void>;
   close(): Promise<void>;
 }

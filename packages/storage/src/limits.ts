@@ -1,8 +1,8 @@
-/** How long keys and values may be, and the numbers that options hold. */
+/** Size limits for keys and values, and validation of integer options. */
 
 import { show } from '@ds/internal';
 
-/** The longest key and the longest value a store takes, in bytes. */
+/** Maximum key and value lengths in bytes. */
 export interface Limits {
   readonly maxKeyBytes: number;
   readonly maxValueBytes: number;
@@ -11,15 +11,15 @@ export interface Limits {
 /** The defaults of the engines: keys of up to 16 KiB, values of up to 64 MiB. */
 export const DEFAULT_LIMITS: Limits = { maxKeyBytes: 16 * 1024, maxValueBytes: 64 * 1024 * 1024 };
 
-/** @throws {RangeError} unless both are whole numbers and a key has room for one byte. */
+/** @throws {RangeError} unless both are integers, `maxKeyBytes` >= 1 and `maxValueBytes` >= 0 */
 export function checkLimits({ maxKeyBytes, maxValueBytes }: Limits): void {
-  checkWholeNumber('maxKeyBytes', maxKeyBytes, 1);
-  checkWholeNumber('maxValueBytes', maxValueBytes, 0);
+  checkInteger('maxKeyBytes', maxKeyBytes, 1);
+  checkInteger('maxValueBytes', maxValueBytes, 0);
 }
 
-/** @throws {RangeError} unless `value` is a whole number of at least `least`. */
-export function checkWholeNumber(name: string, value: number, least: number): void {
+/** @throws {RangeError} unless `value` is an integer of at least `least` */
+export function checkInteger(name: string, value: number, least: number): void {
   if (!(Number.isSafeInteger(value) && value >= least)) {
-    throw new RangeError(`${name} is a whole number of at least ${least}, got ${show(value)}`);
+    throw new RangeError(`${name} must be an integer of at least ${least}, got ${show(value)}`);
   }
 }

@@ -1,61 +1,62 @@
 /**
- * A lock that ends when its owner dies. It needs only files, and a way to ask whether an owner
- * still lives. For hosts like Node that do not offer the operating system's locks everywhere.
+ * A file-based lock that is released when its owner dies, for hosts such as Node that lack portable
+ * OS locks. It needs only files and a liveness check for owners.
  *
  * ## The medium
  *
- * There are a number, the *floor*, and *records*, one for each *generation* 1, 2, 3, .... A record
- * names an owner. A record is created in one step, with all of its content, and only if its name is
- * free (write it aside, `rename` it). The floor is replaced in one step (`rename`). For each record
- * one can find out whether its owner may still be alive and has not released it. Such a record is
- * *held*.
+ * The state is a number, the *floor*, and one *record* per *generation* 1, 2, 3, .... A record
+ * names an owner. It is created atomically, with its full content, and only if its name is free
+ * (write a temporary file, then `rename`). The floor is replaced atomically by `rename`. A record
+ * is *held* if its owner may still be alive and has not released it.
  *
  * ## The protocol
  *
  * To acquire:
- *  1. Let `n` be the greater of the floor and the highest generation listed; 0 at first.
- *  2. If record `n` is held, the lock is: give up.
- *  3. Create record `n + 1`. If there is one already, somebody was faster: start over.
- *  4. Read the floor again. If it is above `n`, this contender was asleep and acts on the past:
- *     remove the record `n + 1` just made, and start over.
- *  5. The lock is acquired, with generation `g = n + 1`. Write the floor: `g`. Only then remove the
- *     records below `g`.
+ * 1. Let `n` be the greater of the floor and the highest generation listed; initially 0.
+ * 2. If record `n` is held, the lock is taken: fail.
+ * 3. Create record `n + 1`. If it exists, another contender was faster: restart.
+ * 4. Read the floor again. If it is above `n`, this contender acted on stale state: remove record
+ *    `n + 1` and restart.
+ * 5. The lock is acquired with generation `g = n + 1`. Set the floor to `g`, and only then remove
+ *    the records below `g`.
  *
- * To release: mark record `g`, in place, and leave it. The next owner removes it.
+ * To release: mark record `g` as released, in place. The next owner removes it.
  *
- * ## Why two never hold it
+ * ## Proof of mutual exclusion
  *
- * "Not held" is for ever: the dead stay dead, a released record stays released. The floor never
- * sinks while the machine runs: only an owner writes it, its own generation, above the floor that
- * it has just read; a dead or former owner writes nothing.
+ * "Not held" is permanent: a dead owner stays dead and a released record stays released. The floor
+ * never decreases while the host runs: only an owner writes it, with its own generation, which is
+ * above the floor that it has just read. A dead or former owner writes nothing.
  *
- *  a. *While the floor is at most `n`, no record above `n` is removed.* Step 5 removes below the
- *     floor; step 4 removes `n + 1` only when the floor is above `n`.
- *  b. *When a contender passes step 4 with `g = n + 1`, its record is the first of that number, and
- *     there is none above it.* The floor is at most `n`, so by (a) no record from `g` up has ever
- *     gone: an earlier `g` would still stand, and the creation would have failed. Suppose `h > g`
- *     stands. Whoever made it had listed `h - 1` (its floor was below `g`) and found it not held;
- *     that record stands as well, and so on down to `g`, which was found not held: yet its owner
- *     lives and has just passed step 4. (Or some record on the way down had been there since before
- *     a power cut that took the floor back. Then it lay still while this contender listed, so `n`
- *     would not be below it.)
- *  c. *Nobody passes step 4 while another owner holds the lock.* Let `g` be held, and `g'` pass.
- *     If `g' > g`: the first record ever made above `g` was made by one who had `n = g`, hence saw
- *     the record `g`, which stands until the floor is above `g`, which takes a winner above `g`;
- *     and it is held, so step 2 gave up. If `g' = g`: by (b) both would be the first. If `g' < g`:
- *     by (b) no record above `g'` stands, but record `g` does, or else the floor is above it and
- *     step 4 stops `g'`.
+ * (a) *While the floor is at most `n`, no record above `n` is removed.* Step 5 removes only records
+ * below the floor; step 4 removes `n + 1` only if the floor is above `n`.
  *
- * Nothing here trusts a directory listing to be of one moment. A listing that misses what is coming
- * or going makes a contender act on the past, which steps 3 and 4 catch; what it has to find is
- * only what lies still: records above a floor that a power cut took back. A record that was listed
- * and is gone when read was removed, so the floor has risen, and step 4 will catch that too; if a
- * person removed it, the lock is free.
+ * (b) *When a contender passes step 4 with `g = n + 1`, its record is the first with that number,
+ * and no higher record exists.* The floor is at most `n`, so by (a) no record from `g` up has ever
+ * been removed: an earlier `g` would still exist, and the creation would have failed. Suppose that
+ * a record `h > g` exists. Its creator listed `h - 1` (its floor was below `g`) and found it not
+ * held. That record exists too, and so on down to `g`, which was found not held; but its owner is
+ * alive and has just passed step 4. (Alternatively, a record in that chain predates a power loss
+ * that rolled back the floor. Then it was unchanged while this contender listed, so `n` would not
+ * be below it.)
  *
- * A contender that starts over does so because another one made progress, so somebody acquires.
+ * (c) *No contender passes step 4 while another owner holds the lock.* Let `g` be held and `g'`
+ * pass. If `g' > g`: the first record above `g` was created by a contender with `n = g`, which
+ * therefore saw record `g`. That record exists until the floor is above `g`, which requires a
+ * winner above `g`; and it is held, so that contender failed at step 2. If `g' = g`: by (b) both
+ * would be the first. If `g' < g`: by (b) no record above `g'` exists, but record `g` does, or else
+ * the floor is above it and step 4 stops `g'`.
  *
- * The test explores interleavings of these very steps, deaths included, and finds the hole in
- * each protocol that leaves one of them out.
+ * The protocol does not assume atomic directory listings. A listing that misses concurrent changes
+ * gives a contender stale state, which steps 3 and 4 detect. A listing need only find unchanging
+ * records: those above a floor that a power loss rolled back. If a listed record is gone when read,
+ * it was removed, so the floor has risen and step 4 detects it; if an operator removed it, the lock
+ * is free.
+ *
+ * Progress: a contender restarts only because another made progress, so some contender acquires.
+ *
+ * The test explores interleavings of these steps, including crashes, and finds a violation in each
+ * variant that omits one.
  */
 
 /** The files of one lock. `Owner` is what a record holds. */
@@ -66,9 +67,11 @@ export interface LockMedium<Owner> {
   /** In any order; may miss those that come or go during the call. */
   listGenerations(): number[];
   readRecord(generation: number): Owner | undefined;
-  /** Puts this contender's record there in one step; `false` when there is one. */
+  /**
+   * Atomically creates this contender's record; returns `false` if the generation already exists.
+   */
   createRecord(generation: number): boolean;
-  /** Harmless when there is none. */
+  /** Does nothing if the record does not exist. */
   removeRecord(generation: number): void;
   /** Whether the owner may be alive and has not released the lock. */
   isHeld(owner: Owner): boolean;
@@ -76,18 +79,18 @@ export interface LockMedium<Owner> {
 
 export type LockOutcome<Owner> =
   | { readonly acquired: true; readonly generation: number }
-  /** `owner` is absent when the lock changed hands all the time. */
+  /** `owner` is undefined if every attempt lost to another contender. */
   | { readonly acquired: false; readonly generation: number; readonly owner: Owner | undefined };
 
 /**
- * At each failed attempt another contender made progress. After so many attempts the lock counts as
- * taken.
+ * Each failed attempt means that another contender made progress. After this many, the lock is
+ * reported as taken.
  */
 const MAX_ATTEMPTS = 100;
 
 /**
- * The protocol as a sequence of steps, each of which touches the medium once; it pauses before
- * each, so that a test can let others act in between.
+ * The protocol as a generator that yields before each access to the medium, so that tests can
+ * interleave contenders.
  */
 export function* acquireSteps<Owner>(
   medium: LockMedium<Owner>,
@@ -120,7 +123,7 @@ export function* acquireSteps<Owner>(
   return { acquired: false, generation: highest, owner: undefined };
 }
 
-/** Runs the protocol through. */
+/** Runs the protocol to completion. */
 export function acquire<Owner>(medium: LockMedium<Owner>): LockOutcome<Owner> {
   const steps = acquireSteps(medium);
   for (;;) {

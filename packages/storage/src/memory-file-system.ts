@@ -1,28 +1,30 @@
 /**
- * A file system in memory that keeps every rule of the port. Its files live as long as the process,
- * so syncs resolve at once. For programs in a browser, and for tests.
+ * An in-memory `FileSystem` for browsers and tests. Files last as long as the process, so syncs
+ * resolve immediately.
  *
- * Names and files are apart, as in Unix: a directory maps names to files, a file lives while a name
- * or an open handle refers to it. Content is kept in pages; an absent page reads as zeros.
+ * As in Unix, a directory maps names to files, and a file exists while a name or an open handle
+ * refers to it. Content is stored in pages; a missing page reads as zeros.
  *
- * Invariant: the sizes of all living files together are at most `maxBytes`.
- * Cost: O(path length) to open, O(bytes) to read and write.
+ * Invariant: the total size of all files is at most `maxBytes`. Cost: O(path length) to open,
+ * O(bytes) to read and write.
  */
 import { checkOptions, integer } from '@ds/internal';
 import { StorageError } from './errors.ts';
 import { checkOpening, checkPath, checkTransfer } from './file-arguments.ts';
 import type { File, FileSystem, Lock, OpenOptions } from './file-system.ts';
-import { checkWholeNumber } from './limits.ts';
+import { checkInteger } from './limits.ts';
 import { PagedContent } from './paged-content.ts';
 
 export interface MemoryFileSystemOptions {
-  /** The sizes of all files together, in bytes; beyond it: `STORAGE_FULL`. @default 1073741824 */
+  /**
+   * Limit on the total size of all files; exceeding it throws `STORAGE_FULL`. @default 1073741824
+   */
   readonly maxBytes?: number;
 }
 
 type Directory = Map<string, Directory | MemoryFile>;
 
-/** A file as its names and handles share it. */
+/** An inode, shared by the file's names and handles. */
 interface MemoryFile {
   readonly content: PagedContent;
   names: number;
@@ -69,7 +71,7 @@ export class MemoryFileSystem implements FileSystem {
     const file = this.#file(from);
     const target = this.#parent(to);
     const replaced = target.directory.get(target.name);
-    // Two names of one file: POSIX leaves both.
+    // POSIX: renaming one hard link onto another link of the same file keeps both.
     if (replaced === file) return;
     if (replaced && isDirectory(replaced)) throw isADirectory(to);
     source.directory.delete(source.name);
@@ -112,7 +114,7 @@ export class MemoryFileSystem implements FileSystem {
     if (this.#locks.has(key)) {
       throw new StorageError(
         'STORAGE_LOCKED',
-        `${path} is locked by another user of this file system in memory`,
+        `${path} is locked by another user of this in-memory file system`,
         { path },
       );
     }
@@ -132,7 +134,7 @@ export class MemoryFileSystem implements FileSystem {
     this.#directory(directory);
   }
 
-  /** The directory in which `path` lies, whether or not there is anything at `path` yet. */
+  /** Resolves the parent directory of `path`, which itself need not exist. */
   #parent(path: string): { directory: Directory; name: string } {
     const names = segments(path);
     const name = names.pop();
@@ -168,7 +170,7 @@ export class MemoryFileSystem implements FileSystem {
     if (file.names + file.handles === 0) this.#bytes -= file.content.size;
   }
 
-  /** Makes `file` `size` bytes long, or as long as there is room for. */
+  /** Resizes `file`. If space runs out, grows it as far as possible and throws `STORAGE_FULL`. */
   #resize(path: string, file: MemoryFile, size: number): void {
     const { content } = file;
     const room = this.#maxBytes - this.#bytes;
@@ -187,7 +189,7 @@ export class MemoryFileSystem implements FileSystem {
     try {
       if (end > content.size) this.#resize(path, file, end);
     } finally {
-      // Like a real disk, it keeps the part that still had room.
+      // Like a real disk, keep the prefix that fits.
       content.write(position, data.subarray(0, Math.max(0, content.size - position)));
     }
   }
@@ -198,12 +200,12 @@ export class MemoryFileSystem implements FileSystem {
     const { content } = file;
     const use = (position = 0): void => {
       if (closed) throw new StorageError('STORAGE_CLOSED', `${path} is closed`, { path });
-      checkWholeNumber('a position or size', position, 0);
+      checkInteger('a position or size', position, 0);
     };
     const change = (position: number): void => {
       use(position);
       if (mode === 'read') {
-        throw new StorageError('STORAGE_IO', `${path} is open for reading only`, { path });
+        throw new StorageError('STORAGE_IO', `${path} is open read-only`, { path });
       }
     };
     return {
@@ -247,7 +249,7 @@ export class MemoryFileSystem implements FileSystem {
   }
 }
 
-/** A path's names from the root on; a leading `/` means nothing, `..` goes up. */
+/** Splits a path into names from the root, ignoring a leading `/` and resolving `..`. */
 function segments(path: string): string[] {
   const names: string[] = [];
   for (const name of checkPath(path).split('/')) {
@@ -263,4 +265,6 @@ const exists = (path: string) => new StorageError('STORAGE_EXISTS', `${path} exi
 const isADirectory = (path: string) =>
   new StorageError('STORAGE_NOT_A_FILE', `${path} is a directory`, { path });
 const notADirectory = (path: string) =>
-  new StorageError('STORAGE_NOT_A_DIRECTORY', `${path} leads through a file`, { path });
+  new StorageError('STORAGE_NOT_A_DIRECTORY', `a component of ${path} is not a directory`, {
+    path,
+  });

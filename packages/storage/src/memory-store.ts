@@ -1,13 +1,13 @@
 /**
- * A key-value store in memory, with every guarantee of the port, except that the data ends with the
- * process. Writes do not disturb readers, and starting a snapshot or a range costs O(1).
+ * An in-memory `KeyValueStore` with all guarantees of the interface except persistence. Writes do
+ * not affect open readers, and starting a snapshot or a range costs O(1).
  *
- * Its state is one {@link PersistentTree}. A batch is checked, then applied within the call of
- * `write`, so it is visible when that returns. There is no medium to sync: `durable` and `sync`
- * resolve at once, and mean that nothing is lost until the process ends.
+ * The state is one {@link PersistentTree}. A batch is validated and applied synchronously, so it is
+ * visible when `write` returns. `durable` and `sync` resolve immediately, since there is nothing to
+ * sync.
  *
- * Cost: O(log n) per read and per operation of a batch, and per key that a `deleteRange` deletes;
- * bytes in and out are copied once.
+ * Cost: O(log n) per read, per operation and per key removed by a `deleteRange`. Keys and values
+ * are copied once on input and once on output.
  */
 
 import { type Clock, systemClock } from '@ds/clock';
@@ -35,15 +35,15 @@ export interface MemoryStoreOptions extends Partial<Limits> {
   /** Longest value, in bytes. @default 67108864 */
   readonly maxValueBytes?: number;
   /**
-   * Keys and values together, in bytes; a batch that would exceed it rejects with `STORAGE_FULL`
-   * and changes nothing. Old versions that snapshots hold are not counted.
+   * Limit on the total size of keys and values. A batch that would exceed it rejects with
+   * `STORAGE_FULL` and changes nothing. Old versions retained by snapshots are not counted.
    * @default 1073741824
    */
   readonly maxBytes?: number;
   /**
-   * With it, `for await` over a range lets the rest of the program run now and then. Loops of
-   * awaited writes do the same only when you pass a clock: by default, writing never reads the
-   * time. @default systemClock
+   * Decides when `for await` over a range yields to the event loop. Loops of awaited writes yield
+   * only if you pass a clock; by default, writes never read the time.
+   * @default systemClock
    */
   readonly clock?: Pick<Clock, 'monotonic' | 'setTimer'>;
 }
@@ -52,8 +52,8 @@ export class MemoryStore implements KeyValueStore {
   readonly maxKeyBytes: number;
   readonly maxValueBytes: number;
   readonly #maxBytes: number;
-  readonly #pace: Yielder;
-  readonly #writingPace: Yielder;
+  readonly #yielder: Yielder;
+  readonly #writeYielder: Yielder;
   readonly #tree = new PersistentTree();
   readonly #snapshots = new Set<MemorySnapshot>();
   #bytes = 0;
@@ -74,8 +74,8 @@ export class MemoryStore implements KeyValueStore {
     this.maxKeyBytes = maxKeyBytes;
     this.maxValueBytes = maxValueBytes;
     this.#maxBytes = maxBytes;
-    this.#pace = new Yielder(clock ?? systemClock);
-    this.#writingPace = new Yielder(clock);
+    this.#yielder = new Yielder(clock ?? systemClock);
+    this.#writeYielder = new Yielder(clock);
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
@@ -84,7 +84,7 @@ export class MemoryStore implements KeyValueStore {
     return copied(this.#tree.get(key));
   }
 
-  /** A range starts when its iteration does; looped over again it starts again. */
+  /** Each iteration reads the state at its own start. */
   range(bounds: Bounds = {}): EntryRange {
     this.#checkOpen();
     checkBounds(bounds);
@@ -92,7 +92,7 @@ export class MemoryStore implements KeyValueStore {
     return entryRange(() => {
       check();
       return entries(this.#tree.freeze(), bounds, check);
-    }, this.#pace);
+    }, this.#yielder);
   }
 
   /** Visible when the call returns. Rejects with `STORAGE_FULL` beyond `maxBytes`. */
@@ -103,13 +103,13 @@ export class MemoryStore implements KeyValueStore {
     if (this.#bytes + addedBytes(batch) <= this.#maxBytes) {
       for (const operation of batch) this.#apply(operation);
     } else this.#tryApply(batch);
-    const turn = this.#writingPace.due(batch.length);
+    const turn = this.#writeYielder.due(batch.length);
     if (turn !== undefined) await turn;
   }
 
   snapshot(): Snapshot {
     this.#checkOpen();
-    const held = { root: this.#tree.freeze(), limits: this, pace: this.#pace };
+    const held = { root: this.#tree.freeze(), limits: this, pace: this.#yielder };
     const snapshot: MemorySnapshot = new MemorySnapshot(held, () =>
       this.#snapshots.delete(snapshot),
     );
@@ -125,12 +125,12 @@ export class MemoryStore implements KeyValueStore {
     };
   }
 
-  /** There is no medium, so there is nothing to wait for. */
+  /** Resolves immediately, since there is nothing to sync. */
   async sync(): Promise<void> {
     this.#checkOpen();
   }
 
-  /** Lets go of the data. */
+  /** Discards the data. */
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
@@ -144,8 +144,8 @@ export class MemoryStore implements KeyValueStore {
   }
 
   /**
-   * For batches that may turn out too large. Others are applied without it, because `freeze` costs
-   * copies.
+   * Applies a batch and rolls it back if it exceeds `maxBytes`. Used only for batches that might,
+   * because `freeze` causes path copying.
    */
   #tryApply(batch: Batch): void {
     const before = this.#tree.freeze();
@@ -157,7 +157,7 @@ export class MemoryStore implements KeyValueStore {
     this.#bytes = bytesBefore;
     throw new StorageError(
       'STORAGE_FULL',
-      `the batch would make the store ${wanted} bytes, its limit is ${this.#maxBytes}`,
+      `the batch would grow the store to ${wanted} bytes, above its limit of ${this.#maxBytes}`,
     );
   }
 
@@ -168,7 +168,7 @@ export class MemoryStore implements KeyValueStore {
         this.#bytes = 0;
         return;
       }
-      // Gathered first: the tree must not change under the walk.
+      // Collect the keys first, because the tree must not change during the walk.
       const doomed = Array.from(walk(this.#tree.root, operation), ({ key }) => key);
       for (const key of doomed) this.#delete(key);
     } else if (operation.type === 'delete') {
@@ -193,7 +193,7 @@ export class MemoryStore implements KeyValueStore {
 class MemorySnapshot implements Snapshot {
   #root: Node | undefined;
   readonly #limits: Limits;
-  readonly #pace: Yielder;
+  readonly #yielder: Yielder;
   readonly #onRelease: () => void;
 
   constructor(
@@ -202,7 +202,7 @@ class MemorySnapshot implements Snapshot {
   ) {
     this.#root = root;
     this.#limits = limits;
-    this.#pace = pace;
+    this.#yielder = pace;
     this.#onRelease = onRelease;
   }
 
@@ -215,7 +215,7 @@ class MemorySnapshot implements Snapshot {
   range(bounds: Bounds = {}): EntryRange {
     this.#held();
     checkBounds(bounds);
-    return entryRange(() => entries(this.#held(), bounds, () => this.#held()), this.#pace);
+    return entryRange(() => entries(this.#held(), bounds, () => this.#held()), this.#yielder);
   }
 
   release(): void {
@@ -230,7 +230,7 @@ class MemorySnapshot implements Snapshot {
 
   #held(): Node {
     if (this.#root === undefined) {
-      throw new StorageError('STORAGE_CLOSED', 'the snapshot is released, or its store closed');
+      throw new StorageError('STORAGE_CLOSED', 'the snapshot was released or its store was closed');
     }
     return this.#root;
   }
@@ -243,7 +243,9 @@ function entryRange(start: () => Iterator<Entry>, pace: Yielder): EntryRange {
   };
 }
 
-/** Walks a frozen root for a caller; `check` runs before each step and throws when it must end. */
+/**
+ * Iterates over a frozen root. `check` runs between steps and throws if the reader has been closed.
+ */
 function* entries(
   root: Node,
   bounds: Bounds,
@@ -257,7 +259,7 @@ function* entries(
   }
 }
 
-/** By how much `batch` makes a store larger at most. */
+/** Upper bound on the bytes that `batch` adds to a store. */
 function addedBytes(batch: Batch): number {
   let bytes = 0;
   for (const operation of batch) {

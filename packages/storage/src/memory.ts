@@ -1,3 +1,5 @@
-/** The ports kept in memory: for programs without a disk, and for the tests of those with one. */
+/**
+ * In-memory implementations of `FileSystem` and `KeyValueStore`, for diskless programs and tests.
+ */
 export { MemoryFileSystem, type MemoryFileSystemOptions } from './memory-file-system.ts';
 export { MemoryStore, type MemoryStoreOptions } from './memory-store.ts';

@@ -1,8 +1,8 @@
 /**
- * The FileSystem port on Node: thin over `node:fs`, with its traps taken care of. Short reads and
- * writes are continued, a file is not closed under a running sync, and errors get their codes.
+ * `FileSystem` for Node, a thin layer over `node:fs`. It continues short reads and writes, defers
+ * closing a file during a sync, and maps errors to `StorageError` codes.
  *
- * Cost: one system call per call, except where the operating system is short of one.
+ * Cost: one system call per method, except where the operating system has no matching call.
  */
 import * as fs from 'node:fs';
 import { totalmem } from 'node:os';
@@ -13,7 +13,7 @@ import { useHostCrc32 } from './checksum.ts';
 import { StorageError, type StorageErrorCode } from './errors.ts';
 import { checkOpening, checkPath, checkTransfer } from './file-arguments.ts';
 import type { File, FileSystem, Lock, OpenOptions } from './file-system.ts';
-import { checkWholeNumber } from './limits.ts';
+import { checkInteger } from './limits.ts';
 import { acquireNodeLock } from './node-lock.ts';
 import { LockedDirectories } from './node-locked-directories.ts';
 
@@ -31,9 +31,7 @@ const CODES: Readonly<Record<string, StorageErrorCode>> = {
 const { O_RDONLY, O_RDWR, O_CREAT, O_EXCL } = fs.constants;
 /** Absent on Windows. */
 const O_DIRECTORY: number = fs.constants.O_DIRECTORY ?? 0;
-/**
- * Has no effect on files. If there is a pipe at the path, opening it does not wait for a writer.
- */
+/** No effect on regular files. Prevents `open` from blocking if the path is a named pipe. */
 const O_NONBLOCK: number = fs.constants.O_NONBLOCK ?? 0;
 const FLAGS = {
   read: O_RDONLY | O_NONBLOCK,
@@ -41,45 +39,46 @@ const FLAGS = {
   create: O_RDWR | O_CREAT | O_EXCL,
 };
 
-/** Node refuses calls of 2 GiB or more. */
+/** Node rejects reads and writes of 2 GiB or more. */
 const MAX_CALL_BYTES = 2 ** 30;
 
 /** Zeros for {@link File.preallocate}; Node has no fallocate. */
 const ZEROS: Uint8Array = new Uint8Array(256 * 1024);
 
 /**
- * The machine's files. Relative paths start at the process's working directory. Checksums are
- * computed by Node's own CRC-32 from the first call on.
+ * Returns the host's file system. Relative paths are resolved against the working directory. The
+ * first call also switches `crc32` to Node's native implementation.
  */
 export function nodeFileSystem(): FileSystem {
   // Absent before Node 20.15 and 22.2.
   if (typeof zlib.crc32 === 'function') useHostCrc32(zlib.crc32);
-  const places = new LockedDirectories();
-  const at = (path: string): string => places.find(checkPath(path));
+  const directories = new LockedDirectories();
+  const at = (path: string): string => directories.find(checkPath(path));
   return {
     clock: systemClock,
     memoryBytes: memoryBytes(),
-    resolve: (path) => mapped('resolve', path, () => places.present(absolute(checkPath(path)))),
+    resolve: (path) =>
+      mapped('resolve', path, () => directories.present(absolute(checkPath(path)))),
     open: (path, options) => openNodeFile(path, at, options),
     rename: (from, to) => mapped('rename', from, () => fs.renameSync(at(from), at(to))),
     link: (existing, added) => mapped('link', existing, () => fs.linkSync(at(existing), at(added))),
     remove: (path) => mapped('remove', path, () => fs.unlinkSync(at(path))),
     list: (directory) => mapped('list', directory, () => fs.readdirSync(at(directory)).sort()),
     mkdir: (directory) => mapped('make', directory, () => makeDirectory(checkPath(directory))),
-    lock: (path) => mapped('lock', path, () => lockPlace(path, places)),
-    syncDirectory: (directory) => syncDirectory(directory, places),
+    lock: (path) => mapped('lock', path, () => lockDirectory(path, directories)),
+    syncDirectory: (directory) => syncDirectory(directory, directories),
   };
 }
 
 function memoryBytes(): number {
-  // Absent before Node 20.12. If the process has no limit it is 0, or more than the machine has.
+  // Absent before Node 20.12. Without a limit it returns 0, or more than the host's memory.
   const limit = process.constrainedMemory?.() ?? 0;
   return limit > 0 ? Math.min(limit, totalmem()) : totalmem();
 }
 
 /**
- * Makes a directory and those above it. Node's own `recursive` does not end where a parent exists
- * in which nothing can be made: `/proc`, or a link to a disk that is not mounted.
+ * Creates a directory and its parents. Node's `recursive` option loops indefinitely if a parent
+ * exists but rejects new entries, such as `/proc` or a link to an unmounted disk.
  */
 function makeDirectory(directory: string): void {
   const parent = dirname(directory);
@@ -90,7 +89,7 @@ function makeDirectory(directory: string): void {
     const code = (error as NodeJS.ErrnoException).code;
     const found = fs.statSync(directory, { throwIfNoEntry: false });
     if (found?.isDirectory()) return;
-    if (code === 'EEXIST' && found === undefined) throw leadsNowhere(directory, error);
+    if (code === 'EEXIST' && found === undefined) throw danglingLink(directory, error);
     if (code !== 'ENOENT' || parent === directory) throw error;
   }
   mapped('make', parent, () => makeDirectory(parent));
@@ -98,45 +97,45 @@ function makeDirectory(directory: string): void {
     fs.mkdirSync(directory);
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') throw cause;
-    const message = `nothing can be made in ${parent}: choose another place than ${directory}`;
+    const message = `cannot create entries in ${parent}: choose a different path than ${directory}`;
     throw new StorageError('STORAGE_IO', message, { path: directory, cause });
   }
 }
 
-function leadsNowhere(link: string, cause: unknown): StorageError {
-  const message = `${link} is a link to what does not exist: make that, or mount its disk`;
+function danglingLink(link: string, cause: unknown): StorageError {
+  const message = `${link} is a dangling symbolic link: create its target, or mount its disk`;
   return new StorageError('STORAGE_NOT_FOUND', message, { path: link, cause });
 }
 
-/** @throws {StorageError} for spellings that only a browser or a shell understands */
+/** @throws {StorageError} for `file:` URLs and `~` paths, which Node does not expand */
 function absolute(path: string): string {
   if (/^(file:|~(\/|$))/.test(path)) {
     const how = path.startsWith('~') ? 'homedir() of node:os' : 'fileURLToPath() of node:url';
-    const message = `${path} would be made in the working directory: use ${how}`;
+    const message = `${path} would be created in the working directory: use ${how}`;
     throw new StorageError('STORAGE_INVALID_ARGUMENT', message, { path });
   }
   return resolve(path).replaceAll(sep, '/');
 }
 
-function lockPlace(path: string, places: LockedDirectories): Lock {
-  const letGo = places.hold(dirname(checkPath(path)));
+function lockDirectory(path: string, directories: LockedDirectories): Lock {
+  const unpin = directories.hold(dirname(checkPath(path)));
   try {
-    const { id, release } = acquireNodeLock(path, places.find(path));
+    const { id, release } = acquireNodeLock(path, directories.find(path));
     let isHeld = true;
     const releaseOnce = (): void => {
       if (!isHeld) return;
       isHeld = false;
-      letGo();
+      unpin();
       release();
     };
     return { path, id, release: () => mapped('release', path, releaseOnce) };
   } catch (error) {
-    letGo();
+    unpin();
     throw error;
   }
 }
 
-/** Where a path leads to. */
+/** Maps a path to its current location; see {@link LockedDirectories}. */
 type Finder = (path: string) => string;
 
 function openNodeFile(path: string, at: Finder, options: OpenOptions): File {
@@ -156,8 +155,8 @@ class NodeFile implements File {
   readonly #writable: boolean;
   #closed = false;
   /**
-   * Running syncs. The descriptor is closed only after them, because its number might be used again
-   * for another file.
+   * Syncs in flight. The descriptor is closed only after they finish, because its number could be
+   * reused for another file.
    */
   #syncs = 0;
 
@@ -213,7 +212,7 @@ class NodeFile implements File {
     return mapped('stat', this.path, () => fs.fstatSync(this.#descriptor).size);
   }
 
-  /** One promise, since every commit waits for this. */
+  /** Not `async`: every commit awaits this, so it allocates only one promise. */
   datasync(): Promise<void> {
     return settled('sync', this.path, (done) => {
       this.#check(0, false);
@@ -224,8 +223,8 @@ class NodeFile implements File {
         if (this.#closed) this.#closeUnlessSyncing();
         done(error ?? gone);
       });
-      // The device syncs a file without a name, too, and nobody would ever find it again. Asked
-      // while the device works, so that no commit waits for the answer.
+      // Syncing an unlinked file succeeds although its data is unreachable. Check for that while
+      // the sync is in flight, so that it adds no commit latency.
       if (isRemoved(this.#descriptor, this.path)) gone = removedInUse(this.path);
     });
   }
@@ -245,7 +244,8 @@ class NodeFile implements File {
     while (done < data.length) {
       const length = Math.min(data.length - done, MAX_CALL_BYTES);
       const count = fs.writeSync(this.#descriptor, data, done, length, position + done);
-      if (count === 0) throw new StorageError('STORAGE_IO', `${this.path} takes no more bytes`);
+      if (count === 0)
+        throw new StorageError('STORAGE_IO', `a write to ${this.path} made no progress`);
       done += count;
     }
   }
@@ -253,33 +253,37 @@ class NodeFile implements File {
   #check(position: number, writes: boolean): void {
     const { path } = this;
     if (this.#closed) throw new StorageError('STORAGE_CLOSED', `${path} is closed`, { path });
-    checkWholeNumber('a position or size', position, 0);
+    checkInteger('a position or size', position, 0);
     if (writes && !this.#writable) {
-      throw new StorageError('STORAGE_IO', `${path} is open for reading only`, { path });
+      throw new StorageError('STORAGE_IO', `${path} is open read-only`, { path });
     }
   }
 }
 
-/** On Windows directories cannot be opened, and need not be: NTFS keeps a journal of names. */
-async function syncDirectory(directory: string, places: LockedDirectories): Promise<void> {
+/** Windows cannot open directories, and need not sync them, because NTFS journals metadata. */
+async function syncDirectory(directory: string, directories: LockedDirectories): Promise<void> {
   checkPath(directory);
   if (process.platform === 'win32') {
-    mapped('sync', directory, () => fs.readdirSync(places.find(directory)));
+    mapped('sync', directory, () => fs.readdirSync(directories.find(directory)));
     return;
   }
-  // A directory that is open already can be synced even when the process may not open more files.
-  const { descriptor, letGo } = places.open(directory) ?? openDirectory(directory, places);
+  // Reusing a locked directory's descriptor works even when file descriptors are exhausted.
+  const { descriptor, release } =
+    directories.open(directory) ?? openDirectory(directory, directories);
   try {
     if (mapped('sync', directory, () => isRemoved(descriptor, directory))) {
       throw removedInUse(directory);
     }
     await settled('sync', directory, (done) => fs.fsync(descriptor, done));
   } finally {
-    letGo();
+    release();
   }
 }
 
-/** Some network file systems count no names at all, so the path has the last word. */
+/**
+ * Whether the file was unlinked. Some network file systems always report 0 links, so the path is
+ * checked too.
+ */
 function isRemoved(descriptor: number, path: string): boolean {
   const { nlink, ino, dev } = fs.fstatSync(descriptor);
   if (nlink > 0) return false;
@@ -293,11 +297,13 @@ function removedInUse(path: string): StorageError {
 
 function openDirectory(
   directory: string,
-  places: LockedDirectories,
-): { readonly descriptor: number; letGo(): void } {
+  directories: LockedDirectories,
+): { readonly descriptor: number; release(): void } {
   const flags = O_RDONLY | O_DIRECTORY;
-  const descriptor = mapped('sync', directory, () => fs.openSync(places.find(directory), flags));
-  return { descriptor, letGo: () => fs.closeSync(descriptor) };
+  const descriptor = mapped('sync', directory, () =>
+    fs.openSync(directories.find(directory), flags),
+  );
+  return { descriptor, release: () => fs.closeSync(descriptor) };
 }
 
 function mapped<T>(operation: string, path: string, run: () => T): T {
@@ -315,8 +321,8 @@ function settled(
   start: (done: (error: Error | null) => void) => void,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
-    // After a failed sync the data is in doubt, whatever the reason. So it never counts as a
-    // shortage.
+    // A failed sync leaves the data in an unknown state, so it is never reported as retryable
+    // resource exhaustion.
     const fail = (error: Error): void => reject(storageError(operation, path, error, {}));
     start((error) => (error ? fail(error) : resolve()));
   });

@@ -1,16 +1,18 @@
 /**
- * Locks of the kernel, flock(2), on files that Node has open.
+ * Kernel locks, flock(2), on files that Node has open.
  *
- * Node has no such call, but a program called `flock` does it, of util-linux and of BusyBox: it is
- * given the open file as its descriptor 3. The lock belongs to the open file, so it remains after
- * the program has ended. It ends when the file is closed: by its owner, or by the kernel after the
- * owner has died in any way, even as a terminated worker thread.
+ * Node has no binding for the call, so the `flock` program of util-linux or BusyBox is run with the
+ * file as descriptor 3. The lock belongs to the open file description and outlives that program. It
+ * is released when the file is closed, either by its owner or by the kernel when the owner dies,
+ * even as a terminated worker thread.
  *
- * Cost: starting a program, 7 to 30 ms.
+ * Cost: one process spawn, 7 to 30 ms.
  */
 import { spawnSync } from 'node:child_process';
 
-/** Takes the lock for as long as `descriptor` is open; `'unavailable'` without such a program. */
+/**
+ * Locks the file until `descriptor` is closed. Returns `'unavailable'` if `flock` cannot be run.
+ */
 export function flock(
   descriptor: number,
   mode: 'exclusive' | 'shared',
@@ -22,7 +24,7 @@ export function flock(
     if (status === 0) return 'locked';
     return status === 1 ? 'busy' : 'unavailable';
   } catch {
-    // This program may not start others.
+    // This process is not permitted to spawn children.
     return 'unavailable';
   }
 }

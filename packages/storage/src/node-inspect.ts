@@ -1,23 +1,20 @@
-/**
- * `inspect DIRECTORY [--entries]`: shared by all packages that offer a program to look at their
- * files.
- */
+/** The `inspect DIRECTORY [--entries]` command line, shared by the packages that offer it. */
 import { parseArgs } from 'node:util';
 import type { FileSystem } from './file-system.ts';
 import { nodeFileSystem } from './node-file-system.ts';
 
-/** What to look at. */
+/** The parsed arguments of `inspect`. */
 export interface InspectTarget {
   readonly fileSystem: FileSystem;
-  /** As the user wrote it. */
+  /** The path as given on the command line. */
   readonly directory: string;
-  /** Everything, not only how much there is. */
+  /** List all entries instead of only their counts. */
   readonly entries: boolean;
 }
 
 /**
- * Runs the arguments of this process: prints the lines of `inspect`; for wrong arguments `usage`,
- * with exit code 2; for an error with a code its message, with exit code 1.
+ * Parses the process arguments and prints the lines of `inspect`. Invalid arguments print `usage`
+ * and exit with code 2; an error with a `code` prints its message and exits with code 1.
  */
 export function runInspect(
   usage: string,

@@ -12,7 +12,7 @@ import * as fs from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { acquire, type LockMedium } from './lock-protocol.ts';
 import {
-  ifThere,
+  ignoreMissing,
   isHeld,
   type LockRecord,
   locked,
@@ -30,13 +30,13 @@ export function isLockFile(place: string): boolean {
   if (!stat?.isFile() || stat.size > MAX_FLOOR_BYTES) return false;
   const text = fs.readFileSync(place, 'latin1');
   if (FLOOR.test(text)) return true;
-  // A power cut may leave the floor empty or zeroed; only its records identify it then.
+  // A power loss may leave the floor empty or zeroed; only its records identify it then.
   return text.replaceAll('\0', '') === '' && new SiblingFiles(place).listGenerations().length > 0;
 }
 
 /**
- * Takes the lock `path`, which lies at `place`, and returns the function that releases it.
- * @throws {StorageError} `STORAGE_LOCKED`, or what Node throws about the files.
+ * Acquires the lock `path`, currently located at `place`, and returns a function that releases it.
+ * @throws {StorageError} `STORAGE_LOCKED`; file errors from Node pass through
  */
 export function acquireLockFile(path: string, place: string): () => void {
   const medium = new SiblingFiles(place);
@@ -53,7 +53,7 @@ export function acquireLockFile(path: string, place: string): () => void {
 
 class SiblingFiles implements LockMedium<LockRecord> {
   readonly #path: string;
-  /** This contender's record, open while it is held: the kernel's lock depends on that. */
+  /** This contender's record. It must stay open, because closing it releases the kernel lock. */
   #descriptor: number | undefined;
 
   constructor(path: string) {
@@ -67,7 +67,7 @@ class SiblingFiles implements LockMedium<LockRecord> {
   }
 
   readFloor(): number {
-    const text = ifThere(() => fs.readFileSync(this.#path, 'latin1'));
+    const text = ignoreMissing(() => fs.readFileSync(this.#path, 'latin1'));
     return Number(FLOOR.exec(text ?? '')?.[1] ?? 0);
   }
 
@@ -95,7 +95,7 @@ class SiblingFiles implements LockMedium<LockRecord> {
       fs.linkSync(draft, `${this.#path}.${generation}`);
       return true;
     } catch (error) {
-      // ENOENT: a contender that has won meanwhile removed the draft.
+      // ENOENT: the winning contender removed this temporary file.
       const { code } = error as NodeJS.ErrnoException;
       if (code === 'EEXIST' || code === 'ENOENT') return false;
       throw error;
@@ -112,7 +112,7 @@ class SiblingFiles implements LockMedium<LockRecord> {
     return isHeld(record);
   }
 
-  /** Removes the drafts of contenders that died. A live contender makes a new one. */
+  /** Removes the temporary files of dead contenders. A live contender recreates its own. */
   removeDrafts(): void {
     for (const suffix of this.#suffixes(/^[0-9a-f-]{36}\.tmp$/)) {
       fs.rmSync(`${this.#path}.${suffix}`, { force: true });

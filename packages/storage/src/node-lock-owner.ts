@@ -1,24 +1,22 @@
 /**
- * Who holds a lock, and whether the owner is still alive, as far as Node can find that out.
+ * Identifies the owner of a lock and determines whether it is still alive.
  *
- * Where the `flock` program is at hand, the kernel answers: an owner keeps its record locked, and
- * the kernel lets go of that lock when the owner dies, however it dies: killed, in a container that
- * is gone, as a terminated worker thread. The answer is right across pid namespaces and across
- * containers that have boot ids of their own. It also tells a copy from the original, since nobody
- * has locked the copy.
+ * If the `flock` program is available, the kernel decides: an owner keeps its record locked, and
+ * the kernel releases that lock however the owner dies (killed, container removed, worker thread
+ * terminated). This works across pid namespaces and containers with their own boot ids. It also
+ * distinguishes a copied record from the original, because the copy is not locked.
  *
- * Without `flock`, only the record itself can be used. A process id alone says little, because ids
- * are used again. An owner is therefore its id together with the start time of the process, the
- * boot of the machine, and the pid namespace in which the id means anything.
+ * Without `flock`, only the record's contents are available. Process ids are reused, so an owner is
+ * identified by its pid, process start time, boot id and pid namespace.
  *
- * Where the evidence does not decide, the answer is `'unknown'`, and the lock is respected.
+ * If the evidence is inconclusive, the result is `'unknown'` and the lock is treated as held.
  */
 import { execFileSync } from 'node:child_process';
 import { fstatSync, readFileSync, readlinkSync, statfsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { flock } from './node-flock.ts';
 
-/** An owner as its record names it. A field is `null` if the host does not know it. */
+/** The owner stored in a lock record. A field is `null` if the host does not provide it. */
 export interface Owner {
   readonly pid: number;
   /** When the process started: on Linux in clock ticks after boot, elsewhere as `ps` prints it. */
@@ -64,12 +62,12 @@ export function livenessOf(owner: Owner, descriptor: number, directory: string):
   if (owner.flock) {
     const lock = flock(descriptor, 'shared');
     if (lock === 'busy') return 'alive';
-    // On a network file system, the locks of another machine may not be visible here.
+    // On a network file system, another host's locks may not be visible here.
     if (lock === 'locked' && (isSameBoot || isShared === false)) return 'dead';
   }
   if (!isSameBoot) return livenessOverBoots(owner, isShared, fstatSync(descriptor).mtimeMs);
-  // The owner's record is another file. A network file system may number its files anew wherever it
-  // is mounted, so there it tells nothing.
+  // A different inode means that this record is a copy. Network file systems may renumber inodes
+  // per mount, so the test does not apply there.
   const isCopy = owner.file !== null && owner.file !== fileOf(descriptor);
   return isCopy && isShared !== true ? 'dead' : livenessOfProcess(owner);
 }
@@ -82,8 +80,8 @@ function livenessOverBoots(owner: Owner, isShared: boolean | null, writtenMs: nu
   const here = thisProcess();
   if (owner.bootId === null || here.bootId === null || isShared === true) return 'unknown';
   if (isShared === null) return owner.host === here.host ? 'dead' : 'unknown';
-  // No owner survives a reboot. A record that is newer than the boot came from another machine or
-  // from a container.
+  // No owner survives a reboot. A record newer than the boot was written by another host or a
+  // container.
   const bootedMs = Date.now() - Number(process.hrtime.bigint() / 1_000_000n);
   return writtenMs < bootedMs ? 'dead' : 'unknown';
 }
@@ -107,7 +105,7 @@ function fileOf(descriptor: number): string | null {
   });
 }
 
-/** The start time of a process that has ended and waits for its parent to notice. */
+/** Stands in for the start time of a zombie process. */
 const ENDED = 'ended';
 
 function startTimeOf(pid: number): string | null {
@@ -137,7 +135,7 @@ function bootId(): string | null {
   );
 }
 
-/** Signal 0 only checks. EPERM means that the process exists and belongs to somebody else. */
+/** Signal 0 only tests for existence. EPERM means that the process belongs to another user. */
 function hasProcess(pid: number): boolean {
   try {
     process.kill(pid, 0);
@@ -148,10 +146,9 @@ function hasProcess(pid: number): boolean {
 }
 
 /**
- * File systems that one machine alone has mounted, by statfs(2)'s numbers: ext2 to ext4, XFS,
- * Btrfs, ZFS, F2FS, Bcachefs, JFS, ReiserFS, NTFS, FAT, exFAT, tmpfs, ramfs, overlayfs, eCryptfs,
- * UBIFS, JFFS2, NILFS2. Any other, such as NFS, SMB, Ceph, GPFS, BeeGFS or FUSE, may be shared with
- * other machines.
+ * statfs(2) magic numbers of local file systems: ext2 to ext4, XFS, Btrfs, ZFS, F2FS, Bcachefs,
+ * JFS, ReiserFS, NTFS, FAT, exFAT, tmpfs, ramfs, overlayfs, eCryptfs, UBIFS, JFFS2, NILFS2. Any
+ * other, such as NFS, SMB, Ceph, GPFS, BeeGFS or FUSE, may be shared with other hosts.
  */
 const LOCAL_FILE_SYSTEMS: ReadonlySet<number> = new Set([
   0xef53, 0x58465342, 0x9123683e, 0x2fc12fc1, 0xf2f52010, 0xca451a4e, 0x3153464a, 0x52654973,
@@ -159,14 +156,14 @@ const LOCAL_FILE_SYSTEMS: ReadonlySet<number> = new Set([
   0x24051905, 0x72b6, 0x3434,
 ]);
 
-/** `null` where it cannot be told. */
+/** Returns `null` if the file system type is unknown. */
 function isSharedByHosts(directory: string): boolean | null {
   if (process.platform !== 'linux') return null;
   const type = attempt(() => statfsSync(directory).type);
   return type === null ? null : !LOCAL_FILE_SYSTEMS.has(type >>> 0);
 }
 
-/** What the host tells, or `null` where it has no such thing or refuses. */
+/** Runs a host query, and returns `null` if it is unsupported or denied. */
 function attempt<T>(ask: () => T): T | null {
   try {
     return ask();

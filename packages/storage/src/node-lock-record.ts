@@ -3,14 +3,14 @@ import * as fs from 'node:fs';
 import { StorageError } from './errors.ts';
 import { type Liveness, livenessOf, type Owner, ownerOf } from './node-lock-owner.ts';
 
-/** The first bytes of a record; one character is rewritten at its release. */
+/** Prefix of a held record. Release overwrites the `1` with `0`. */
 const HELD = '{"held":1,';
 const HELD_AT = HELD.indexOf('1');
 const VERSION = 1;
 
 export interface LockRecord {
   readonly held: boolean;
-  /** `undefined` for a record of a later version, whose owner cannot be judged. */
+  /** `undefined` for a record in a newer format, whose owner cannot be checked. */
   readonly owner: Owner | undefined;
   readonly liveness: Liveness;
   readonly since: Date;
@@ -32,12 +32,15 @@ export function releaseRecord(descriptor: number): void {
   }
 }
 
-/** Reads the record `file`, which lies in or below `directory`; `undefined` if there is none. */
+/**
+ * Reads the record `file`, located in or below `directory`; returns `undefined` if it does not
+ * exist.
+ */
 export function readRecord(file: string, directory: string): LockRecord | undefined {
-  const descriptor = ifThere(() => fs.openSync(file, 'r'));
+  const descriptor = ignoreMissing(() => fs.openSync(file, 'r'));
   if (descriptor === undefined) return undefined;
   try {
-    return judged(fs.readFileSync(descriptor, 'utf8'), descriptor, directory);
+    return parseRecord(fs.readFileSync(descriptor, 'utf8'), descriptor, directory);
   } finally {
     fs.closeSync(descriptor);
   }
@@ -47,8 +50,8 @@ export function isHeld({ held, liveness }: LockRecord): boolean {
   return held && liveness !== 'dead';
 }
 
-/** `undefined` when the file is not there, or has just gone. */
-export function ifThere<T>(use: () => T): T | undefined {
+/** Runs `use`, and returns `undefined` on ENOENT. */
+export function ignoreMissing<T>(use: () => T): T | undefined {
   try {
     return use();
   } catch (error) {
@@ -58,23 +61,23 @@ export function ifThere<T>(use: () => T): T | undefined {
 }
 
 /**
- * What a record says, and whether its owner lives. A record appears with its whole content, so one
- * that does not parse is what a power cut left of it, and its owner is dead.
+ * Parses a record and checks its owner's liveness. Records are created atomically, so an unparsable
+ * one was torn by a power loss and its owner is dead.
  */
-function judged(text: string, descriptor: number, directory: string): LockRecord {
+function parseRecord(text: string, descriptor: number, directory: string): LockRecord {
   const since = fs.fstatSync(descriptor).mtime;
-  const nobody: LockRecord = { held: false, owner: undefined, liveness: 'dead', since };
+  const unowned: LockRecord = { held: false, owner: undefined, liveness: 'dead', since };
   let fields: Partial<Owner> & { held?: unknown; version?: unknown };
   try {
     fields = JSON.parse(text) as typeof fields;
   } catch {
-    return nobody;
+    return unowned;
   }
-  if (fields?.held !== 1) return nobody;
-  if (fields.version !== VERSION) return { ...nobody, held: true, liveness: 'unknown' };
+  if (fields?.held !== 1) return unowned;
+  if (fields.version !== VERSION) return { ...unowned, held: true, liveness: 'unknown' };
   const { pid, startTime = null, bootId = null, pidNamespace = null, host = '' } = fields;
-  // A process id of 0 or less would mean a group of processes.
-  if (!Number.isSafeInteger(pid) || pid! <= 0) return nobody;
+  // A pid of 0 or less would address a process group.
+  if (!Number.isSafeInteger(pid) || pid! <= 0) return unowned;
   const { file = null, flock = false } = fields;
   const owner = { pid: pid!, startTime, bootId, pidNamespace, host, file, flock };
   return { held: true, owner, liveness: livenessOf(owner, descriptor, directory), since };
@@ -83,15 +86,16 @@ function judged(text: string, descriptor: number, directory: string): LockRecord
 /** The error for the lock `path`, which is held through the record at `recordPath`. */
 export function locked(path: string, recordPath: string, record?: LockRecord): StorageError {
   const describe = (): string => {
-    if (record === undefined) return 'it changes hands all the time';
+    if (record === undefined) return 'ownership changed on every attempt';
     const since = `since ${record.since.toISOString()}`;
-    const remove = `if you know that it has ended, remove ${recordPath} and try again`;
+    const remove = `if you know that it has exited, remove ${recordPath} and retry`;
     if (record.owner === undefined) {
       return `by a later version of this package, ${since}; ${remove}`;
     }
     const who = `by process ${record.owner.pid} on ${record.owner.host}, ${since}`;
-    if (record.liveness !== 'unknown') return `${who}; end that one, or open another directory`;
-    return `${who}, which cannot be seen from here (another container or machine); ${remove}`;
+    if (record.liveness !== 'unknown')
+      return `${who}; stop that process, or open another directory`;
+    return `${who}, which cannot be seen from here (another container or host); ${remove}`;
   };
   return new StorageError('STORAGE_LOCKED', `${path} is locked: ${describe()}`, { path });
 }

@@ -1,18 +1,17 @@
 /**
- * Locks on Node: {@link ./lock-protocol.ts} over real files, where its essay proves that two never
- * hold a lock at once. {@link ./node-owner.ts} says whether an owner lives, and asks the kernel if
- * possible.
+ * Directory locks on Node: runs {@link ./lock-protocol.ts}, which contains the proof of mutual
+ * exclusion, over real files. {@link ./node-lock-owner.ts} checks owner liveness.
  *
- * A lock at `P` is the directory `P`. In it lie the file `floor` and one or two records. A record
- * is a directory, named by its generation, with the file `owner`. By renaming, a directory appears
- * with its content in one step, and only where there is none; unlike hard links, every file system
- * has that. Floor and records stay when the lock is released; the number only rises. The file
- * `room` stays, too. On a full disk it is given up: otherwise nobody could open the store to make
- * room.
+ * The lock `P` is a directory that contains the file `floor` and one or two records. A record is a
+ * directory, named after its generation, that contains the file `owner`. Renaming a directory
+ * publishes it atomically and fails if the target exists; unlike hard links, this works on every
+ * file system. The floor and records remain after release, and the floor only increases. The file
+ * `room` reserves space and is removed on a full disk, so that the store can still be opened to
+ * free space.
  *
- * If `P` is a lock file of an earlier release, it is used as it is: see node-lock-file.ts.
+ * If `P` is a lock file of an earlier release, it keeps that layout: see node-lock-file.ts.
  *
- * Cost: some twenty system calls to acquire, and one or two programs started (node-flock.ts).
+ * Cost: about twenty system calls and one or two process spawns (node-flock.ts) per acquisition.
  */
 import { randomInt, randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -21,7 +20,7 @@ import type { Lock } from './file-system.ts';
 import { acquire, type LockMedium } from './lock-protocol.ts';
 import { acquireLockFile, isLockFile } from './node-lock-file.ts';
 import {
-  ifThere,
+  ignoreMissing,
   isHeld,
   type LockRecord,
   locked,
@@ -30,16 +29,16 @@ import {
   writeOwner,
 } from './node-lock-record.ts';
 
-/** Enough blocks for a record and a floor. */
-const ROOM = new Uint8Array(16 * 1024);
-/** Drafts that are this much older than a new owner's record were left by contenders that died. */
+/** Reserves enough disk blocks for one record and the floor. */
+const RESERVE = new Uint8Array(16 * 1024);
+/** Temporary records this much older than the new owner's record belong to dead contenders. */
 const LEFT_AFTER_MS = 3_600_000;
-/** Windows renames no directory in which a file is open. */
+/** Windows cannot rename a directory that contains an open file. */
 const RENAMES_OPEN_FILES: boolean = process.platform !== 'win32';
 
 /**
- * Takes the lock `path`, which lies at `place`.
- * @throws {StorageError} `STORAGE_LOCKED`, or what Node throws about the files.
+ * Acquires the lock `path`, currently located at `place`.
+ * @throws {StorageError} `STORAGE_LOCKED`; file errors from Node pass through
  */
 export function acquireNodeLock(path: string, place: string): Pick<Lock, 'id' | 'release'> {
   const id = randomInt(1, 2 ** 48 - 1);
@@ -50,7 +49,7 @@ export function acquireNodeLock(path: string, place: string): Pick<Lock, 'id' | 
     if (!acquired)
       throw locked(path, `${path}/${generation}`, 'owner' in found ? found.owner : undefined);
     medium.removeLeftovers(generation);
-    medium.keepRoom();
+    medium.reserveSpace();
     const record = medium.take();
     return { id, release: () => record.release() };
   } finally {
@@ -58,7 +57,7 @@ export function acquireNodeLock(path: string, place: string): Pick<Lock, 'id' | 
   }
 }
 
-/** This contender's record: a draft, until it is moved to the place of a generation. */
+/** This contender's record. It has a temporary name until it is renamed to a generation. */
 class OwnRecord {
   directory: string;
   /** Open as long as the lock is held: the kernel's lock depends on it. */
@@ -79,7 +78,7 @@ class OwnRecord {
     }
   }
 
-  /** Moves the record in one step; `false` when there is one already. */
+  /** Atomically renames the record; returns `false` if the target exists. */
   moveTo(place: string): boolean {
     if (!RENAMES_OPEN_FILES) fs.closeSync(this.#descriptor);
     try {
@@ -118,7 +117,7 @@ class LockFiles implements LockMedium<LockRecord> {
     }
   }
 
-  /** Gives the record that was made to the caller, who has to release it from now on. */
+  /** Transfers the created record to the caller, who must release it. */
   take(): OwnRecord {
     const own = this.#own!;
     this.#own = undefined;
@@ -126,8 +125,8 @@ class LockFiles implements LockMedium<LockRecord> {
   }
 
   /**
-   * Gives up a record that was made and not taken. The record stays, marked as released: only
-   * owners remove records.
+   * Releases a record that was created but not taken. A published record stays in place, marked as
+   * released, because only owners remove records.
    */
   discard(): void {
     const own = this.#own;
@@ -141,8 +140,8 @@ class LockFiles implements LockMedium<LockRecord> {
   }
 
   readFloor(): number {
-    // A power cut may leave the file empty or zeroed; the records are still listed.
-    const text = ifThere(() => fs.readFileSync(`${this.#path}/floor`, 'latin1'));
+    // A power loss may leave the file empty or zeroed; the records can still be listed.
+    const text = ignoreMissing(() => fs.readFileSync(`${this.#path}/floor`, 'latin1'));
     return Number(/^generation (\d{1,15})\n$/.exec(text ?? '')?.[1] ?? 0);
   }
 
@@ -176,11 +175,11 @@ class LockFiles implements LockMedium<LockRecord> {
     }
   }
 
-  keepRoom(): void {
+  reserveSpace(): void {
     const room = `${this.#path}/room`;
     if (fs.existsSync(room)) return;
     try {
-      fs.writeFileSync(room, ROOM);
+      fs.writeFileSync(room, RESERVE);
     } catch (error) {
       if (!isFull(error)) throw error;
       fs.rmSync(room, { force: true });
@@ -197,13 +196,13 @@ class LockFiles implements LockMedium<LockRecord> {
     return isHeld(record);
   }
 
-  /** Drafts of contenders that died. */
+  /** Removes the temporary records of dead contenders. */
   removeLeftovers(generation: number): void {
     const { mtimeMs } = fs.statSync(`${this.recordPath(generation)}/owner`);
     for (const name of fs.readdirSync(this.#path)) {
       if (!/^[0-9a-f-]{36}$/.test(name)) continue;
       const draft = `${this.#path}/${name}`;
-      const draftMs = ifThere(() => fs.statSync(draft).mtimeMs) ?? mtimeMs;
+      const draftMs = ignoreMissing(() => fs.statSync(draft).mtimeMs) ?? mtimeMs;
       if (draftMs < mtimeMs - LEFT_AFTER_MS) removeRecord(draft);
     }
   }
@@ -214,7 +213,7 @@ function isFull(error: unknown): boolean {
   return code === 'ENOSPC' || code === 'EDQUOT';
 }
 
-/** Leaves alone what else somebody has put there. */
+/** Removes a record, but keeps its directory if that contains foreign files. */
 function removeRecord(directory: string): void {
   for (const name of ['owner', 'floor']) fs.rmSync(`${directory}/${name}`, { force: true });
   try {

@@ -1,62 +1,62 @@
 /**
- * Directories that somebody has locked, by their paths, so that each path keeps leading to the same
- * directory, even if that is renamed while it is in use and another directory gets its name.
+ * Pins the paths of locked directories, so that a path keeps resolving to the same directory even
+ * if that is renamed and another takes its name.
  *
- * Linux has a path that leads to an open directory whatever it is called. On other systems, each
- * use first checks whether the name still means the same directory.
+ * On Linux, paths go through `/proc/self/fd`. On other systems, each use first checks that the name
+ * still refers to the same inode.
  */
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 import { StorageError } from './errors.ts';
 
-interface Place {
+interface PinnedDirectory {
   locks: number;
-  /** Identifies the directory, whatever its name is. */
+  /** Device and inode number, which survive a rename. */
   readonly inode: string;
-  /** The open directory, where that gives a path. */
+  /** The directory's descriptor, if `/proc/self/fd` can resolve it. */
   readonly descriptor: number | undefined;
 }
 
 export class LockedDirectories {
-  readonly #places = new Map<string, Place>();
+  readonly #pinned = new Map<string, PinnedDirectory>();
 
-  /** Holds on to the directory until the result is called. */
+  /** Pins the directory until the returned function is called. */
   hold(directory: string): () => void {
-    const place = this.#places.get(directory) ?? placeOf(directory);
-    this.#places.set(directory, place);
+    const place = this.#pinned.get(directory) ?? pin(directory);
+    this.#pinned.set(directory, place);
     place.locks += 1;
     return () => {
       place.locks -= 1;
       if (place.locks > 0) return;
-      this.#places.delete(directory);
+      this.#pinned.delete(directory);
       if (place.descriptor !== undefined) fs.closeSync(place.descriptor);
     };
   }
 
-  /** The open directory itself, if it is locked and open: to be used until `letGo` is called. */
-  open(directory: string): { readonly descriptor: number; letGo(): void } | undefined {
-    const descriptor = this.#places.get(directory)?.descriptor;
-    return descriptor === undefined ? undefined : { descriptor, letGo: this.hold(directory) };
+  /** Borrows the descriptor of a pinned directory, if it has one, until `release` is called. */
+  open(directory: string): { readonly descriptor: number; release(): void } | undefined {
+    const descriptor = this.#pinned.get(directory)?.descriptor;
+    return descriptor === undefined ? undefined : { descriptor, release: this.hold(directory) };
   }
 
   /**
-   * A path that leads to the directory that is there now. If the plain path still leads to a
-   * directory that was locked and then moved or removed, this is another spelling of it.
+   * Returns a path to the directory that currently has this name. If `path` is still pinned to a
+   * directory that was moved or removed, returns an equivalent spelling that is not pinned.
    */
   present(path: string): string {
     let way = path;
-    for (let place = this.#places.get(way); place !== undefined; place = this.#places.get(way)) {
+    for (let place = this.#pinned.get(way); place !== undefined; place = this.#pinned.get(way)) {
       if (place.inode === inodeOf(path)) break;
       way = way.replace('/', '/./');
     }
     return way;
   }
 
-  /** Where to find the file that `path` meant when its directory was locked. */
+  /** Maps `path` into the directory that it referred to when that directory was locked. */
   find(path: string): string {
-    if (this.#places.size === 0) return path;
-    const directory = this.#places.has(path) ? path : dirname(path);
-    const place = this.#places.get(directory);
+    if (this.#pinned.size === 0) return path;
+    const directory = this.#pinned.has(path) ? path : dirname(path);
+    const place = this.#pinned.get(directory);
     if (place === undefined) return path;
     const rest = path.slice(directory.length);
     if (place.descriptor !== undefined) return `/proc/self/fd/${place.descriptor}${rest}`;
@@ -67,7 +67,7 @@ export class LockedDirectories {
   }
 }
 
-function placeOf(directory: string): Place {
+function pin(directory: string): PinnedDirectory {
   const inode = inodeOf(directory)!;
   if (process.platform === 'linux') {
     const descriptor = fs.openSync(directory, 'r');

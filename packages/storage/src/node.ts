@@ -1,3 +1,3 @@
-/** What this package does with Node: its files, and a program that shows what is in them. */
+/** Node-specific exports: the disk file system and the `inspect` command line. */
 export { nodeFileSystem } from './node-file-system.ts';
 export { type InspectTarget, runInspect } from './node-inspect.ts';

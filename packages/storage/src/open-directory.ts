@@ -1,9 +1,9 @@
 /**
- * Making a directory so that it survives a crash: a name is durable when its parent is synced.
+ * Creates a directory durably. A directory entry is durable once its parent is synced.
  *
- * A directory that exists may still vanish in a power cut: the process that made it may have died
- * before it synced the parent. So levels are made one at a time, each synced before anything is put
- * into it, and of those found only the last can be in doubt: its parent is synced at every opening.
+ * An existing directory can still vanish in a power loss, if its creator crashed before syncing the
+ * parent. Path components are therefore created one at a time, each synced before it is used. Only
+ * the deepest existing component can then be unsynced, so its parent is synced on every open.
  */
 import { argument, object } from '@ds/internal';
 import { StorageError } from './errors.ts';
@@ -12,9 +12,9 @@ import type { BasicFileSystem } from './file-system.ts';
 const FILE_SYSTEM = object<BasicFileSystem>('a FileSystem', 'list', 'mkdir', 'syncDirectory');
 
 /**
- * Makes `directory` and those above it, durably. Resolves with a path that keeps leading there. For
- * engines: call it first, at every opening.
- * @throws {StorageError} `STORAGE_NOT_A_DIRECTORY` when a file stands in the way.
+ * Durably creates `directory` and its parents, and resolves with a path that is independent of the
+ * working directory. Engines must call it first on every open.
+ * @throws {StorageError} `STORAGE_NOT_A_DIRECTORY` if a path component is a file
  */
 export async function openDirectory(
   fileSystem: BasicFileSystem,
@@ -38,9 +38,8 @@ export async function openDirectory(
 }
 
 /**
- * Makes the name of a directory durable. Its parent can be synced only by those who may read it,
- * which is not so below a home directory of mode 0711. Then the directory itself is synced, as the
- * next best thing.
+ * Makes a directory's entry durable. Syncing the parent requires read permission, which a home
+ * directory of mode 0711 does not grant; the fallback is to sync the directory itself.
  */
 async function syncName(fileSystem: BasicFileSystem, directory: string): Promise<void> {
   try {

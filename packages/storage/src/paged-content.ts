@@ -1,8 +1,8 @@
 /**
- * The bytes of one file in memory, in pages that are made when first written to, so that a gap
- * costs nothing and growing copies nothing.
+ * Sparse in-memory file content. Pages are allocated on first write, so holes are free and growth
+ * copies nothing.
  *
- * Invariant: bytes at and beyond `size` are zero, which is what a later growth must show.
+ * Invariant: bytes at and after `size` are zero, as a later extension requires.
  */
 const PAGE_BYTES = 16 * 1024;
 
@@ -23,7 +23,7 @@ export class PagedContent {
     this.#size = size;
   }
 
-  /** Copies what there is from `position` on into `target`; gives its length. */
+  /** Copies the bytes available from `position` into `target`, and returns their count. */
   read(position: number, target: Uint8Array): number {
     const count = Math.max(0, Math.min(target.length, this.#size - position));
     for (let done = 0; done < count; ) {
@@ -36,7 +36,7 @@ export class PagedContent {
     return count;
   }
 
-  /** Writes within the size. */
+  /** The written range must be within `size`. */
   write(position: number, data: Uint8Array): void {
     for (let done = 0; done < data.length; ) {
       const { page, offset, length } = this.#piece(position + done, data.length - done);

@@ -1,19 +1,19 @@
 /**
- * An ordered map from bytes to bytes that keeps its earlier versions for as long as somebody holds
- * them.
+ * A persistent (copy-on-write) B+tree from bytes to bytes. Old versions stay readable while they
+ * are referenced.
  *
- * A B+tree that copies on write, by edition: a node that belongs to the tree's current edition is
- * changed in place, an older one is copied first. `freeze` gives the root and begins a new edition,
- * so that whoever holds that root sees it unchanged for ever, at O(1).
+ * Each node is stamped with a generation (`edition`). Nodes of the current generation are modified
+ * in place, and older nodes are copied first. `freeze` returns the root and starts a new
+ * generation, which gives an immutable snapshot in O(1).
  *
- * Invariants: within a node keys ascend; a branch has one child more than separators, and separator
- * `i` is above all keys of child `i` and not above any of child `i + 1`; no node but the root is
- * empty; a node reachable from a frozen root is never changed.
+ * Invariants: keys ascend within a node; a branch has one more child than separators; separator `i`
+ * is greater than all keys of child `i` and not greater than any key of child `i + 1`; only the
+ * root can be empty; a node reachable from a frozen root never changes.
  *
- * Cost: get, set, delete O(log n); the first change of a path after `freeze` copies the path, at
- * most 64 slots per level. What no root reaches is the garbage collector's.
+ * Cost: O(log n) for get, set and delete. The first change to a path after `freeze` copies at most
+ * 64 slots per level. Unreachable nodes are garbage-collected.
  *
- * Source: Driscoll, Sarnak, Sleator, Tarjan, "Making data structures persistent" (1989); edition
+ * Source: Driscoll, Sarnak, Sleator, Tarjan, "Making data structures persistent" (1989); generation
  * stamps as in Clojure's transients.
  */
 import { compareBytes } from './bytes.ts';
@@ -40,7 +40,7 @@ export interface Branch {
 /** The root of a tree, or of a part of one; treat as opaque. */
 export type Node = Leaf | Branch;
 
-/** A new right neighbour, and the separator between. */
+/** Result of a node split: the new right sibling and its separator. */
 interface Split {
   readonly separator: Uint8Array;
   readonly right: Node;
@@ -50,19 +50,19 @@ export class PersistentTree {
   #edition = 0;
   #root: Node = { edition: 0, keys: [], values: [] };
 
-  /** The tree as it is now, unchanged by whatever follows. O(1). */
+  /** Returns an immutable snapshot of the tree. O(1). */
   freeze(): Node {
     this.#edition += 1;
     return this.#root;
   }
 
-  /** Puts the tree back to the state `frozen`. O(1). */
+  /** Rolls the tree back to `frozen`. O(1). */
   restore(frozen: Node): void {
     this.#edition += 1;
     this.#root = frozen;
   }
 
-  /** The tree as it is until the next change. */
+  /** The current root, valid until the next modification. */
   get root(): Node {
     return this.#root;
   }
@@ -96,7 +96,7 @@ export class PersistentTree {
     return value;
   }
 
-  /** `node` itself if it belongs to this edition, else a copy that does. */
+  /** Returns `node` if it belongs to the current generation, otherwise a copy that does. */
   #own<N extends Node>(node: N): N {
     if (node.edition === this.#edition) return node;
     const copy = node.children
@@ -158,7 +158,7 @@ export class PersistentTree {
     if (slots(child) < MIN_SLOTS) this.#mergeAround(node, at);
   }
 
-  /** Joins the small child at `at` with a neighbour, where the two fit into one node. */
+  /** Merges the underfull child at `at` with a sibling, if both fit in one node. */
   #mergeAround(parent: Branch, at: number): void {
     for (const left of [at - 1, at]) {
       const a = parent.children[left];
@@ -188,7 +188,7 @@ export function lookUp(root: Node, key: Uint8Array): Uint8Array | undefined {
   return node.values[at];
 }
 
-/** The entries under a frozen `root` within `bounds`, in their order; the tree's own arrays. */
+/** Iterates over the entries of a frozen `root` within `bounds`, without copying them. */
 export function* walk(root: Node, bounds: Bounds): Generator<Entry, void, undefined> {
   let left = bounds.limit ?? Number.POSITIVE_INFINITY;
   if (left === 0) return;
@@ -200,7 +200,7 @@ export function* walk(root: Node, bounds: Bounds): Generator<Entry, void, undefi
   }
 }
 
-/** Walks from one end of the bounds to the other: the path to the next entry, as a stack. */
+/** Iterates from one bound to the other, keeping the path to the next entry on a stack. */
 class Cursor {
   readonly #path: Branch[] = [];
   /** The child that is being walked, per branch of the path. */
@@ -214,7 +214,7 @@ class Cursor {
     const { reverse = false } = bounds;
     this.#range = halfOpen(bounds);
     this.#step = reverse ? -1 : 1;
-    // Both ends are places between keys: before the first slot at or above them.
+    // Each bound denotes the position before the first key that is not less than it.
     const from = reverse ? this.#range.upper : this.#range.lower;
     const end = reverse ? Number.POSITIVE_INFINITY : 0;
     let node = root;

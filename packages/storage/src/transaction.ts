@@ -1,21 +1,22 @@
 import type { Bounds, Entry } from './key-value-store.ts';
 
 /**
- * The reads and changes of one step, which takes effect whole or not at all: one command of a
- * replicated machine, or the changes that are committed together with an append to a journal.
+ * An atomic unit of reads and writes: one command of a replicated state machine, or the changes
+ * committed together with a journal append.
  *
- * It is handed to a synchronous function and lives until that returns; a later call throws. So
- * nobody else writes between its reads and its writes. All bytes are copied, on the way in and out.
+ * It is passed to a synchronous function and is valid until that returns; later calls throw. No
+ * other writer can therefore run between its reads and writes. All keys and values are copied on
+ * input and output.
  */
 export interface Transaction {
-  /** Sees what was written before, also by this step. */
+  /** Sees all earlier writes, including those of this transaction. */
   get(key: Uint8Array): Uint8Array | undefined;
   put(key: Uint8Array, value: Uint8Array): void;
   delete(key: Uint8Array): void;
   /**
-   * The keys within `bounds` in order, as they are now; changes that this step makes during the
-   * loop may or may not be seen. Cost: that of the store's, and O(keys changed by all steps of the
-   * same commit).
+   * Iterates over the current entries within `bounds`. Writes that this transaction makes during
+   * the loop may or may not be seen. Cost: that of the store's range, plus O(keys changed by all
+   * transactions of the same commit).
    */
   range(bounds?: Bounds): Iterable<Entry>;
 }

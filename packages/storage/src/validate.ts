@@ -1,12 +1,11 @@
 /**
- * Checks the arguments of a store's methods, in the same way for every store.
+ * Argument validation shared by all `KeyValueStore` implementations.
  *
- * Nothing is ignored: an unknown name is refused, just as a wrong type is, because a misspelt bound
- * would mean "everything". Each error says what to write instead.
+ * Unknown fields are rejected like wrong types, because ignoring a misspelt bound would select
+ * every key. Each error names the valid alternatives.
  *
- * Cost: a few nanoseconds per operation. The fields are only counted: if the known ones are there
- * and the count is right, there are no others. The names are looked at only when the count is
- * wrong.
+ * Cost: a few nanoseconds per operation. Fields are only counted: if the known ones are present and
+ * the count matches, there are no others. Names are inspected only on a mismatch.
  */
 import { show, unknownKey } from '@ds/internal';
 import { StorageError, type StorageErrorCode } from './errors.ts';
@@ -23,7 +22,7 @@ const WRITE_OPTIONS = { durable: true } as const;
 /** @throws {StorageError} `STORAGE_INVALID_KEY` unless `key` is 1 to `maxKeyBytes` bytes. */
 export function checkKey(key: Uint8Array, { maxKeyBytes }: Limits): void {
   if (!(key instanceof Uint8Array)) throw notBytes('STORAGE_INVALID_KEY', 'a key', key);
-  if (key.length === 0) throw invalid('STORAGE_INVALID_KEY', 'a key has at least one byte');
+  if (key.length === 0) throw invalid('STORAGE_INVALID_KEY', 'a key must have at least one byte');
   if (key.length > maxKeyBytes) {
     const message = `a key of ${key.length} bytes exceeds the limit of ${maxKeyBytes}`;
     throw invalid('STORAGE_INVALID_KEY', message);
@@ -31,10 +30,11 @@ export function checkKey(key: Uint8Array, { maxKeyBytes }: Limits): void {
 }
 
 /**
- * Checks the keys of a read of many keys. @throws {StorageError} `STORAGE_INVALID_ARGUMENT`, `_KEY`
+ * Validates the keys of a multi-key read.
+ * @throws {StorageError} `STORAGE_INVALID_ARGUMENT`, `STORAGE_INVALID_KEY`
  */
 export function checkKeys(keys: readonly Uint8Array[], limits: Limits): void {
-  if (!Array.isArray(keys)) throw invalid('STORAGE_INVALID_ARGUMENT', 'keys are given as an array');
+  if (!Array.isArray(keys)) throw invalid('STORAGE_INVALID_ARGUMENT', 'keys must be an array');
   for (const key of keys) checkKey(key, limits);
 }
 
@@ -55,7 +55,7 @@ export function checkBatch(batch: Batch, limits: Limits): void {
   if (!Array.isArray(batch)) {
     throw invalid(
       'STORAGE_INVALID_ARGUMENT',
-      `a batch is an array of operations, got ${show(batch)}`,
+      `a batch must be an array of operations, got ${show(batch)}`,
     );
   }
   for (const operation of batch as Batch) {
@@ -79,75 +79,75 @@ export function checkBatch(batch: Batch, limits: Limits): void {
 }
 
 /**
- * Whether a write is to be durable.
- * @throws {StorageError} `STORAGE_INVALID_ARGUMENT` for options that hold anything else
+ * Validates write options and returns their `durable` flag.
+ * @throws {StorageError} `STORAGE_INVALID_ARGUMENT` for any other option
  */
 export function isDurable(options: WriteOptions | undefined): boolean {
   if (options === undefined) return false;
   if (typeof options !== 'object' || options === null || Symbol.iterator in options) {
     throw invalid(
       'STORAGE_INVALID_ARGUMENT',
-      `write takes { durable: true }, got ${show(options)}`,
+      `write options must be an object such as { durable: true }, got ${show(options)}`,
     );
   }
   const { durable = false } = options;
   const unknown = unknownKey(options, WRITE_OPTIONS);
   if (unknown !== undefined) {
-    const message = `write has no option '${unknown}'; its one option is durable: true`;
+    const message = `write has no option '${unknown}'; its only option is durable: true`;
     throw invalid('STORAGE_INVALID_ARGUMENT', message);
   }
   if (typeof durable !== 'boolean') {
-    throw invalid('STORAGE_INVALID_ARGUMENT', `durable is true or false, got ${show(durable)}`);
+    throw invalid('STORAGE_INVALID_ARGUMENT', `durable must be a boolean, got ${show(durable)}`);
   }
   return durable;
 }
 
 /**
- * Checks bounds: each is bytes of any length (an empty one, or one longer than any key, is a place
- * between keys), each side is given once, the limit is a whole number.
+ * Validates bounds: each is a `Uint8Array` of any length (even empty or longer than any key), each
+ * side is given at most once, and the limit is a non-negative integer.
  * @throws {StorageError} `STORAGE_INVALID_RANGE`
  */
 export function checkBounds(bounds: Bounds): void {
   // Bytes, arrays and maps are objects too. Without this check they would mean "no bounds".
   if (typeof bounds !== 'object' || bounds === null || Symbol.iterator in bounds) {
-    throw invalidRange(`bounds are an object such as { gte, lt }, got ${show(bounds)}`);
+    throw invalidRange(`bounds must be an object such as { gte, lt }, got ${show(bounds)}`);
   }
   const unknown = unknownKey(bounds, BOUNDS);
   if (unknown !== undefined) {
     const names = Object.keys(BOUNDS).join(', ');
-    throw invalidRange(`a range has no '${unknown}'; it is given by ${names}`);
+    throw invalidRange(`a range has no '${unknown}'; valid fields are ${names}`);
   }
   checkSides(bounds);
   const { limit, reverse = false, views = false } = bounds;
   if (limit !== undefined && !(Number.isSafeInteger(limit) && limit >= 0)) {
-    throw invalidRange(`a limit is a whole number, got ${show(limit)}`);
+    throw invalidRange(`limit must be a non-negative integer, got ${show(limit)}`);
   }
   if (typeof reverse !== 'boolean')
-    throw invalidRange(`reverse is a boolean, got ${show(reverse)}`);
-  if (typeof views !== 'boolean') throw invalidRange(`views is a boolean, got ${show(views)}`);
+    throw invalidRange(`reverse must be a boolean, got ${show(reverse)}`);
+  if (typeof views !== 'boolean') throw invalidRange(`views must be a boolean, got ${show(views)}`);
 }
 
 function checkDeleteRange(range: DeleteRange): void {
   const unknown = unknownKey(range, DELETE_RANGE);
   if (unknown !== undefined) {
     const names = Object.keys(SIDES).join(', ');
-    throw invalidRange(`a deleteRange has no '${unknown}'; it is given by ${names}`);
+    throw invalidRange(`a deleteRange has no '${unknown}'; valid fields are ${names}`);
   }
   checkSides(range);
   const { gt, gte, lt, lte, prefix, all } = range;
   const isBounded = (gt ?? gte ?? lt ?? lte ?? prefix) !== undefined;
   if (all !== undefined && all !== true) {
-    throw invalidRange(`all is true or left out, got ${show(all)}`);
+    throw invalidRange(`all must be true or omitted, got ${show(all)}`);
   }
   if (isBounded === (all === true)) {
     throw invalidRange(
       isBounded
         ? 'a deleteRange takes either all: true or bounds, not both'
-        : 'a deleteRange needs a bound: gt, gte, lt, lte or prefix; for every key write all: true',
+        : 'a deleteRange needs a bound: gt, gte, lt, lte or prefix; to delete every key use all: true',
     );
   }
   if (prefix?.length === 0) {
-    throw invalidRange('an empty prefix is that of every key; to delete them all write all: true');
+    throw invalidRange('an empty prefix matches every key; to delete them all use all: true');
   }
 }
 
@@ -157,8 +157,8 @@ function checkSides({ gt, gte, lt, lte, prefix }: KeyRange): void {
   checkBound('lt', lt);
   checkBound('lte', lte);
   checkBound('prefix', prefix);
-  if (gt && gte) throw invalidRange('a range begins by gt or by gte, not by both');
-  if (lt && lte) throw invalidRange('a range ends by lt or by lte, not by both');
+  if (gt && gte) throw invalidRange('a range must not have both gt and gte');
+  if (lt && lte) throw invalidRange('a range must not have both lt and lte');
 }
 
 function checkBound(name: string, bound: Uint8Array | undefined): void {
@@ -177,7 +177,7 @@ function checkFields(operation: { type: string }, known: Readonly<Record<string,
   const unknown = unknownKey(operation, known);
   if (unknown === undefined) return;
   const names = Object.keys(known).join(', ');
-  const message = `a ${operation.type} has no '${unknown}'; it is made of ${names}`;
+  const message = `a ${operation.type} has no '${unknown}'; valid fields are ${names}`;
   throw invalid('STORAGE_INVALID_ARGUMENT', message);
 }
 
@@ -185,14 +185,14 @@ function noOperation(operation: unknown): StorageError {
   const type = (operation as { type?: unknown } | undefined)?.type;
   const message =
     type === undefined
-      ? `an operation is an object with a type, got ${show(operation)}`
-      : `no operation is called ${show(type)}; there are 'put', 'delete' and 'deleteRange'`;
+      ? `an operation must be an object with a type, got ${show(operation)}`
+      : `unknown operation type ${show(type)}; use 'put', 'delete' or 'deleteRange'`;
   return invalid('STORAGE_INVALID_ARGUMENT', message);
 }
 
 function notBytes(code: StorageErrorCode, what: string, value: unknown): StorageError {
-  const hint = typeof value === 'string' ? '; for text write new TextEncoder().encode(text)' : '';
-  return invalid(code, `${what} is a Uint8Array, got ${show(value)}${hint}`);
+  const hint = typeof value === 'string' ? '; for text use new TextEncoder().encode(text)' : '';
+  return invalid(code, `${what} must be a Uint8Array, got ${show(value)}${hint}`);
 }
 
 function invalidRange(message: string): StorageError {

@@ -1,4 +1,4 @@
-/** The whole of abstract-level's own suite, on every engine. */
+/** Runs abstract-level's complete test suite on every engine. */
 import { describe, expect, it } from 'vitest';
 import { ENGINES } from '../engines.ts';
 import { runSuite } from '../tape-suite.ts';

@@ -1,4 +1,7 @@
-/** abstract-level's suite can fail: on each broken database, by a part that a sound one passes. */
+/**
+ * Mutation test: abstract-level's suite fails on each broken database, in tests that a correct one
+ * passes.
+ */
 import { describe, expect, it } from 'vitest';
 import { runSuite } from '../tape-suite.ts';
 import { BROKEN_DATABASES, SOUND } from './broken-databases.ts';
@@ -9,7 +12,7 @@ describe.each(Object.entries(BROKEN_DATABASES))('%s', (_, { tests, create }) => 
     expect(failures.length).toBeGreaterThan(0);
   });
 
-  it('is caught by tests that a sound database passes', { timeout: 60_000 }, async () => {
+  it('is caught by tests that a correct database passes', { timeout: 60_000 }, async () => {
     const { assertions, failures } = await runSuite({ create: SOUND }, tests);
     expect(failures).toEqual([]);
     expect(assertions).toBeGreaterThan(0);

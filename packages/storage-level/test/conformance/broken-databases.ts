@@ -1,4 +1,4 @@
-/** Databases that break one rule each, and the part of abstract-level's suite that is to see it. */
+/** Databases that each violate one rule, and the abstract-level tests that must detect it. */
 import type {
   Batch,
   Bounds,
@@ -16,13 +16,13 @@ import type { StoreIterator } from '../../src/iterators.ts';
 import type { IteratorOptions } from '../../src/options.ts';
 
 export interface BrokenDatabase {
-  /** The tests by which it is judged; a sound database passes them. */
+  /** Selects the tests that must fail; a correct database passes them. */
   readonly tests: RegExp;
   create(options?: object): Pick<StoreLevel, 'supports'>;
 }
 
 export const BROKEN_DATABASES: Readonly<Record<string, BrokenDatabase>> = {
-  'ranges begin where they like': {
+  'ranges ignore their lower bound': {
     tests: /seek\(\)/,
     create: on(
       () =>
@@ -103,25 +103,25 @@ export const BROKEN_DATABASES: Readonly<Record<string, BrokenDatabase>> = {
         })(),
     ),
   },
-  'seek goes nowhere': {
+  'seek does nothing': {
     tests: /seek\(\)/,
     create: (options) => new SeeksNowhere(new MemoryStore(), options),
   },
 };
 
-/** A sound database, to show that the same tests pass where nothing is broken. */
+/** A correct database, as the control. */
 export const SOUND: BrokenDatabase['create'] = on(() => new Delegate());
 
 function on(openStore: () => KeyValueStore): BrokenDatabase['create'] {
   return (options) => new StoreLevel(openStore(), options);
 }
 
-/** Up to and with the key that the range ends before. */
+/** Makes the exclusive upper bound inclusive. */
 function widened({ lt, ...range }: DeleteRange): Operation {
   return { ...range, lt: lt && Uint8Array.of(...lt, 0) };
 }
 
-/** A MemoryStore whose decisions can be replaced one by one. */
+/** Wraps a MemoryStore so that individual methods can be overridden. */
 class Delegate implements KeyValueStore {
   readonly #store = new MemoryStore();
   readonly maxKeyBytes: number = this.#store.maxKeyBytes;
@@ -147,7 +147,7 @@ class Delegate implements KeyValueStore {
     return this.entries(this.#store.range(this.bounds(bounds)));
   }
 
-  /** A reader of what is there now, whenever that is. */
+  /** A reader of the latest state, without snapshot isolation. */
   live(): Pick<Snapshot, 'get' | 'range'> {
     return { get: (key) => this.get(key), range: (bounds) => this.range(bounds) };
   }

@@ -58,7 +58,7 @@ describe.each(CASES)('%s', (code, levelCode) => {
   });
 });
 
-it('an error that is not of the store stays what it is', async () => {
+it('an error that is not a StorageError passes through unchanged', async () => {
   const error = new RangeError('a mistake of the program');
   const db = new StoreLevel(new Failing(error));
   await expect(db.get('a')).rejects.toBe(error);
@@ -71,7 +71,7 @@ it('a key or value beyond the limits of the store is invalid', async () => {
 });
 
 describe('opening', () => {
-  it('a place that another database has open is locked', async () => {
+  it('a directory that another database has open is locked', async () => {
     const fileSystem = new MemoryFileSystem();
     const open = () => openLsmStore({ fileSystem, directory: 'data' });
     const first = new StoreLevel(open);
@@ -83,7 +83,7 @@ describe('opening', () => {
     await first.close();
   });
 
-  it('every call says why it failed, though nobody has waited for it', async () => {
+  it('every call reports the open error, even if open was never awaited', async () => {
     const fileSystem = new MemoryFileSystem();
     const open = () => openLsmStore({ fileSystem, directory: 'data' });
     const first = new StoreLevel(open);
@@ -123,13 +123,13 @@ describe('opening', () => {
     });
   });
 
-  it('what is no store is refused at once, or where it is opened', async () => {
+  it('an invalid store is rejected by the constructor or on opening', async () => {
     expect(() => new StoreLevel({} as MemoryStore)).toThrow(TypeError);
     const db = new StoreLevel(() => ({}) as MemoryStore);
     await expect(db.open()).rejects.toMatchObject({ cause: expect.any(TypeError) });
   });
 
-  it('whether it must or must not exist is refused where nobody can tell', async () => {
+  it('createIfMissing and errorIfExists are rejected without the exists option', async () => {
     for (const options of [{ createIfMissing: false }, { errorIfExists: true }]) {
       const db = new StoreLevel(new MemoryStore(), options);
       expect(db.supports.createIfMissing || db.supports.errorIfExists).toBe(false);
@@ -147,7 +147,7 @@ function thrownBy(call: () => unknown): { code?: unknown; cause?: unknown } {
   throw new Error('nothing was thrown');
 }
 
-it('a snapshot of another database is refused', async () => {
+it('a snapshot of another database is rejected', async () => {
   const db = new StoreLevel(new MemoryStore());
   const other = new StoreLevel(new MemoryStore());
   await Promise.all([db.open(), other.open()]);

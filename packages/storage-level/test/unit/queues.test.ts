@@ -1,6 +1,6 @@
 /**
- * Queues in a store: whoever takes the first key and deletes it, again and again, must not pass all
- * that was deleted before. What is counted are the entries that ranges step over.
+ * Queue workloads: repeatedly reading and deleting the first key must not rescan earlier
+ * tombstones. The tests count the entries that scans step over.
  */
 import type { KeyValueStore, Operation, Snapshot } from '@ds/storage';
 import { DeletedRangeCache, MergeCursor } from '@ds/storage/engine';
@@ -10,7 +10,7 @@ import { openLsmStore } from '@ds/storage-lsm';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 
 const KEYS = 3000;
-/** For each take: far fewer than there are deleted keys, and more than a few. */
+/** Limit per dequeue: a small constant, far below the number of deleted keys. */
 const MOST_STEPS = 60;
 
 const text = (content: string): Uint8Array => new TextEncoder().encode(content);
@@ -28,7 +28,7 @@ async function fill(store: KeyValueStore, queue: string): Promise<void> {
   await store.write(batch);
 }
 
-/** Takes keys one by one; returns how many entries were passed for each, on average. */
+/** Dequeues keys one by one, and returns the average number of entries scanned per key. */
 async function take(store: KeyValueStore, queue: string, count: number, reverse = false) {
   steps.mockClear();
   for (let i = 0; i < count; i += 1) {
@@ -50,7 +50,7 @@ function place(fileSystem: MemoryFileSystem) {
 }
 
 describe.each(ENGINES)('on %s', (_, open) => {
-  it('a queue is taken from at either end, and between others', async () => {
+  it('dequeuing is cheap from either end, and between other keys', async () => {
     await using store = await open();
     for (const queue of ['a', 'b', 'c']) await fill(store, queue);
     expect(await take(store, 'b', KEYS / 2)).toBeLessThan(MOST_STEPS);
@@ -59,7 +59,7 @@ describe.each(ENGINES)('on %s', (_, open) => {
     expect([...store.range()].length).toBe(2 * KEYS);
   });
 
-  it('what comes back into the gap is found, in its place', async () => {
+  it('a key rewritten into a cached gap is found, in order', async () => {
     await using store = await open();
     await fill(store, 'a');
     await take(store, 'a', KEYS - 10);
@@ -74,7 +74,7 @@ describe.each(ENGINES)('on %s', (_, open) => {
     expect(steps.mock.calls.length).toBeLessThan(8 * MOST_STEPS);
   });
 
-  it('snapshots see what there was, and are in nobody’s way', async () => {
+  it('snapshots see the old entries and do not slow down other readers', async () => {
     await using store = await open();
     await fill(store, 'a');
     await take(store, 'a', 100);
@@ -87,7 +87,7 @@ describe.each(ENGINES)('on %s', (_, open) => {
     snapshot.release();
   });
 
-  it('after all was deleted nothing is passed, nor after opening again', async () => {
+  it('scans skip nothing after everything is deleted, also after reopening', async () => {
     const fileSystem = new MemoryFileSystem();
     const store = await open(fileSystem);
     await fill(store, 'a');
@@ -102,12 +102,15 @@ describe.each(ENGINES)('on %s', (_, open) => {
     expect(steps.mock.calls.length).toBeLessThan(KEYS + 10 * MOST_STEPS);
   });
 
-  it.each([1, 2, 3])('whatever lives and dies, ranges show what lives (seed %i)', async (seed) => {
-    await using store = await open();
-    expect(await firstLie(store, seed)).toBeUndefined();
-  });
+  it.each([1, 2, 3])(
+    'scans return exactly the live keys under random puts and deletes (seed %i)',
+    async (seed) => {
+      await using store = await open();
+      expect(await firstLie(store, seed)).toBeUndefined();
+    },
+  );
 
-  it('a gap that is not cut by what is written into it would be noticed', async () => {
+  it('the test detects a gap that a put does not split (planted)', async () => {
     const planted = vi.spyOn(DeletedRangeCache.prototype, 'written').mockImplementation(function (
       this: DeletedRangeCache,
       _batch,
@@ -122,7 +125,7 @@ describe.each(ENGINES)('on %s', (_, open) => {
   });
 });
 
-/** Keys die in runs and come back alone. The first range that does not show just what lives. */
+/** Deletes runs of keys and rewrites single ones. Describes the first scan with a wrong result. */
 async function firstLie(store: KeyValueStore, seed: number): Promise<string | undefined> {
   // Numerical Recipes' generator: its high bits are good enough.
   let state = seed;

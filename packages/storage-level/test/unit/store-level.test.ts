@@ -1,4 +1,7 @@
-/** What abstract-level's suite does not ask: durability, ownership, errors, the calls to the store. */
+/**
+ * Behaviour that abstract-level's suite does not cover: durability, ownership, errors and store
+ * calls.
+ */
 import { type Batch, StorageError, type WriteOptions } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import type { AbstractPutOptions } from 'abstract-level';
@@ -15,7 +18,7 @@ class Recorder extends MemoryStore {
 }
 
 describe('durability', () => {
-  it('a write with sync waits until it would survive a power cut, another does not', async () => {
+  it('only a write with sync is durable', async () => {
     const store = new Recorder();
     const db = new StoreLevel(store);
     const sync = { sync: true };
@@ -32,7 +35,7 @@ describe('durability', () => {
     expect(store.writes.map(({ durable }) => durable)).toEqual([false, false]);
   });
 
-  it('a database with sync is durable unless a write says otherwise', async () => {
+  it("the database's sync option is the default for its writes", async () => {
     const store = new Recorder();
     const db = new StoreLevel(store, { sync: true });
     await db.put('a', '1');
@@ -51,7 +54,7 @@ describe('durability', () => {
 });
 
 describe('ownership', () => {
-  it('a store that was handed over open stays open, and serves the next open', async () => {
+  it('a store passed in open stays open, and is reused on reopening', async () => {
     const store = new MemoryStore();
     const db = new StoreLevel(store);
     await db.put('a', '1');
@@ -76,7 +79,7 @@ describe('ownership', () => {
     await db.close();
   });
 
-  it('closing gives up the snapshots of iterators and snapshots left open', async () => {
+  it('closing releases open iterators and snapshots', async () => {
     const store = new MemoryStore();
     const db = new StoreLevel(store);
     await db.open();
@@ -90,7 +93,7 @@ describe('ownership', () => {
     expect(store.status().snapshots).toBe(0);
   });
 
-  it('a store that fails to close says so once and can be opened again', async () => {
+  it('a failed close is reported once, and the database can be reopened', async () => {
     class Stubborn extends MemoryStore {
       override async close(): Promise<void> {
         await super.close();
@@ -124,7 +127,7 @@ describe('clearing', () => {
     ]);
   });
 
-  it('by a limit or a snapshot takes what was there, in bounded batches', async () => {
+  it('with a limit or a snapshot deletes the existing keys in bounded batches', async () => {
     const store = new Recorder();
     const db = new StoreLevel(store);
     const name = (i: number): string => String(i).padStart(4, '0');
@@ -146,7 +149,7 @@ describe('clearing', () => {
 });
 
 describe('reading', () => {
-  it('many keys are asked for at once where the store can', async () => {
+  it("getMany uses the store's getMany if it has one", async () => {
     class Many extends MemoryStore {
       readonly asked: string[] = [];
       has(key: Uint8Array): boolean {
@@ -197,7 +200,7 @@ describe('reading', () => {
     expect(await sought.all()).toEqual(['2', '3']);
   });
 
-  it('an abort ends a long read in the middle', async () => {
+  it('an abort interrupts a long read', async () => {
     const db = new StoreLevel(new MemoryStore());
     const keys = Array.from({ length: 2_500 }, (_, i) => `${i}`);
     await db.batch(keys.map((key) => ({ type: 'put', key, value: key })));

@@ -3,12 +3,12 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { fromStoredKey, toStoredKey } from '../../src/stored-key.ts';
 
-/** Many zeros, so that the keys which are stored otherwise occur. */
+/** Biased towards zeros, to generate the keys that need escaping. */
 const key: fc.Arbitrary<Uint8Array> = fc
   .array(fc.oneof({ weight: 3, arbitrary: fc.constant(0) }, fc.nat(255)), { maxLength: 6 })
   .map((bytes) => Uint8Array.from(bytes));
 
-it('a stored key is never empty, and is the same key again when it is read', () => {
+it('a stored key is never empty, and round-trips', () => {
   fc.assert(
     fc.property(key, (original) => {
       const stored = toStoredKey(original);
@@ -18,7 +18,7 @@ it('a stored key is never empty, and is the same key again when it is read', () 
   );
 });
 
-it('keys are stored in their order', () => {
+it('encoding preserves key order', () => {
   fc.assert(
     fc.property(key, key, (a, b) => {
       const stored = compareBytes(toStoredKey(a), toStoredKey(b));
@@ -27,7 +27,7 @@ it('keys are stored in their order', () => {
   );
 });
 
-it('every key but those of zeros is stored as it is', () => {
+it('only all-zero keys are changed', () => {
   const text = new TextEncoder().encode('!users!ada');
   expect(toStoredKey(text)).toBe(text);
   expect(toStoredKey(Uint8Array.of(0, 1))).toEqual(Uint8Array.of(0, 1));

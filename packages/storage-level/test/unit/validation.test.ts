@@ -14,7 +14,8 @@ sweepValidation(level, {
     ],
     anyKey: ['1'],
     close: (database: level.StoreLevel) => database.close(),
-    // The others are abstract-level's own, which takes whatever its encodings make bytes of.
+    // The other methods belong to abstract-level, which accepts anything that its encodings can
+    // encode.
     methods: { open: { args: () => [{ createIfMissing: true }], anyKey: ['0'] } },
   },
   StoreLevelError: 'thrown by the package, not made by its users',

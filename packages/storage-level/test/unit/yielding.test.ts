@@ -1,6 +1,6 @@
 /**
- * A loop over awaited calls lets the rest of the program run. Time is that of a clock which moves
- * on by a millisecond each time somebody looks at it, so that nothing here depends on the machine.
+ * Loops of awaited calls yield to the event loop. The test clock advances one millisecond per read,
+ * so the tests are independent of the machine.
  */
 import type { KeyValueStore } from '@ds/storage';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
@@ -18,7 +18,7 @@ class BusyClock {
     return this.#nowMs;
   }
 
-  /** Counts how often somebody gives way, which takes no time here. */
+  /** Counts yields, which take no simulated time. */
   setTimer(_delayMs: number, fire: () => void): { cancel(): void } {
     this.turns += 1;
     void Promise.resolve().then(fire);
@@ -40,7 +40,7 @@ function place(clock: BusyClock) {
 const ENTRIES = 2000;
 const key = (i: number): Uint8Array => Uint8Array.of(i >> 8, i, 1);
 
-it.each(STORES)('%s gives way between awaited writes, and in a range', async (_, open) => {
+it.each(STORES)('%s yields between awaited writes, and during a scan', async (_, open) => {
   const clock = new BusyClock();
   await using store = await open(clock);
   for (let i = 0; i < ENTRIES; i += 1) {
@@ -61,7 +61,7 @@ it.each(STORES)('%s gives way between awaited writes, and in a range', async (_,
   expect([...store.range()].length).toBe(ENTRIES);
 });
 
-it('a Level database gives way in every loop of awaited calls, and in long reads', async () => {
+it('a Level database yields in every loop of awaited calls, and in long reads', async () => {
   const clock = new BusyClock();
   await using db = new StoreLevel(new MemoryStore(), { clock });
   const loops: Record<string, () => Promise<unknown>> = {

@@ -1,15 +1,14 @@
 /**
- * Builds a data block: entries in order, each key without the prefix that it shares with the one
- * before.
+ * Builds a data block of sorted entries with prefix-compressed keys.
  *
- * Every 8th entry is a restart point and holds its whole key, so that a search can jump: readers
- * work with any interval.
+ * Every 8th entry is a restart point and stores its full key, which allows binary search. Readers
+ * accept any restart interval.
  *
  * ```
- * entries · zeros · u32 offset of each restart point · u32 where the entries end · u32 how many
- * restart points
- * entry: varint shared key bytes · varint further key bytes · varint sequence
- *        · varint value length * 4 + kind (0 put, 1 delete) · further key bytes · value
+ * entries · zero padding · u32 offset of each restart point · u32 end of entries
+ *        · u32 restart point count
+ * entry: varint shared key bytes · varint unshared key bytes · varint sequence
+ *        · varint value length * 4 + kind (0 put, 1 delete) · unshared key bytes · value
  * ```
  */
 import { ByteWriter, type Cursor } from '@ds/storage/engine';
@@ -27,14 +26,14 @@ export class BlockBuilder {
     return this.#restarts.length === 0;
   }
 
-  /** The size that `finish` would give without zeros. */
+  /** The size of the finished block, excluding padding. */
   get bytes(): number {
     return this.out.length + this.#restarts.length * 4 + 8;
   }
 
   /**
-   * Appends the cursor's entry, which comes after all others here. Returns false if the block would
-   * become larger than `limit` bytes; an empty block takes any entry.
+   * Appends the cursor's entry, which must sort after all earlier ones. Returns false if the block
+   * would exceed `limit` bytes; an empty block accepts any entry.
    */
   add(entry: Cursor, limit: number): boolean {
     const { out } = this;
@@ -68,7 +67,7 @@ export class BlockBuilder {
     return true;
   }
 
-  /** Completes the block with so many zeros in it; the bytes are valid until `reset`. */
+  /** Completes the block with `zeros` bytes of padding. The result is valid until `reset`. */
   finish(zeros: number): Uint8Array {
     const entriesEnd = this.out.length;
     this.out.reserve(zeros);

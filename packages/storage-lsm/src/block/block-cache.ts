@@ -1,17 +1,15 @@
 /**
- * Data blocks kept in memory, up to a budget of bytes.
+ * Cache of data blocks with a byte budget and CLOCK eviction (second chance, Corbató 1968).
  *
- * Blocks hang in their table's own array, so a hit costs one array access and one flag. All blocks
- * lie on a clock. Its hand drops the first block that was not used since it last came round (second
- * chance, Corbató 1968).
+ * Each table references its cached blocks from its own array, so a hit costs one array access and
+ * setting one flag.
  *
- * Blocks of the usual size lie in frames of equal size, cut from slabs of up to 1 MiB: memory that
- * is used again for block after block, so the garbage collector has little to do. With an array for
- * each block, 64 MiB of them took 35 MB more. A block that is larger than a frame, and what a codec
- * has made, has memory of its own.
+ * Blocks of normal size are stored in fixed-size frames, carved from slabs of up to 1 MiB and
+ * reused, which minimizes garbage collection. (With one array per block, a 64 MiB cache used 35 MB
+ * more.) Oversized and decompressed blocks are allocated individually.
  *
- * Invariant: slabs and blocks outside them together never exceed the budget. If blocks outside need
- * room, whole slabs are freed.
+ * Invariant: slabs plus individually allocated blocks never exceed the budget. Entire slabs are
+ * freed to make space for individually allocated blocks.
  */
 import { inWords, type Words } from './xxhash32.ts';
 
@@ -26,15 +24,15 @@ export class CachedBlock implements BlockBytes, Words {
   readonly bytes: Uint8Array;
   readonly words: Int32Array;
   readonly start: number;
-  /** How long a block may be that lies here. */
+  /** The maximum block length that fits here. */
   readonly capacity: number;
   readonly slab: Slab | undefined;
   length: number;
-  /** Set by each reader. */
+  /** CLOCK reference bit, set on every read. */
   used = false;
   owner: BlockOwner | undefined;
   index = 0;
-  /** Its place on the clock. */
+  /** Index in the CLOCK ring. */
   place = 0;
 
   constructor({ bytes, words }: Words, start: number, capacity: number, slab?: Slab) {
@@ -47,22 +45,22 @@ export class CachedBlock implements BlockBytes, Words {
   }
 }
 
-/** Who a block belongs to: an open table. */
+/** The open table that a block belongs to. */
 export interface BlockOwner {
   readonly blocks: (CachedBlock | undefined)[];
 }
 
-/** Frames of one piece of memory. */
+/** One allocation, divided into frames. */
 interface Slab {
   readonly frames: CachedBlock[];
 }
 
-/** What a block costs beyond its bytes, roughly. */
+/** Approximate per-block memory overhead. */
 const OVERHEAD_BYTES = 112;
 const MAX_SLAB_BYTES = 1024 * 1024;
-/** No slab takes a greater share of the budget, if more than one frame fits into that. */
+/** Maximum share of the budget for one slab; a slab always has at least one frame. */
 const MAX_SLAB_SHARE = 1 / 16;
-/** Memory of a block that was not kept is used for the next such block, up to this size. */
+/** The buffer of an uncached block is reused for the next one, up to this size. */
 const MAX_SCRATCH_BYTES = 64 * 1024;
 const NO_WORDS = new Int32Array(0);
 
@@ -73,13 +71,13 @@ export class BlockCache {
   readonly #clock: CachedBlock[] = [];
   #hand = 0;
   readonly #slabs: Slab[] = [];
-  /** Frames without a block. */
+  /** Unused frames. */
   #free: CachedBlock[] = [];
   #scratch: CachedBlock | undefined;
-  /** The memory of slabs, and of blocks outside them. */
+  /** Memory used by slabs and individually allocated blocks. */
   bytes = 0;
 
-  /** `frameBytes` is what most blocks fit into. */
+  /** `frameBytes` should be large enough for most blocks. */
   constructor(budgetBytes: number, frameBytes: number) {
     this.#budgetBytes = budgetBytes;
     this.#frameBytes = Math.ceil(frameBytes / 4) * 4;
@@ -87,12 +85,12 @@ export class BlockCache {
     this.#framesPerSlab = Math.max(1, Math.floor(slabBytes / costOf(this.#frameBytes)));
   }
 
-  /** Takes room for a block of `length` bytes. Fill it, and then add it or give it back. */
+  /** Allocates a buffer for a block of `length` bytes. Fill it, then call `add` or `giveBack`. */
   take(length: number): CachedBlock {
     return (length <= this.#frameBytes ? this.#takeFrame() : undefined) ?? this.#takeOther(length);
   }
 
-  /** Takes back room that nobody reads any more. */
+  /** Returns a buffer from `take` that is no longer in use. */
   giveBack(block: CachedBlock): void {
     if (block.slab !== undefined) this.#free.push(block);
     else if (block.words !== NO_WORDS && block.capacity <= MAX_SCRATCH_BYTES) {
@@ -100,12 +98,12 @@ export class BlockCache {
     }
   }
 
-  /** A block outside the slabs, with memory of its own. */
+  /** Wraps separately allocated bytes as a block. */
   wrap(bytes: Uint8Array): CachedBlock {
     return new CachedBlock({ bytes, words: NO_WORDS }, 0, bytes.length);
   }
 
-  /** Keeps a block as block `index` of a table, if the budget allows it at all. */
+  /** Caches `block` as block `index` of `owner`, unless it exceeds the entire budget. */
   add(block: CachedBlock, owner: BlockOwner, index: number): void {
     if (block.slab === undefined) {
       const cost = costOf(block.capacity);
@@ -124,13 +122,13 @@ export class BlockCache {
     this.#clock.push(block);
   }
 
-  /** Forgets every block of a table that is closed. */
+  /** Evicts all blocks of a closed table. */
   drop(owner: BlockOwner): void {
     for (const block of owner.blocks) if (block !== undefined) this.#remove(block);
     owner.blocks.length = 0;
   }
 
-  /** Frees all memory. No table has blocks here any more. */
+  /** Frees all memory. All tables must have been dropped. */
   close(): void {
     this.#slabs.length = 0;
     this.#free = [];
@@ -138,7 +136,7 @@ export class BlockCache {
     this.bytes = 0;
   }
 
-  /** `undefined` when the budget has no room for any. */
+  /** Returns `undefined` if the budget is too small for a slab. */
   #takeFrame(): CachedBlock | undefined {
     const cost = this.#framesPerSlab * costOf(this.#frameBytes);
     if (cost > this.#budgetBytes) return undefined;
@@ -146,7 +144,7 @@ export class BlockCache {
       const frame = this.#free.pop();
       if (frame !== undefined) return frame;
       if (this.bytes + cost <= this.#budgetBytes) this.#addSlab(cost);
-      else if (this.#letGo() === undefined) return undefined;
+      else if (this.#evictNext() === undefined) return undefined;
     }
   }
 
@@ -170,10 +168,11 @@ export class BlockCache {
     this.bytes += cost;
   }
 
-  /** Makes room for `cost` bytes outside the slabs. */
+  /** Evicts until `cost` bytes fit outside the slabs. */
   #makeRoom(cost: number): void {
     while (this.bytes + cost > this.#budgetBytes) {
-      const slab = this.#letGo()?.slab ?? (this.#clock.length === 0 ? this.#slabs[0] : undefined);
+      const slab =
+        this.#evictNext()?.slab ?? (this.#clock.length === 0 ? this.#slabs[0] : undefined);
       if (slab !== undefined) this.#removeSlab(slab);
     }
   }
@@ -185,8 +184,8 @@ export class BlockCache {
     this.bytes -= slab.frames.length * costOf(this.#frameBytes);
   }
 
-  /** Drops the block that the hand selects; `undefined` when there is none. */
-  #letGo(): CachedBlock | undefined {
+  /** Evicts the block that the clock hand selects; returns `undefined` if the cache is empty. */
+  #evictNext(): CachedBlock | undefined {
     const clock = this.#clock;
     while (clock.length > 0) {
       if (this.#hand >= clock.length) this.#hand = 0;
@@ -207,7 +206,8 @@ export class BlockCache {
   }
 
   /**
-   * The newest block takes its place on the clock. Most often that is where the hand has just been.
+   * Swap-removes `block`: the newest block takes its slot in the ring, usually just behind the
+   * hand.
    */
   #remove(block: CachedBlock): void {
     const newest = this.#clock.pop()!;

@@ -1,33 +1,36 @@
 /**
- * Block compression: the interface of a codec, and the format of a compressed block in a file.
+ * Block compression: the codec interface and the on-disk format of a compressed block.
  *
  * ```
- * codec 0: the block as it is      any other: varint length of the block · what the codec made
+ * codec 0: the raw block      any other: varint uncompressed length · compressed bytes
  * ```
  *
- * A block that does not shrink is stored as it is. Lengths are checked before memory is taken for
- * them: a few forged bytes must not make it allocate gigabytes.
+ * A block that does not shrink is stored raw. Lengths are validated before allocation, so a few
+ * forged bytes cannot allocate gigabytes.
  */
 import { StorageError } from '@ds/storage';
 import { ByteReader, type ByteWriter, corrupt } from '@ds/storage/engine';
 
-/** The codec of a part that is stored as it is. */
+/** Codec id of an uncompressed block. */
 export const STORED = 0;
-/** No valid block is larger: a key and a value of the largest size, and a little more. */
+/** Upper bound on a valid block: a maximum-size key and value plus overhead. */
 const MAX_BLOCK_BYTES = 1024 * 1024 * 1024;
 
-/** Compresses blocks of some kilobytes, each by itself. Synchronous and without state. */
+/** Compresses blocks of a few kilobytes independently. Must be synchronous and stateless. */
 export interface BlockCodec {
-  /** What files name it by, from 1 to 255. 1 is raw deflate (RFC 1951); own ones from 128 on. */
+  /**
+   * Id stored in files, from 1 to 255. 1 is raw deflate (RFC 1951); use 128 and above for custom
+   * codecs.
+   */
   readonly id: number;
-  /** A block is at most this many times as long as its compressed form. */
+  /** Upper bound on the ratio of uncompressed to compressed length. */
   readonly maxExpansion: number;
   compress(block: Uint8Array): Uint8Array;
-  /** Returns exactly `length` bytes, or throws; gives `compressed` back unchanged and unkept. */
+  /** Returns exactly `length` bytes, or throws. Must not modify or retain `compressed`. */
   decompress(compressed: Uint8Array, length: number): Uint8Array;
 }
 
-/** Appends `block`, compressed if that makes it shorter; returns the codec's number. */
+/** Appends `block`, compressed if that makes it shorter, and returns the id of the codec used. */
 export function appendCompressed(
   out: ByteWriter,
   block: Uint8Array,
@@ -35,7 +38,7 @@ export function appendCompressed(
 ): number {
   if (codec !== undefined) {
     const compressed = codec.compress(block);
-    // 4 bytes of length, or fewer.
+    // The length prefix takes at most 4 bytes.
     if (compressed.length + 4 < block.length) {
       out.varint(block.length);
       out.append(compressed);
@@ -46,7 +49,9 @@ export function appendCompressed(
   return STORED;
 }
 
-/** Decompresses `stored`, which lies at `offset` of the file at `path`, with codec `id`. */
+/**
+ * Decompresses `stored` with codec `id`. `path` and `offset` locate the block for error messages.
+ */
 export function decompressed(
   stored: Uint8Array,
   id: number,
@@ -55,14 +60,14 @@ export function decompressed(
 ): Uint8Array {
   const codec = codecs.get(id);
   if (codec === undefined) {
-    const message = `${path} has a block of codec ${id}, which this store was not handed`;
+    const message = `${path} has a block compressed with unknown codec ${id}; add that codec to the codecs option`;
     throw new StorageError('STORAGE_FORMAT', message, { path, offset });
   }
   const reader = new ByteReader(stored, path, offset);
   const length = reader.varint();
   const compressed = reader.take(stored.length - reader.at);
   if (length > MAX_BLOCK_BYTES || length > compressed.length * codec.maxExpansion) {
-    throw reader.corrupt(`${compressed.length} bytes cannot become ${length}`);
+    throw reader.corrupt(`${compressed.length} compressed bytes cannot expand to ${length}`);
   }
   let block: Uint8Array;
   try {
@@ -70,16 +75,17 @@ export function decompressed(
   } catch (cause) {
     throw corrupt(path, offset, 'a block cannot be decompressed', cause);
   }
-  if (block.length !== length) throw corrupt(path, offset, 'a block has another length than said');
+  if (block.length !== length)
+    throw corrupt(path, offset, 'a decompressed block has the wrong length');
   return block;
 }
 
-/** The codecs by their numbers. @throws {RangeError} for a number out of range or used twice */
+/** Indexes codecs by id. @throws {RangeError} for an out-of-range or duplicate id */
 export function codecsByNumber(codecs: readonly BlockCodec[]): ReadonlyMap<number, BlockCodec> {
   const byNumber = new Map<number, BlockCodec>();
   for (const codec of codecs) {
     if (!(Number.isInteger(codec.id) && codec.id >= 1 && codec.id <= 255)) {
-      throw new RangeError(`a codec's id is a whole number from 1 to 255, got ${codec.id}`);
+      throw new RangeError(`a codec's id must be an integer from 1 to 255, got ${codec.id}`);
     }
     const other = byNumber.get(codec.id);
     if (other !== undefined && other !== codec) {

@@ -1,10 +1,12 @@
 /**
- * A position in one data block (see block-builder.ts for its bytes).
+ * Cursor over one data block (see block-builder.ts for the layout).
  *
- * The key is put together in a buffer of the cursor's own; the value stays where it is. A block's
- * checksum has been verified before it comes here, yet every length is checked against the block's
- * end: a forged file gives `STORAGE_CORRUPT`, never a read outside the block. Cost: a step is O(key
- * bytes not shared); a step back, up to 8 steps; a search, O(log n).
+ * The key is reconstructed in the cursor's own buffer; the value is not copied. The block's
+ * checksum has already been verified, but every length is still bounds-checked, so a forged file
+ * gives `STORAGE_CORRUPT` and never an out-of-bounds read.
+ *
+ * Cost: O(unshared key bytes) per forward step, up to 8 forward steps per backward step, and O(log
+ * n) per seek.
  */
 import { compareRanges, corrupt, getU32, NO_BYTES } from '@ds/storage/engine';
 import type { BlockBytes } from './block-cache.ts';
@@ -19,23 +21,23 @@ export class BlockCursor {
   valueBytes: Uint8Array = NO_BYTES;
   valueStart = 0;
   valueEnd = 0;
-  /** Where the block begins and its entries end in {@link valueBytes}. */
+  /** Offsets in {@link valueBytes} of the block's start and of the end of its entries. */
   #start = 0;
   #entriesEnd = 0;
   #restartsAt = 0;
   #restartCount = 0;
   #entryAt = 0;
-  /** Where the varint being read ends. */
+  /** Read position of the varint decoder. */
   #at = 0;
-  /** How many bytes the entry's key shares with the one before. */
+  /** Length of the prefix that the current key shares with the previous key. */
   #shared = 0;
-  /** How many bytes of its key follow those. */
-  #further = 0;
+  /** Length of the unshared suffix of the current key. */
+  #unshared = 0;
   #path = '';
-  /** Where in the file byte 0 of {@link valueBytes} would lie. */
+  /** File offset that corresponds to byte 0 of {@link valueBytes}. */
   #origin = 0;
 
-  /** Moves before the first entry of a block that lies at `origin` of the file at `path`. */
+  /** Positions the cursor before the first entry of the block at file offset `origin`. */
   protected enter({ bytes, start, length }: BlockBytes, path: string, origin: number): void {
     this.valueBytes = bytes;
     this.#path = path;
@@ -45,10 +47,10 @@ export class BlockCursor {
     const end = start + length;
     const count = length < 8 ? 0 : getU32(bytes, end - 4);
     this.#restartsAt = end - 8 - count * 4;
-    if (count === 0 || this.#restartsAt < start) throw this.#damage(start, 'no restart points');
+    if (count === 0 || this.#restartsAt < start) throw this.#corruption(start, 'no restart points');
     this.#entriesEnd = start + getU32(bytes, end - 8);
     if (this.#entriesEnd > this.#restartsAt) {
-      throw this.#damage(start, 'the entries end outside');
+      throw this.#corruption(start, 'the entries extend past the block');
     }
     this.#restartCount = count;
     this.valueEnd = start;
@@ -86,7 +88,10 @@ export class BlockCursor {
     return true;
   }
 
-  /** To the first entry at or after `key`, newest sequence first; false at the block's end. */
+  /**
+   * Seeks to the newest version of the first key at or after `key`; returns false at the block's
+   * end.
+   */
   protected blockSeek(key: Uint8Array): boolean {
     let low = 0;
     let high = this.#restartCount - 1;
@@ -99,29 +104,29 @@ export class BlockCursor {
     return this.#skipTo(key);
   }
 
-  /** Whether the key at a restart point, which lies there as a whole, is before `key`. */
+  /** Whether the full key stored at restart point `index` sorts before `key`. */
   #restartIsBefore(index: number, key: Uint8Array): boolean {
     this.#restart(index);
     this.#readHeader();
     const { valueStart } = this;
-    const keyAt = valueStart - this.#further;
+    const keyAt = valueStart - this.#unshared;
     return compareRanges(this.valueBytes, keyAt, valueStart, key, 0, key.length) < 0;
   }
 
   /**
-   * From a restart point on to the first entry at or after `key`, comparing keys without copying
-   * them. If an entry shares more bytes with the one before than that one shared with `key`, both
-   * lie on the same side of `key`, and nothing has to be compared.
+   * Scans from a restart point to the first entry at or after `key`, without copying keys. If an
+   * entry shares a longer prefix with its predecessor than the predecessor shares with `key`, it
+   * also sorts before `key` and needs no comparison.
    */
   #skipTo(key: Uint8Array): boolean {
     const block = this.valueBytes;
     let matched = 0;
-    for (; this.valueEnd < this.#entriesEnd; this.keyEnd = this.#shared + this.#further) {
+    for (; this.valueEnd < this.#entriesEnd; this.keyEnd = this.#shared + this.#unshared) {
       this.#readHeader();
       const shared = this.#shared;
       if (shared > matched) continue;
       if (shared === matched) {
-        const keyEnd = shared + this.#further;
+        const keyEnd = shared + this.#unshared;
         // Byte i of the entry's key, if it is not shared, is byte `origin + i` of the block.
         const origin = this.valueStart - keyEnd;
         const limit = Math.min(keyEnd, key.length);
@@ -130,7 +135,7 @@ export class BlockCursor {
           matched < key.length && (matched === keyEnd || block[origin + matched]! < key[matched]!);
         if (isBefore) continue;
       }
-      // The bytes that it shares are equal to the first ones of `key`.
+      // The entry's shared prefix equals the start of `key`, so copy it from there.
       if (shared > this.keyBytes.length) this.#growKey(shared);
       for (let i = 0; i < shared; i += 1) this.keyBytes[i] = key[i]!;
       this.#takeKey();
@@ -147,54 +152,54 @@ export class BlockCursor {
 
   #restartOffset(index: number): number {
     const offset = this.#start + getU32(this.valueBytes, this.#restartsAt + index * 4);
-    if (offset >= this.#entriesEnd) throw this.#damage(this.#start, 'a restart point lies outside');
+    if (offset >= this.#entriesEnd)
+      throw this.#corruption(this.#start, 'a restart point is out of bounds');
     return offset;
   }
 
-  /** Moves to the entry that begins where the last one ended. */
+  /** Advances to the next entry. */
   #step(): void {
     this.#readHeader();
     this.#takeKey();
   }
 
-  /** Reads all of the entry that begins where the last one ended, but for its key. */
+  /** Decodes the next entry's header, without reconstructing its key. */
   #readHeader(): void {
     const block = this.valueBytes;
     const entryAt = this.valueEnd;
     this.#entryAt = entryAt;
-    // The two lengths of the key and the sequence, if all three are small, as they nearly always
-    // are.
+    // Fast path: both key lengths nearly always fit in one byte each.
     let shared = block[entryAt]!;
-    let further = block[entryAt + 1]!;
+    let unshared = block[entryAt + 1]!;
     this.#at = entryAt + 2;
-    if ((shared | further) >= 0x80) {
+    if ((shared | unshared) >= 0x80) {
       this.#at = entryAt;
       shared = this.#varint();
-      further = this.#varint();
+      unshared = this.#varint();
     }
     this.sequence = this.#varint();
     const lengthAndKind = this.#varint();
     const kind = lengthAndKind % 4;
-    const valueStart = this.#at + further;
+    const valueStart = this.#at + unshared;
     const valueEnd = valueStart + (lengthAndKind - kind) / 4;
     if (shared > this.keyEnd || valueEnd > this.#entriesEnd || kind > 1) {
-      throw this.#damage(entryAt, 'an entry does not fit its block');
+      throw this.#corruption(entryAt, 'an entry does not fit its block');
     }
     this.#shared = shared;
-    this.#further = further;
+    this.#unshared = unshared;
     this.isTombstone = kind === 1;
     this.valueStart = valueStart;
     this.valueEnd = valueEnd;
   }
 
-  /** Completes the key: appends the bytes that it does not share. */
+  /** Completes the current key by appending its unshared suffix. */
   #takeKey(): void {
     const block = this.valueBytes;
     const { valueStart } = this;
-    const keyEnd = this.#shared + this.#further;
+    const keyEnd = this.#shared + this.#unshared;
     if (keyEnd > this.keyBytes.length) this.#growKey(keyEnd);
     const { keyBytes } = this;
-    for (let from = valueStart - this.#further, to = this.#shared; from < valueStart; from += 1) {
+    for (let from = valueStart - this.#unshared, to = this.#shared; from < valueStart; from += 1) {
       keyBytes[to] = block[from]!;
       to += 1;
     }
@@ -202,7 +207,9 @@ export class BlockCursor {
     this.valid = true;
   }
 
-  /** Whole numbers of up to four bytes stay integers; only longer ones need the other loop. */
+  /**
+   * Varints of up to four bytes use 32-bit arithmetic; longer ones fall through to the second loop.
+   */
   #varint(): number {
     const block = this.valueBytes;
     let value = 0;
@@ -212,7 +219,7 @@ export class BlockCursor {
       if (byte < 0x80) return value;
     }
     for (let scale = 2 ** 28; ; scale *= 128) {
-      if (this.#at >= this.#entriesEnd) throw this.#damage(this.#at, 'an entry is cut off');
+      if (this.#at >= this.#entriesEnd) throw this.#corruption(this.#at, 'an entry is truncated');
       const byte = block[this.#at++]!;
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) return value;
@@ -225,7 +232,7 @@ export class BlockCursor {
     this.keyBytes = grown;
   }
 
-  #damage(at: number, reason: string): Error {
+  #corruption(at: number, reason: string): Error {
     return corrupt(this.#path, this.#origin + at, reason);
   }
 }

@@ -1,10 +1,10 @@
 /**
- * XXH32, the checksum of the parts of tables.
+ * XXH32, the checksum of table blocks.
  *
- * A lookup that misses the cache spends much of its time on verifying a block. For 4 KiB this takes
- * 0.9 us where Node's zlib takes 1.6 for its CRC-32: four multiplications run side by side, and no
- * call leaves JavaScript. Damage within one aligned word is always noticed, since each step is a
- * bijection of the word; other damage is missed once in 2^32 cases.
+ * Verifying the block is a large share of a lookup that misses the cache. For 4 KiB, XXH32 takes
+ * 0.9 us and Node's zlib CRC-32 takes 1.6 us, because four multiplications run in parallel and no
+ * native call is needed. Corruption within one aligned word is always detected, since each step is
+ * a bijection of the word; other corruption is missed with probability 2^-32.
  *
  * Source: Collet, "xxHash fast digest algorithm", specification 0.1.1, XXH32.
  */
@@ -12,18 +12,18 @@ import { getU32 } from '@ds/storage/engine';
 
 const IS_LITTLE_ENDIAN = new Uint8Array(Int32Array.of(1).buffer)[0] === 1;
 
-/** Memory as bytes and as words, both from its beginning. */
+/** Byte and 32-bit views that start at the same address. */
 export interface Words {
   readonly bytes: Uint8Array;
   readonly words: Int32Array;
 }
 
-/** The same memory also as words; `bytes` begin where their buffer does. */
+/** Adds a 32-bit view to `bytes`, which must start at the beginning of their buffer. */
 export function inWords(bytes: Uint8Array): Words {
   return { bytes, words: new Int32Array(bytes.buffer, bytes.byteOffset, bytes.length >> 2) };
 }
 
-/** XXH32 of `bytes[start, end)`, as an unsigned number. Best where `start` is a multiple of 4. */
+/** Returns the unsigned XXH32 of `bytes[start, end)`. Fastest if `start` is a multiple of 4. */
 export function xxhash32(memory: Words, start: number, end: number, seed: number): number {
   if (start % 4 !== 0 || !IS_LITTLE_ENDIAN) {
     return ofWords(readWords(memory.bytes, start, end), 0, end - start, seed);
@@ -31,7 +31,7 @@ export function xxhash32(memory: Words, start: number, end: number, seed: number
   return ofWords(memory, start, end, seed);
 }
 
-/** A copy of `bytes[start, end)`, its words as a little-endian machine has them. */
+/** Returns an aligned copy of `bytes[start, end)` with little-endian words. */
 function readWords(bytes: Uint8Array, start: number, end: number): Words {
   const copy = inWords(new Uint8Array(end - start + 3));
   copy.bytes.set(bytes.subarray(start, end));
@@ -42,7 +42,8 @@ function readWords(bytes: Uint8Array, start: number, end: number): Words {
 }
 
 function ofWords({ bytes, words }: Words, start: number, end: number, seed: number): number {
-  // Local, since bundlers make variables of a module's constants, and those cost a load each time.
+  // Declared locally, because bundlers turn module constants into variables, which cost a load per
+  // use.
   const PRIME_1 = 0x9e3779b1 | 0;
   const PRIME_2 = 0x85ebca77 | 0;
   const PRIME_3 = 0xc2b2ae3d | 0;

@@ -1,11 +1,11 @@
 /**
- * Removes the tables of jobs that a compactor did not finish, or that the store has given up.
+ * Removes the output tables of compaction jobs that failed or were cancelled.
  *
- * A job's file numbers are its own and never used again, so every table under one of them is waste.
- * A compactor may go on after its job was given up. So its tables are looked for twice: when the
- * store gives the job up, and when the compactor says that the job has ended.
+ * A job's file numbers are never reused, so every table with one of them is garbage. A compactor
+ * may keep writing after cancellation, so the directory is scanned twice: on cancellation, and when
+ * the compactor reports that the job has ended.
  *
- * Cost: a look at the directory for each job that fails.
+ * Cost: a directory listing per failed job.
  */
 import { type FileSystem, StorageError } from '@ds/storage';
 import { isKnownToBeMadeByStore } from '@ds/storage/engine';
@@ -14,8 +14,8 @@ import type { CompactionJob } from './compaction-job.ts';
 import { isOfJob } from './compaction-result.ts';
 import type { CompactorEvent } from './compactor.ts';
 
-/** Older ones are forgotten. Their tables are removed when the store is opened again. */
-const MOST_JOBS = 64;
+/** Older jobs are no longer tracked; their tables are removed the next time the store opens. */
+const MAX_JOBS = 64;
 
 export interface AbandonedJobsOptions {
   readonly fileSystem: FileSystem;
@@ -32,33 +32,33 @@ export class AbandonedJobs {
     this.#options = options;
   }
 
-  /** Whether there may be something to remove. */
+  /** Whether orphaned tables may exist. */
   get mayHaveTables(): boolean {
     return this.#mayHaveTables;
   }
 
   add({ id, maxTables }: CompactionJob): void {
-    if (this.#jobs.push({ id, maxTables }) > MOST_JOBS) this.#jobs.shift();
+    if (this.#jobs.push({ id, maxTables }) > MAX_JOBS) this.#jobs.shift();
     this.#mayHaveTables = true;
   }
 
-  hear({ type, job }: CompactorEvent): void {
+  onEvent({ type, job }: CompactorEvent): void {
     if (type !== 'progress' && this.#jobs.some(({ id }) => id === job)) this.#mayHaveTables = true;
   }
 
-  /** Removes the tables, and lets others run in between. */
+  /** Removes the orphaned tables, yielding after each one. */
   async removeTables(): Promise<void> {
     if (!this.#mayHaveTables) return;
     const { fileSystem, directory } = this.#options;
     for (const name of fileSystem.list(directory)) {
-      if (!this.#isWaste(name)) continue;
+      if (!this.#isOrphan(name)) continue;
       remove(fileSystem, `${directory}/${name}`);
       await fileSystem.syncDirectory(directory);
     }
     this.#mayHaveTables = false;
   }
 
-  #isWaste(name: string): boolean {
+  #isOrphan(name: string): boolean {
     const file = parseFileName(name);
     if (file?.kind !== 'table' || !this.#jobs.some((job) => isOfJob(file.number, job))) {
       return false;
@@ -68,7 +68,7 @@ export class AbandonedJobs {
   }
 }
 
-/** The compactor may have removed the file itself meanwhile. */
+/** Ignores a missing file, which the compactor may have removed concurrently. */
 function remove(fileSystem: FileSystem, path: string): void {
   try {
     fileSystem.remove(path);

@@ -1,10 +1,10 @@
 /**
- * A merge as a message: everything it needs, as plain data, so that it can run on this thread, in a
- * worker, or behind a simulated network; and the function that runs it.
+ * A compaction described as plain data, and the function that runs it. A job can run on the calling
+ * thread, in a worker, or behind a simulated network.
  *
- * It reads the tables it names, which never change, and writes new ones under numbers that only
- * this job ever uses. So it does no harm if it runs twice, late, or after it was given up: at worst
- * it leaves files behind (see abandoned-jobs.ts).
+ * A job reads immutable tables and writes new ones under file numbers reserved for it alone.
+ * Running it twice, late or after cancellation is therefore harmless: at worst it leaves orphaned
+ * files (see abandoned-jobs.ts).
  */
 import type { FileSystem } from '@ds/storage';
 import { type Cursor, MergeCursor, mergeFragments } from '@ds/storage/engine';
@@ -16,50 +16,55 @@ import type { TableSet } from '../table/table-set.ts';
 import { Retention, type RetentionDecisions } from './retention.ts';
 import { TableOutput, type Written } from './table-output.ts';
 
-/** How the new tables are to be written; as `TableShape`, with the codec by its number. */
+/** Layout of the output tables: a `TableShape` that refers to its codec by id. */
 export interface JobShape {
   readonly storeId: number;
   readonly blockBytes: number;
   readonly bloomBitsPerKey: number;
-  /** 0 for none. */
+  /** Codec id; 0 for no compression. */
   readonly codec: number;
 }
 
-/** Plain data: numbers, bytes, arrays. */
+/** Contains only numbers, strings, bytes and arrays, so it can be sent to a worker. */
 export interface CompactionJob {
-  /** Never used again in this directory: it is the first of the numbers below. */
+  /** The first file number reserved for the job. Never reused in this directory. */
   readonly id: number;
   readonly directory: string;
-  /** The tables of `inputs` go from `level` to the next, together with `below`, which lie there. */
+  /** `inputs` from `level` are merged with `below`, the overlapping tables of the next level. */
   readonly level: number;
   readonly inputs: readonly TableFacts[];
   readonly below: readonly TableFacts[];
-  /** Where the levels below the output have keys, in order: tombstones stay above them. */
+  /**
+   * Sorted key ranges occupied by levels below the output. Tombstones that overlap them must be
+   * kept.
+   */
   readonly beneath: readonly KeyExtent[];
-  /** The sequences of the snapshots held, ascending. */
+  /** Sequence numbers of the open snapshots, ascending. */
   readonly snapshots: readonly number[];
-  /** How many tables it may write, numbered from `id` on. The last one takes all the rest. */
+  /**
+   * Maximum number of output tables, numbered from `id`. The last one takes all remaining entries.
+   */
   readonly maxTables: number;
   readonly shape: JobShape;
   readonly tableBytes: number;
 }
 
-/** What a job needs to run and is not plain data. */
+/** The non-serializable dependencies of a running job. */
 export interface JobContext {
   readonly fileSystem: FileSystem;
   readonly tables: TableSet;
   readonly decisions: RetentionDecisions;
   readonly sliceBytes: number;
-  /** Those it may compress with. */
+  /** Codecs available for compressing the output. */
   readonly codecs: readonly BlockCodec[];
   fileOf(facts: TableFacts): TableFile;
-  /** Called between slices with the entries read so far; `false` gives the job up. */
+  /** Called between slices with the number of entries read so far; return `false` to cancel. */
   onSlice(entriesRead: number): Promise<boolean>;
 }
 
 /**
- * Merges; resolves with the new tables when they are durable, or with `undefined` when given up,
- * with nothing left behind.
+ * Runs a compaction. Resolves with the new tables once they are durable, or with `undefined` after
+ * cancellation, leaving no files behind.
  * @throws {StorageError}
  */
 export async function runCompactionJob(
@@ -70,7 +75,7 @@ export async function runCompactionJob(
   const { codec, ...shape } = job.shape;
   const compression = context.codecs.find(({ id }) => id === codec);
   if (codec !== STORED && compression === undefined) {
-    throw new RangeError(`the codec ${codec} is not known here`);
+    throw new RangeError(`unknown codec ${codec}; add it to the compactor's codecs`);
   }
   const inputs = job.inputs.map(fileOf);
   const below = job.below.map(fileOf);
@@ -95,12 +100,12 @@ export async function runCompactionJob(
   return output.write(mergedEntries(job.level, inputs, below, tables));
 }
 
-/** The entries that a job reads. */
+/** Counts the input entries of a job. */
 export function jobEntries({ inputs, below }: CompactionJob): number {
   return [...inputs, ...below].reduce((sum, { entries }) => sum + entries, 0);
 }
 
-/** The entries of all tables, merged. */
+/** Returns a merging cursor over all input tables. */
 function mergedEntries(
   level: number,
   inputs: readonly TableFile[],

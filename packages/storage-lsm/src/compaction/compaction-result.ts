@@ -1,11 +1,12 @@
 /**
- * Checks what a compactor says it has made before a manifest names it.
+ * Validates a compactor's result before the manifest references it.
  *
- * Checked are the facts, the numbers, the sizes, every checksum of header, footer, index and
- * filter, that every entry read was either written or dropped, that the first and last keys are
- * those claimed, and that the tables are in order, share no key, and hold nothing from beyond the
- * job. Not every entry is checked: that would be as much work as the merge itself. Cost: per table,
- * what opening it reads, two blocks, and a sync that finds nothing to do.
+ * Checks the table metadata, file numbers and sizes; the checksums of header, footer, index and
+ * filter; that every input entry was written or dropped; the first and last keys; and that the
+ * tables are sorted, disjoint and within the job's key and sequence ranges. Individual entries are
+ * not checked, which would cost as much as the compaction.
+ *
+ * Cost per table: opening it, reading two blocks, and a no-op sync.
  */
 import { compareBytes, StorageError } from '@ds/storage';
 import type { Cursor, TombstoneFragment } from '@ds/storage/engine';
@@ -16,11 +17,11 @@ import type { TableSet } from '../table/table-set.ts';
 import { type CompactionJob, jobEntries } from './compaction-job.ts';
 import type { Written } from './table-output.ts';
 
-/** The decisions on which results to accept. */
+/** Safety rules for accepting a compactor's results. */
 export interface JobDecisions {
-  /** Whether a number in a compactor's event, of a job or of a table, is one of `job`. */
+  /** Whether a job id or table number reported by a compactor belongs to `job`. */
   isOfJob(number: number, job: CompactionJob): boolean;
-  /** Resolves with the tables that a compactor has made for `job`; rejects a wrong result. */
+  /** Resolves with the output tables of `job`, or rejects if the result is invalid. */
   checkResult(
     job: CompactionJob,
     written: Written,
@@ -28,13 +29,16 @@ export interface JobDecisions {
   ): Promise<readonly TableFacts[]>;
 }
 
-/** Resolves with the tables of a result; rejects a wrong one, and says why. */
+/**
+ * Resolves with the output tables of `job`, or rejects with the reason why the result is invalid.
+ */
 export async function checkedTables(
   job: CompactionJob,
   { tables: claimed, entriesDropped }: Written,
   tables: TableSet,
 ): Promise<readonly TableFacts[]> {
-  if (!Array.isArray(claimed) || !claimed.every(isTableFacts)) throw wrong(job, 'no table facts');
+  if (!Array.isArray(claimed) || !claimed.every(isTableFacts))
+    throw wrong(job, 'malformed table metadata');
   const result: readonly TableFacts[] = claimed;
   checkTogether(job, result, entriesDropped);
   for (const facts of result) {
@@ -42,7 +46,7 @@ export async function checkedTables(
     try {
       const { file: opened } = tables.reader(file);
       checkContents(job, facts, new RunCursor([file], tables), tables.reader(file).tombstones());
-      // The compactor has synced it already. This sync only lets others run meanwhile.
+      // The compactor has already synced the file. This sync only yields to other work.
       await opened.datasync();
     } finally {
       tables.close(file);
@@ -51,7 +55,7 @@ export async function checkedTables(
   return result;
 }
 
-/** Whether `number`, of a job or of a table, is one of the job's numbers. */
+/** Whether a job id or table number is in the range of file numbers reserved for the job. */
 export function isOfJob(
   number: number,
   { id, maxTables }: Pick<CompactionJob, 'id' | 'maxTables'>,
@@ -73,12 +77,13 @@ function checkTogether(
   for (const facts of result) {
     const { number } = facts;
     if (!isOfJob(number, job)) {
-      throw wrong(job, `table ${number} is none of its numbers`);
+      throw wrong(job, `table ${number} is outside the job's file numbers`);
     }
     if (facts.minSequence < minSequence || facts.maxSequence > maxSequence) {
-      throw wrong(job, `table ${number} has sequences of no input`);
+      throw wrong(job, `table ${number} has sequences outside the inputs' range`);
     }
-    if (!contains(extent, facts)) throw wrong(job, `table ${number} has keys of no input`);
+    if (!contains(extent, facts))
+      throw wrong(job, `table ${number} has keys outside the inputs' range`);
     if (previous !== undefined) {
       const isNext = compareBytes(previous.smallest, facts.smallest) < 0;
       if (number <= previous.number || !isNext || overlap(previous, facts)) {
@@ -91,7 +96,7 @@ function checkTogether(
   if (entries + entriesDropped !== jobEntries(job)) throw wrong(job, 'entries are missing');
 }
 
-/** Whether the table begins and ends where its facts say. */
+/** Checks that the table's first and last keys match its metadata. */
 function checkContents(
   job: CompactionJob,
   facts: TableFacts,
@@ -115,7 +120,7 @@ function checkContents(
     cursor.valid === facts.entries > 0 &&
     fragments.length === facts.rangeTombstones &&
     isSame(extentOf(extents), facts);
-  if (!isRight) throw wrong(job, `table ${facts.number} is not what it is said to be`);
+  if (!isRight) throw wrong(job, `table ${facts.number} does not match its metadata`);
 }
 
 function isSame(a: KeyExtent, b: KeyExtent): boolean {
@@ -137,7 +142,7 @@ function isTableFacts(value: unknown): value is TableFacts {
 }
 
 function wrong({ id, directory }: CompactionJob, reason: string): StorageError {
-  return new StorageError('STORAGE_IO', `merge ${id} came back wrong: ${reason}`, {
+  return new StorageError('STORAGE_IO', `invalid result of compaction ${id}: ${reason}`, {
     path: directory,
   });
 }

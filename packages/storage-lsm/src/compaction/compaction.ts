@@ -1,11 +1,11 @@
 /**
- * Leveled compaction: which tables to merge next.
+ * Leveled compaction: picks the tables to compact next.
  *
- * A level over its size gives up the table that costs least to merge: the one that overlaps the
- * fewest bytes of the next level for each of its own. Level 0 gives up all its tables at once. A
- * table that overlaps nothing is moved without rewriting it, as in a sequential load.
+ * In a level that exceeds its target size, picks the table with the lowest ratio of overlapping
+ * bytes in the next level to its own bytes. All tables of level 0 are compacted together. A table
+ * that overlaps nothing is moved without being rewritten (a trivial move), as in a sequential load.
  *
- * Cost: each byte is rewritten about once per level and fan-out. Source: O'Neil et al., "The
+ * Cost: each byte is rewritten about fan-out times per level. Source: O'Neil et al., "The
  * Log-Structured Merge-Tree" (1996); the leveled form is LevelDB's (Dean and Ghemawat, 2011).
  */
 import { compareBytes } from '@ds/storage';
@@ -18,14 +18,14 @@ import type { CompactionJob, JobShape } from './compaction-job.ts';
 
 const LEVEL_GROWTH = 10;
 /**
- * A job gets this many file numbers for its tables, and more for each table that its bytes would
- * fill. Numbers cost nothing, and data that was compressed may become many times as long.
+ * A job reserves `SPARE_NUMBERS` file numbers, plus `NUMBERS_PER_TABLE` per table's worth of input.
+ * Numbers are free, and compressed input may expand many times over.
  */
 const SPARE_NUMBERS = 16;
 const NUMBERS_PER_TABLE = 64;
 
 export interface Compaction {
-  /** The tables of `inputs` go from `level` to the next, together with `below`, which lie there. */
+  /** `inputs` from `level` are merged with `below`, the overlapping tables of the next level. */
   readonly level: number;
   readonly inputs: readonly TableFile[];
   readonly below: readonly TableFile[];
@@ -33,7 +33,7 @@ export interface Compaction {
 
 export type CompactionLimits = Pick<ResolvedOptions, 'levelZeroTrigger' | 'levelOneBytes'>;
 
-/** What to do next; `undefined` when every level is within its size. */
+/** Returns the next compaction, or `undefined` if every level is within its target size. */
 export function pickCompaction(version: Version, limits: CompactionLimits): Compaction | undefined {
   let best = -1;
   let bestScore = 1;
@@ -61,12 +61,12 @@ export function compactionOf(
   return { level, inputs, below: version.overlapping(level + 1, extent) };
 }
 
-/** How much `level` should hold, in bytes. */
+/** Target size of `level`, in bytes. */
 export function levelCapacityBytes(level: number, { levelOneBytes }: CompactionLimits): number {
   return levelOneBytes * LEVEL_GROWTH ** (level - 1);
 }
 
-/** The bytes by which levels exceed their sizes: at least so much is still to be merged. */
+/** Compaction debt: the bytes by which the levels exceed their target sizes. */
 export function debtBytes(version: Version, limits: CompactionLimits): number {
   let debt = version.levels[0]!.length >= limits.levelZeroTrigger ? version.levelBytes[0]! : 0;
   for (let level = 1; level < LEVELS - 1; level += 1) {
@@ -76,8 +76,8 @@ export function debtBytes(version: Version, limits: CompactionLimits): number {
 }
 
 /**
- * Whether the tables can be moved without rewriting them: nothing on the next level overlaps, the
- * inputs share no key, and they have no tombstone that a merge could drop.
+ * Whether the compaction is a trivial move: nothing in the next level overlaps, the inputs are
+ * disjoint, and they contain no tombstone that a rewrite could drop.
  */
 export function isMove(version: Version, { level, inputs, below }: Compaction): boolean {
   if (below.length > 0) return false;
@@ -89,7 +89,7 @@ export function isMove(version: Version, { level, inputs, below }: Compaction): 
   return !hasTombstones || beneath(version, level + 1, extentOf(sorted)).length > 0;
 }
 
-/** A compaction as a job for whoever is to run it; its numbers begin with `id`. */
+/** Converts a compaction to a serializable job whose file numbers start at `id`. */
 export function jobOf(
   version: Version,
   { level, inputs, below }: Compaction,
@@ -116,7 +116,7 @@ export function jobOf(
   };
 }
 
-/** The edit that replaces what went into a compaction by `added`. */
+/** The version edit that replaces a compaction's inputs with `added`. */
 export function compactionEdit(
   { level, inputs, below }: Compaction,
   added: readonly TableFacts[],
@@ -130,7 +130,7 @@ export function compactionEdit(
   };
 }
 
-/** Where the levels below `level` hold keys of tables that overlap `extent`, in order. */
+/** Sorted key ranges of the tables below `level` that overlap `extent`. */
 function beneath(version: Version, level: number, extent: KeyExtent): KeyExtent[] {
   const extents: KeyExtent[] = [];
   for (let lower = level + 1; lower < LEVELS; lower += 1) {

@@ -1,37 +1,40 @@
 /**
- * The interface of something that merges tables elsewhere, such as a worker thread: jobs go out,
- * events come back.
+ * Interface of a remote compaction executor, such as a worker thread. It receives jobs and reports
+ * events.
  *
- * The engine does not trust it. Events may be late, lost, doubled or false, and a compactor may
- * die: a result is checked against the files before any manifest names them, a job that is silent
- * for too long is given up, and what is not done there is done on the engine's own thread. So a
- * failing compactor costs time and disk space, never data.
+ * The engine does not trust it: events may be late, lost, duplicated or wrong, and the compactor
+ * may crash. Results are validated against the files before the manifest references them, a job
+ * without progress times out, and a failed job is rerun on the engine's thread. A faulty compactor
+ * therefore costs time and disk space, never data.
  */
 import type { Clock } from '@ds/clock';
 import type { CompactionJob } from './compaction-job.ts';
 import type { Written } from './table-output.ts';
 
-/** Plain data. `job` is the id of the job that it is about. */
+/** A serializable event. `job` is the id of the job that it refers to. */
 export type CompactorEvent =
   | { readonly type: 'progress'; readonly job: number; readonly entriesRead: number }
   | ({ readonly type: 'done'; readonly job: number } & Written)
   | { readonly type: 'failed'; readonly job: number; readonly reason: string };
 
 export interface Compactor {
-  /** Where its events go; called once, by the store that it belongs to. */
+  /** Registers the event listener. Called once, by the owning store. */
   listen(listener: (event: CompactorEvent) => void): void;
   /**
-   * Begins a job. Its progress and its end are reported later, never from within this call. The
-   * job of a worker that dies has failed.
+   * Starts a job. Progress and completion must be reported asynchronously. If the worker dies, the
+   * job must be reported as failed.
    */
   run(job: CompactionJob): void;
   /**
-   * Gives a job up, as far as that is possible. When the job touches no file any more, it sends its
-   * last event. Then the store removes its files.
+   * Cancels a job, on a best-effort basis. The job sends its final event once it no longer accesses
+   * any file, and the store then removes its output.
    */
   cancel(jobId: number): void;
-  /** The clock by which the engine notices that a compactor is silent. */
+  /** The clock on which the engine measures `compactorTimeoutMs`. */
   readonly clock: Pick<Clock, 'setTimer'>;
-  /** Ends it; resolves when it touches no file any more. Called by the store as it closes. */
+  /**
+   * Stops the compactor and resolves once it no longer accesses any file. Called by the closing
+   * store.
+   */
   close(): Promise<void>;
 }

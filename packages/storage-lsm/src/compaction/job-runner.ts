@@ -1,6 +1,6 @@
 /**
- * The worker's side of a {@link Compactor}: runs a job and reports its events. For workers of any
- * kind, however jobs and events are transported.
+ * The worker side of a {@link Compactor}: runs a job and reports its events, independently of the
+ * transport.
  */
 import type { FileSystem } from '@ds/storage';
 import type { BlockCodec } from '../block/block-codec.ts';
@@ -9,22 +9,22 @@ import { TableSet } from '../table/table-set.ts';
 import { type CompactionJob, runCompactionJob } from './compaction-job.ts';
 import type { CompactorEvent } from './compactor.ts';
 
-/** How much is read between two reports, in bytes. Large, because a worker holds nobody up. */
+/** Bytes read between progress reports. Large, because a worker does not block the main thread. */
 const SLICE_BYTES = 4 * 1024 * 1024;
 
 export interface RunJobOptions {
-  /** The store's directory has to have the same path here. */
+  /** Must expose the store's directory under the same path as the store's own file system. */
   readonly fileSystem: FileSystem;
-  /** What its tables may be compressed with. @default none */
+  /** Codecs for reading and writing compressed tables. @default none */
   readonly codecs?: readonly BlockCodec[];
-  /** How much to read before reporting progress and letting others run, in bytes. */
+  /** Bytes to read before reporting progress and yielding. @default 4194304 (4 MiB) */
   readonly sliceBytes?: number;
   report(event: CompactorEvent): void;
-  /** Whether to go on, asked after each slice. @default yes */
+  /** Called after each slice; return `false` to cancel the job. @default never cancels */
   goesOn?(): boolean;
 }
 
-/** Does a job and reports its progress and its end; resolves after that, and never rejects. */
+/** Runs a job, reporting its progress and outcome. Resolves afterwards and never rejects. */
 export async function runJob(job: CompactionJob, options: RunJobOptions): Promise<void> {
   const { fileSystem, codecs = [], sliceBytes = SLICE_BYTES, report, goesOn } = options;
   const tables = new TableSet({
@@ -51,7 +51,7 @@ export async function runJob(job: CompactionJob, options: RunJobOptions): Promis
         return goesOn?.() ?? true;
       },
     });
-    if (written === undefined) report({ type: 'failed', job: job.id, reason: 'given up' });
+    if (written === undefined) report({ type: 'failed', job: job.id, reason: 'cancelled' });
     else report({ type: 'done', job: job.id, ...written });
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);

@@ -1,9 +1,9 @@
 /**
- * Compaction on demand: moves ranges of keys down to the lowest level that has any of them, one
- * merge at a time. Merges that the sizes of the levels require go first.
+ * Manual compaction (`compactRange`): pushes a key range down to the deepest level that contains
+ * any of it, one compaction at a time. Automatic compactions take priority.
  *
- * Each merge takes one table, or all of level 0, one level down, so a range is done after as many
- * merges as it has tables above its lowest level. Tables that come meanwhile are left alone.
+ * Each compaction moves one table, or all of level 0, down one level, so a request needs as many
+ * compactions as it has tables above its deepest level. Tables created in the meantime are ignored.
  */
 import { compareBytes } from '@ds/storage';
 import { LEVELS, type Version } from '../levels/version.ts';
@@ -11,7 +11,7 @@ import { compareEnds, endsBefore, extentOf, type KeyExtent } from '../table/key-
 import type { TableFile } from '../table/table-file.ts';
 import { type Compaction, compactionOf } from './compaction.ts';
 
-/** How far a compaction on demand has come. */
+/** Progress of a manual compaction. */
 export interface CompactRangeProgress {
   readonly tablesDone: number;
   /** Tables still above the lowest level that holds any of the range. */
@@ -20,11 +20,11 @@ export interface CompactRangeProgress {
 
 export interface CompactRangeOptions {
   readonly signal?: AbortSignal | undefined;
-  /** Called after each merge. */
+  /** Called after each compaction. */
   readonly onProgress?: ((progress: CompactRangeProgress) => void) | undefined;
 }
 
-/** Which keys: from `gte`, or the first, up to but not including `lt`, or to the last. */
+/** Keys from `gte` (inclusive) to `lt` (exclusive). An omitted side is unbounded. */
 export interface CompactRangeBounds {
   readonly gte?: Uint8Array | undefined;
   readonly lt?: Uint8Array | undefined;
@@ -36,7 +36,7 @@ interface Request extends CompactRangeBounds {
   readonly resolve: () => void;
   readonly reject: (reason: unknown) => void;
   readonly onAbort: () => void;
-  /** The level that is being emptied, from left to right, and how far that has come. */
+  /** The level being compacted, in key order, and the position reached in it. */
   level: number;
   position: KeyExtent | undefined;
   tablesDone: number;
@@ -45,7 +45,10 @@ interface Request extends CompactRangeBounds {
 export class ManualCompactions {
   #requests: Request[] = [];
 
-  /** Resolves when it is done; rejects with the signal's reason, or as `reject` says. */
+  /**
+   * Queues a request and resolves when it is done. Rejects with the signal's reason, or with the
+   * error passed to `reject`.
+   */
   add(version: Version, bounds: CompactRangeBounds, options: CompactRangeOptions): Promise<void> {
     const { signal } = options;
     return new Promise((resolve, reject) => {
@@ -64,7 +67,7 @@ export class ManualCompactions {
     });
   }
 
-  /** The next merge that a request needs. Requests that are done are resolved on the way. */
+  /** Returns the next compaction that a request needs, and resolves completed requests. */
   next(version: Version): Compaction | undefined {
     for (let request = this.#requests[0]; request !== undefined; request = this.#requests[0]) {
       for (; request.level < request.lowestLevel; request.level += 1) {
@@ -81,7 +84,7 @@ export class ManualCompactions {
     return undefined;
   }
 
-  /** A compaction has ended, whether requested here or not. */
+  /** Records a finished compaction, manual or automatic. */
   done(version: Version, { level, inputs }: Compaction): void {
     const request = this.#requests[0];
     if (request === undefined || request.level !== level) return;
@@ -99,14 +102,14 @@ export class ManualCompactions {
     try {
       request.options.onProgress?.({ tablesDone: request.tablesDone, tablesLeft: left });
     } catch (error) {
-      // The caller's own function has thrown: this ends its request and nothing else.
+      // The caller's `onProgress` threw, which fails only its own request.
       this.#requests.shift();
       request.options.signal?.removeEventListener('abort', request.onAbort);
       request.reject(error);
     }
   }
 
-  /** Rejects all that wait. */
+  /** Rejects all pending requests. */
   reject(error: unknown): void {
     const requests = this.#requests;
     this.#requests = [];
@@ -133,7 +136,7 @@ function isWithin(facts: KeyExtent, { gte, lt }: CompactRangeBounds): boolean {
   return lt === undefined || compareBytes(facts.smallest, lt) < 0;
 }
 
-/** At least 1: level 0 is always emptied. */
+/** The deepest level that overlaps `bounds`; at least 1, because level 0 is always compacted. */
 function lowestLevelOf(version: Version, bounds: CompactRangeBounds): number {
   for (let level = LEVELS - 1; level > 1; level -= 1) {
     if (version.levels[level]!.some(({ facts }) => isWithin(facts, bounds))) return level;

@@ -1,8 +1,8 @@
 /**
- * A job given to a {@link Compactor}, until it is settled: by its result, by its failure, or by the
- * engine, which gives it up when it is asked to, or when there was no progress for too long.
+ * Tracks a job submitted to a {@link Compactor} until it succeeds, fails, is cancelled or times out
+ * for lack of progress.
  *
- * Invariant: a job settles once, and what is heard of it later, or of another job, is ignored.
+ * Invariant: a job settles once. Later events, and events of other jobs, are ignored.
  */
 import { type CompactionJob, jobEntries } from './compaction-job.ts';
 import type { JobDecisions } from './compaction-result.ts';
@@ -28,7 +28,7 @@ export class RemoteJob {
   #timer: { cancel(): void } | undefined;
   #entriesRead = 0;
   #isSettled = false;
-  /** How many it reads. */
+  /** Number of input entries. */
   readonly entries: number;
 
   constructor(job: CompactionJob, options: RemoteJobOptions) {
@@ -42,34 +42,34 @@ export class RemoteJob {
   }
 
   start(): void {
-    this.#wait();
+    this.#resetTimeout();
     this.#options.compactor.run(this.#job);
   }
 
-  /** Ends the wait. The compactor may continue for a while. */
-  giveUp(reason: string): void {
+  /** Settles the job as failed and cancels it. The compactor may keep running for a while. */
+  cancel(reason: string): void {
     if (this.#isSettled) return;
     this.#settle({ type: 'failed', reason });
     this.#options.compactor.cancel(this.#job.id);
   }
 
-  hear(event: CompactorEvent): void {
+  onEvent(event: CompactorEvent): void {
     if (this.#isSettled || !this.#options.decisions.isOfJob(event.job, this.#job)) return;
     if (event.type === 'done') this.#settle({ type: 'done', written: event });
     else if (event.type === 'failed') this.#settle({ type: 'failed', reason: event.reason });
     else if (event.entriesRead > this.#entriesRead && event.entriesRead <= this.entries) {
-      // Only progress counts as a sign of life. So the job cannot go on for ever.
+      // Only real progress, bounded by the input size, resets the timeout, so every job terminates.
       this.#entriesRead = event.entriesRead;
       this.#options.onProgress();
-      this.#wait();
+      this.#resetTimeout();
     }
   }
 
-  #wait(): void {
+  #resetTimeout(): void {
     const { compactor, timeoutMs } = this.#options;
     this.#timer?.cancel();
     this.#timer = compactor.clock.setTimer(timeoutMs, () => {
-      this.giveUp(`nothing new was heard for ${timeoutMs} ms`);
+      this.cancel(`timed out: no progress for ${timeoutMs} ms`);
     });
   }
 

@@ -1,10 +1,11 @@
 /**
- * Decides which entries and range tombstones a flush or merge keeps. Snapshots cut the sequences
- * into stripes; within a stripe only the newest entry of a key can ever be seen, and none that a
- * range tombstone of the stripe deletes. A tombstone of either kind can be dropped when no snapshot
- * is older and no older data can lie below.
+ * Decides which entries and range tombstones a flush or compaction keeps.
  *
- * Entries come in order: by key, the newest first. Cost: O(log snapshots) per entry.
+ * Snapshots divide the sequence numbers into stripes. Within a stripe, only the newest entry of a
+ * key is visible, and only if no range tombstone of that stripe deletes it. A point or range
+ * tombstone can be dropped if no snapshot is older and no deeper level can hold older data.
+ *
+ * Entries must arrive in key order, newest first. Cost: O(log snapshots) per entry.
  */
 import {
   type Cursor,
@@ -16,26 +17,26 @@ import {
 import type { KeyExtent } from '../table/key-range.ts';
 
 export interface RetentionDecisions {
-  /** Whether a tombstone may be left out of a merge. */
+  /** Whether a compaction may drop a point tombstone. */
   mayDropTombstone(facts: TombstoneFacts): boolean;
-  /** The same for a range tombstone. */
+  /** Whether a compaction may drop a range tombstone. */
   mayDropRangeTombstone(facts: TombstoneFacts): boolean;
 }
 
 export interface TombstoneFacts {
   /** Every snapshot is at least as new as the tombstone. */
   readonly seenByAllSnapshots: boolean;
-  /** No table below the merge's output shares a key with it. */
+  /** No table below the output level overlaps the tombstone. */
   readonly nothingBelow: boolean;
 }
 
 export interface RetentionOptions {
-  /** The sequences of the snapshots held, ascending. */
+  /** Sequence numbers of the open snapshots, ascending. */
   readonly snapshots: readonly number[];
   readonly decisions: RetentionDecisions;
-  /** All range tombstones of what is flushed or merged. */
+  /** All range tombstones of the input. */
   readonly fragments: readonly TombstoneFragment[];
-  /** Whether no table below the output shares a key with `extent`; asked for tombstones only. */
+  /** Whether no table below the output level overlaps `extent`. Called only for tombstones. */
   nothingBelow(extent: KeyExtent): boolean;
 }
 
@@ -43,7 +44,7 @@ export class Retention {
   readonly #options: RetentionOptions;
   readonly #last = new LastKey();
   #stripe = -1;
-  /** The first fragment that may cover the entries to come. */
+  /** Index of the first fragment that can cover the remaining entries. */
   #fragment = 0;
 
   constructor(options: RetentionOptions) {
@@ -65,7 +66,10 @@ export class Retention {
     });
   }
 
-  /** The fragments to keep, each with the sequences that some reader or older data needs. */
+  /**
+   * Yields the range tombstone fragments to keep, with only the sequences still needed by a
+   * snapshot or to hide older data.
+   */
   *keptFragments(): Generator<TombstoneFragment> {
     const { fragments, decisions, nothingBelow } = this.#options;
     for (const { start, end, sequences } of fragments) {
@@ -83,7 +87,7 @@ export class Retention {
     }
   }
 
-  /** Whether a range tombstone deletes the entry for everyone who could see it. */
+  /** Whether a range tombstone hides the entry from every snapshot that could see it. */
   #isDeleted({ keyBytes, keyStart, keyEnd, sequence }: Cursor, stripe: number): boolean {
     const { fragments } = this.#options;
     let fragment = fragments[this.#fragment];
@@ -99,7 +103,7 @@ export class Retention {
     return false;
   }
 
-  /** How many snapshots are too old to see `sequence`. */
+  /** The stripe of `sequence`: the number of snapshots too old to see it. */
   #stripeOf(sequence: number): number {
     const { snapshots } = this.#options;
     let low = 0;

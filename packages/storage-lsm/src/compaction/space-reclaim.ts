@@ -1,11 +1,11 @@
 /**
- * Frees the space of deleted entries on a full disk.
+ * Reclaims the space of deleted entries when the disk is full.
  *
- * A merge needs room for all that it brings together, which may be most of a store. So one table
- * after another is rewritten, without the entries that newer tables above it have deleted or
- * overwritten. The tables above stay as they are, so readers see the same as before.
+ * A normal compaction needs free space for all of its inputs, which may be most of the store.
+ * Instead, tables are rewritten one at a time, without the entries that newer tables have deleted
+ * or overwritten. The newer tables are unchanged, so readers see the same data.
  *
- * Cost: the room of one table; reads the tables above as far as they share its keys.
+ * Cost: free space for one table, and reading the overlapping parts of the newer tables.
  */
 import { type Cursor, MergeCursor, mergeFragments } from '@ds/storage/engine';
 import type { Version } from '../levels/version.ts';
@@ -20,14 +20,16 @@ import { TableOutput } from './table-output.ts';
 export interface TrimmingContext {
   readonly options: ResolvedOptions;
   readonly tables: TableSet;
-  /** The sequences of the snapshots held, ascending. */
+  /** Sequence numbers of the open snapshots, ascending. */
   readonly snapshots: readonly number[];
   newFileNumber(): number;
-  /** Called between slices; `false` gives the work up. */
+  /** Called between slices; return `false` to cancel. */
   onSlice(): Promise<boolean>;
 }
 
-/** The tables above `table` that share its keys, the newest first; none where nothing is deleted. */
+/**
+ * The tables in shallower levels that overlap `table`, newest first. Empty if none has tombstones.
+ */
 export function tablesAbove(version: Version, level: number, { facts }: TableFile): TableFile[] {
   const above: TableFile[] = [];
   for (let upper = 0; upper < level; upper += 1) above.push(...version.overlapping(upper, facts));
@@ -35,7 +37,7 @@ export function tablesAbove(version: Version, level: number, { facts }: TableFil
   return deletes ? above : [];
 }
 
-/** Resolves with the tables that replace `table`; with `undefined` when given up. */
+/** Resolves with the tables that replace `table`, or with `undefined` if cancelled. */
 export async function trimTable(
   table: TableFile,
   above: readonly TableFile[],
@@ -54,7 +56,7 @@ export async function trimTable(
     snapshots,
     decisions,
     fragments: mergeFragments(withRanges.map(fragmentsOf)),
-    // Older versions of the deleted keys may lie below.
+    // Deeper levels may hold older versions of the deleted keys.
     nothingBelow: () => false,
   });
   const output = new TableOutput({
@@ -69,7 +71,7 @@ export async function trimTable(
     },
   });
   const written = await output.write({
-    // When its own entries are over, the tables above do not matter any more.
+    // Stop at the end of the table being rewritten; the rest of the newer tables is irrelevant.
     get top() {
       const { top } = merged;
       return own.valid && top && !endsBefore(table.facts, keyOf(top)) ? top : undefined;

@@ -1,36 +1,40 @@
 /**
- * Merging in a worker thread of Node.
+ * A {@link Compactor} that runs jobs in a Node worker thread.
  *
- * A job starts the thread if there is none. A thread without a job is ended after a while, because
- * it holds memory, and when the store closes. If a thread dies, its job has failed. To give up a
- * job its thread is ended, because nothing else stops it at once. The thread does not keep the
- * process alive. The timer that ends an idle thread does, for less than half a second.
+ * The thread starts on demand. It is terminated after an idle period, to free its memory, and when
+ * the store closes. If it dies, its job fails. Cancelling a job terminates the thread, which is the
+ * only way to stop it immediately. The thread does not keep the process alive, but the idle timer
+ * does, for less than half a second.
  */
 import { Worker } from 'node:worker_threads';
 import { type Clock, systemClock, type Timer } from '@ds/clock';
 import type { CompactionJob } from './compaction-job.ts';
 import type { Compactor, CompactorEvent } from './compactor.ts';
 
-/** Merging makes little garbage. Node's usual 48 MiB for new objects would only fill up. */
+/**
+ * Compaction creates little garbage, so Node's default young generation of 48 MiB would be wasted.
+ */
 const RESOURCE_LIMITS = { maxYoungGenerationSizeMb: 6 };
 
 /**
- * How long a thread is kept without a job. While much is written one merge follows another sooner
- * than that; starting a thread costs some 40 ms of CPU, keeping one some 14 MB.
+ * Idle timeout of the thread. Under heavy writes the next compaction starts sooner than this.
+ * Starting a thread costs about 40 ms of CPU; keeping one costs about 14 MB.
  */
 const IDLE_MS = 400;
 
 export interface WorkerCompactorOptions {
   /**
-   * The thread's program, for bundlers that move files: the built `compaction-worker.js` of this
-   * package. @default the one beside this module
+   * URL of this package's built `compaction-worker.js`, for bundlers that move files.
+   * @default the file next to this module
    */
   readonly program?: URL;
   /** @default systemClock */
   readonly clock?: Pick<Clock, 'setTimer'>;
 }
 
-/** A compactor for `openLsmStore` that merges in a thread of its own. One for each store. */
+/**
+ * Creates a compactor for `openLsmStore` that runs in a worker thread. Each store needs its own.
+ */
 export function workerCompactor({
   program = new URL('./compaction-worker.js', import.meta.url),
   clock = systemClock,
@@ -43,11 +47,11 @@ class WorkerCompactor implements Compactor {
   readonly #program: URL;
   #listener: (event: CompactorEvent) => void = () => {};
   #worker: Worker | undefined;
-  /** The job that the thread has. */
+  /** Id of the running job. */
   #job: number | undefined;
-  /** Runs while there is a thread and no job. */
+  /** Idle timer; set while the thread has no job. */
   #idle: Timer | undefined;
-  /** Threads that are ending. */
+  /** Pending thread terminations. */
   readonly #ending = new Set<Promise<unknown>>();
   #isClosed = false;
 
@@ -82,10 +86,10 @@ class WorkerCompactor implements Compactor {
     const worker = new Worker(this.#program, { resourceLimits: RESOURCE_LIMITS });
     worker.unref();
     worker.on('message', (event: CompactorEvent) => {
-      if (event.type !== 'progress' && event.job === this.#job) this.#rest();
+      if (event.type !== 'progress' && event.job === this.#job) this.#markIdle();
       this.#listener(event);
     });
-    let reason = 'the worker ended';
+    let reason = 'the worker exited';
     worker.on('error', (error) => {
       reason = error.message;
     });
@@ -99,8 +103,10 @@ class WorkerCompactor implements Compactor {
     return worker;
   }
 
-  /** The job is done. The listener may start another one at once. */
-  #rest(): void {
+  /**
+   * Marks the thread idle. Called before the listener, which may synchronously start another job.
+   */
+  #markIdle(): void {
     this.#job = undefined;
     this.#idle?.cancel();
     this.#idle = this.clock.setTimer(IDLE_MS, () => this.#end());
@@ -115,7 +121,7 @@ class WorkerCompactor implements Compactor {
     if (worker === undefined) return;
     const ending: Promise<unknown> = worker.terminate().finally(() => {
       this.#ending.delete(ending);
-      if (job !== undefined) this.#listener({ type: 'failed', job, reason: 'given up' });
+      if (job !== undefined) this.#listener({ type: 'failed', job, reason: 'cancelled' });
     });
     this.#ending.add(ending);
   }

@@ -1,13 +1,12 @@
 /**
- * Writes a sorted stream of entries, and the range tombstones over them, out as one or more tables,
- * a slice at a time.
+ * Writes a sorted stream of entries and range tombstones to one or more tables, in slices.
  *
- * Between slices it waits for the file system, which lets everything else run: after every MiB for
- * the device, so that not everything is synced at the end; otherwise for a sync of the directory,
- * which has almost nothing to do. Syncing one slice of 128 KiB takes as long as syncing eight.
+ * Between slices it yields to the event loop by awaiting the file system: a `datasync` after each
+ * MiB, which spreads out the sync cost, and otherwise a nearly free directory sync. Syncing one 128
+ * KiB slice takes as long as syncing eight.
  *
- * Tables share no key: all versions of a key are in one table, and a range tombstone that reaches
- * beyond the end of its table is cut there and continued in the next.
+ * Output tables are disjoint: all versions of a key go to one table, and a range tombstone that
+ * crosses a table boundary is split there.
  */
 import { compareBytes, type FileSystem, isResourceExhausted } from '@ds/storage';
 import { type Cursor, startsBy, type TombstoneFragment } from '@ds/storage/engine';
@@ -27,30 +26,30 @@ export interface TableOutputOptions {
   readonly directory: string;
   readonly shape: TableShape;
   readonly retention: Pick<Retention, 'keeps' | 'keptFragments'>;
-  /** Where a table ends, in bytes; `Infinity` for one table. */
+  /** Target table size in bytes; `Infinity` writes a single table. */
   readonly tableBytes: number;
-  /** The last of so many takes whatever is left. @default no limit */
+  /** Maximum number of tables; the last one takes all remaining entries. @default no limit */
   readonly maxTables?: number;
-  /** Memory to use for one table after another. @default its own */
+  /** Reusable buffers. @default newly allocated */
   readonly scratch?: TableScratch;
-  /** How much to read before others may run, in bytes. */
+  /** Bytes to read before yielding. */
   readonly sliceBytes: number;
   newFileNumber(): number;
-  /** Called between slices with the entries read so far; `false` gives the work up. */
+  /** Called between slices with the number of entries read so far; return `false` to cancel. */
   onSlice(entriesRead: number): Promise<boolean>;
 }
 
 /** The result of writing a stream of entries. */
 export interface Written {
-  /** In order. */
+  /** In key order. */
   readonly tables: readonly TableFacts[];
-  /** Entries read and not kept. */
+  /** Number of input entries that were dropped. */
   readonly entriesDropped: number;
 }
 
-/** How much may be written before the device is waited for, in bytes. */
+/** Bytes written between two `datasync` calls. */
 const SYNC_BYTES = 1024 * 1024;
-/** What a fragment takes beyond its keys, roughly. */
+/** Approximate size of a fragment, excluding its keys. */
 const FRAGMENT_BYTES = 16;
 
 export class TableOutput {
@@ -59,15 +58,15 @@ export class TableOutput {
   readonly #finished: TableFacts[] = [];
   readonly #fragments: Iterator<TombstoneFragment, void>;
   #nextFragment: TombstoneFragment | undefined;
-  /** The fragments of the table being written; only the last may reach beyond its end. */
+  /** Fragments of the current table. Only the last can extend past the table's end. */
   #taken: TombstoneFragment[] = [];
   #takenBytes = 0;
   #writer: TableWriter | undefined;
-  /** How much of the table being written the device was last asked to take. */
+  /** Size of the current table at its last `datasync`. */
   #syncedBytes = 0;
   #entriesRead = 0;
   #entriesDropped = 0;
-  /** The files that this object has created, and so may remove. */
+  /** Numbers of the files created so far, for cleanup. */
   readonly #created: number[] = [];
 
   constructor(output: TableOutputOptions) {
@@ -78,8 +77,8 @@ export class TableOutput {
   }
 
   /**
-   * Writes all entries of `source`; resolves when the tables are durable, names included.
-   * Resolves with `undefined` when given up, with nothing left behind.
+   * Writes all entries of `source`, and resolves once the tables and their directory entries are
+   * durable. Resolves with `undefined` after cancellation, leaving no files behind.
    */
   async write(source: EntrySource): Promise<Written | undefined> {
     const { fileSystem, directory, onSlice } = this.#output;
@@ -99,7 +98,7 @@ export class TableOutput {
       await fileSystem.syncDirectory(directory);
       return { tables: this.#finished, entriesDropped: this.#entriesDropped };
     } catch (error) {
-      // After a shortage the work starts again from the beginning, with other files.
+      // After resource exhaustion the work is retried from the start, with new files.
       if (isResourceExhausted(error)) this.#removeAll();
       else this.#writer?.file.close();
       throw error;
@@ -107,8 +106,7 @@ export class TableOutput {
   }
 
   /**
-   * Writes until the slice is used up, or until the table is full. Then it returns the key before
-   * which the table ends.
+   * Writes one slice. If the table fills up first, returns the key at which the next table starts.
    */
   #writeSlice(source: EntrySource): Uint8Array | undefined {
     const { retention, sliceBytes } = this.#output;
@@ -131,8 +129,8 @@ export class TableOutput {
   }
 
   /**
-   * Takes the fragments that begin at or before `top`. If the table is full, returns the key before
-   * which it ends.
+   * Adds the fragments that start at or before `top` to the current table. If the table is full,
+   * returns the key at which the next table starts.
    */
   #takeFragments(top: Cursor | undefined): Uint8Array | undefined {
     for (;;) {
@@ -167,7 +165,9 @@ export class TableOutput {
     return this.#writer;
   }
 
-  /** Ends the table before the key `cut`, at the end of all without one. */
+  /**
+   * Finishes the current table before the key `cut`; `undefined` means that it is the last table.
+   */
   async #finishTable(cut: Uint8Array | undefined): Promise<void> {
     const writer = this.#writer ?? this.#openTable();
     const fragments = this.#taken;
@@ -175,7 +175,7 @@ export class TableOutput {
     this.#takenBytes = 0;
     const last = fragments.at(-1);
     if (cut !== undefined && last !== undefined && compareBytes(last.end, cut) > 0) {
-      // A fragment that begins at the cut belongs to the next table as a whole.
+      // A fragment that starts at the boundary belongs entirely to the next table.
       if (compareBytes(last.start, cut) >= 0) fragments.pop();
       else fragments[fragments.length - 1] = { ...last, end: cut };
       this.#take({ ...last, start: cut });
@@ -192,7 +192,7 @@ export class TableOutput {
     this.#finished.push(step.value);
   }
 
-  /** Lets others run. */
+  /** Yields to the event loop. */
   #pause(): Promise<void> {
     const { fileSystem, directory } = this.#output;
     const writer = this.#writer;

@@ -1,4 +1,4 @@
-/** The kinds of files of a store, and the version of each. */
+/** Magic, format version and name prefix of each file type. */
 import type { FileFormat } from '@ds/storage/engine';
 
 export const LOG_FORMAT: FileFormat = { magic: 'DSLSMLOG', version: 2, name: 'lsm-log' };
@@ -8,5 +8,7 @@ export const MANIFEST_FORMAT: FileFormat = {
   name: 'lsm-manifest',
 };
 export const TABLE_FORMAT: FileFormat = { magic: 'DSLSMTAB', version: 2, name: 'lsm-table' };
-/** Its number is that of the manifest it names; drafts of it carry the number in their name. */
+/**
+ * The header's number identifies the current manifest. Temporary copies also have it in their name.
+ */
 export const CURRENT_FORMAT: FileFormat = { magic: 'DSLSMCUR', version: 2, name: 'lsm-current' };

@@ -1,7 +1,7 @@
 import { type FileFormat, fileName, numberIn } from '@ds/storage/engine';
 import { CURRENT_FORMAT, LOG_FORMAT, MANIFEST_FORMAT, TABLE_FORMAT } from './file-formats.ts';
 
-/** What each file of a store is called, and back; one counter numbers logs, tables, manifests. */
+/** Builds and parses file names. Logs, tables and manifests share one number sequence. */
 export type NamedFile =
   | {
       readonly kind: 'log' | 'table' | 'manifest' | 'current-new';
@@ -20,13 +20,13 @@ const NUMBERED = [
 export const logName = (number: number): string => fileName(LOG_FORMAT, number);
 export const tableName = (number: number): string => fileName(TABLE_FORMAT, number);
 export const manifestName = (number: number): string => fileName(MANIFEST_FORMAT, number);
-/** The next `lsm-current`, which will name manifest `number`. */
+/** Temporary name of the next `lsm-current`, which points to manifest `number`. */
 export const newCurrentName = (number: number): string => fileName(CURRENT_FORMAT, number);
 
 export const CURRENT_NAME = 'lsm-current';
 export const LOCK_NAME = 'lsm-lock';
 
-/** What `name` means if the file is one of ours. */
+/** Parses a file name; returns `undefined` if this engine does not use such a name. */
 export function parseFileName(name: string): NamedFile | undefined {
   if (name === CURRENT_NAME) return { kind: 'current' };
   if (name === LOCK_NAME) return { kind: 'lock' };

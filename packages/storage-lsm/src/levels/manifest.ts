@@ -1,10 +1,10 @@
 /**
- * The manifest: a log of version edits, the first of which recreates the whole version; and
- * `lsm-current`, a file header alone, whose number is that of the manifest in force.
+ * The manifest is a log of version edits, the first of which describes the complete version.
+ * `lsm-current` is a bare file header whose number identifies the current manifest.
  *
- * A new manifest is durable before `lsm-current` names it, and that is replaced in one step, so
- * that a crash finds the old manifest whole or the new one whole. Every edit is durable before the
- * next is written and before anything it makes unnecessary is removed.
+ * A new manifest is durable before `lsm-current` is atomically replaced, so a crash leaves either
+ * the old or the new manifest intact. Each edit is durable before the next is written and before
+ * any file that it makes obsolete is removed.
  */
 import { type File, type FileSystem, isResourceExhausted } from '@ds/storage';
 import {
@@ -26,15 +26,15 @@ import { CURRENT_NAME, manifestName, newCurrentName } from '../files/file-names.
 import type { VersionEdit } from './version.ts';
 import { decodeEdit, encodeEdit } from './version-edit.ts';
 
-/** Where manifests lie. */
-export interface ManifestPlace {
+/** The location and owner of a manifest. */
+export interface ManifestLocation {
   readonly fileSystem: FileSystem;
   readonly directory: string;
   readonly storeId: number;
 }
 
-/** The same, to read a manifest of any store. */
-type PlaceToRead = Omit<ManifestPlace, 'storeId'> & Partial<ManifestPlace>;
+/** Without `storeId`, the manifest of any store is accepted. */
+type ReadLocation = Omit<ManifestLocation, 'storeId'> & Partial<ManifestLocation>;
 
 export class Manifest {
   readonly number: number;
@@ -49,8 +49,12 @@ export class Manifest {
     this.#offset = offset;
   }
 
-  /** Writes a manifest that begins with `base`, makes it durable, and the one in force. */
-  static async create(place: ManifestPlace, number: number, base: VersionEdit): Promise<Manifest> {
+  /** Writes a manifest that starts with `base`, syncs it and makes it current. */
+  static async create(
+    place: ManifestLocation,
+    number: number,
+    base: VersionEdit,
+  ): Promise<Manifest> {
     const { fileSystem, directory, storeId } = place;
     const path = `${directory}/${manifestName(number)}`;
     const file = fileSystem.open(path, { mode: 'create' });
@@ -67,14 +71,14 @@ export class Manifest {
       return manifest;
     } catch (error) {
       file.close();
-      // Nothing refers to it yet: the shortage came before the renaming.
+      // Safe to remove: exhaustion can only occur before the rename that makes it current.
       if (isResourceExhausted(error)) fileSystem.remove(path);
       throw error;
     }
   }
 
-  /** Goes on in the manifest in force, behind its last edit. */
-  static resume(place: ManifestPlace, number: number, decisions: LogDecisions): Manifest {
+  /** Reopens the current manifest for appending after its last edit. */
+  static resume(place: ManifestLocation, number: number, decisions: LogDecisions): Manifest {
     const path = `${place.directory}/${manifestName(number)}`;
     const bytes = readWholeFile(place.fileSystem, path);
     const whole = Number.POSITIVE_INFINITY;
@@ -82,7 +86,7 @@ export class Manifest {
       decodeManifest(bytes, place, number, decisions, whole),
     );
     const file = place.fileSystem.open(path, { mode: 'write' });
-    // Overwrites what a crash has left there, so that it is not taken for the next edit.
+    // Zero the torn tail left by a crash, so that it cannot be read as a later edit.
     file.write(endOffset, new Uint8Array(bytes.length - endOffset));
     const manifest = new Manifest(number, file, endOffset);
     manifest.#nextEdit = edits.length + 1;
@@ -94,7 +98,7 @@ export class Manifest {
     return this.#offset;
   }
 
-  /** Resolves when `edit` is durable. One at a time. */
+  /** Resolves once `edit` is durable. Calls must not overlap. */
   async append(edit: VersionEdit): Promise<void> {
     this.#write(edit);
     await this.#file.datasync();
@@ -111,8 +115,8 @@ export class Manifest {
   }
 
   /**
-   * Writes a claim after the last edit, so that later damage to the edit is not taken for a crash.
-   * Without room for it, the next edit makes the same claim.
+   * Appends a sync marker, so that later corruption of the last edit is not mistaken for a torn
+   * write. If the disk is full, the next edit records the same synced sequence.
    */
   #markSynced(): void {
     try {
@@ -139,7 +143,7 @@ export class Manifest {
 }
 
 async function nameCurrent(
-  { fileSystem, directory, storeId }: ManifestPlace,
+  { fileSystem, directory, storeId }: ManifestLocation,
   number: number,
 ): Promise<void> {
   const path = `${directory}/${newCurrentName(number)}`;
@@ -155,7 +159,7 @@ async function nameCurrent(
   await fileSystem.syncDirectory(directory);
 }
 
-/** Which manifest is in force, and whose it is. @throws {StorageError} */
+/** Reads `lsm-current`: the current manifest's number and the store id. @throws {StorageError} */
 export function readCurrent(
   fileSystem: FileSystem,
   directory: string,
@@ -166,9 +170,9 @@ export function readCurrent(
   return decodeFileHeader(bytes, { format: CURRENT_FORMAT, path }, decisions);
 }
 
-/** The edits of a manifest. @throws {StorageError} when any that was durable is damaged */
+/** Reads the edits of a manifest. @throws {StorageError} if a synced edit is corrupt */
 export function readManifest(
-  place: PlaceToRead,
+  place: ReadLocation,
   number: number,
   decisions: LogDecisions,
 ): VersionEdit[] {
@@ -177,10 +181,10 @@ export function readManifest(
     .edits;
 }
 
-/** The edits of a manifest that has been read, with a pause after every `sliceBytes`. */
+/** Decodes the edits of a manifest, yielding after every `sliceBytes`. */
 export function* decodeManifest(
   bytes: Uint8Array,
-  { directory, storeId }: PlaceToRead,
+  { directory, storeId }: ReadLocation,
   number: number,
   decisions: LogDecisions,
   sliceBytes: number,
@@ -193,9 +197,9 @@ export function* decodeManifest(
     return 1;
   };
   const scan = yield* scanLogInSlices(bytes, number, 1, decisions, onEdit, sliceBytes);
-  // The first edit was durable before anything named this manifest.
+  // The first edit was durable before `lsm-current` pointed here, so it must exist.
   if (scan.syncedSequence >= scan.nextSequence || edits.length === 0) {
-    throw corrupt(path, scan.endOffset, 'an edit that had been synced is not whole');
+    throw corrupt(path, scan.endOffset, 'a synced edit is incomplete or fails its checksum');
   }
   return { edits, endOffset: scan.endOffset };
 }

@@ -79,7 +79,7 @@ export function decodeEdit(
       const hasRanges = tag === ADDED_WITH_RANGES;
       added.push({ level: level(reader), facts: decodeFacts(reader, hasRanges) });
     } else {
-      const message = `${path} has a field ${tag} that this code does not know`;
+      const message = `${path} has unknown field ${tag}; upgrade @ds/storage-lsm`;
       throw new StorageError('STORAGE_FORMAT', message, { path, offset });
     }
   }
@@ -88,7 +88,7 @@ export function decodeEdit(
 
 function level(reader: ByteReader): number {
   const value = reader.varint();
-  if (value >= LEVELS) throw reader.corrupt(`there is no level ${value}`);
+  if (value >= LEVELS) throw reader.corrupt(`invalid level ${value}`);
   return value;
 }
 

@@ -1,8 +1,8 @@
 /**
- * The version in force, and the manifest that makes each change of it durable.
+ * Holds the current version and persists each change to it in the manifest.
  *
- * Invariant: an edit is durable before the version it makes is in force, and a table's file is
- * removed only when no held version names it, hence never while the durable manifest does.
+ * Invariants: an edit is durable before its version becomes current. A table file is removed only
+ * when no pinned version references it, and so never while the durable manifest does.
  */
 import { type FileSystem, isResourceExhausted } from '@ds/storage';
 import type { LogDecisions } from '@ds/storage/engine';
@@ -13,8 +13,8 @@ import type { TableSet } from '../table/table-set.ts';
 import { Manifest } from './manifest.ts';
 import type { Version, VersionEdit } from './version.ts';
 
-/** Removing a file can take a millisecond. */
-const REMOVALS_AT_ONCE = 1;
+/** Files removed between two yields. One removal can take a millisecond. */
+const REMOVALS_PER_SLICE = 1;
 
 export interface VersionSetOptions {
   readonly fileSystem: FileSystem;
@@ -25,7 +25,7 @@ export interface VersionSetOptions {
   readonly nextFileNumber: number;
   readonly logNumber: number;
   readonly flushedSequence: number;
-  /** A manifest that has doubled and grown by this much is replaced by a new one. */
+  /** A manifest is rewritten once it exceeds twice its initial size plus this many bytes. */
   readonly manifestGrowthBytes: number;
   /** The newest sequence known to be durable. */
   syncedSequence(): number;
@@ -34,16 +34,16 @@ export interface VersionSetOptions {
 export class VersionSet {
   readonly #options: VersionSetOptions;
   #current: Version;
-  /** What the tables that have come into force since opening take, in bytes. */
+  /** Total size of the tables installed since opening, in bytes. */
   tableBytesWritten = 0;
   #manifest: Manifest | undefined;
-  /** While a manifest is being replaced: the number of the new one. It may be in force already. */
+  /** Number of the new manifest during a rewrite. `lsm-current` may already point to it. */
   #nextManifestNumber: number | undefined;
   #manifestStartBytes = 0;
   #nextFileNumber: number;
   #logNumber: number;
   #flushedSequence: number;
-  /** Files that no held version names, waiting to be removed. */
+  /** Tables that no pinned version references, awaiting removal. */
   #obsolete: TableFile[] = [];
 
   constructor(options: VersionSetOptions) {
@@ -67,7 +67,7 @@ export class VersionSet {
     return this.#manifest!.number;
   }
 
-  /** One of these is in force at this moment. */
+  /** The manifests that `lsm-current` can point to at this moment. */
   get manifestNumbers(): readonly number[] {
     const next = this.#nextManifestNumber;
     return next === undefined ? [this.manifestNumber] : [this.manifestNumber, next];
@@ -85,12 +85,12 @@ export class VersionSet {
     return this.#nextFileNumber++;
   }
 
-  /** Leaves `count` numbers out. */
+  /** Reserves the next `count` file numbers. */
   skipFileNumbers(count: number): void {
     this.#nextFileNumber += count;
   }
 
-  /** Makes a manifest of the current version durable and the one in force. */
+  /** Writes the current version to a new manifest and makes that manifest current. */
   async writeManifest(): Promise<void> {
     const { fileSystem, directory } = this.#options;
     const number = this.newFileNumber();
@@ -107,13 +107,13 @@ export class VersionSet {
     fileSystem.remove(`${directory}/${manifestName(replaced.number)}`);
   }
 
-  /** Continues the manifest in force, because there is no room for another. */
+  /** Reopens the existing manifest, for when the disk is too full to write a new one. */
   resumeManifest(number: number, decisions: LogDecisions): void {
     this.#manifest = Manifest.resume(this.#options, number, decisions);
     this.#manifestStartBytes = this.#manifest.bytes;
   }
 
-  /** Resolves when `edit` is durable and in force. One at a time. */
+  /** Resolves once `edit` is durable and applied. Calls must not overlap. */
   async apply(edit: VersionEdit): Promise<void> {
     const next = this.#current.apply(edit);
     this.#countTables(edit);
@@ -125,14 +125,14 @@ export class VersionSet {
     this.#flushedSequence = edit.flushedSequence ?? this.#flushedSequence;
     this.release(previous);
     if (this.manifestBytes > this.#manifestStartBytes * 2 + this.#options.manifestGrowthBytes) {
-      // The old manifest is still good, only longer.
+      // If the rewrite fails for lack of resources, the old manifest remains valid.
       await this.writeManifest().catch(ignoreResourceExhaustion);
     }
   }
 
   /**
-   * The same for an edit that adds the new `tables`. If a shortage prevents it, their files are
-   * removed, because the work will be done again.
+   * Applies an edit that adds `tables`. On resource exhaustion their files are removed, because the
+   * work will be redone.
    */
   async applyNew(tables: readonly TableFacts[], edit: VersionEdit): Promise<void> {
     try {
@@ -146,19 +146,19 @@ export class VersionSet {
     }
   }
 
-  /** Releases a version that was held. */
+  /** Unpins a version. */
   release(version: Version): void {
     this.#obsolete.push(...version.release());
   }
 
-  /** Removes the files of tables that are no longer needed, others running in between. */
+  /** Removes obsolete table files, yielding in between. */
   async removeObsoleteTables(): Promise<void> {
     const { fileSystem, directory, tables } = this.#options;
     for (let removed = 1; this.#obsolete.length > 0; removed += 1) {
       const table = this.#obsolete.pop()!;
       tables.close(table);
       fileSystem.remove(`${directory}/${tableName(table.facts.number)}`);
-      if (removed % REMOVALS_AT_ONCE === 0) await fileSystem.syncDirectory(directory);
+      if (removed % REMOVALS_PER_SLICE === 0) await fileSystem.syncDirectory(directory);
     }
   }
 
@@ -166,7 +166,7 @@ export class VersionSet {
     this.#manifest?.close();
   }
 
-  /** The edit that makes all of the version in force: what a manifest begins with. */
+  /** An edit that describes the complete current version: the first record of a manifest. */
   base(): VersionEdit {
     return {
       added: this.#current.levels.flatMap((tables, level) =>
@@ -178,7 +178,7 @@ export class VersionSet {
     };
   }
 
-  /** A table that is only moved from level to level has not been written. */
+  /** Updates `tableBytesWritten`. Trivial moves do not count. */
   #countTables({ added = [], removed = [] }: VersionEdit): void {
     const moved = new Set(removed.map(({ number }) => number));
     for (const { facts } of added) {

@@ -1,11 +1,12 @@
 /**
- * Which tables make up the store at one moment, level by level.
+ * A version: the set of tables in each level at one point in time.
  *
- * Level 0 holds flushed memtables, the newest first, and its tables overlap. On every other level
- * tables are sorted by key and share no key, so that a level is one sorted run.
+ * Level 0 holds flushed memtables, newest first, and its tables may overlap. Every other level is
+ * one sorted run of disjoint tables.
  *
- * Versions are never changed; an edit makes a new one. A version is held by the store while it is
- * current and by every range reading from it; a table that no held version names may be removed.
+ * Versions are immutable; an edit creates a new one. The store pins (`hold`) the current version,
+ * and each range scan pins the version that it reads. A table that no pinned version references can
+ * be removed.
  */
 import { compareBytes } from '@ds/storage';
 import { endsBefore, type KeyExtent, overlap } from '../table/key-range.ts';
@@ -14,17 +15,17 @@ import type { TableFacts, TableFile } from '../table/table-file.ts';
 
 export const LEVELS = 7;
 
-/** A change from one version to the next, and the other facts in the manifest. */
+/** The difference between two versions, plus the manifest's counters. */
 export interface VersionEdit {
   readonly added?: readonly { readonly level: number; readonly facts: TableFacts }[];
   readonly removed?: readonly { readonly level: number; readonly number: number }[];
-  /** The oldest log that recovery has to read. */
+  /** The oldest write-ahead log that recovery must replay. */
   readonly logNumber?: number;
   /** All sequences up to this one are in tables. */
   readonly flushedSequence?: number;
   /** All sequences up to this one were durable when the edit was written. */
   readonly syncedSequence?: number;
-  /** File numbers from this one on are free. */
+  /** The first unused file number. */
   readonly nextFileNumber?: number;
 }
 
@@ -33,7 +34,7 @@ export class Version {
   readonly levelBytes: readonly number[];
   /** Whether any table of a level has range tombstones. */
   readonly hasRangeTombstones: readonly boolean[];
-  /** The ends of the tables on each level; made at the first search. */
+  /** The largest keys of each level's tables, built on the first search. */
   readonly #ends: (SortedKeys | undefined)[] = [];
   #holders = 0;
 
@@ -73,7 +74,7 @@ export class Version {
     for (const tables of this.levels) for (const table of tables) table.versions += 1;
   }
 
-  /** Releases it once; returns the tables that no held version names any more. */
+  /** Drops one pin, and returns the tables that are now unreferenced. */
   release(): TableFile[] {
     this.#holders -= 1;
     if (this.#holders > 0) return [];
@@ -92,7 +93,7 @@ export class Version {
     return facts?.openEnd && endsBefore(facts, key) ? index + 1 : index;
   }
 
-  /** The tables on `level` that share any key with `extent`, in the order of the level. */
+  /** The tables of `level` that overlap `extent`, in the level's order. */
   overlapping(level: number, extent: KeyExtent): TableFile[] {
     const tables = this.levels[level]!;
     if (level === 0) return tables.filter(({ facts }) => overlap(facts, extent));

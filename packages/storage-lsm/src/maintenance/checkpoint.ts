@@ -1,14 +1,13 @@
 /**
- * A checkpoint: a second directory that opens as a store with what this one holds now.
+ * Creates a checkpoint: a point-in-time copy that opens as an independent store.
  *
- * Tables never change, so a second name for each is enough; only the log, at most as much as the
- * memtables hold, is copied. The files to link and copy are fixed in one call, and held: merges and
- * flushes do not remove them before the end. The rest goes on in slices that let others run: first
- * the files, then a manifest that names them, then `lsm-current`, which names the manifest. Without
- * it the directory does not open, so a checkpoint that was cut short is never taken for a whole
- * one.
+ * Tables are immutable, so they are hard-linked. Only the write-ahead log, which is bounded by the
+ * memtables' size, is copied. The set of files is chosen synchronously and pinned against removal
+ * by flushes and compactions. The rest runs in slices: first the data files, then the manifest,
+ * then `lsm-current`. A directory without `lsm-current` does not open, so an interrupted checkpoint
+ * is never mistaken for a complete one.
  *
- * Cost: one link per table, and writing and syncing the log once.
+ * Cost: one link per table, and one write and sync of the log.
  */
 import { type FileSystem, openDirectory } from '@ds/storage';
 import { assertNoForeignFiles, type LogSegment, type WriteAheadLog } from '@ds/storage/engine';
@@ -23,45 +22,45 @@ export interface CheckpointSource {
   readonly storeId: number;
   readonly versions: VersionSet;
   readonly log: WriteAheadLog;
-  /** Hands all of the log to its file; returns the last sequence in it. */
+  /** Flushes the log buffer and returns the last sequence in the log. */
   flushLog(): number;
 }
 
-/** The work done without a pause: about a millisecond each. */
+/** Work between two yields; each takes about a millisecond. */
 const COPY_BYTES = 1024 * 1024;
-const LINKS_AT_ONCE = 32;
+const LINKS_PER_SLICE = 32;
 
 /**
- * Makes `target`, which has to be empty or absent, a durable copy.
- * @throws {StorageError} `STORAGE_EXISTS` when it holds a store, and what the file system throws
+ * Writes a durable checkpoint to `target`, which must be empty or absent.
+ * @throws {StorageError} `STORAGE_EXISTS` if it contains a store, or any file system error
  */
 export async function writeCheckpoint(source: CheckpointSource, target: string): Promise<void> {
   const { fileSystem, storeId, versions } = source;
   const directory = await openDirectory(fileSystem, target);
   assertNoForeignFiles(fileSystem, directory, 'STORAGE_EXISTS');
-  // From here to the first await nothing else runs. All files named here stay: the tables with the
-  // version, the logs because they are held. Only records that are appended later are left out.
+  // No other code runs until the next await. The version pins the tables and `log.hold()` pins the
+  // logs, so the checkpoint omits only records appended later.
   const syncedSequence = source.flushLog();
   const base = versions.base();
   const number = versions.newFileNumber();
   const version = versions.current;
-  // Older logs are in tables, and about to be removed.
+  // Older logs have been flushed to tables and are about to be removed.
   const logs = source.log.segments
     .filter((segment) => segment.number >= (base.logNumber ?? 0))
     .map((segment) => ({ segment, bytes: segment.offset }));
   version.hold();
-  const letGo = source.log.hold();
+  const releaseLogs = source.log.hold();
   try {
     await linkTables(source, version, directory);
     for (const { segment, bytes } of logs) await copyLog(fileSystem, segment, bytes, directory);
   } finally {
-    letGo();
+    releaseLogs();
     versions.release(version);
   }
   await fileSystem.syncDirectory(directory);
   const nextFileNumber = Math.max(base.nextFileNumber ?? 0, number + 1);
-  // The copies are durable now. Because the manifest says so, damage in them, even from before the
-  // copying, is not taken for the end that a crash leaves.
+  // The log copies are durable. Recording that in the manifest ensures that corruption in them,
+  // even if it predates the copy, is not mistaken for a torn tail.
   const edit = { ...base, nextFileNumber, syncedSequence };
   const manifest = await Manifest.create({ fileSystem, directory, storeId }, number, edit);
   manifest.close();
@@ -75,11 +74,14 @@ async function linkTables(
   for (const [i, { facts }] of version.levels.flat().entries()) {
     const name = tableName(facts.number);
     fileSystem.link(`${directory}/${name}`, `${target}/${name}`);
-    if (i % LINKS_AT_ONCE === LINKS_AT_ONCE - 1) await fileSystem.syncDirectory(target);
+    if (i % LINKS_PER_SLICE === LINKS_PER_SLICE - 1) await fileSystem.syncDirectory(target);
   }
 }
 
-/** Copies the first `bytes` of a segment, durably; its records are bound to number and offset. */
+/**
+ * Copies and syncs the first `bytes` of a segment. Its records are valid only under the same file
+ * number and offset.
+ */
 async function copyLog(
   fileSystem: FileSystem,
   segment: LogSegment,

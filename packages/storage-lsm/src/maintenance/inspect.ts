@@ -1,9 +1,8 @@
 /**
- * The files of a store as text for people: what each says, and where it is damaged.
+ * Describes a store's files as human-readable text, including any corruption.
  *
- * It changes and locks nothing, relies only on what it has read itself, and continues after
- * anything that it cannot read. Beside a running store it may see a file that is just being
- * written.
+ * Takes no lock, modifies nothing, and continues after unreadable files. If the store is running,
+ * it may see a partially written file.
  */
 import { type FileSystem, StorageError } from '@ds/storage';
 import {
@@ -28,15 +27,15 @@ import { TableSet } from '../table/table-set.ts';
 export interface InspectOptions {
   readonly fileSystem: FileSystem;
   readonly directory: string;
-  /** Every record and entry, not only how many there are. @default false */
+  /** List every record and entry instead of only their counts. @default false */
   readonly entries?: boolean;
-  /** To read compressed tables with. @default none */
+  /** Codecs for reading compressed tables. @default none */
   readonly codecs?: readonly BlockCodec[];
 }
 
 const LONGEST_SHOWN_BYTES = 32;
 
-/** Line by line. @throws {StorageError} when the directory itself cannot be read */
+/** Yields the report line by line. @throws {StorageError} if the directory cannot be listed */
 export function* inspect({
   fileSystem,
   directory,
@@ -69,13 +68,13 @@ export function* inspect({
   tables.closeAll();
   for (const { name, file } of found) {
     if (file.kind !== 'table' || named.has(file.number)) continue;
-    yield `${name}: no manifest names it`;
+    yield `${name}: not referenced by the manifest`;
   }
 }
 
 type Context = Required<InspectOptions>;
 
-/** The lines, and behind them what went wrong. */
+/** Yields `lines`, followed by an error line if they throw a `StorageError`. */
 function* described<T>(lines: Generator<string, T>): Generator<string, T | undefined> {
   try {
     return yield* lines;
@@ -124,7 +123,7 @@ function* inspectLog(context: Context, number: number): Generator<string, void> 
     yield* rangesOf(memtable.tombstones.view());
   }
   if (scan.syncedSequence > end) {
-    yield `  ! damaged at byte ${scan.endOffset}: sequence ${scan.syncedSequence} had been synced`;
+    yield `  ! corrupt at byte ${scan.endOffset}: sequence ${scan.syncedSequence} had been synced`;
   }
 }
 
@@ -170,7 +169,7 @@ function factsOf(facts: TableFacts): string {
   );
 }
 
-/** Printable text in quotes, other bytes in hexadecimal; cut when long. */
+/** Formats printable ASCII in quotes and other bytes as hexadecimal, truncating long values. */
 function shown(bytes: Uint8Array): string {
   const part = bytes.subarray(0, LONGEST_SHOWN_BYTES);
   const rest = bytes.length > part.length ? `… (${bytes.length} bytes)` : '';

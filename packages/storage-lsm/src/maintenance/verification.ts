@@ -1,11 +1,10 @@
 /**
- * Reading everything that a store consists of, to find damage before somebody needs the data.
+ * Scrubs a store: reads every file to detect corruption before the data is needed.
  *
- * Every table's parts and blocks, the log and the manifest go through the checksums that reading
- * them verifies anyway; nothing goes through the cache. After every few MiB of tables, and more
- * often in other files, it waits for the file system once, so that others can run.
+ * Verifies the checksums of all table blocks, the logs and the manifest, bypassing the block cache.
+ * Yields to the event loop every few MiB of table data, and more often in other files.
  *
- * Cost: one read of all files. The version that was in force when it began is held till its end.
+ * Cost: one read of all files. The version that is current at the start stays pinned until the end.
  */
 import type { FileSystem } from '@ds/storage';
 import {
@@ -25,11 +24,11 @@ import type { TableFile } from '../table/table-file.ts';
 import type { TableSet } from '../table/table-set.ts';
 
 const SLICE_BYTES = 4 * 1024 * 1024;
-/** Records are short, and so take longer for as many bytes. */
+/** Smaller than for tables, because short records take longer per byte. */
 const LOG_SLICE_BYTES = 512 * 1024;
 
 export interface VerifyProgress {
-  /** The file that has just been gone through, or a part of it. */
+  /** The file that was just verified, fully or in part. */
   readonly path: string;
   readonly files: number;
   readonly bytes: number;
@@ -41,7 +40,7 @@ export interface VerifyOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** What was found whole. */
+/** Totals of the verified data. */
 export interface VerifyReport {
   readonly files: number;
   readonly bytes: number;
@@ -54,21 +53,21 @@ export interface VerifySource {
   readonly decisions: LogDecisions;
   readonly tables: TableSet;
   readonly levels: readonly (readonly TableFile[])[];
-  /** Those of which one is in force. */
+  /** The manifests that `lsm-current` may point to. */
   readonly manifestNumbers: readonly number[];
   readonly logs: readonly {
     readonly path: string;
     readonly number: number;
-    /** Up to here all records have to be whole. Absent if a crash may have cut the file. */
+    /** All records before this offset must be intact. Absent if a crash may have torn the tail. */
     readonly offset?: number;
   }[];
-  /** Called when the logs have been read. */
-  letLogsGo?(): void;
+  /** Called to unpin the logs once they have been read. */
+  releaseLogs?(): void;
   /** @throws {StorageError} `STORAGE_CLOSED` */
   check(): void;
 }
 
-/** @throws {StorageError} `STORAGE_CORRUPT` at the first damage, with file and offset */
+/** @throws {StorageError} `STORAGE_CORRUPT` at the first corruption, with file and offset */
 export async function verifyFiles(
   source: VerifySource,
   { onProgress, signal }: VerifyOptions = {},
@@ -90,8 +89,8 @@ export async function verifyFiles(
     }
   };
   signal?.throwIfAborted();
-  // First the files that the store keeps changing. They are read without a pause, so that all are
-  // from one moment.
+  // Start with the mutable files. `lsm-current` and the manifest are read without yielding, so they
+  // are mutually consistent.
   const [named, manifest] = readNamedManifest(source);
   files += 1;
   const edits = decodeManifest(manifest, source, named, decisions, LOG_SLICE_BYTES);
@@ -102,7 +101,7 @@ export async function verifyFiles(
     bytes += await inSlices(log.path, verifyLog(source, log));
     files += 1;
   }
-  source.letLogsGo?.();
+  source.releaseLogs?.();
   const reused: RunMemory = { memory: undefined };
   for (const { facts } of source.levels.flat()) {
     const table = source.tables.openOnce(facts);
@@ -136,7 +135,7 @@ function readNamedManifest({
   const { number: named } = readCurrent(fileSystem, directory, decisions);
   if (!manifestNumbers.includes(named)) {
     const path = `${directory}/${CURRENT_NAME}`;
-    throw corrupt(path, 12, `it names manifest ${named} instead of ${manifestNumbers[0]}`);
+    throw corrupt(path, 12, `it points to manifest ${named} instead of ${manifestNumbers[0]}`);
   }
   return [named, readWholeFile(fileSystem, `${directory}/${manifestName(named)}`)];
 }
@@ -152,7 +151,7 @@ function* verifyLog(
   const rest = [decisions, onRecord, LOG_SLICE_BYTES] as const;
   const scan = yield* scanLogInSlices(bytes, number, firstSequence, ...rest);
   if (scan.syncedSequence >= scan.nextSequence || (offset ?? scan.endOffset) !== scan.endOffset) {
-    throw corrupt(path, scan.endOffset, 'a record is not whole');
+    throw corrupt(path, scan.endOffset, 'a record is incomplete or fails its checksum');
   }
   return scan.endOffset;
 }

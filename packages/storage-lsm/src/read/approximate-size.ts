@@ -1,8 +1,8 @@
 /**
- * How much of the tables a range of keys takes, from their indexes alone: exact, except for a block
- * at each end in each table. What is still in memtables does not count.
+ * Estimates the on-disk size of a key range from table indexes alone. The error is at most one
+ * block at each end in each table. Memtables are not counted.
  *
- * Cost: a look at each table's ends; the index of those that the range's own ends cut through.
+ * Cost: a bounds check per table, and an index search in tables that contain an end of the range.
  */
 import { type Bounds, checkBounds, compareBytes, halfOpen } from '@ds/storage';
 import type { Version } from '../levels/version.ts';
@@ -10,7 +10,7 @@ import { endsBefore } from '../table/key-range.ts';
 import type { TableFile } from '../table/table-file.ts';
 import type { TableSet } from '../table/table-set.ts';
 
-/** Bytes, compressed as they lie in the files. @throws {StorageError} `STORAGE_INVALID_RANGE` */
+/** Returns the size in bytes, after compression. @throws {StorageError} `STORAGE_INVALID_RANGE` */
 export function approximateSize(version: Version, tables: TableSet, bounds: Bounds): number {
   checkBounds(bounds);
   const { lower, upper } = halfOpen(bounds);

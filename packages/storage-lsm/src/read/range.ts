@@ -1,10 +1,12 @@
 /**
- * Ordered ranges: merges the layers, and leaves out entries that are too new, overwritten or
- * deleted.
+ * Range scans: merges memtables and tables in key order, and skips entries that are too new,
+ * overwritten or deleted.
  *
- * A range is fixed when its iterator is made, and holds its version, hence its files, until it
- * ends, is left by `break`, or the store closes. Cost: a seek per layer, then a step per entry;
- * copying an entry costs more than finding it, which is what `views` are for.
+ * An iterator reads the state at its creation. It pins that version's files until it is exhausted,
+ * the loop breaks, or the store closes.
+ *
+ * Cost: one seek per layer, then one step per entry. Copying an entry costs more than finding it;
+ * `views` avoids the copy.
  */
 import {
   type Bounds,
@@ -31,17 +33,17 @@ import {
 import { cursorsOf, type Layers, tombstoneProbesOf } from './read-view.ts';
 
 export interface RangeSource {
-  /** @throws {StorageError} `STORAGE_CLOSED` once reading is over. */
+  /** @throws {StorageError} `STORAGE_CLOSED` if the store or snapshot is closed */
   check(): void;
-  /** The layers and the sequence to read, held until `release`. */
+  /** Returns the layers and the sequence to read, pinned until `release`. */
   open(): { readonly layers: Layers; readonly sequence: number; release(): void };
-  /** Ranges in which every key is deleted. */
+  /** Cache of key ranges known to contain only deleted keys. */
   readonly gaps: DeletedRangeCache;
   readonly pace: Yielder;
 }
 
 /**
- * Gives the layers of a store that keeps changing. They are held, with the memory of memtables,
+ * A range source for a writable store. `open` pins the current version and the memtables' buffers
  * until they are released.
  */
 export function heldSource(
@@ -106,12 +108,12 @@ class RangeIterator implements IterableIterator<Entry> {
   #started = false;
   #ended = false;
   #layers: Layers;
-  /** The key that was dealt with last. */
+  /** The most recently processed key. */
   readonly #last = new LastKey();
   readonly #tombstones: readonly TombstoneProbe[];
-  /** Knows the deleted range that covers the last key, if the key is dead because of one. */
+  /** The probe whose range tombstone deletes the last key, if any. */
   #cover: TombstoneProbe | undefined;
-  /** Made for the first dead key. */
+  /** Created at the first deleted key. */
   #dead: TombstoneSkipper | undefined;
 
   constructor(source: RangeSource, bounds: Bounds) {
@@ -181,7 +183,7 @@ class RangeIterator implements IterableIterator<Entry> {
   #begin(): MergeCursor {
     const lower = this.#lower;
     const upper = this.#upper;
-    // Backwards a value waits until all entries of its key have been seen.
+    // In reverse, a value must stay valid until all versions of its key have been read.
     const how = { sequence: this.#sequence, keepsValues: this.#reverse };
     const cursors = cursorsOf(this.#layers, lower, upper, how);
     for (const cursor of cursors) {
@@ -212,7 +214,7 @@ class RangeIterator implements IterableIterator<Entry> {
     return undefined;
   }
 
-  /** A key's entries come oldest first, so the last one that is visible counts. */
+  /** In reverse, a key's versions arrive oldest first, so the last visible one wins. */
   #stepBack(merge: MergeCursor): Entry | undefined {
     for (let top = merge.top; top !== undefined; top = merge.top) {
       if (this.#isBeforeLower(top)) break;
@@ -242,7 +244,7 @@ class RangeIterator implements IterableIterator<Entry> {
     return undefined;
   }
 
-  /** The entry: the key that was dealt with last, and its value. */
+  /** Builds the result from the most recently processed key and the given value. */
   #entry({
     valueBytes,
     valueStart,
@@ -266,14 +268,14 @@ class RangeIterator implements IterableIterator<Entry> {
     return compareRanges(keyBytes, keyStart, keyEnd, lower, 0, lower.length) < 0;
   }
 
-  /** Whether a range tombstone lies over the last key that hides its entry of `sequence`. */
+  /** Whether a range tombstone hides the last key's version at `sequence`. */
   #isDeleted(sequence: number): boolean {
     const { bytes, length } = this.#last;
     this.#cover = coverOf(this.#tombstones, bytes, 0, length, this.#sequence, sequence);
     return this.#cover !== undefined;
   }
 
-  /** The last key is dead. Returns whether the merge was moved past more dead keys. */
+  /** Records that the last key is deleted. Returns whether `merge` skipped further deleted keys. */
   #pass(merge: MergeCursor): boolean {
     this.#dead ??= new TombstoneSkipper(this.#source.gaps, this.#sequence, this.#reverse);
     return this.#dead.pass(merge, this.#last, this.#cover);

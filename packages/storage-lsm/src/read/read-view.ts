@@ -1,6 +1,6 @@
 /**
- * Reading at one sequence: memtables first, then level 0 from the newest table on, then one table
- * per level. The first entry found is the newest and settles it.
+ * The read path at a given sequence: memtables first, then level 0 from newest to oldest, then one
+ * table per deeper level. The first entry found is the newest.
  */
 import { compareBytes } from '@ds/storage';
 import {
@@ -23,10 +23,10 @@ import type { TableFile } from '../table/table-file.ts';
 import type { TableSet } from '../table/table-set.ts';
 import { RunProbe } from '../table/tombstone-probe.ts';
 
-/** What a store consists of at one moment. */
+/** The memtables and tables of a store at one point in time. */
 export interface Layers {
   readonly memtable: Memtable;
-  /** The oldest first. */
+  /** Oldest first. */
   readonly immutables: readonly { readonly memtable: Memtable }[];
   readonly version: Version;
   readonly tables: TableSet;
@@ -34,7 +34,7 @@ export interface Layers {
 
 const lookup = new TableLookup();
 
-/** The newest value of `key` that is not newer than `sequence`, copied. */
+/** Returns a copy of the newest value of `key` visible at `sequence`. */
 export function getAt(layers: Layers, key: Uint8Array, sequence: number): Uint8Array | undefined {
   const memtable = memtableWith(layers, key, sequence);
   if (memtable !== undefined) {
@@ -43,17 +43,17 @@ export function getAt(layers: Layers, key: Uint8Array, sequence: number): Uint8A
   return isInTables(layers, key, sequence) ? lookup.value() : undefined;
 }
 
-/** Whether there is a value of `key` that is not newer than `sequence`. */
+/** Whether `key` has a value visible at `sequence`. */
 export function hasAt(layers: Layers, key: Uint8Array, sequence: number): boolean {
   const memtable = memtableWith(layers, key, sequence);
   if (memtable !== undefined) return !memtable.isTombstone(foundNode);
   return isInTables(layers, key, sequence);
 }
 
-/** Where {@link memtableWith} has found the key. */
+/** Second result of {@link memtableWith}: the node that it found. */
 let foundNode = ABSENT;
 
-/** The newest memtable that knows of `key` at `sequence`. */
+/** The newest memtable with a value or tombstone for `key` visible at `sequence`. */
 function memtableWith(
   { memtable, immutables }: Layers,
   key: Uint8Array,
@@ -69,16 +69,18 @@ function memtableWith(
   return undefined;
 }
 
-/** Whether the tables have a value of `key`; then {@link lookup} is at it. */
+/** Whether a table has a value for `key`. If so, {@link lookup} is positioned on it. */
 function isInTables({ version, tables }: Layers, key: Uint8Array, sequence: number): boolean {
   const keyHash = hashKey(key);
-  // The filter also rejects keys outside of the table, and faster than two comparisons would.
+  // The Bloom filter also rejects keys outside the table's range, faster than two comparisons
+  // would.
   for (const table of version.levels[0]!) {
     if (finds(table, tables, key, keyHash, sequence)) return !lookup.isTombstone;
   }
   for (let level = 1; level < LEVELS; level += 1) {
     if (version.levels[level]!.length === 0) continue;
-    // A key before the table's first key is rare, and its filter or first block rejects it, too.
+    // No lower-bound check: a key before the table's first is rare, and the filter or first block
+    // rejects it.
     const table = version.levels[level]![version.indexFor(level, key)];
     if (table === undefined) continue;
     if (finds(table, tables, key, keyHash, sequence)) return !lookup.isTombstone;
@@ -105,7 +107,7 @@ function finds(
   return found || deleted > 0;
 }
 
-/** Cursors over what `sequence` sees of each layer that may hold keys from `lower` to `upper`. */
+/** Cursors for a read at `sequence`, over each layer that may hold keys from `lower` to `upper`. */
 export function cursorsOf(
   { memtable, immutables, version, tables }: Layers,
   lower: Uint8Array | undefined,
@@ -146,7 +148,10 @@ export function tombstoneProbesOf({
   return probes;
 }
 
-/** A key behind every key of every layer. Cost: no reads; O(tables of level 0 + levels). */
+/**
+ * A key greater than every stored key, used to bound an open-ended range deletion. Cost: no I/O;
+ * O(level-0 tables + levels).
+ */
 export function endOfKeys({ memtable, immutables, version }: Layers): Uint8Array {
   let end = FIRST_KEY;
   for (const each of [memtable, ...immutables.map((immutable) => immutable.memtable)]) {

@@ -1,13 +1,14 @@
 /**
- * The object that a snapshot's owner gets. It can be read until it is released or the store closes.
+ * Snapshots: the handle given to callers, and the registry of open snapshots. A handle is readable
+ * until it is released or the store closes.
  */
 import { type Bounds, type Entry, type Snapshot, StorageError } from '@ds/storage';
 
 export interface SnapshotSource {
-  /** @throws {StorageError} `STORAGE_CLOSED` once reading is over. */
+  /** @throws {StorageError} `STORAGE_CLOSED` if the store is closed */
   check(): void;
   get(key: Uint8Array): Uint8Array | undefined;
-  /** `check` throws as above, and when the snapshot has been released. */
+  /** `check` throws if the store is closed or the snapshot has been released. */
   range(bounds: Bounds, check: () => void): Iterable<Entry>;
   onRelease(): void;
 }
@@ -37,20 +38,20 @@ export function snapshotHandle(source: SnapshotSource): Snapshot {
   };
 }
 
-/** The sequences of the snapshots that are held, ascending. Merges have to keep what they see. */
+/** An open snapshot. Compactions must keep every entry that is visible at its sequence. */
 export interface HeldSnapshot {
   readonly sequence: number;
 }
 
 export class Snapshots {
-  /** Taken in order, so ascending. */
+  /** In creation order, and therefore ascending by sequence. */
   readonly #held: HeldSnapshot[] = [];
 
   get count(): number {
     return this.#held.length;
   }
 
-  /** The highest sequence held, 0 for none. */
+  /** Sequence of the newest open snapshot; 0 if there is none. */
   get newestSequence(): number {
     return this.#held.at(-1)?.sequence ?? 0;
   }

@@ -1,6 +1,6 @@
 /**
- * The parts of a table on their way into its file: each gets its trailer, and what has gathered is
- * written in pieces of about 256 KiB.
+ * Buffers the blocks of a table file, appends a checksum trailer to each, and writes them in chunks
+ * of about 256 KiB.
  */
 import type { File } from '@ds/storage';
 import { ByteWriter } from '@ds/storage/engine';
@@ -13,31 +13,34 @@ const WRITE_BYTES = 256 * 1024;
 export class BlockWriter {
   readonly #out = new ByteWriter(WRITE_BYTES + 8192);
   #memory = inWords(this.#out.bytes);
-  /** Where `#out` begins in the file. */
+  /** File offset of the start of `#out`. */
   #origin = 0;
 
-  /** The memory that it has, in bytes. */
+  /** Buffer capacity in bytes. */
   get bytes(): number {
     return this.#out.bytes.length;
   }
 
-  /** Begins with another file. */
+  /** Resets the writer for a new file. */
   clear(): void {
     this.#out.clear();
     this.#origin = 0;
   }
 
-  /** Where the next byte goes. */
+  /** File offset of the next byte. */
   get offset(): number {
     return this.#origin + this.#out.length;
   }
 
-  /** Appends bytes that have no trailer: the header, the footer. */
+  /** Appends bytes without a trailer: the file header or footer. */
   appendPlain(bytes: Uint8Array): void {
     this.#out.append(bytes);
   }
 
-  /** Appends a part and its trailer; with a codec, compressed if that makes it shorter. */
+  /**
+   * Appends a block and its trailer. With a codec, the block is compressed if that makes it
+   * shorter.
+   */
   append(part: Uint8Array, codec?: BlockCodec): Extent {
     const out = this.#out;
     const { offset } = this;
@@ -51,7 +54,7 @@ export class BlockWriter {
     return { offset, length };
   }
 
-  /** Writes what has gathered, if that is enough or `all` is to be written. */
+  /** Writes the buffer to `file` if it is full or `all` is set. */
   flush(file: File, all: boolean): void {
     if (!all && this.#out.length < WRITE_BYTES) return;
     file.write(this.#origin, this.#out.view());

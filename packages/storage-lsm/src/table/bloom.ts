@@ -1,26 +1,28 @@
 /**
- * Bloom filters: whether a table may hold a key, at about 1% of false alarms for 10 bits a key.
+ * Blocked Bloom filters, with a false positive rate of about 1% at 10 bits per key.
  *
- * All bits of a key lie in one block of 64 bytes, so that asking costs one or two cache lines, not
- * one for each probe; that makes a tenth more false alarms at 10 bits a key.
+ * All bits of a key are in one 64-byte block, so a query touches one or two cache lines instead of
+ * one per probe. At 10 bits per key this raises the false positive rate by a tenth.
  *
  * ```
  * blocks of 64 bytes, bit p of a block being bit p % 8 of its byte p >> 3 · u8 probes k
  * ```
- * The block is `floor(h * blocks / 2^32)` with `h` the key's hash. Probe i is the topmost 9 bits of
- * `h * 0x9e3779b9^(i + 1) mod 2^32`. Cost: at most k multiplications, no division, no allocation.
+ * The block is `floor(h * blocks / 2^32)`, where `h` is the key's hash. Probe i is the top 9 bits
+ * of `h * 0x9e3779b9^(i + 1) mod 2^32`. Cost: at most k multiplications, no division, no
+ * allocation.
+ *
  * Source: Bloom (1970); Putze, Sanders and Singler, "Cache-, Hash- and Space-Efficient Bloom
- * Filters" (2007); the choice of block is Lemire's, "Fast Random Integer Generation" (2019); the
- * hash is Appleby's MurmurHash3 (2011).
+ * Filters" (2007); block selection from Lemire, "Fast Random Integer Generation" (2019); the hash
+ * is Appleby's MurmurHash3 (2011).
  */
 
 const BLOCK_BYTES = 64;
 const BLOCK_BITS = BLOCK_BYTES * 8;
 const TWO_TO_32 = 0x1_0000_0000;
-/** 2^32 divided by the golden ratio: multiples of it spread evenly. */
+/** 2^32 divided by the golden ratio (Fibonacci hashing). */
 const SPREAD = 0x9e3779b9 | 0;
 
-/** The hash that filters are made of, part of the file format: MurmurHash3_x86_32 with seed 0. */
+/** The filter's key hash, MurmurHash3_x86_32 with seed 0. Part of the file format. */
 export function hashKey(key: Uint8Array, start = 0, end: number = key.length): number {
   let hash = 0;
   let at = start;
@@ -41,7 +43,7 @@ function scrambled(word: number): number {
   return Math.imul((mixed << 15) | (mixed >>> 17), 0x1b873593);
 }
 
-/** After this many keys others may run: about a millisecond of work. */
+/** Keys inserted between two yields: about a millisecond of work. */
 const KEYS_PER_SLICE = 32_768;
 
 /** Builds the filter of `count` hashes, in slices; empty when filters are turned off. */
@@ -75,7 +77,7 @@ function putAll(filter: Uint8Array, hashes: Uint32Array): void {
   }
 }
 
-/** `false` only when no key of this hash was put in. */
+/** Returns `false` only if no key with this hash was inserted. */
 export function filterMayContain(filter: Uint8Array, keyHash: number): boolean {
   const last = filter.length - 1;
   if (last < BLOCK_BYTES) return true;
@@ -87,8 +89,7 @@ export function filterMayContain(filter: Uint8Array, keyHash: number): boolean {
     if ((bitOf(filter, block, hash) & 1) === 0) return false;
     probes -= 1;
   }
-  // Two probes at a time. Each bit is set or not almost at random, so this halves the mispredicted
-  // branches.
+  // Test two probes per branch. Each bit is nearly random, so this halves branch mispredictions.
   for (; probes > 0; probes -= 2) {
     const first = Math.imul(hash, SPREAD);
     hash = Math.imul(first, SPREAD);
@@ -97,7 +98,7 @@ export function filterMayContain(filter: Uint8Array, keyHash: number): boolean {
   return true;
 }
 
-/** The lowest bit is the one of `block` that `hash` names. */
+/** Returns a number whose lowest bit is the filter bit that `hash` selects in `block`. */
 function bitOf(filter: Uint8Array, block: number, hash: number): number {
   return filter[block + (hash >>> 26)]! >>> ((hash >>> 23) & 7);
 }

@@ -1,17 +1,17 @@
 /**
- * The keys that a table, a merge or a request spans: from `smallest` to `largest`, both included
- * unless the end is open. An open end comes from range tombstones, which end before a key.
+ * The key range of a table, compaction or request: from `smallest` to `largest`, both inclusive
+ * unless `openEnd` is set. Open ends come from range tombstones, whose end is exclusive.
  */
 import { compareBytes } from '@ds/storage';
 
 export interface KeyExtent {
   readonly smallest: Uint8Array;
   readonly largest: Uint8Array;
-  /** Whether `largest` itself lies outside. */
+  /** Whether `largest` is excluded. */
   readonly openEnd: boolean;
 }
 
-/** Whether all of `extent` lies before `key`. */
+/** Whether all keys of `extent` sort before `key`. */
 export function endsBefore({ largest, openEnd }: KeyExtent, key: Uint8Array): boolean {
   const order = compareBytes(largest, key);
   return order < 0 || (order === 0 && openEnd);
@@ -22,7 +22,7 @@ export function overlap(a: KeyExtent, b: KeyExtent): boolean {
   return !endsBefore(a, b.smallest) && !endsBefore(b, a.smallest);
 }
 
-/** Orders by where extents end; an open end comes before a closed one at the same key. */
+/** Compares ranges by their ends. At the same key, an exclusive end sorts first. */
 export function compareEnds(a: KeyExtent, b: KeyExtent): number {
   return compareBytes(a.largest, b.largest) || Number(b.openEnd) - Number(a.openEnd);
 }
@@ -32,7 +32,7 @@ export function contains(outer: KeyExtent, inner: KeyExtent): boolean {
   return compareBytes(outer.smallest, inner.smallest) <= 0 && compareEnds(inner, outer) <= 0;
 }
 
-/** From the first to the last key of any of `extents`, of which there is at least one. */
+/** The smallest range that covers all of `extents`, which must not be empty. */
 export function extentOf(extents: readonly KeyExtent[]): KeyExtent {
   let [first, last] = [extents[0]!, extents[0]!];
   for (const extent of extents) {
@@ -42,7 +42,7 @@ export function extentOf(extents: readonly KeyExtent[]): KeyExtent {
   return { smallest: first.smallest, largest: last.largest, openEnd: last.openEnd };
 }
 
-/** The same keys as extents in order that do not overlap. */
+/** Merges overlapping ranges, and returns them sorted and disjoint. */
 export function unionOf(extents: readonly KeyExtent[]): KeyExtent[] {
   const union: KeyExtent[] = [];
   for (const extent of [...extents].sort((a, b) => compareBytes(a.smallest, b.smallest))) {
@@ -54,7 +54,7 @@ export function unionOf(extents: readonly KeyExtent[]): KeyExtent[] {
   return union;
 }
 
-/** Whether any of `union`, extents in order that do not overlap, shares a key with `extent`. */
+/** Whether `extent` overlaps any range of `union`, which must be sorted and disjoint. */
 export function unionOverlaps(union: readonly KeyExtent[], extent: KeyExtent): boolean {
   let low = 0;
   let high = union.length;

@@ -1,12 +1,12 @@
-/** What reading has cost since the store was opened; counted in place, one addition each. */
+/** Read counters since the store was opened. */
 export interface ReadStatistics {
-  /** Blocks that lookups and the beginnings of ranges found in the cache, and those they did not. */
+  /** Block cache hits and misses of point lookups and of the first block of a scan. */
   cacheHits: number;
   cacheMisses: number;
-  /** Tables that a filter let a lookup into, and those that it spared it. */
+  /** Bloom filter checks that passed, and those that avoided a table read. */
   filterPasses: number;
   filterRejections: number;
-  /** Bytes of data blocks read from tables: by lookups, ranges, and merges on this thread. */
+  /** Bytes of data blocks read by lookups, scans and compactions on this thread. */
   tableBytesRead: number;
 }
 

@@ -1,9 +1,9 @@
 /**
- * A position in a sorted run of tables: one level, or a single table of level 0.
+ * Cursor over a sorted run of tables: one level, or a single table of level 0.
  *
- * Going forward it reads ahead, twice as many blocks each time up to 256 KiB in one call, past the
- * cache, so that a scan does not need a call for each block, and does not evict the blocks that
- * lookups use. The first block goes through the cache, because short ranges are often read again.
+ * Forward scans use readahead, which doubles up to 256 KiB per read and bypasses the block cache.
+ * This saves system calls and avoids evicting the blocks that lookups use. The first block does go
+ * through the cache, because short ranges are often reread.
  */
 
 import type { Cursor } from '@ds/storage/engine';
@@ -20,15 +20,15 @@ export class RunCursor extends BlockCursor implements Cursor {
   readonly #set: TableSet;
   #table = 0;
   #block = 0;
-  /** Blocks read ahead, the first of them being block `#runStart` of the table. */
+  /** The readahead window, starting at block `#runStart` of the current table. */
   #run: Uint8Array[] = [];
   #runStart = 0;
   #readAheadBytes: number;
   readonly #reused: RunMemory | undefined;
 
   /**
-   * With `scan`, reads ahead from the first block on. With `keepsValues`, a value stays as it is
-   * when the cursor moves on; without, blocks are always read ahead into the same memory.
+   * `scan` enables full readahead from the first block. `keepsValues` keeps values valid after the
+   * cursor moves; without it, the readahead buffer is reused.
    */
   constructor(
     tables: readonly TableFile[],
@@ -94,7 +94,10 @@ export class RunCursor extends BlockCursor implements Cursor {
     } else this.#enterBackFrom(this.#table - 1);
   }
 
-  /** To the first entry of table `index` or of those behind it; some have only range tombstones. */
+  /**
+   * Moves to the first entry of table `index` or a later one, skipping tables that hold only range
+   * tombstones.
+   */
   #enterFrom(index: number): void {
     this.valid = false;
     for (let table = index; table < this.#tables.length; table += 1) {

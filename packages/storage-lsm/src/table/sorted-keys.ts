@@ -1,9 +1,9 @@
 /**
- * Sorted keys, to search for where a key belongs among them.
+ * Binary search over sorted keys.
  *
- * Keys that lie close together begin alike and differ in the few bytes behind. Six of those bytes
- * are kept as a number for each key, side by side: a search compares numbers, and bytes only where
- * six are not enough. Cost: 8 bytes of memory per key; O(log n), without allocation.
+ * Neighbouring keys share a prefix and differ in the next few bytes. The six bytes after the common
+ * prefix are packed into one number per key, in a contiguous array. A search compares these
+ * numbers, and compares bytes only on a tie. Cost: 8 bytes per key; O(log n) without allocation.
  */
 import { compareRanges } from '@ds/storage/engine';
 
@@ -13,10 +13,10 @@ export class SortedKeys {
   readonly #starts: Int32Array;
   readonly #ends: Int32Array;
   readonly #words: Float64Array;
-  /** How many bytes all of them begin with. */
+  /** Length of the prefix common to all keys. */
   readonly #prefixLength: number;
 
-  /** Key `i` is `bytes[starts[i], ends[i])`; they ascend. */
+  /** Key `i` is `bytes[starts[i], ends[i])`. Keys must be ascending. */
   constructor(bytes: Uint8Array, starts: Int32Array, ends: Int32Array) {
     this.#bytes = bytes;
     this.#starts = starts;
@@ -49,7 +49,7 @@ export class SortedKeys {
     return new SortedKeys(bytes, starts, ends);
   }
 
-  /** The index of the first that is at or after `key`; how many there are when none is. */
+  /** Index of the first key at or after `key`, or the number of keys if there is none. */
   indexFor(key: Uint8Array): number {
     const words = this.#words;
     const prefixLength = this.#prefixLength;
@@ -79,7 +79,7 @@ export class SortedKeys {
   }
 }
 
-/** The six bytes of `bytes[start, end)` that come first, zeros where there are fewer. */
+/** The first six bytes of `bytes[start, end)` as a number, padded with zeros. */
 function wordOf(bytes: Uint8Array, start: number, end: number): number {
   let high = 0;
   let low = 0;

@@ -1,14 +1,14 @@
-/** A table as the rest of the store knows it: what the manifest says of it, and its reader. */
+/** A table's manifest metadata and its reader. */
 import type { KeyExtent } from './key-range.ts';
 import type { Table } from './table.ts';
 
-/** What a manifest records of a table. Its range tombstones count in its extent. */
+/** Table metadata stored in the manifest. The key range includes the table's range tombstones. */
 export interface TableFacts extends KeyExtent {
   readonly number: number;
   readonly bytes: number;
   readonly entries: number;
   readonly tombstones: number;
-  /** Fragments of range tombstones. */
+  /** Number of range tombstone fragments. */
   readonly rangeTombstones: number;
   readonly minSequence: number;
   readonly maxSequence: number;
@@ -17,8 +17,8 @@ export interface TableFacts extends KeyExtent {
 /** A table of the store, open or not. */
 export interface TableFile {
   readonly facts: TableFacts;
-  /** How many held versions name it. */
+  /** Number of pinned versions that reference the table. */
   versions: number;
-  /** Its open reader, if it is open. */
+  /** The reader, while the table is open. */
   open: Table | undefined;
 }

@@ -33,7 +33,7 @@ import { TABLE_FORMAT } from '../files/file-formats.ts';
 export const TRAILER_BYTES = 5;
 export const FOOTER_BYTES = 48;
 
-/** Where a part lies in its file; the length is without the trailer. */
+/** Position of a block in its file. The length excludes the trailer. */
 export interface Extent {
   readonly offset: number;
   readonly length: number;
@@ -45,18 +45,18 @@ export interface Footer {
   readonly properties: Extent;
 }
 
-/** What a table's properties block records of it, as varint tag and varint value. */
+/** Tags in the properties block, which stores pairs of varint tag and varint value. */
 export const PROPERTY_ENTRIES = 1;
 export const PROPERTY_TOMBSTONES = 2;
 export const PROPERTY_KEY_BYTES = 3;
 export const PROPERTY_VALUE_BYTES = 4;
-/** Where the part with the range tombstones lies; both are absent when there are none. */
+/** Position of the range tombstone block. Both tags are absent if there is none. */
 export const PROPERTY_RANGES_OFFSET = 5;
 export const PROPERTY_RANGES_LENGTH = 6;
 
 /**
- * The checksum of the part whose bytes and codec begin at `start` of `memory`: seeded with where it
- * lies, so that a part found elsewhere than where it was written does not pass.
+ * Checksum of the block and codec byte at `start` of `memory`. It is seeded with the file offset,
+ * so a misplaced block fails verification.
  */
 export function checksumOf(memory: Words, start: number, { offset, length }: Extent): number {
   return xxhash32(memory, start, start + length + 1, offset | 0);
@@ -86,15 +86,16 @@ export function checkTrailer(
 }
 
 /**
- * Reads a part that is never compressed and checks it; returns it without its trailer.
- * @throws {StorageError} `STORAGE_CORRUPT`, `STORAGE_FORMAT` for a codec
+ * Reads and verifies a block of a type that is never compressed, and returns it without its
+ * trailer.
+ * @throws {StorageError} `STORAGE_CORRUPT`, or `STORAGE_FORMAT` if it is compressed
  */
 export function readPart(file: File, extent: Extent, decisions: LogDecisions): Uint8Array {
   const { path } = file;
   const { offset, length } = extent;
   const memory = inWords(new Uint8Array(length + TRAILER_BYTES));
   const read = file.read(offset, memory.bytes);
-  if (read < memory.bytes.length) throw corrupt(path, offset + read, 'the file is cut off');
+  if (read < memory.bytes.length) throw corrupt(path, offset + read, 'the file is truncated');
   const codec = checkTrailer(memory, 0, extent, path, decisions);
   if (codec !== STORED) {
     throw new StorageError('STORAGE_FORMAT', `${path} uses codec ${codec}`, { path, offset });
@@ -120,7 +121,7 @@ export function readFooter(file: File, fileBytes: number, decisions: LogDecision
   const offset = fileBytes - FOOTER_BYTES;
   const bytes = new Uint8Array(FOOTER_BYTES);
   if (offset < 0 || file.read(offset, bytes) < FOOTER_BYTES) {
-    throw corrupt(file.path, Math.max(0, offset), 'the footer is cut off');
+    throw corrupt(file.path, Math.max(0, offset), 'the footer is truncated');
   }
   checkMagic(bytes.subarray(40), TABLE_FORMAT, file.path);
   const computed = crc32(bytes, 0, 36, offset >>> 0);

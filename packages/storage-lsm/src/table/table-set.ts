@@ -1,8 +1,8 @@
 /**
- * The tables that are open, at most so many at a time, and the cache their blocks share.
+ * The table cache: a bounded set of open tables and their shared block cache.
  *
- * Invariant: a table is opened when it is read, and may be closed whenever no call is running. So
- * readers ask for it again at each call. Cost: nothing while it is open.
+ * A table is opened on first read and may be closed between any two calls, so readers must call
+ * `reader` each time. That is free while the table is open.
  */
 import { type File, type FileSystem, isResourceExhausted } from '@ds/storage';
 import type { LogDecisions } from '@ds/storage/engine';
@@ -54,7 +54,7 @@ export class TableSet {
     return this.#cache.bytes;
   }
 
-  /** Opens a table beside the set, to read all of it once; the caller closes it. */
+  /** Opens a table outside the table cache, for a single full read. The caller must close it. */
   openOnce(facts: TableFacts): Table {
     const { fileSystem, directory } = this.#options;
     const path = `${directory}/${tableName(facts.number)}`;
@@ -67,7 +67,7 @@ export class TableSet {
     }
   }
 
-  /** The table's reader, opened if need be. Ask for it anew for every block. */
+  /** Returns the table's reader, opening it if necessary. Call it again for every block. */
   reader(table: TableFile): Table {
     const { open } = table;
     if (open !== undefined) {
@@ -77,14 +77,14 @@ export class TableSet {
     return this.#openTable(table);
   }
 
-  /** Closes the table's reader, for good or until it is asked for again. */
+  /** Closes the table's reader. The next call of `reader` reopens it. */
   close(table: TableFile): void {
     table.open?.close();
     table.open = undefined;
     this.#open = this.#open.filter((other) => other !== table);
   }
 
-  /** Closes all readers, and gives the memory of their blocks back. */
+  /** Closes all readers and frees the block cache. */
   closeAll(): void {
     for (const table of this.#open) {
       table.open?.close();
@@ -94,10 +94,8 @@ export class TableSet {
     this.#cache.close();
   }
 
-  /**
-   * Closes half of them, because the process may not open more files. `false` when none was open.
-   */
-  giveFiles(): boolean {
+  /** Closes half of the open tables to free file descriptors. Returns `false` if none was open. */
+  releaseDescriptors(): boolean {
     const before = this.#open.length;
     while (this.#open.length > before >> 1) this.#closeOne();
     return before > 0;
@@ -118,7 +116,7 @@ export class TableSet {
     return table.open;
   }
 
-  /** Closes others for it if the process may not open more files. */
+  /** Opens a file, closing other tables if file descriptors are exhausted. */
   #openFile(path: string): File {
     const { fileSystem } = this.#options;
     for (;;) {
@@ -131,7 +129,9 @@ export class TableSet {
     }
   }
 
-  /** Closes the first that has not been used since it last came round. */
+  /**
+   * One step of second-chance eviction: closes the oldest table, or requeues it if recently used.
+   */
   #closeOne(): void {
     const table = this.#open.shift()!;
     if (table.open!.used) {
@@ -144,14 +144,14 @@ export class TableSet {
   }
 }
 
-/** Runs `open`; if the process may not open more files, closes some tables and tries again. */
+/** Runs `open`. If file descriptors are exhausted, closes some tables and retries. */
 export function withFiles<T>(tables: TableSet, open: () => T): T {
   for (;;) {
     try {
       return open();
     } catch (error) {
       const isShort = isResourceExhausted(error) && error.code === 'STORAGE_TOO_MANY_FILES';
-      if (!isShort || !tables.giveFiles()) throw error;
+      if (!isShort || !tables.releaseDescriptors()) throw error;
     }
   }
 }

@@ -1,8 +1,8 @@
 /**
- * Writes a table from entries that arrive in order. Keeps in memory only the next part to write,
- * the index and the keys' hashes.
+ * Writes a table (SSTable) from sorted entries. Keeps only the write buffer, the index and the key
+ * hashes in memory.
  *
- * Nothing is durable until `file.datasync()` and a sync of the directory.
+ * The table is durable only after `file.datasync()` and a sync of the directory.
  */
 import type { File } from '@ds/storage';
 import {
@@ -31,31 +31,28 @@ import {
 } from './table-format.ts';
 import { encodeFragments } from './tombstone-codec.ts';
 
-/** The most zeros that a block gets to end where a page ends, as a share of `blockBytes`. */
+/** Maximum padding used to align a block's end to a page, as a share of `blockBytes`. */
 const MAX_ZEROS_SHARE = 1 / 16;
 const MAX_KEPT_BYTES = 4 * 1024 * 1024;
-/** Checksums are computed word by word. */
+/** Blocks are word-aligned, because checksums are computed word by word. */
 const WORD_BYTES = 4;
 
 export interface TableShape {
-  /** The store that the table belongs to. */
+  /** Id of the owning store. */
   readonly storeId: number;
   readonly blockBytes: number;
   readonly bloomBitsPerKey: number;
   readonly compression?: BlockCodec | undefined;
 }
 
-/**
- * Memory that is used for one table after another, because the garbage collector is slow to free
- * arrays of this size.
- */
+/** Buffers reused across tables, because the garbage collector is slow to free large arrays. */
 export class TableScratch {
   readonly parts: BlockWriter = new BlockWriter();
   readonly block: BlockBuilder = new BlockBuilder();
   readonly index: ByteWriter = new ByteWriter(1024);
   hashes: Uint32Array = new Uint32Array(1024);
 
-  /** Whether a large value or table has made it too large to keep. */
+  /** Whether a large value or table has grown the buffers too much to keep them. */
   get isLarge(): boolean {
     const { parts, block, index, hashes } = this;
     const bytes = parts.bytes + block.out.bytes.length + index.bytes.length + hashes.byteLength;
@@ -77,12 +74,12 @@ export class TableWriter {
   readonly #parts: BlockWriter;
   readonly #block: BlockBuilder;
   readonly #index: ByteWriter;
-  /** Where the block being filled should end, its trailer included. */
+  /** Target file offset of the current block's end, including its trailer. */
   #blockEnd: number;
   #smallest: Uint8Array | undefined;
-  /** The last key added, whole. */
+  /** The last key added, without prefix compression. */
   #last = new ByteWriter(64);
-  /** The length of the block that was finished last. */
+  /** Length of the last finished block. */
   #blockBytes = 0;
   #entries = 0;
   #tombstones = 0;
@@ -91,7 +88,7 @@ export class TableWriter {
   #minSequence = Number.MAX_SAFE_INTEGER;
   #maxSequence = 0;
 
-  /** `scratch` is its own until it has finished. */
+  /** The writer has exclusive use of `scratch` until `finish` completes. */
   constructor(file: File, number: number, shape: TableShape, scratch: TableScratch) {
     this.file = file;
     this.number = number;
@@ -106,7 +103,7 @@ export class TableWriter {
     this.#blockEnd = this.#nextBlockEnd();
   }
 
-  /** The bytes so far, in the file and waiting to be written. */
+  /** Size so far, including buffered bytes. */
   get bytes(): number {
     return this.#parts.offset + this.#block.out.length;
   }
@@ -127,8 +124,8 @@ export class TableWriter {
 
   add(entry: Cursor): void {
     const { keyBytes, keyStart, keyEnd, sequence } = entry;
-    // A full block is put into the index when the next entry comes: its separator lies between both
-    // keys.
+    // A full block is indexed only when the next entry arrives, because its separator falls between
+    // the two keys.
     if (!this.#block.add(entry, this.#room())) {
       this.#finishBlock();
       this.#indexBlock(keyBytes, keyStart, keyEnd);
@@ -147,8 +144,8 @@ export class TableWriter {
   }
 
   /**
-   * Writes the rest, and `fragments` of range tombstones; there is at least one entry or fragment.
-   * It works in slices, because building the filter takes time.
+   * Writes the remaining data, the range tombstone `fragments` and the metadata. The table must
+   * have at least one entry or fragment. Yields while it builds the Bloom filter.
    */
   *finish(fragments: readonly TombstoneFragment[]): Generator<void, TableFacts> {
     if (!this.#block.empty) {
@@ -187,8 +184,8 @@ export class TableWriter {
   }
 
   /**
-   * Blocks end at multiples of their size in the file, so that reading one touches one page and not
-   * two; after a block that is larger, the next one ends at a multiple that leaves it enough room.
+   * Blocks end at file offsets that are multiples of `blockBytes`, so a read touches one page
+   * instead of two. After an oversized block, picks a multiple that leaves at least half a block.
    */
   #nextBlockEnd(): number {
     const { blockBytes } = this.#shape;
@@ -196,13 +193,14 @@ export class TableWriter {
     return Math.ceil((offset + blockBytes / 2) / blockBytes) * blockBytes;
   }
 
-  /** How many bytes the block being filled may have. */
+  /** Maximum size of the current block. */
   #room(): number {
     return this.#blockEnd - this.#parts.offset - TRAILER_BYTES;
   }
 
   /**
-   * How many zeros fill the block to its intended end, if that is near; otherwise to the next word.
+   * Padding for the current block: up to its target end if that is near, otherwise to the next
+   * word.
    */
   #zeros(): number {
     const end = this.#parts.offset + this.#block.bytes + TRAILER_BYTES;
@@ -211,18 +209,20 @@ export class TableWriter {
     return isNear ? zeros : (WORD_BYTES - (end % WORD_BYTES)) % WORD_BYTES;
   }
 
-  /** Puts the last block into the index, under a short key between its last and the next one. */
+  /**
+   * Adds the finished block to the index, under a short separator between its last key and `next`.
+   */
   #indexBlock(next: Uint8Array | undefined, nextStart: number, nextEnd: number): void {
     const last = this.#last.view();
     const length = separatorBytes(last, next, nextStart, nextEnd);
     this.#index.varint(length);
     this.#index.append(last, 0, length);
-    // A shortened separator ends one higher than the last key does there.
+    // A shortened separator has its last byte incremented, so that it sorts after the last key.
     if (length < last.length) this.#index.bytes[this.#index.length - 1]! += 1;
     this.#index.varint(this.#blockBytes);
   }
 
-  /** Writes the part of the range tombstones, if there are any. */
+  /** Writes the range tombstone block, if there are any fragments. */
   #ranges(fragments: readonly TombstoneFragment[]): Extent | undefined {
     if (fragments.length === 0) return undefined;
     for (const { sequences } of fragments) {
@@ -276,8 +276,8 @@ export class TableWriter {
 }
 
 /**
- * How many bytes of `last` a separator needs: all, or so few that with its final byte raised by
- * one it lies after `last` and still before `next`.
+ * Length of the separator: the shortest prefix of `last` that, with its final byte incremented,
+ * sorts between `last` and `next`; or the full length if there is none.
  */
 function separatorBytes(
   last: Uint8Array,

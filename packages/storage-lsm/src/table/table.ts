@@ -1,8 +1,8 @@
 /**
- * An open table: its index and filter in memory, its blocks read on demand and checked each time
- * they come from the file.
+ * Reader of one table (SSTable). Index and Bloom filter stay in memory. Data blocks are read on
+ * demand and verified on every read from the file.
  *
- * Cost: opening reads footer, index and filter; a block not cached, one read and one checksum.
+ * Cost: opening reads footer, index and filter. A cache miss costs one read and one checksum.
  */
 import type { File } from '@ds/storage';
 import {
@@ -36,14 +36,14 @@ import {
 } from './table-format.ts';
 import { decodeFragments } from './tombstone-codec.ts';
 
-/** Memory for blocks read ahead, for a reader that keeps none of them. */
+/** Reusable readahead buffer, for a reader that retains no blocks. */
 export interface RunMemory {
   memory: Words | undefined;
 }
 
-/** What all tables of a store share. */
+/** State shared by all tables of a store. */
 export interface TableContext {
-  /** Absent where tables of any store may be read. */
+  /** If absent, tables of any store are accepted. */
   readonly storeId?: number | undefined;
   readonly cache: BlockCache;
   readonly codecs: ReadonlyMap<number, BlockCodec>;
@@ -55,7 +55,7 @@ export class Table implements BlockOwner {
   readonly file: File;
   readonly blocks: (CachedBlock | undefined)[];
   readonly blockCount: number;
-  /** Set by each use, cleared as the set of open tables looks for one to close. */
+  /** Reference bit for the table cache's second-chance eviction. */
   used = true;
   readonly #cache: BlockCache;
   readonly #codecs: ReadonlyMap<number, BlockCodec>;
@@ -65,7 +65,7 @@ export class Table implements BlockOwner {
   readonly #filter: Uint8Array;
   /** One key for each block: at or after all keys of the block, and before all keys of the next. */
   readonly #separators: SortedKeys;
-  /** Block `i` begins here; the one after the last is where the blocks end. */
+  /** File offset of each block, followed by the end offset of the last block. */
   readonly #offsets: Float64Array;
   #tombstones: readonly TombstoneFragment[] | undefined;
 
@@ -102,7 +102,8 @@ export class Table implements BlockOwner {
       ends.push(reader.at);
       offsets.push(offsets.at(-1)! + reader.varint() + TRAILER_BYTES);
     }
-    if (offsets.at(-1) !== footer.filter.offset) throw reader.corrupt('the index does not fit');
+    if (offsets.at(-1) !== footer.filter.offset)
+      throw reader.corrupt('the index does not match the data blocks');
     this.blockCount = starts.length;
     this.blocks = new Array(starts.length).fill(undefined);
     this.#separators = new SortedKeys(index, Int32Array.from(starts), Int32Array.from(ends));
@@ -113,12 +114,12 @@ export class Table implements BlockOwner {
     return filterMayContain(this.#filter, keyHash);
   }
 
-  /** The first block that may hold `key` or what follows it; `blockCount` when none does. */
+  /** The first block that can hold `key` or a later key; `blockCount` if there is none. */
   blockFor(key: Uint8Array): number {
     return this.#separators.indexFor(key);
   }
 
-  /** The table's range tombstones, read the first time they are asked for. */
+  /** The table's range tombstones, loaded on first use. */
   tombstones(): readonly TombstoneFragment[] {
     this.#tombstones ??= this.#readTombstones();
     return this.#tombstones;
@@ -129,8 +130,8 @@ export class Table implements BlockOwner {
   }
 
   /**
-   * Block `index`, from the cache or the file. Valid until the next block is asked for: its memory
-   * is used again.
+   * Returns block `index` from the cache or the file. Valid only until the next block is requested,
+   * because its buffer is reused.
    */
   block(index: number): CachedBlock {
     const cached = this.blocks[index];
@@ -140,15 +141,15 @@ export class Table implements BlockOwner {
     return cached;
   }
 
-  /** A copy of it, for a reader that goes on looking at it. */
+  /** Returns a private copy of block `index`, which stays valid. */
   sharedBlock(index: number): BlockBytes {
     const { bytes, start, length } = this.block(index);
     return { bytes: new Uint8Array(viewOf(bytes, start, start + length)), start: 0, length };
   }
 
   /**
-   * Reads blocks from `index` on in one call, at least one, up to about `maxBytes`; not cached.
-   * What an earlier call put into `reused` is lost.
+   * Reads consecutive blocks from `index` in one call, bypassing the cache: at least one, and up to
+   * about `maxBytes`. Overwrites the contents of `reused`.
    */
   readRun(index: number, maxBytes: number, reused?: RunMemory): Uint8Array[] {
     const offset = this.#offsets[index]!;
@@ -163,7 +164,7 @@ export class Table implements BlockOwner {
     const bytes = memory.bytes.subarray(0, needed);
     this.#statistics.tableBytesRead += bytes.length;
     const read = this.file.read(offset, bytes);
-    if (read < bytes.length) throw corrupt(this.file.path, offset + read, 'the file is cut off');
+    if (read < bytes.length) throw corrupt(this.file.path, offset + read, 'the file is truncated');
     const run: Uint8Array[] = [];
     for (let i = index; i < end; i += 1) {
       const extent = this.#extent(i);
@@ -189,7 +190,8 @@ export class Table implements BlockOwner {
     const offset = properties.get(PROPERTY_RANGES_OFFSET);
     const length = properties.get(PROPERTY_RANGES_LENGTH);
     if (offset === undefined || length === undefined) return NO_FRAGMENTS;
-    if (offset + length > this.#properties.offset) throw reader.corrupt('ranges lie outside');
+    if (offset + length > this.#properties.offset)
+      throw reader.corrupt('the range tombstone block is out of bounds');
     const part = readPart(this.file, { offset, length }, this.#decisions);
     return decodeFragments(part, path, offset);
   }
@@ -208,12 +210,12 @@ export class Table implements BlockOwner {
     }
   }
 
-  /** Reads a block into `block`, checks it, and keeps it; returns it, or what it was made into. */
+  /** Reads, verifies and caches a block. Returns `block`, or its decompressed form. */
   #fill(block: CachedBlock, extent: Extent, index: number): CachedBlock {
     const { bytes, start } = block;
     const needed = extent.length + TRAILER_BYTES;
     const read = this.file.read(extent.offset, viewOf(bytes, start, start + needed));
-    if (read < needed) throw corrupt(this.file.path, extent.offset + read, 'the file is cut off');
+    if (read < needed) throw corrupt(this.file.path, extent.offset + read, 'the file is truncated');
     const codec = checkTrailer(block, start, extent, this.file.path, this.#decisions);
     block.length = extent.length;
     if (codec === STORED) {
@@ -237,7 +239,7 @@ export class Table implements BlockOwner {
   }
 }
 
-/** Looks single keys up; reused from lookup to lookup, so that one allocates only its result. */
+/** Point lookup cursor. It is reused, so a lookup allocates only its result. */
 export class TableLookup extends BlockCursor {
   /**
    * Moves to the newest entry of `key` in `table` that is not newer than `sequence`; false when
@@ -253,7 +255,7 @@ export class TableLookup extends BlockCursor {
         if (compareRanges(this.keyBytes, 0, this.keyEnd, key, 0, key.length) !== 0) return false;
         if (this.sequence <= sequence) return true;
       }
-      // The versions of one key may go on in the next block.
+      // The versions of one key can continue in the next block.
       index += 1;
       if (index === table.blockCount) return false;
       this.#enter(table, index);
@@ -261,7 +263,7 @@ export class TableLookup extends BlockCursor {
     }
   }
 
-  /** A copy of the value under the lookup. */
+  /** Returns a copy of the value found. */
   value(): Uint8Array {
     return copyOf(this.valueBytes, this.valueStart, this.valueEnd);
   }

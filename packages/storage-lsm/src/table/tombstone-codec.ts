@@ -1,9 +1,9 @@
 /**
- * The part of a table that holds its range tombstones, in order.
+ * Encoding of a table's range tombstone block. Fragments are in key order.
  *
  * ```
  * varint count, then per fragment: varint start length · start · varint end length · end
- *   · varint count of sequences, at least 1 · varint the newest, then each as what it is less
+ *   · varint count of sequences, at least 1 · varint newest sequence · varint delta to each older
  * ```
  */
 import { compareBytes } from '@ds/storage';
@@ -21,7 +21,7 @@ export function encodeFragments(out: ByteWriter, fragments: readonly TombstoneFr
   }
 }
 
-/** `origin` is where the part lies in its file. @throws {StorageError} `STORAGE_CORRUPT` */
+/** `origin` is the block's file offset. @throws {StorageError} `STORAGE_CORRUPT` */
 export function decodeFragments(
   bytes: Uint8Array,
   path: string,
@@ -38,7 +38,7 @@ export function decodeFragments(
     if (!isInOrder || compareBytes(start, end) >= 0) throw reader.corrupt('ranges out of order');
     fragments.push({ start, end, sequences: decodeSequences(reader) });
   }
-  if (!reader.done) throw reader.corrupt('the ranges do not fill their part');
+  if (!reader.done) throw reader.corrupt('trailing bytes after the range tombstones');
   return fragments;
 }
 

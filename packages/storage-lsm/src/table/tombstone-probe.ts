@@ -1,6 +1,6 @@
 /**
- * Asks a sorted run of tables which range tombstone covers a key, for one key after another: the
- * tombstones of each are read as its keys come by. A step within a table costs O(1).
+ * Finds the range tombstone that covers each key of a scan over a sorted run. A table's tombstones
+ * are loaded when the scan reaches it. A step within a table costs O(1).
  */
 import {
   compareRanges,
@@ -31,7 +31,7 @@ export class RunProbe implements TombstoneProbe {
     return this.#probe?.newest(bytes, start, end, sequence) ?? 0;
   }
 
-  /** Whether the key lies in the current table's extent. */
+  /** Whether the key is within the current table's key range. */
   #isWithin(bytes: Uint8Array, start: number, end: number): boolean {
     const table = this.#run[this.#index];
     if (table === undefined) return false;

@@ -1,10 +1,11 @@
 /**
- * Slows writers down when flushes and merges cannot keep up.
+ * Backpressure: throttles or stalls writes when flushes and compactions fall behind.
  *
- * Slowed: while there are many full memtables, many tables in level 0 or much debt, every 64 KiB of
- * writes wait for one slice of a flush or merge. Held: a batch that finds the memtable full, and no
- * room for another full one, or too much in level 0 or in debt, waits its turn; so does every batch
- * behind it. Both end when the background makes progress.
+ * Throttled (`'slowed'`): while there are many immutable memtables, many level-0 tables or much
+ * compaction debt, every 64 KiB of writes waits for one slice of background work.
+ *
+ * Stalled (`'held'`): if the memtable is full and one of those backlogs is at its limit, the batch
+ * and all later ones are queued. Both states end as the background work progresses.
  */
 import type { Batch, StorageError } from '@ds/storage';
 import { FifoQueue, isDeletion } from '@ds/storage/engine';
@@ -14,7 +15,7 @@ import type { Layers } from '../read/read-view.ts';
 
 const SLOWED_BYTES_PER_SLICE = 64 * 1024;
 
-/** `'raised'` slows writers down; `'high'` holds them once the memtable is full. */
+/** `'raised'` throttles writes; `'high'` stalls them once the memtable is full. */
 export type PressureDegree = 'low' | 'raised' | 'high';
 
 export interface Pressure {
@@ -34,9 +35,9 @@ export interface BackPressureOptions {
   readonly options: ResolvedOptions;
   layers(): Layers;
   memtableIsFull(): boolean;
-  /** Whether the disk is full, so that only deletions are taken. */
+  /** Whether the disk is full, so that only deletions are accepted. */
   diskIsFull(): boolean;
-  /** Whether the background runs, so that progress will be reported. */
+  /** Whether the background loop is running and will therefore report progress. */
   isWorking(): boolean;
   apply(batch: Batch, durable: boolean): Promise<void>;
 }
@@ -64,20 +65,22 @@ export class BackPressure {
     return this.isSlowing ? 'slowed' : 'flowing';
   }
 
-  /** Whether the next batch has to wait its turn. */
-  get holdsBack(): boolean {
+  /** Whether the next batch must be queued. */
+  get isStalled(): boolean {
     return this.#held.length > 0 || this.#isFull();
   }
 
-  /** Queues a batch; settles as its write does. */
+  /** Queues a batch. The promise settles with the outcome of its write. */
   hold(batch: Batch, durable: boolean): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#held.push({ batch, durable, resolve, reject });
     });
   }
 
-  /** Settles a write that is slowed down. */
-  pay(batch: Batch): Promise<void> {
+  /**
+   * Charges a throttled write, and delays it by one background slice once 64 KiB have accumulated.
+   */
+  throttle(batch: Batch): Promise<void> {
     for (const operation of batch) {
       if (operation.type === 'deleteRange') continue;
       this.#unpaidBytes += operation.key.length;
@@ -90,7 +93,7 @@ export class BackPressure {
     return new Promise((resolve) => this.#slowed.push(resolve));
   }
 
-  /** Which backlog is too large. */
+  /** The severity of each backlog. */
   get pressure(): Pressure {
     const { options, layers } = this.#context;
     const { immutables, version } = layers();
@@ -107,14 +110,14 @@ export class BackPressure {
     };
   }
 
-  /** Checks the layers again, after they have changed. */
+  /** Recomputes the pressure after the memtables or levels have changed. */
   update(): void {
     this.#degrees = this.pressure;
     const { memtables, levelZero, debt } = this.#degrees;
     this.isSlowing = memtables !== 'low' || levelZero !== 'low' || debt !== 'low';
   }
 
-  /** The background has made progress: lets writers continue where possible. */
+  /** Resumes throttled and stalled writes, as far as the background's progress allows. */
   onProgress(): void {
     this.update();
     const slowed = this.#slowed;
@@ -127,14 +130,16 @@ export class BackPressure {
     this.#settleDrained();
   }
 
-  /** Resolves when nothing is held. */
+  /** Resolves once no batch is queued. */
   drained(): Promise<void> {
     if (this.#held.length === 0) return Promise.resolve();
     return new Promise((resolve) => this.#drained.push(resolve));
   }
 
-  /** After a shortage: rejects the held batches, except deletions, which may free space. */
-  refuse(error: StorageError): void {
+  /**
+   * After resource exhaustion: rejects the queued batches, except deletions, which may free space.
+   */
+  rejectUnlessDeletion(error: StorageError): void {
     for (const { batch, durable, resolve, reject } of this.#held.takeAll()) {
       if (isDeletion(batch)) resolve(this.#context.apply(batch, durable));
       else reject(error);
@@ -142,7 +147,7 @@ export class BackPressure {
     this.reject(error);
   }
 
-  /** After a failure: rejects the held batches. */
+  /** After a fatal error: rejects all queued batches. */
   reject(error: StorageError): void {
     for (const { reject } of this.#held.takeAll()) reject(error);
     for (const resolve of this.#slowed.splice(0)) resolve();

@@ -1,13 +1,14 @@
 /**
- * The work behind the writes: turning full memtables into tables, merging tables, removing files
- * that nothing needs. One loop, so that one edit of the version follows another. A full memtable
- * goes first, also between the slices of a merge and while a compactor merges elsewhere.
+ * The background loop: flushes memtables, runs compactions and removes obsolete files. A single
+ * loop serializes version edits. Flushes have priority, even between the slices of a compaction and
+ * while a compactor is running one.
  *
- * A shortage of space, or of files that may be open, stops the loop until somebody needs it.
- * Nothing has changed then, and the loop starts that piece of work again. A full disk ends it only
- * once the reserve is used up and deleted entries have given back what they took. After any other
- * error the store takes no more writes. The data is on the disk or in the log, and reopening
- * recovers it. A mistake of a compactor is not an error: the merge is then done here.
+ * Resource exhaustion (disk space or file descriptors) stops the loop until a write needs it. No
+ * state has changed at that point, and the interrupted task is restarted. A full disk stops the
+ * loop only after the space reserve is spent and deleted entries have been reclaimed.
+ *
+ * Any other error fails the store, which then rejects writes; reopening recovers the data from the
+ * tables and the log. A compactor failure is not fatal: the compaction is rerun on this thread.
  */
 
 import { isResourceExhausted, type StorageError } from '@ds/storage';
@@ -42,7 +43,7 @@ import { TableScratch } from '../table/table-writer.ts';
 import { flushMemtable } from './flush.ts';
 import type { MemtablePool } from './memtable-pool.ts';
 
-/** A memtable that takes no more writes, and the log that has them. */
+/** A full memtable and the log segment that holds its writes. */
 export interface ImmutableMemtable {
   readonly memtable: Memtable;
   readonly segment: LogSegment;
@@ -55,19 +56,21 @@ export interface BackgroundOptions {
   readonly log: WriteAheadLog;
   readonly snapshots: Snapshots;
   readonly manual: ManualCompactions;
-  /** The oldest first; flushed ones are taken from its front. */
+  /** Oldest first. Flushed memtables are removed from the front. */
   readonly immutables: ImmutableMemtable[];
   readonly memtables: MemtablePool;
   readonly reserve: SpaceReserve;
-  /** Whether a batch is held. */
-  isWaitedFor(): boolean;
-  /** Makes a full memtable of what was written, unless there is nothing. */
+  /** Whether any write is stalled. */
+  hasStalledWrites(): boolean;
+  /** Makes the active memtable immutable, unless it is empty. */
   rotate(): void;
   lastSequence(): number;
-  /** Called after each slice and each finished piece of work. */
+  /** Called after each slice and each finished task. */
   onProgress(): void;
-  /** The work has stopped because of a shortage. Those who wait for it have to be told. */
-  onShortage(error: StorageError): void;
+  /**
+   * Called when resource exhaustion has stopped the loop, so that waiting callers can be rejected.
+   */
+  onExhausted(error: StorageError): void;
   onFailure(cause: unknown): void;
 }
 
@@ -82,19 +85,21 @@ type BackgroundField =
 
 export class Background {
   readonly #context: BackgroundOptions;
-  /** For flushes: a merge on this thread may be in the middle of a table. */
+  /**
+   * Buffers for flushes only, because a flush can interrupt a compaction in the middle of a table.
+   */
   #scratch = new TableScratch();
   #running: Promise<void> | undefined;
   #stopped = false;
   #task: 'idle' | 'flush' | 'merge' = 'idle';
   #merge: CompactionStatus | undefined;
-  #handOver: RemoteJob | undefined;
+  #remoteJob: RemoteJob | undefined;
   readonly #abandoned: AbandonedJobs;
-  /** Ends the wait for something to do while a compactor works. */
-  #rouse: (() => void) | undefined;
-  /** Set when a writer has found the disk full, until the loop has seen it. */
-  #shortage: StorageError | undefined;
-  /** The newest operation at the time when the space of deleted entries was last freed. */
+  /** Wakes the loop while it waits for a compactor. */
+  #wakeWaiter: (() => void) | undefined;
+  /** Set when a write hits a full disk; cleared when the loop handles it. */
+  #diskFullError: StorageError | undefined;
+  /** The last sequence at the time of the most recent space reclamation. */
   #reclaimedSequence = 0;
   #flushes = 0;
   #merges = 0;
@@ -106,8 +111,8 @@ export class Background {
     this.#context = context;
     this.#abandoned = new AbandonedJobs(context.options);
     context.options.compactor?.listen((event) => {
-      this.#handOver?.hear(event);
-      this.#abandoned.hear(event);
+      this.#remoteJob?.onEvent(event);
+      this.#abandoned.onEvent(event);
       if (this.#abandoned.mayHaveTables) this.wake();
     });
   }
@@ -130,40 +135,42 @@ export class Background {
 
   /** Starts the loop if there is work. */
   wake(): void {
-    this.#rouse?.();
+    this.#wakeWaiter?.();
     if (this.#stopped || this.#running !== undefined || !this.#hasWork()) return;
     this.#running = this.#run();
   }
 
-  /** The log has found the disk full: frees the space of deleted entries, if there are any. */
-  makeRoom(shortage: StorageError): void {
-    this.#shortage = shortage;
-    // Holds batches back until it could be made anew.
+  /** Called when a log append hits a full disk. Schedules reclamation of deleted entries. */
+  onDiskFull(exhaustion: StorageError): void {
+    this.#diskFullError = exhaustion;
+    // Releasing the reserve stalls writes until it has been reallocated.
     this.#context.reserve.give();
   }
 
-  /** Starts nothing more and gives up at the next slice. */
+  /** Starts no further task, and cancels the current one at its next slice. */
   halt(): void {
     this.#stopped = true;
-    this.#handOver?.giveUp('the store stops');
-    this.#rouse?.();
+    this.#remoteJob?.cancel('the store is stopping');
+    this.#wakeWaiter?.();
   }
 
-  /** Halts; resolves when nothing runs. */
+  /** Halts the loop and waits for it to exit. */
   async stop(): Promise<void> {
     this.halt();
     await this.#running;
   }
 
-  /** For closing: removes tables that nobody needs. Nothing runs any more, nor the compactor. */
-  async removeBestEffort(): Promise<void> {
+  /**
+   * Removes obsolete and orphaned tables on close. The loop and the compactor must have stopped.
+   */
+  async removeObsoleteFiles(): Promise<void> {
     await this.#context.versions.removeObsoleteTables();
     await this.#abandoned.removeTables();
   }
 
   #hasWork(): boolean {
-    const { immutables, versions, reserve, isWaitedFor } = this.#context;
-    if (immutables.length > 0 || versions.hasObsoleteTables || this.#shortage) return true;
+    const { immutables, versions, reserve, hasStalledWrites: isWaitedFor } = this.#context;
+    if (immutables.length > 0 || versions.hasObsoleteTables || this.#diskFullError) return true;
     if (this.#abandoned.mayHaveTables) return true;
     return this.#nextCompaction() !== undefined || (reserve.isMissing && isWaitedFor());
   }
@@ -174,40 +181,40 @@ export class Background {
   }
 
   async #run(): Promise<void> {
-    const { onFailure, onProgress, onShortage } = this.#context;
-    let shortage: StorageError | undefined;
+    const { onFailure, onProgress, onExhausted: onShortage } = this.#context;
+    let exhaustion: StorageError | undefined;
     this.#task = 'flush';
     try {
-      // The caller is in the middle of a write.
+      // Defer the work, because the caller is in the middle of a write.
       await undefined;
       while (!this.#stopped) {
         try {
           if (!(await this.#step())) break;
         } catch (cause) {
-          if (!isResourceExhausted(cause) || !(await this.#makeRoom(cause))) throw cause;
+          if (!isResourceExhausted(cause) || !(await this.#freeResources(cause))) throw cause;
         }
       }
     } catch (cause) {
-      if (isResourceExhausted(cause)) shortage = cause;
+      if (isResourceExhausted(cause)) exhaustion = cause;
       else onFailure(cause);
     } finally {
       this.#task = 'idle';
       this.#running = undefined;
       onProgress();
-      // Work that arrived after the last check saw the loop running, and did not start it.
-      if (shortage === undefined) this.wake();
-      else onShortage(shortage);
+      // A `wake` since the last check found the loop running and did nothing, so check again.
+      if (exhaustion === undefined) this.wake();
+      else onShortage(exhaustion);
     }
   }
 
-  /** Does the next piece of work; `false` when there was none. */
+  /** Runs the next task; returns `false` if there was none. */
   async #step(): Promise<boolean> {
     const { versions, reserve, onProgress } = this.#context;
-    const shortage = this.#shortage;
-    this.#shortage = undefined;
+    const exhaustion = this.#diskFullError;
+    this.#diskFullError = undefined;
     await versions.removeObsoleteTables();
     await this.#abandoned.removeTables();
-    if (shortage !== undefined && !(await this.#reclaim())) throw shortage;
+    if (exhaustion !== undefined && !(await this.#reclaim())) throw exhaustion;
     // A store that has never filled a memtable needs no reserve.
     if (this.#flushes > 0 && !reserve.isMissing) await reserve.take();
     if (await this.#flushOldest()) return true;
@@ -222,16 +229,17 @@ export class Background {
     return false;
   }
 
-  /** Tries to end the shortage; returns whether there is more room, or more files, now. */
-  async #makeRoom(shortage: StorageError): Promise<boolean> {
+  /** Tries to free disk space or file descriptors, and returns whether it did. */
+  async #freeResources(exhaustion: StorageError): Promise<boolean> {
     const { log, reserve, tables } = this.#context;
-    if (!isFull(shortage)) return tables.giveFiles();
+    if (!isFull(exhaustion)) return tables.releaseDescriptors();
     log.removeSpareSegments();
     return reserve.give() || (await this.#reclaim());
   }
 
   /**
-   * Removes deleted entries from the tables; `false` when nothing was deleted since the last time.
+   * Rewrites tables without their deleted entries. Returns `false` if there has been no write since
+   * the last time.
    */
   async #reclaim(): Promise<boolean> {
     const { versions, rotate, lastSequence } = this.#context;
@@ -249,7 +257,7 @@ export class Background {
     return true;
   }
 
-  /** Removes deleted entries from a table; `false` when stopped. */
+  /** Rewrites one table without its deleted entries; returns `false` if stopped. */
   async #trim(level: number, table: TableFile): Promise<boolean> {
     const { options, tables, versions, snapshots, onProgress } = this.#context;
     const above = tablesAbove(versions.current, level, table);
@@ -273,7 +281,7 @@ export class Background {
     return true;
   }
 
-  /** Makes a table of the oldest full memtable; `false` when there is none. */
+  /** Flushes the oldest immutable memtable; returns `false` if there is none. */
   async #flushOldest(): Promise<boolean> {
     const { options, versions, immutables, memtables, log, snapshots } = this.#context;
     const { reserve, onProgress } = this.#context;
@@ -318,7 +326,8 @@ export class Background {
       this.#moves += 1;
       return;
     }
-    const added = (await this.#mergeElsewhere(compaction)) ?? (await this.#mergeHere(compaction));
+    const added =
+      (await this.#compactRemotely(compaction)) ?? (await this.#compactLocally(compaction));
     this.#merge = undefined;
     if (added === undefined) return;
     await versions.applyNew(added, compactionEdit(compaction, added));
@@ -326,8 +335,8 @@ export class Background {
     this.#merges += 1;
   }
 
-  /** Merges on this thread; `undefined` when stopped. */
-  async #mergeHere(compaction: Compaction): Promise<readonly TableFacts[] | undefined> {
+  /** Runs a compaction on this thread; returns `undefined` if stopped. */
+  async #compactLocally(compaction: Compaction): Promise<readonly TableFacts[] | undefined> {
     if (this.#stopped) return undefined;
     const { options, tables, onProgress } = this.#context;
     const job = this.#jobOf(compaction);
@@ -352,12 +361,15 @@ export class Background {
     return written?.tables;
   }
 
-  /** Has the compactor merge; `undefined` without one, when it fails, and when stopped. */
-  async #mergeElsewhere(compaction: Compaction): Promise<readonly TableFacts[] | undefined> {
+  /**
+   * Runs a compaction in the compactor; returns `undefined` if there is none, on failure, or if
+   * stopped.
+   */
+  async #compactRemotely(compaction: Compaction): Promise<readonly TableFacts[] | undefined> {
     const { options, versions } = this.#context;
     if (options.compactor === undefined) return undefined;
     const job = this.#jobOf(compaction);
-    // Nobody uses the job's numbers again, also after a crash.
+    // Persist the next file number, so that the job's numbers are not reused even after a crash.
     await versions.apply({});
     const added = await this.#resultOf(job, options.compactor);
     if (added !== undefined) return added;
@@ -367,7 +379,7 @@ export class Background {
   }
 
   /**
-   * The tables that a compactor has made for a job; `undefined` when it fails, and when stopped.
+   * Submits a job and validates its output tables; returns `undefined` on failure or if stopped.
    */
   async #resultOf(
     job: CompactionJob,
@@ -375,57 +387,57 @@ export class Background {
   ): Promise<readonly TableFacts[] | undefined> {
     const { options, tables } = this.#context;
     const { decisions, compactorTimeoutMs: timeoutMs } = options;
-    const outcome = await this.#handedOver(job, (onSettled) => {
+    const outcome = await this.#awaitRemoteJob(job, (onSettled) => {
       const onProgress = (): void => {
-        this.#merge = mergeStatus(job, handOver.entriesRead, true);
+        this.#merge = mergeStatus(job, remoteJob.entriesRead, true);
         this.#context.onProgress();
       };
       const on = { compactor, timeoutMs, decisions, onProgress, onSettled };
-      const handOver = new RemoteJob(job, on);
-      return handOver;
+      const remoteJob = new RemoteJob(job, on);
+      return remoteJob;
     });
     if (this.#stopped) return undefined;
     try {
       if (outcome.type === 'done') return await decisions.checkResult(job, outcome.written, tables);
       this.#lastFailure = outcome.reason;
     } catch (error) {
-      // If an input is damaged, the error comes when the merge is done here.
+      // If an input is corrupt, the rerun on this thread reports it.
       this.#lastFailure = error instanceof Error ? error.message : String(error);
     }
     this.#failedJobs += 1;
     return undefined;
   }
 
-  /** Hands a job over and flushes full memtables until it is settled. */
-  async #handedOver(
+  /** Submits a job, and flushes immutable memtables until it settles. */
+  async #awaitRemoteJob(
     job: CompactionJob,
-    handOverFor: (onSettled: (outcome: JobOutcome) => void) => RemoteJob,
+    createRemoteJob: (onSettled: (outcome: JobOutcome) => void) => RemoteJob,
   ): Promise<JobOutcome> {
     let outcome: JobOutcome | undefined;
-    const handOver = handOverFor((settled) => {
+    const remoteJob = createRemoteJob((settled) => {
       outcome = settled;
-      this.#rouse?.();
+      this.#wakeWaiter?.();
     });
     this.#merge = mergeStatus(job, 0, true);
-    this.#handOver = handOver;
-    if (this.#stopped) return { type: 'failed', reason: 'the store stops' };
-    handOver.start();
+    this.#remoteJob = remoteJob;
+    if (this.#stopped) return { type: 'failed', reason: 'the store is stopping' };
+    remoteJob.start();
     try {
       for (;;) {
         if (outcome !== undefined) return outcome;
         if (!this.#stopped && (await this.#flushOldest())) continue;
-        if (outcome === undefined) await this.#somethingToDo();
+        if (outcome === undefined) await this.#waitForWork();
       }
     } finally {
-      handOver.giveUp('a flush failed');
-      this.#handOver = undefined;
+      remoteJob.cancel('a flush failed');
+      this.#remoteJob = undefined;
     }
   }
 
-  #somethingToDo(): Promise<void> {
+  #waitForWork(): Promise<void> {
     return new Promise((resolve) => {
-      this.#rouse = () => {
-        this.#rouse = undefined;
+      this.#wakeWaiter = () => {
+        this.#wakeWaiter = undefined;
         resolve();
       };
     });

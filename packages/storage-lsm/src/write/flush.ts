@@ -1,4 +1,4 @@
-/** Writes a memtable out as one table of level 0. */
+/** Flushes a memtable to one level-0 table. */
 import type { Memtable } from '@ds/storage/engine';
 import { Retention } from '../compaction/retention.ts';
 import { TableOutput } from '../compaction/table-output.ts';
@@ -8,7 +8,7 @@ import type { TableScratch } from '../table/table-writer.ts';
 
 export interface FlushContext {
   readonly options: ResolvedOptions;
-  /** The sequences of the snapshots held, ascending. */
+  /** Sequence numbers of the open snapshots, ascending. */
   readonly snapshots: readonly number[];
   readonly scratch?: TableScratch;
   newFileNumber(): number;
@@ -17,8 +17,8 @@ export interface FlushContext {
 }
 
 /**
- * Resolves with the table's facts when it is durable, its name included; with `undefined` for a
- * memtable that holds nothing.
+ * Resolves with the table's metadata once the file and its directory entry are durable, or with
+ * `undefined` for an empty memtable.
  */
 export async function flushMemtable(
   memtable: Memtable,
@@ -41,7 +41,7 @@ export async function flushMemtable(
     newFileNumber,
     ...(scratch && { scratch }),
     tableBytes: Number.POSITIVE_INFINITY,
-    // A tombstone stays: older data may lie in any table.
+    // Keep all tombstones, because any table may hold older data.
     retention: new Retention({
       snapshots,
       decisions,

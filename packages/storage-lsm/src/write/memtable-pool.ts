@@ -1,8 +1,8 @@
 /**
- * Memtables that use the memory of earlier ones.
+ * Recycles the buffers of flushed memtables.
  *
- * The garbage collector is slow to free arrays of megabytes. Using them again saves 60 MB at the
- * peak of loading 1,000,000 records. Memory that a range still reads is left to the collector.
+ * The garbage collector is slow to free multi-megabyte arrays; reuse saves 60 MB of peak memory
+ * when loading 1,000,000 records. Buffers that a scan still reads are left to the collector.
  */
 import { Memtable, type MemtableMemory } from '@ds/storage/engine';
 
@@ -19,20 +19,20 @@ export class MemtablePool {
     this.#options = options;
   }
 
-  /** An empty memtable for what comes from `firstSequence` on. */
+  /** Returns an empty memtable that starts at `firstSequence`. */
   take(firstSequence: number): Memtable {
     return new Memtable(firstSequence, this.#options.memtableBytes, this.#spare.pop());
   }
 
-  /** Takes back the memory of a memtable that is a table now. */
+  /** Recycles the buffers of a flushed memtable. */
   retire({ data, nodes, readers }: Memtable): void {
     const { memtableBytes, maxImmutableMemtables } = this.#options;
-    // One large value may have made it much larger than the next one needs.
+    // Do not keep buffers that one large value has inflated.
     const isUsual = data.length + nodes.byteLength <= 3 * memtableBytes;
     if (readers > 0 || !isUsual || this.#spare.length > maxImmutableMemtables) return;
     this.#spare.push({ data, nodes });
   }
-  /** Gives the memory back. */
+  /** Drops all pooled buffers. */
   close(): void {
     this.#spare.length = 0;
   }

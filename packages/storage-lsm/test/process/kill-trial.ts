@@ -1,4 +1,4 @@
-/** What `killLoop` needs to know of this engine, with its programs built. */
+/** Configures `killLoop` for this engine, and builds its programs. */
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { KillLoopOptions } from '@ds/sim/kill-loop';

@@ -1,9 +1,9 @@
 /**
- * Loads random records and prints the longest times for which nothing else could run:
- * `node stall.mjs DIRECTORY [RECORDS] [inline]`.
+ * Loads random records and prints the longest event-loop stalls: `node stall.mjs DIRECTORY
+ * [RECORDS] [inline]`.
  *
- * A loop of its own, which asks for nothing but its next turn, sees how long the turns take: a
- * writer that waits for room stalls nobody but itself.
+ * A separate loop measures the length of each event-loop turn, so a writer that waits on
+ * backpressure does not count as a stall.
  */
 import { readFileSync } from 'node:fs';
 import type { Operation } from '@ds/storage';
@@ -17,7 +17,7 @@ const VALUE_BYTES = 100;
 const POOL_VALUES = 10_000;
 
 let state = 1;
-// Values are windows of one pool: an array for each would be garbage of the program's own.
+// Values are views of one pool, so that the benchmark itself creates no garbage.
 const pool = Uint8Array.from({ length: POOL_VALUES * VALUE_BYTES }, randomByte);
 const records = Number(recordsText);
 const program = new URL('compaction-worker.mjs', import.meta.url);
@@ -58,13 +58,13 @@ process.stdout.write(
 );
 await store.close();
 
-/** Sees at each turn of the event loop how long the one before has taken. */
+/** Measures the duration of each event-loop turn. */
 function watch(): void {
   const before = last;
   last = now();
   const wallMs = last.wallMs - before.wallMs;
   if (wallMs > 5) {
-    // What this thread spent waiting for a core is no doing of the store.
+    // Time spent waiting for a CPU core is not caused by the store.
     const ms = wallMs - (last.queuedMs - before.queuedMs);
     const { task } = store.status();
     stalls.push({ ms, wallMs, ranMs: last.ranMs - before.ranMs, task });
@@ -72,7 +72,7 @@ function watch(): void {
   if (isLoading) setImmediate(watch);
 }
 
-/** How long this thread has run and waited for a core so far; Linux alone tells, others say 0. */
+/** This thread's CPU time and run-queue wait time so far; 0 on systems other than Linux. */
 function now(): { wallMs: number; ranMs: number; queuedMs: number } {
   const wallMs = performance.now();
   if (process.platform !== 'linux') return { wallMs, ranMs: 0, queuedMs: 0 };

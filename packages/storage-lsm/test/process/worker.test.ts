@@ -1,4 +1,4 @@
-/** Merging in a real thread: the data comes out the same, also when the thread cannot start. */
+/** Compaction in a real worker thread preserves the data, even if the thread cannot start. */
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -27,19 +27,19 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-it('merges in the thread what the store holds, deleted ranges included', async () => {
+it('compacts in the worker thread, including range tombstones', async () => {
   const { merges, failedJobs } = await fill('compaction-worker.mjs', 'store');
   expect(merges).toBeGreaterThan(3);
   expect(failedJobs).toBe(0);
 }, 60_000);
 
-it('merges on its own where the thread dies', async () => {
+it('compacts on its own thread if the worker dies', async () => {
   const { merges, failedJobs } = await fill('broken.mjs', 'other');
   expect(failedJobs).toBe(merges);
   expect(merges).toBeGreaterThan(3);
 }, 60_000);
 
-it('ends a thread that has nothing to do, and starts another for the next merge', async () => {
+it('terminates an idle thread, and starts another for the next compaction', async () => {
   const threads: Worker[] = [];
   const onThread = (thread: Worker): void => void threads.push(thread);
   process.on('worker', onThread);
@@ -51,7 +51,7 @@ it('ends a thread that has nothing to do, and starts another for the next merge'
   const merge = async (value: string): Promise<void> => {
     await store.write([{ type: 'put', key: text('key'), value: text(value) }]);
     await store.compactRange();
-    // Written over: a merge of two tables, which no move of one can do.
+    // Overwrite the key, so that two tables overlap and a trivial move is impossible.
     await store.write([{ type: 'put', key: text('key'), value: text(`${value}, again`) }]);
     await store.compactRange();
   };
@@ -65,7 +65,9 @@ it('ends a thread that has nothing to do, and starts another for the next merge'
   expect(toText(store.get(text('key'))!)).toBe('second, again');
 }, 60_000);
 
-/** Fills a store through a thread that runs `worker`, and checks it, also after opening again. */
+/**
+ * Fills a store whose compactor runs `worker`, and checks its contents before and after reopening.
+ */
 async function fill(worker: string, name: string): Promise<LsmStatus> {
   const directory = join(folder, name);
   const options = { ...TINY, directory, fileSystem: nodeFileSystem() };

@@ -1,4 +1,4 @@
-/** Writes until it is killed, with a worker that merges; run by kill-trial.ts. */
+/** Writes with a worker compactor until it is killed; run by kill-trial.ts. */
 import { writeUntilKilled } from '@ds/sim/kill-loop';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '../../src/index.ts';

@@ -1,4 +1,7 @@
-/** Deleted ranges against a sorted array, through flushes, merges, snapshots and reopening. */
+/**
+ * Compares range deletions with a sorted array, across flushes, compactions, snapshots and
+ * reopening.
+ */
 
 import type { Reader } from '@ds/storage';
 import {
@@ -116,7 +119,7 @@ class Run {
     this.#held.push({ expected: this.#contents, reader: snapshot, release });
   }
 
-  /** A range that has been begun, and is read only when it is released. */
+  /** Starts an iterator that is read only when it is released. */
   #holdIterator(): void {
     const expected = this.#contents;
     const iterator = this.#store!.range()[Symbol.iterator]() as IterableIterator<never>;
@@ -157,14 +160,14 @@ function namesOf(entries: Iterable<{ key: Uint8Array; value: Uint8Array }>): [st
 }
 
 describe('deleted ranges', () => {
-  it('agree with a sorted array, whatever has been flushed, merged, held or reopened', async () => {
+  it('agree with a sorted array across flushes, compactions, snapshots and reopening', async () => {
     const property = fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
       await new Run().work(steps);
     });
     await fc.assert(property, { numRuns: 120 });
   }, 120_000);
 
-  it('come back to life where one is dropped too early (planted)', async () => {
+  it('resurrect keys if a tombstone is dropped too early (planted)', async () => {
     const hasty: SafetyDecisions = {
       ...SAFE_DECISIONS,
       mayDropRangeTombstone: ({ seenByAllSnapshots }) => seenByAllSnapshots,
@@ -202,7 +205,7 @@ describe('deleted ranges', () => {
 describe('fragments', () => {
   const range = fc.tuple(index, index);
 
-  it('answer for each key as the ranges would, with what snapshots need', () => {
+  it('agree with the original ranges for every key and snapshot', () => {
     const property = fc.property(fc.array(range), fc.nat({ max: 20 }), (ranges, snapshot) => {
       const tombstones = new RangeTombstones();
       ranges.forEach(([from, to], i) => {
@@ -224,7 +227,7 @@ describe('fragments', () => {
     fc.assert(property);
   });
 
-  it('of several sources, merged, answer as all of them', () => {
+  it('merged from several sources agree with their union', () => {
     const property = fc.property(fc.array(range), fc.array(range), (first, second) => {
       const [a, b] = [new RangeTombstones(), new RangeTombstones()];
       first.forEach(([from, to], i) => {

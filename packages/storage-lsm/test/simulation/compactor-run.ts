@@ -1,4 +1,4 @@
-/** A seeded run of a store that merges elsewhere, checked against a plain map all the way. */
+/** A seeded run of a store with a remote compactor, checked against a plain map throughout. */
 import { drawInteger, seededRandom, type World } from '@ds/sim';
 import { compareBytes, type Operation, StorageError } from '@ds/storage';
 import { parseFileName } from '../../src/files/file-names.ts';
@@ -14,11 +14,11 @@ type Contents = Map<string, string>;
 export interface CompactorRun {
   readonly merges: number;
   readonly failedJobs: number;
-  /** What is wrong; nothing when all is right. */
+  /** The violated invariant, or `undefined`. */
   readonly violation: string | undefined;
 }
 
-/** Writes, kills workers and stores, then lets all be calm, and looks at every key. */
+/** Writes while killing workers and stores, then heals all faults and checks every key. */
 export async function runCompactor(
   seed: number,
   decisions?: SafetyDecisions,
@@ -66,7 +66,7 @@ class Run {
     }
   }
 
-  /** With all well, the work gets done, and what was given up is gone after opening again. */
+  /** Without faults, compaction finishes, and reopening removes the files of cancelled jobs. */
   async calm(): Promise<void> {
     this.#world.configureNetwork({ loss: 0, duplicate: 0, reorder: 0 });
     const store = this.#store!;
@@ -82,7 +82,7 @@ class Run {
     if (found > tables + this.#newTables) throw new Violation(`${found} files, ${tables} tables`);
   }
 
-  /** A merge that has begun since opening has its files beside those of the version. */
+  /** A compaction started since opening has output files in addition to those of the version. */
   get #newTables(): number {
     return this.#store!.status().task === 'idle' ? 0 : 16;
   }

@@ -1,10 +1,10 @@
-/** Merges that run elsewhere may be late, lost, doubled, or find their worker dead. */
+/** Remote compactions may be late, lost or duplicated, and their worker may die. */
 import { describe, expect, it } from 'vitest';
 import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/safety-rules.ts';
 import { seedsFrom } from '../seeds.ts';
 import { runCompactor } from './compactor-run.ts';
 
-/** Never fewer: a single run may meet no worker that fails. */
+/** A minimum number of seeds, because a single run may not include a worker failure. */
 const [first] = seedsFrom(1, 1) as [number];
 const SEEDS = Array.from({ length: 6 }, (_, i) => first + i);
 
@@ -17,12 +17,12 @@ describe('a compactor that is another node', () => {
       merges += run.merges;
       failedJobs += run.failedJobs;
     }
-    // Both ways were gone: merges done there, and merges given up and done here.
+    // Both paths were exercised: remote compactions, and failed ones rerun locally.
     expect(failedJobs).toBeGreaterThan(SEEDS.length);
     expect(merges - failedJobs).toBeGreaterThan(SEEDS.length);
   }, 120_000);
 
-  it('does harm where the result of an abandoned job is accepted (planted)', async () => {
+  it('corrupts data if the result of an abandoned job is accepted (planted)', async () => {
     const credulous: SafetyDecisions = {
       ...SAFE_DECISIONS,
       isOfJob: () => true,
@@ -30,7 +30,7 @@ describe('a compactor that is another node', () => {
     };
     const violations: string[] = [];
     for (let seed = 1; seed <= 6; seed += 1) {
-      // The store itself may be the first to notice, and end.
+      // The store may detect the violation first, and throw.
       const failed = (error: Error): { violation: string } => ({ violation: error.message });
       const { violation } = await runCompactor(seed, credulous).catch(failed);
       if (violation !== undefined) violations.push(violation);

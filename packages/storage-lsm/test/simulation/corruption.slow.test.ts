@@ -1,5 +1,8 @@
-/** Damage at rest, in every byte of every kind of file: the exact right data, or a report. */
-import { damageEverywhere, type Leaving } from '@ds/sim/engines';
+/**
+ * Corrupts every byte of every file type. The store must return the correct data or report an
+ * error.
+ */
+import { corruptEveryByte, type Leaving } from '@ds/sim/engines';
 import { describe, expect, it } from 'vitest';
 import { PLANTS } from '../planted.ts';
 import { lsmEngine } from './lsm-engine.ts';
@@ -20,7 +23,7 @@ describe('a flipped bit in any byte', () => {
     it(`of a ${leaving} store is reported or harmless`, async () => {
       const takes = (_: string, position: number): boolean =>
         leaving === 'closed' || position % 3 === 0;
-      const counts = await damageEverywhere(engine, 'flipped bit', { leaving, takes });
+      const counts = await corruptEveryByte(engine, 'flipped bit', { leaving, takes });
       expect(kindsIn(counts)).toEqual(FILES);
       expect(reportsIn(counts)).toBeGreaterThan(500);
     }, 120_000);
@@ -28,18 +31,18 @@ describe('a flipped bit in any byte', () => {
 
   it('is served as data where checksums are ignored (planted)', async () => {
     const planted = lsmEngine(PLANTS['checksums are not compared']);
-    await expect(damageEverywhere(planted, 'flipped bit')).rejects.toThrow(/ is .* and not /);
+    await expect(corruptEveryByte(planted, 'flipped bit')).rejects.toThrow(/ is .* and not /);
   }, 60_000);
 });
 
 describe('a file', () => {
-  it('cut short anywhere is reported or harmless', async () => {
-    const counts = await damageEverywhere(engine, 'cut short');
+  it('truncated at any offset is reported or harmless', async () => {
+    const counts = await corruptEveryByte(engine, 'cut short');
     expect(kindsIn(counts)).toEqual(FILES);
   }, 60_000);
 
   it('that is missing is reported', async () => {
-    const counts = await damageEverywhere(engine, 'missing');
+    const counts = await corruptEveryByte(engine, 'missing');
     expect(kindsIn(counts)).toEqual(FILES);
     expect(Object.keys(counts).filter((name) => name.endsWith('harmless'))).toEqual([]);
   });

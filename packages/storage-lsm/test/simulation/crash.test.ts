@@ -1,4 +1,4 @@
-import { type FaultPoint, meetFault } from '@ds/sim/engines';
+import { type FaultPoint, injectFault } from '@ds/sim/engines';
 import { it } from 'vitest';
 // @boundaries-ignore one suite for all engines of the repository
 import { describeFaults } from '../../../sim/test/engine-suites/faults.ts';
@@ -19,15 +19,15 @@ describeFaults({
   ],
 });
 
-/** Points that once broke a promise, and what the store then lacked. */
-const MENDED: readonly (readonly [lacked: string, point: FaultPoint])[] = [
-  // A checkpoint copied a damaged log, and took the damage for the end that a crash leaves.
+/** Regression fault points, each with the mechanism that it exercises. */
+const REGRESSIONS: readonly (readonly [lacked: string, point: FaultPoint])[] = [
+  // Corruption in a log that a checkpoint copies must not be mistaken for a torn tail.
   ['a claim', { seed: 401, callIndex: 178, fault: 'bit rot' }],
   ['a claim', { seed: 401, callIndex: 183, fault: 'bit rot' }],
-  // A verification took the manifest that was about to take over for damage.
+  // `verify` must accept the new manifest during a manifest rewrite.
   ['the number of the next manifest', { seed: 6, callIndex: 466, fault: 'disk stays full' }],
 ];
 
-it.each(MENDED)('what lacked %s keeps its promise at %o', async (_lacked, point) => {
-  await meetFault(engine, point);
+it.each(REGRESSIONS)('the fault point that needs %s passes at %o', async (_lacked, point) => {
+  await injectFault(engine, point);
 });

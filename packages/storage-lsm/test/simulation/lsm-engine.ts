@@ -1,6 +1,6 @@
-/** The engine as the trials of `@ds/sim/engines` see it, sound or with a mistake planted. */
+/** Adapts the engine, or a mutant of it, to the fault injection tests of `@ds/sim/engines`. */
 import { drawInteger, drawOne, seededRandom } from '@ds/sim';
-import type { Engine, Place } from '@ds/sim/engines';
+import type { Engine, OpenContext } from '@ds/sim/engines';
 import type { FileSystem } from '@ds/storage';
 import { parseFileName } from '../../src/files/file-names.ts';
 import {
@@ -16,15 +16,15 @@ import { text } from '../text.ts';
 import { TINY } from '../tiny.ts';
 import { type JobFate, TIMEOUT_TURNS, UnreliableCompactor } from './unreliable-compactor.ts';
 
-/** What is planted: a decision replaced, a file system that forgets something, or nothing. */
+/** A mutation: a replaced safety rule, a faulty file system, or none. */
 export interface Plant {
   readonly decisions?: SafetyDecisions;
   wrap?(fileSystem: FileSystem): FileSystem;
-  /** What becomes of each merge that is handed over. @default a mix, in half of the seeds */
+  /** Possible outcomes of each remote compaction. @default a mix, in half of the seeds */
   readonly fates?: readonly JobFate[];
 }
 
-/** Limits that differ from seed to seed, all of them so small that everything happens often. */
+/** Per-seed limits, small enough that flushes and compactions are frequent. */
 function limitsOf(seed: number): Partial<LsmStoreOptions> {
   const random = seededRandom(seed, 'limits');
   const memtableBytes = drawOne(random, [1024, 1536, 2048]);
@@ -43,7 +43,10 @@ function limitsOf(seed: number): Partial<LsmStoreOptions> {
   };
 }
 
-function compactorOf({ fileSystem, seed }: Place, { fates }: Plant): Partial<LsmStoreOptions> {
+function compactorOf(
+  { fileSystem, seed }: OpenContext,
+  { fates }: Plant,
+): Partial<LsmStoreOptions> {
   const random = seededRandom(seed, 'compactor');
   if (random() < 0.5 && fates === undefined) return {};
   const compactor = new UnreliableCompactor(fileSystem, random, fates);

@@ -1,6 +1,6 @@
 /**
- * Merging as a message exchange: a store whose compactor is another node. Jobs and events travel as
- * messages that are late, lost, doubled and out of order, and the node that merges dies.
+ * A store whose compactor is another simulated node. Jobs and events are messages that can be
+ * delayed, lost, duplicated and reordered, and the worker node can crash.
  */
 import { type NodeEnvironment, World } from '@ds/sim';
 import { alteredFileSystem, alteredFiles } from '@ds/sim/engines';
@@ -23,7 +23,7 @@ export interface StoreNode {
   readonly isDown: boolean;
 }
 
-/** A world of two nodes, `store` and `worker`, whose network is bad until it is made good. */
+/** Creates two nodes, `store` and `worker`, on a network that is faulty until healed. */
 export function makeWorld(seed: number, decisions: SafetyDecisions = SAFE_DECISIONS): World {
   const world = new World({
     seed,
@@ -78,18 +78,18 @@ function messageCompactor({ transport, clock }: NodeEnvironment): Compactor {
       channel.send('worker', job);
     },
     cancel() {
-      // Nobody is told: what the worker makes comes too late.
+      // The worker is not notified, so its result arrives late.
     },
     close: async () => {},
   };
 }
 
-/** The engine itself has to check what it hears; the channel only hands it on. */
+/** Passes messages through unchecked, because the engine must validate them itself. */
 function decode(plain: unknown): Message {
   return plain as Message;
 }
 
-/** Nothing that waits for the disk goes on in a worker that has died. */
+/** A file system whose pending syncs never resolve after the worker has died. */
 function mortal(inner: FileSystem, isAlive: () => boolean): FileSystem {
   const unlessDead = async (synced: Promise<void>): Promise<void> => {
     await synced;

@@ -1,8 +1,8 @@
 /**
- * A compactor as bad as the contract allows: its worker is late, loses or doubles what it says,
- * dies in the middle of a table, or tells of tables that it has not written.
+ * A compactor with every fault that the contract allows: it is late, loses or duplicates events,
+ * dies while writing a table, or reports tables that it has not written.
  *
- * Time is counted in turns of the promise queue, so that a run stays the same at every repetition.
+ * Time is measured in microtasks, so runs are deterministic.
  */
 import { drawInteger, drawOne } from '@ds/sim';
 import type { File, FileSystem } from '@ds/storage';
@@ -11,7 +11,7 @@ import type { Compactor, CompactorEvent } from '../../src/compaction/compactor.t
 import { runJob } from '../../src/compaction/job-runner.ts';
 import { deflateCodec } from '../../src/node.ts';
 
-/** How many turns a job may be silent; a prompt one reports within them. */
+/** Job timeout in microtasks. A prompt job reports within it. */
 export const TIMEOUT_TURNS = 400;
 
 const FATES = [
@@ -68,7 +68,7 @@ export class UnreliableCompactor implements Compactor {
     this.#working.add(working);
   }
 
-  /** Half of the jobs go on all the same, as one does whose worker hears of it too late. */
+  /** Half of the jobs keep running, like a worker that receives the cancellation too late. */
   cancel(jobId: number): void {
     if (this.#random() < 0.5) this.#cancelled.add(jobId);
   }

@@ -1,4 +1,4 @@
-/** What a merge leaves that failed elsewhere is removed while the store is open. */
+/** The output of a failed remote compaction is removed while the store is open. */
 import { seededRandom } from '@ds/sim';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
@@ -28,7 +28,7 @@ async function storeWithFates(fates: readonly JobFate[], seed: number) {
 }
 
 for (const fate of FATES) {
-  it(`tables of merges that end so: ${fate}`, async () => {
+  it(`tables of compactions with the outcome: ${fate}`, async () => {
     const { store, tables } = await storeWithFates([fate], 1);
     await store.compactRange();
     // A late compactor may still be at work.
@@ -40,7 +40,7 @@ for (const fate of FATES) {
   });
 }
 
-it('tables of a merge that closing interrupts', async () => {
+it('tables of a compaction that closing interrupts', async () => {
   for (let seed = 1; seed < 20; seed += 1) {
     const { store, tables } = await storeWithFates(['prompt', 'late', 'dies'], seed);
     void store.compactRange().catch(() => {});

@@ -1,4 +1,4 @@
-/** Writers are slowed down, then held, then go on, for each of the three reasons there are. */
+/** Writes are throttled, stalled and resumed, for each of the three kinds of backlog. */
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
 import {
@@ -21,7 +21,7 @@ const ROOMY: Partial<LsmStoreOptions> = {
   levelOneBytes: 4096,
 };
 
-/** Flushes wait for ever, until they are let go. */
+/** Blocks flushes until the gate is opened. */
 class GatedFileSystem extends MemoryFileSystem {
   readonly #waiting: (() => void)[] = [];
   isOpen = false;
@@ -43,7 +43,7 @@ class GatedFileSystem extends MemoryFileSystem {
   }
 }
 
-/** Merges wait for ever, until they are sent back. */
+/** Never finishes a job, until it is told to fail them. */
 class DeafCompactor implements Compactor {
   readonly clock: Compactor['clock'] = { setTimer: () => ({ cancel: () => {} }) };
   readonly #jobs: number[] = [];
@@ -76,7 +76,7 @@ async function turns(): Promise<void> {
 }
 
 interface Course {
-  /** What writers met, each once, in order. */
+  /** The distinct writer states observed, in order. */
   readonly seen: readonly LsmStatus['writers'][];
   readonly atStop: LsmStatus;
   readonly atEnd: LsmStatus;
@@ -84,11 +84,13 @@ interface Course {
   readonly written: number;
 }
 
-/** Writes until writers are held, writes a little more, lets go, and waits for all of it. */
+/**
+ * Writes until writes stall, writes a little more, unblocks the background and awaits all writes.
+ */
 async function course(limits: Partial<LsmStoreOptions>): Promise<Course> {
   const fileSystem = new GatedFileSystem();
   const compactor = new DeafCompactor();
-  // One of the two is stuck: either nothing is flushed, or nothing is merged.
+  // Block either flushes or compactions, not both.
   if (limits.compactor !== undefined) fileSystem.isOpen = true;
   const given = limits.compactor === undefined ? undefined : compactor;
   const options = { ...ROOMY, ...limits, compactor: given, directory: 'd', fileSystem };
@@ -127,7 +129,7 @@ const CASES: Record<string, { limits: Partial<LsmStoreOptions>; reason: keyof Pr
     limits: { levelZeroSlowdown: 5, levelZeroStop: 8, compactor: stuck },
     reason: 'levelZero',
   },
-  'the debt of merges': {
+  'compaction debt': {
     limits: { slowdownDebtBytes: 6000, stopDebtBytes: 12_000, compactor: stuck },
     reason: 'debt',
   },
@@ -135,7 +137,7 @@ const CASES: Record<string, { limits: Partial<LsmStoreOptions>; reason: keyof Pr
 
 describe('writers that run ahead', () => {
   for (const [name, { limits, reason }] of Object.entries(CASES)) {
-    it(`of ${name} are slowed down, then held, and all go on in the end`, async () => {
+    it(`of ${name} are throttled, then stalled, and all complete eventually`, async () => {
       const { seen, atStop, atEnd, entries, written } = await course(limits);
       expect(seen).toEqual(['flowing', 'slowed', 'held']);
       expect(atStop.pressure).toEqual({ ...LOW, [reason]: 'high' });
@@ -146,7 +148,7 @@ describe('writers that run ahead', () => {
     });
   }
 
-  it('of a store that is closed while they are held are all written', async () => {
+  it('of a store that is closed during a stall are all written', async () => {
     const fileSystem = new GatedFileSystem();
     const options = { ...ROOMY, directory: 'd', fileSystem };
     const store = await openLsmStore(options);

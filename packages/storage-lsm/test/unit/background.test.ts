@@ -1,4 +1,4 @@
-/** The work behind the writes is never forgotten, at whatever turn it is handed over. */
+/** The background loop never misses a wake-up, whichever microtask it arrives in. */
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 import { openLsmStore } from '../../src/index.ts';
@@ -8,7 +8,7 @@ import { TINY } from '../tiny.ts';
 const OPTIONS = { ...TINY, directory: 'd', memtableBytes: 1024, maxImmutableMemtables: 1 };
 const MOST_TURNS = 200;
 
-it('a memtable that becomes full while the background looks round is flushed too', async () => {
+it('a memtable that fills up while the background loop is exiting is flushed too', async () => {
   for (let turns = 0; turns < MOST_TURNS; turns += 1) {
     const store = await openLsmStore({ ...OPTIONS, fileSystem: new MemoryFileSystem() });
     let written = 0;

@@ -1,6 +1,6 @@
 /**
- * Blocks of all sizes in one budget: random tables fill, look up, and drop blocks, some in frames,
- * some too large for one, some with memory of their own.
+ * Random tables add, look up and drop blocks under one budget: blocks in frames, oversized blocks
+ * and separately allocated ones.
  */
 import { drawInteger, seededRandom } from '@ds/sim';
 import { describe, expect, it } from 'vitest';
@@ -14,7 +14,7 @@ interface TableBlocks {
   readonly blocks: (CachedBlock | undefined)[];
 }
 
-/** What is wrong after some step of a random walk; `undefined` when nothing ever is. */
+/** Runs random operations, and returns the first violation or `undefined`. */
 function walk(
   seed: number,
   cacheOf: (budgetBytes: number) => BlockCache,
@@ -23,7 +23,7 @@ function walk(
   const budgetBytes = drawInteger(random, 0, 2) * drawInteger(random, 0, 20_000);
   const cache = cacheOf(budgetBytes);
   const tables: TableBlocks[] = Array.from({ length: TABLES }, () => ({ blocks: [] }));
-  // What a block is filled with: no two share it.
+  // A fill value that is unique to each block.
   const stampOf = (table: number, index: number): number => table * BLOCKS + index;
   const largest = random() < 0.5 ? FRAME_BYTES : 6 * FRAME_BYTES;
   for (let step = 0; step < 2000; step += 1) {
@@ -58,7 +58,7 @@ function walk(
   return undefined;
 }
 
-/** Now and then gives out memory in which another block lies. */
+/** Mutant that occasionally hands out a buffer that is in use. */
 class Sharing extends BlockCache {
   #last: CachedBlock | undefined;
 
@@ -73,7 +73,7 @@ class Sharing extends BlockCache {
   }
 }
 
-/** Takes a tenth more than it is allowed. */
+/** Mutant that exceeds its budget by a tenth. */
 class Greedy extends BlockCache {
   constructor(budgetBytes: number, frameBytes: number) {
     super(budgetBytes * 1.1, frameBytes);
@@ -84,7 +84,7 @@ const SEEDS = Array.from({ length: 12 }, (_, i) => i + 1);
 
 describe('a block cache', () => {
   for (const seed of SEEDS) {
-    it(`keeps blocks as they are, within its budget (seed ${seed})`, () => {
+    it(`keeps blocks intact and stays within its budget (seed ${seed})`, () => {
       expect(walk(seed, (budget) => new BlockCache(budget, FRAME_BYTES))).toBe(undefined);
     });
   }
@@ -96,7 +96,7 @@ describe('a block cache', () => {
     expect(greedy).toContain('over its budget');
   });
 
-  it('keeps what fits, and lets go of what has not been used for longest', () => {
+  it('keeps the blocks that fit, and evicts unreferenced ones first', () => {
     const cache = new BlockCache(64 * (FRAME_BYTES + 112), FRAME_BYTES);
     const owner: TableBlocks = { blocks: [] };
     for (let index = 0; index < 64; index += 1) cache.add(cache.take(200), owner, index);

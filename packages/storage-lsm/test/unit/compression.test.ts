@@ -1,4 +1,4 @@
-/** Blocks that are compressed, by zlib or by a codec of one's own. */
+/** Block compression, with zlib and with custom codecs. */
 import { type Batch, StorageError } from '@ds/storage';
 import { ByteWriter, FILE_HEADER_BYTES, setU32 } from '@ds/storage/engine';
 import { MemoryFileSystem } from '@ds/storage/memory';
@@ -10,7 +10,7 @@ import { deflateCodec } from '../../src/node.ts';
 import { toText } from '../text.ts';
 import { DIRECTORY, filledStore } from './filled.ts';
 
-/** Where the first block lies. */
+/** File offset of the first block. */
 const FIRST = FILE_HEADER_BYTES;
 const PLACE = { path: 'a.table', offset: FIRST };
 const pairsOf = (entries: Iterable<{ key: Uint8Array; value: Uint8Array }>): [string, string][] =>
@@ -27,7 +27,7 @@ function failure(run: () => unknown): StorageError {
 }
 
 describe('a compressed store', () => {
-  it('is smaller, holds the same, and can be read and changed without', async () => {
+  it('is smaller, has the same data, and works after compression is turned off', async () => {
     const plain = await filledStore({ blockBytes: 1024 });
     const small = await filledStore({ blockBytes: 1024, compression: deflateCodec() });
     const bytesOf = ({ store }: typeof plain): number =>
@@ -44,7 +44,7 @@ describe('a compressed store', () => {
     expect(pairsOf(again.range())).toEqual([...small.contents]);
   });
 
-  it('is merged without, however much longer that makes it', async () => {
+  it('is compacted without compression, however much that expands it', async () => {
     const place = { fileSystem: new MemoryFileSystem(), directory: 'd', tableBytes: 1024 };
     const codec = deflateCodec();
     const store = await openLsmStore({ ...place, compression: codec, blockBytes: 64 * 1024 });
@@ -62,7 +62,7 @@ describe('a compressed store', () => {
     expect(again.status()).toMatchObject({ state: 'open' });
   });
 
-  it('says which codec is missing', async () => {
+  it('names the missing codec', async () => {
     const { store, options } = await filledStore({ compression: deflateCodec() });
     await store.close();
     const { compression: _, ...without } = options;
@@ -76,7 +76,7 @@ describe('a compressed store', () => {
     });
   });
 
-  it('refuses codecs whose numbers are out of range or taken', async () => {
+  it('rejects codecs with out-of-range or duplicate ids', async () => {
     const codec = (id: number): BlockCodec => ({ ...deflateCodec(), id });
     for (const codecs of [[codec(0)], [codec(256)], [codec(1.5)], [codec(9), codec(9)]]) {
       await expect(filledStore({ codecs })).rejects.toThrow(RangeError);
@@ -85,14 +85,14 @@ describe('a compressed store', () => {
 });
 
 describe('a block', () => {
-  it('that does not shrink is stored as it is', () => {
+  it('that does not shrink is stored uncompressed', () => {
     const out = new ByteWriter();
     const block = Uint8Array.from({ length: 200 }, (_, i) => (i * 7919) >>> 3);
     expect(appendCompressed(out, block, { ...deflateCodec(), compress: (b) => b })).toBe(0);
     expect(out.copy()).toEqual(block);
   });
 
-  it('of a hostile length asks for no memory', () => {
+  it('with a forged length allocates no memory', () => {
     const asked: number[] = [];
     const codec: BlockCodec = {
       ...deflateCodec(),
@@ -112,7 +112,7 @@ describe('a block', () => {
     expect(asked).toEqual([]);
   });
 
-  it('that is no deflate, or of another length than it says, is damage', () => {
+  it('with invalid deflate data or a wrong length is corrupt', () => {
     const codecs = new Map([[1, deflateCodec()]]);
     const good = deflateCodec().compress(new Uint8Array(1000));
     for (const [length, bytes] of [
@@ -128,7 +128,7 @@ describe('a block', () => {
     }
   });
 
-  it('of a codec that nobody knows is named with file and offset', async () => {
+  it('with an unknown codec is reported with file and offset', async () => {
     const { store, fileSystem, options } = await filledStore();
     await store.close();
     const name = fileSystem.list(DIRECTORY).find((each) => each.includes('lsm-table-'))!;
@@ -147,7 +147,7 @@ describe('a block', () => {
   });
 });
 
-/** Where the trailer of the first block begins: where its checksum holds. */
+/** Finds the first block's trailer by searching for a matching checksum. */
 function trailerOfFirstBlock(bytes: Uint8Array): number {
   for (let at = FIRST + 1; at + 5 <= bytes.length; at += 1) {
     const stored = new DataView(bytes.buffer).getUint32(at + 1, true);

@@ -1,4 +1,4 @@
-/** A checkpoint that has resolved survives a power cut, also what only the log had. */
+/** A completed checkpoint survives a power loss, including data that was only in the log. */
 import { SimDisk, seededRandom } from '@ds/sim';
 import { alteredFiles } from '@ds/sim/engines';
 import type { FileSystem } from '@ds/storage';
@@ -9,7 +9,7 @@ import { TINY } from '../tiny.ts';
 
 const KEYS = 80;
 
-/** How many entries the copy has after the cut; 0 where it does not open. */
+/** Number of entries in the checkpoint after a power loss; 0 if it does not open. */
 async function entriesAfterCut(wrap: (inner: FileSystem) => FileSystem): Promise<number> {
   const disk = new SimDisk({ random: seededRandom(1) });
   const options = { ...TINY, directory: 'd' };
@@ -30,7 +30,7 @@ async function entriesAfterCut(wrap: (inner: FileSystem) => FileSystem): Promise
   }
 }
 
-it('a checkpoint holds everything after a power cut', async () => {
+it('a checkpoint has all data after a power loss', async () => {
   expect(await entriesAfterCut((inner) => inner)).toBe(KEYS);
 });
 

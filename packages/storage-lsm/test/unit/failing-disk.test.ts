@@ -1,4 +1,4 @@
-/** What callers are told of a disk that fails or is full, beyond what each write is told. */
+/** How disk failures and resource exhaustion are reported, beyond the error of a single write. */
 import { SimDisk, seededRandom } from '@ds/sim';
 import { type KeyValueStore, StorageError } from '@ds/storage';
 import { describe, expect, it } from 'vitest';
@@ -39,7 +39,7 @@ const record = (i: number): [{ type: 'put'; key: Uint8Array; value: Uint8Array }
   { type: 'put', key: key(i), value: text(`value ${i}`.repeat(9)) },
 ];
 
-/** Writes until one is refused; returns how many were not, and the code of that one. */
+/** Writes until a write is rejected. Returns the number of successful writes and the error code. */
 async function writeUntilRefused(store: KeyValueStore, most: number): Promise<[number, unknown]> {
   for (let i = 0; i < most; i += 1) {
     const code = await store.write(record(i), { durable: i % 7 === 0 }).then(() => 'ok', codeOf);
@@ -55,8 +55,8 @@ function expectRecords(store: KeyValueStore, count: number): void {
   }
 }
 
-describe('a shortage', () => {
-  it('of space refuses a write and changes nothing; with room again all goes on', async () => {
+describe('exhaustion', () => {
+  it('of disk space rejects a write and changes nothing; writes resume once there is space', async () => {
     const disk = new SimDisk({ random: seededRandom(1), capacityBytes: 40_000 });
     const store = await openOn(disk);
     const [count, code] = await writeUntilRefused(store, 100_000);
@@ -73,7 +73,7 @@ describe('a shortage', () => {
     expectRecords(again, count + 500);
   });
 
-  it('of space does not keep a store from opening, nor from being emptied', async () => {
+  it('of disk space does not prevent opening or emptying a store', async () => {
     const disk = new SimDisk({ random: seededRandom(1), capacityBytes: 200_000 });
     const open = (): Promise<KeyValueStore> => openOn(disk, { logPreallocateBytes: 4096 });
     const store = await open();
@@ -93,7 +93,7 @@ describe('a shortage', () => {
     await last.close();
   });
 
-  it('of files that may be open is sat out', async () => {
+  it('of file descriptors is temporary', async () => {
     const disk = new SimDisk({ random: seededRandom(1) });
     const fileSystem = disk.fileSystem();
     const open = fileSystem.open.bind(fileSystem);
@@ -114,7 +114,7 @@ describe('a shortage', () => {
     await store.close();
   });
 
-  it('of files that may be open is none while the store itself has tables open', async () => {
+  it("of file descriptors is resolved by closing the store's own tables", async () => {
     const fileSystem = new SimDisk({ random: seededRandom(1) }).fileSystem();
     const open = fileSystem.open.bind(fileSystem);
     const most = 25;
@@ -143,7 +143,7 @@ describe('a shortage', () => {
   });
 });
 
-it("a mistake in a caller's own progress report fails what they asked for, and no one else", async () => {
+it('an exception in onProgress fails only that request', async () => {
   const { store } = await filledStore();
   const onProgress = (): never => {
     throw new RangeError('no such bar');

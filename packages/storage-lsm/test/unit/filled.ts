@@ -1,4 +1,6 @@
-/** A store in memory with tables on several levels, a log, deletions; and what it holds. */
+/**
+ * Fixture: an in-memory store with several levels, a log and deletions, and its expected contents.
+ */
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { type LsmStore, type LsmStoreOptions, openLsmStore } from '../../src/index.ts';
 import { text } from '../text.ts';
@@ -37,7 +39,7 @@ export async function filledStore(
   return { fileSystem, options, store, contents };
 }
 
-/** Lets the background finish: each of its turns is a promise's. */
+/** Waits for the background work, which needs only microtasks. */
 export async function settled(store: LsmStore): Promise<void> {
   for (let turn = 0; turn < 50_000 && store.status().task !== 'idle'; turn += 1) await undefined;
 }

@@ -1,4 +1,4 @@
-/** A store that has filled its disk: deleting gives the room back, and nothing hangs. */
+/** On a full disk, deletions free space and no call hangs. */
 import { StorageError } from '@ds/storage';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
@@ -10,7 +10,10 @@ const key = (i: number): Uint8Array => text(`key ${String(i).padStart(5, '0')}`)
 const put = (i: number) =>
   [{ type: 'put', key: key(i), value: new Uint8Array(400).fill(i) }] as const;
 
-/** Settles with how a call ended, also when it never does: the disk has no latency here. */
+/**
+ * Returns a call's outcome, or reports that it hangs, which is detectable because this disk has no
+ * latency.
+ */
 async function endOf(call: Promise<unknown>): Promise<unknown> {
   const outcome = call.then(
     () => 'ok',
@@ -52,7 +55,7 @@ it('everything can be deleted key by key, and then written again', async () => {
   expect(await endOf(store.close())).toBe('ok');
 });
 
-it('deleting a range gives its room back', async () => {
+it('deleting a range frees its space', async () => {
   const { store, count } = await filled();
   const most = { type: 'deleteRange', lt: key(Math.floor(count * 0.9)) } as const;
   expect(await endOf(store.write([most]))).toBe('ok');

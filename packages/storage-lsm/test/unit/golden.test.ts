@@ -19,7 +19,7 @@ const SMALL = { ...TINY, memtableBytes: 1024, tableBytes: 2048, directory: 'd' }
 interface Variant {
   readonly folder: URL;
   readonly options: typeof SMALL & Pick<LsmStoreOptions, 'compression'>;
-  /** Written last, once before a merge and once into the log. */
+  /** Written last: once before a compaction, and once into the log. */
   readonly last: Batch;
 }
 
@@ -44,7 +44,7 @@ const contents = (): [string, string][] =>
     i % 7 === 0 ? '' : `value ${i} `.repeat((i % 5) + 1),
   ]);
 
-it.each(Object.entries(VARIANTS))('opens what %s wrote', async (_, variant) => {
+it.each(Object.entries(VARIANTS))('opens the files of %s', async (_, variant) => {
   const { folder, options, last } = variant;
   if (process.env.DS_WRITE_GOLDEN && !existsSync(folder)) await writeGolden(variant);
   const fileSystem = new MemoryFileSystem();
@@ -76,7 +76,7 @@ async function writeGolden({ folder, options, last }: Variant): Promise<void> {
     ]);
   }
   if (last.length > 0) {
-    // It keeps the deleted ranges in the tables.
+    // The snapshot keeps the range tombstones in the tables.
     using _ = store.snapshot();
     await store.write(last);
     await store.compactRange();

@@ -1,4 +1,4 @@
-/** What nobody needs durable may wait in memory; a process that is killed then loses its latest. */
+/** Non-durable writes may be buffered in memory, so a killed process loses the most recent ones. */
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 import { openLsmStore } from '../../src/index.ts';
@@ -6,7 +6,7 @@ import { openLsmStore } from '../../src/index.ts';
 const directory = 'd';
 const value = new Uint8Array(100);
 
-/** What is on the disk when the process is killed now. */
+/** Copies the files as they would be if the process were killed now. */
 function killed(fileSystem: MemoryFileSystem): MemoryFileSystem {
   const copy = new MemoryFileSystem();
   copy.mkdir(directory);
@@ -20,7 +20,7 @@ function killed(fileSystem: MemoryFileSystem): MemoryFileSystem {
   return copy;
 }
 
-/** How many of the keys 0, 1, 2 and so on are there; no other may be. */
+/** Counts the surviving prefix of keys 0, 1, 2, ..., and asserts that there are no others. */
 async function kept(fileSystem: MemoryFileSystem): Promise<number> {
   await using store = await openLsmStore({ fileSystem, directory });
   const keys = Array.from(store.range(), ({ key }) => key[0]!);
@@ -28,7 +28,7 @@ async function kept(fileSystem: MemoryFileSystem): Promise<number> {
   return keys.length;
 }
 
-it('keeps what is synced, and of the rest a prefix that ends less than the buffer ago', async () => {
+it('keeps synced writes, and loses at most one buffer of the rest', async () => {
   const fileSystem = new MemoryFileSystem();
   await using store = await openLsmStore({ fileSystem, directory, logBufferBytes: 1_000 });
   const put = (key: number, durable = false): Promise<void> =>
@@ -45,7 +45,7 @@ it('keeps what is synced, and of the rest a prefix that ends less than the buffe
   expect(await kept(killed(fileSystem))).toBe(100);
 });
 
-it('leaves no gap when the log goes on in another file while some of it waits', async () => {
+it('leaves no gap when the log rotates with buffered records', async () => {
   const fileSystem = new MemoryFileSystem();
   const sizes = { logBufferBytes: 2_000, memtableBytes: 4_096 };
   await using store = await openLsmStore({ fileSystem, directory, ...sizes });
@@ -55,7 +55,7 @@ it('leaves no gap when the log goes on in another file while some of it waits', 
   }
 });
 
-it('hands each write over at once unless told otherwise', async () => {
+it('writes each batch to the file immediately by default', async () => {
   const fileSystem = new MemoryFileSystem();
   await using store = await openLsmStore({ fileSystem, directory });
   await store.write([{ type: 'put', key: Uint8Array.of(0), value }]);

@@ -1,4 +1,4 @@
-/** Checkpoints, verification, reading only, and the dump: a store seen from beside. */
+/** Checkpoints, verification, read-only stores and `inspect`. */
 import { alteredFileSystem } from '@ds/sim/engines';
 import { type File, type FileSystem, type OpenOptions, StorageError } from '@ds/storage';
 import { MemoryFileSystem } from '@ds/storage/memory';
@@ -24,7 +24,7 @@ function filesOf(fileSystem: MemoryFileSystem, directory = DIRECTORY): Map<strin
   return files;
 }
 
-/** Those that the store needs: not its lock, nor a log kept to be used again. */
+/** The files that the store needs, excluding its lock and recyclable logs. */
 function neededFiles(fileSystem: MemoryFileSystem): Map<string, Uint8Array> {
   const files = filesOf(fileSystem);
   const logs = [...files.keys()].filter((name) => name.includes('lsm-log-'));
@@ -32,7 +32,7 @@ function neededFiles(fileSystem: MemoryFileSystem): Map<string, Uint8Array> {
   return files;
 }
 
-/** Where the log's records end; behind may lie what is left of its earlier use. */
+/** End offset of the log's records. Stale records of a recycled file may follow. */
 function endOfRecords(fileSystem: MemoryFileSystem): number {
   const lines = [...inspect({ fileSystem, directory: DIRECTORY })];
   return Number(lines.map((line) => /up to byte (\d+)$/.exec(line)?.[1]).findLast(Boolean));
@@ -47,7 +47,7 @@ function flipBit(fileSystem: MemoryFileSystem, name: string, position: number): 
 }
 
 describe('a checkpoint', () => {
-  it('opens as a store of its own, whatever becomes of the first', async () => {
+  it('opens as an independent store', async () => {
     const { store, fileSystem, options, contents } = await filledStore();
     const atOnce = store.checkpoint('copy');
     const late = store.write([{ type: 'put', key: text('late'), value: text('x') }]);
@@ -65,7 +65,7 @@ describe('a checkpoint', () => {
     expect(toText(first.get(text(keyText(0)))!)).toBe('overwritten');
   });
 
-  it('holds exactly what was written before it was asked for', async () => {
+  it('holds exactly the writes that preceded it', async () => {
     const { store, options, contents } = await filledStore();
     for (let i = 0; i < 5; i += 1) {
       const key = text(keyText(i));
@@ -78,7 +78,7 @@ describe('a checkpoint', () => {
     await store.close();
   });
 
-  /** Whether a checkpoint is what the store was, after the store has gone on for a while. */
+  /** Whether a checkpoint is unchanged after further writes to the store. */
   async function staysAsItWas(wrap: (inner: FileSystem) => FileSystem): Promise<boolean> {
     const { store, fileSystem, options, contents } = await filledStore();
     await store.close();
@@ -99,7 +99,7 @@ describe('a checkpoint', () => {
 
   it('shares no file with the store that is still written to', async () => {
     expect(await staysAsItWas((inner) => inner)).toBe(true);
-    // The mistake of linking the log, as if it were a table.
+    // Mutant that hard-links the log like a table.
     const linked = (inner: FileSystem): FileSystem =>
       alteredFileSystem(inner, {
         open: (path: string, openOptions: OpenOptions): File => {
@@ -113,7 +113,7 @@ describe('a checkpoint', () => {
     expect(await staysAsItWas(linked)).toBe(false);
   });
 
-  it('copies no table: both directories name the same files', async () => {
+  it('hard-links tables instead of copying them', async () => {
     const { store, fileSystem } = await filledStore();
     await using _ = store;
     const tables = fileSystem.list(DIRECTORY).filter((name) => name.includes('lsm-table-'));
@@ -125,7 +125,7 @@ describe('a checkpoint', () => {
     await expect(store.verify()).rejects.toMatchObject({ code: 'STORAGE_CORRUPT' });
   });
 
-  it('is not made where there is a store', async () => {
+  it('is rejected if the target holds a store', async () => {
     const { store } = await filledStore();
     await using _ = store;
     await expect(store.checkpoint(DIRECTORY)).rejects.toMatchObject({ code: 'STORAGE_EXISTS' });
@@ -135,7 +135,7 @@ describe('a checkpoint', () => {
 });
 
 describe('verifying', () => {
-  it('goes through every file and says how far it is', async () => {
+  it('reads every file and reports progress', async () => {
     const { store, fileSystem } = await filledStore();
     await using _ = store;
     const seen: VerifyProgress[] = [];
@@ -145,7 +145,7 @@ describe('verifying', () => {
     expect(seen.every(({ bytes }, i) => i === 0 || bytes >= seen[i - 1]!.bytes)).toBe(true);
   });
 
-  it('finds a flipped bit in any file, and says where', async () => {
+  it('finds a flipped bit in any file, and reports its location', async () => {
     const { store, fileSystem } = await filledStore();
     await using _ = store;
     await store.sync();
@@ -166,7 +166,7 @@ describe('verifying', () => {
     await store.verify();
   });
 
-  it('finds nothing wrong at the moment at which another manifest takes over', async () => {
+  it('reports no corruption during a manifest rewrite', async () => {
     const inner = new MemoryFileSystem();
     const verified: Promise<unknown>[] = [];
     let filled: LsmStore | undefined;
@@ -187,7 +187,7 @@ describe('verifying', () => {
     await filled.close();
   });
 
-  it('can be given up', async () => {
+  it('can be aborted', async () => {
     const { store } = await filledStore();
     await using _ = store;
     const stop = new AbortController();
@@ -197,16 +197,16 @@ describe('verifying', () => {
   });
 });
 
-describe('a store opened for reading only', () => {
+describe('a read-only store', () => {
   async function crashed(): Promise<Filled> {
     const filled = await filledStore();
     await filled.store.sync();
-    // The mark behind the last group is written in its own turn.
+    // The sync marker after the last group is written in a later microtask.
     for (let turn = 0; turn < 50; turn += 1) await undefined;
     return filled;
   }
 
-  it('holds what the files hold, the log included, and changes none of them', async () => {
+  it('has all data, including the log, and modifies no file', async () => {
     const { fileSystem, options, contents, store } = await crashed();
     const before = filesOf(fileSystem);
     const reader = await openLsmStore({ ...options, readOnly: true });
@@ -234,7 +234,7 @@ describe('a store opened for reading only', () => {
     await expect(reader.write(batch)).rejects.toMatchObject({ code: 'STORAGE_READ_ONLY' });
   });
 
-  it('makes no store where there is none', async () => {
+  it('does not create a missing store', async () => {
     const fileSystem = new MemoryFileSystem();
     const options = { fileSystem, directory: DIRECTORY, readOnly: true } as const;
     await expect(openLsmStore(options)).rejects.toMatchObject({ code: 'STORAGE_NOT_FOUND' });
@@ -244,7 +244,7 @@ describe('a store opened for reading only', () => {
   });
 });
 
-describe('the dump', () => {
+describe('inspect', () => {
   it('names every file, and with entries every entry', async () => {
     const { fileSystem, store, contents } = await filledStore();
     await store.close();
@@ -258,7 +258,7 @@ describe('the dump', () => {
     for (const key of contents.keys()) expect(long).toContain(`"${key}"`);
   });
 
-  it('describes any damage instead of failing at it', async () => {
+  it('describes any corruption instead of throwing', async () => {
     const { fileSystem, store } = await filledStore({}, 60);
     await store.close();
     for (const [name, bytes] of filesOf(fileSystem)) {

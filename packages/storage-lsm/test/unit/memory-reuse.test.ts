@@ -1,6 +1,6 @@
 /**
- * Memory that serves again, of blocks and of memtables: nobody may see another's bytes in it. Each
- * property is checked once more with a planted mistake, which it has to notice.
+ * Reusing block and memtable buffers must never change data that a reader holds. Each property is
+ * also checked against a mutant.
  */
 import type { Memtable } from '@ds/storage/engine';
 import { afterEach, describe, expect, it, vi } from 'vitest';
@@ -13,7 +13,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-/** Whether values stay as they were read while other blocks take the place of theirs. */
+/** Whether values stay intact after their blocks are evicted. */
 async function valuesStay(): Promise<boolean> {
   const { store, contents } = await filledStore({ blockCacheBytes: 2000 });
   await using _ = store;
@@ -21,7 +21,7 @@ async function valuesStay(): Promise<boolean> {
   return [...contents.values()].every((value, i) => toText(values[i]!) === value);
 }
 
-/** Whether a range sees its own blocks while lookups drive them out of the cache. */
+/** Whether a scan stays correct while lookups evict its blocks. */
 async function rangesStay(): Promise<boolean> {
   const { store, contents } = await filledStore({ blockCacheBytes: 2000 });
   await using _ = store;
@@ -40,7 +40,7 @@ async function rangesStay(): Promise<boolean> {
   return true;
 }
 
-/** Whether a range shows the memtable that it began with, when that has long been a table. */
+/** Whether a scan still reads its original memtable after that has been flushed. */
 async function memtablesStay(): Promise<boolean> {
   const { store } = await filledStore({ memtableBytes: 4096 }, 3);
   await using _ = store;
@@ -57,8 +57,8 @@ async function memtablesStay(): Promise<boolean> {
   return seen.join() === expected.join();
 }
 
-describe('memory used again', () => {
-  it('leaves values that were read alone', async () => {
+describe('buffer reuse', () => {
+  it('does not affect values already read', async () => {
     expect(await valuesStay()).toBe(true);
     vi.spyOn(TableLookup.prototype, 'value').mockImplementation(function (this: TableLookup) {
       return this.valueBytes.subarray(this.valueStart, this.valueEnd);
@@ -66,7 +66,7 @@ describe('memory used again', () => {
     expect(await valuesStay()).toBe(false);
   });
 
-  it('leaves the block alone that a range stands in', async () => {
+  it('does not affect the current block of a scan', async () => {
     expect(await rangesStay()).toBe(true);
     vi.spyOn(Table.prototype, 'sharedBlock').mockImplementation(function (this: Table, index) {
       return this.block(index);
@@ -74,7 +74,7 @@ describe('memory used again', () => {
     expect(await rangesStay()).toBe(false);
   });
 
-  it('leaves the memtable alone that a range reads', async () => {
+  it('does not affect a memtable that a scan reads', async () => {
     expect(await memtablesStay()).toBe(true);
     const { retire } = MemtablePool.prototype;
     vi.spyOn(MemtablePool.prototype, 'retire').mockImplementation(function (

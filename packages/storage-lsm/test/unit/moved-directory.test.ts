@@ -16,7 +16,7 @@ afterEach(() => rmSync(root, { recursive: true, force: true }));
 const KEY = text('which');
 const said = (store: Pick<LsmStore, 'get'>): string => toText(store.get(KEY) ?? text('nothing'));
 
-it('a path opens the store that is there now, for all who share a file system', async () => {
+it('a path opens the store that it currently names, also on a shared file system', async () => {
   const fileSystem = nodeFileSystem();
   const open = (name: string) => openLsmStore({ directory: join(root, name), fileSystem });
   const write = (store: LsmStore, which: string) =>
@@ -46,7 +46,7 @@ it('a path opens the store that is there now, for all who share a file system', 
   expect(said(before)).toBe('old');
 });
 
-it('a removed directory can be used anew, and closing tells whoever had it', async () => {
+it('a removed directory can be reused, and its former store fails on close', async () => {
   const fileSystem = nodeFileSystem();
   const directory = join(root, 'd');
   for (const isMade of [true, false]) {
@@ -62,7 +62,7 @@ it('a removed directory can be used anew, and closing tells whoever had it', asy
   }
 });
 
-it('no write is called durable in a directory that was removed', async () => {
+it('no write is acknowledged as durable in a removed directory', async () => {
   const directory = join(root, 'd');
   const store = await openLsmStore({ directory, fileSystem: nodeFileSystem() });
   const write = () => store.write([{ type: 'put', key: KEY, value: text('x') }], { durable: true });

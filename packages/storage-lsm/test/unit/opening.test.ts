@@ -1,4 +1,4 @@
-/** What a directory may look like, and what opening it says. */
+/** Opening directories in various states. */
 import { crc32, StorageError } from '@ds/storage';
 import { FILE_HEADER_BYTES, setU32 } from '@ds/storage/engine';
 import { MemoryFileSystem } from '@ds/storage/memory';
@@ -23,7 +23,7 @@ function overwrite(fileSystem: MemoryFileSystem, name: string, bytes: Uint8Array
 }
 
 describe('opening', () => {
-  it('refuses a second owner, and lets one in after the first has closed', async () => {
+  it('rejects a second owner until the first has closed', async () => {
     const fileSystem = new MemoryFileSystem();
     const options = { fileSystem, directory: 'd' };
     const store = await openLsmStore(options);
@@ -32,21 +32,21 @@ describe('opening', () => {
     expect(await codeOf(openLsmStore(options))).toBe('opened');
   });
 
-  it('refuses a directory that is a file', async () => {
+  it('rejects a directory that is a file', async () => {
     const fileSystem = new MemoryFileSystem();
     fileSystem.open('d', { mode: 'create' }).close();
     const code = await codeOf(openLsmStore({ fileSystem, directory: 'd' }));
     expect(code).toBe('STORAGE_NOT_A_DIRECTORY');
   });
 
-  it('makes the directories above it', async () => {
+  it('creates parent directories', async () => {
     const fileSystem = new MemoryFileSystem();
     await using store = await openLsmStore({ fileSystem, directory: '/a/b/c' });
     await store.write([{ type: 'put', key: text('k'), value: text('v') }], { durable: true });
     expect(fileSystem.list('/a/b')).toEqual(['c']);
   });
 
-  it('refuses foreign and newer files by name, and damages nothing', async () => {
+  it('rejects foreign and newer files by name, and modifies nothing', async () => {
     const fileSystem = new MemoryFileSystem();
     const options = { fileSystem, directory: 'd' };
     const store = await openLsmStore(options);
@@ -76,7 +76,7 @@ describe('opening', () => {
     expect(fileSystem.list('d')).toContain('notes.txt');
   });
 
-  it('refuses settings out of range', async () => {
+  it('rejects out-of-range options', async () => {
     const options = { fileSystem: new MemoryFileSystem(), directory: 'd' };
     for (const bad of [
       { memtableBytes: Number.POSITIVE_INFINITY },
@@ -87,10 +87,10 @@ describe('opening', () => {
       await expect(openLsmStore({ ...options, ...bad })).rejects.toThrow(RangeError);
     }
     const nowhere = openLsmStore({ ...options, directory: '' });
-    await expect(nowhere).rejects.toThrow('directory has to be a non-empty string');
+    await expect(nowhere).rejects.toThrow('directory must be a non-empty string');
   });
 
-  it('refuses a compactor that another store has, and takes it after a failed opening', async () => {
+  it('rejects a compactor of another store, and accepts one whose store failed to open', async () => {
     const fileSystem = new MemoryFileSystem();
     const compactor = workerCompactor();
     const options = { fileSystem, compactor };
@@ -104,7 +104,7 @@ describe('opening', () => {
     await holder.close();
   });
 
-  it('takes a value of 64 MiB and gives it back, also after opening again', async () => {
+  it('stores and returns a value of 64 MiB, also after reopening', async () => {
     const fileSystem = new MemoryFileSystem();
     const value = new Uint8Array(64 * 1024 * 1024).fill(7);
     value[12_345_678] = 9;
@@ -119,7 +119,7 @@ describe('opening', () => {
 });
 
 describe('reclaiming', () => {
-  it('gives back the room of what was overwritten, not under a range that reads it', async () => {
+  it('frees the space of overwritten entries, except while a scan reads them', async () => {
     const fileSystem = new MemoryFileSystem();
     const small = { memtableBytes: 4096, tableBytes: 8192, levelOneBytes: 1024 };
     const limits = { ...small, levelZeroTrigger: 2, logPreallocateBytes: 0 };

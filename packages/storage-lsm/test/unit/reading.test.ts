@@ -1,4 +1,4 @@
-/** Reading beyond a single get: many keys, presence, memory, statistics, bad input. */
+/** `getMany`, `has`, buffer ownership, read statistics and invalid input. */
 import { StorageError } from '@ds/storage';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
@@ -28,7 +28,7 @@ describe('reading', () => {
     expect(store.getMany([])).toEqual([]);
   });
 
-  it('gives copies that nobody else holds', async () => {
+  it('returns unshared copies', async () => {
     const { store, contents } = await filledStore();
     await using _ = store;
     const keys = [...contents.keys()].map(text);
@@ -40,7 +40,7 @@ describe('reading', () => {
     expect(copies.every((copy) => copy?.every((byte) => byte === 0))).toBe(true);
   });
 
-  it('keeps to its bounds, whatever becomes of the arrays they were given in', async () => {
+  it('keeps its bounds when the caller modifies their buffers', async () => {
     const { store } = await filledStore();
     await using _ = store;
     const gte = Buffer.from(keyText(10));
@@ -53,7 +53,7 @@ describe('reading', () => {
     expect(keys).toEqual([keyText(10), keyText(11), keyText(12), undefined]);
   });
 
-  it('through a cache too small for anything is as right, and sees the memory of no other', async () => {
+  it('is correct with a cache too small for any block', async () => {
     for (const blockCacheBytes of [0, 700, 2000]) {
       const { store, contents } = await filledStore({ blockCacheBytes, maxOpenTables: 2 });
       await using _ = store;
@@ -84,7 +84,7 @@ describe('reading', () => {
     expect(most).toBe(4);
   });
 
-  it('counts what it costs', async () => {
+  it('updates the read statistics', async () => {
     const { store, contents } = await filledStore();
     await using _ = store;
     const before = store.status();
@@ -102,7 +102,7 @@ describe('reading', () => {
     );
   });
 
-  it('says how much a range takes, about', async () => {
+  it('estimates the size of a range', async () => {
     const { store, contents } = await filledStore({}, 600);
     await using _ = store;
     const all = store.approximateSize();
@@ -117,7 +117,7 @@ describe('reading', () => {
 });
 
 describe('bad input', () => {
-  it('is refused with a code and changes nothing', async () => {
+  it('is rejected with a code and changes nothing', async () => {
     const { store, contents } = await filledStore({ maxValueBytes: 1000 });
     const empty = new Uint8Array(0);
     const long = new Uint8Array(1025);

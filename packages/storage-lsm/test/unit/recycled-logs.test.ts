@@ -1,4 +1,4 @@
-/** A log's file is used again for another log; what it held before must never come back. */
+/** Stale records in a recycled log file must never be replayed. */
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
 import { openWithDecisions } from '../../src/open.ts';
@@ -9,7 +9,7 @@ import { TINY } from '../tiny.ts';
 const OPTIONS = { ...TINY, memtableBytes: 1024, directory: 'd' };
 const KEYS = 7;
 
-/** Counts the files that were made, and those that took the place of one that was just made. */
+/** Counts created files, and recycled files renamed over them. */
 class CountingFileSystem extends MemoryFileSystem {
   logsMade = 0;
   logsRenamed = 0;
@@ -61,8 +61,8 @@ async function isRight(
   return found.join() === expected.join();
 }
 
-describe('a log whose file held another log before', () => {
-  it('is recovered without anything of the other', async () => {
+describe('a recycled log', () => {
+  it('is recovered without its stale records', async () => {
     for (let count = 100; count < 140; count += 1) {
       const fileSystem = await killedAfter(count);
       expect(fileSystem.logsRenamed).toBeGreaterThan(5);
@@ -71,7 +71,7 @@ describe('a log whose file held another log before', () => {
     }
   });
 
-  it('gives old values for new where its records are not told apart (planted)', async () => {
+  it('returns old values if stale records are not detected (planted)', async () => {
     const careless = { ...SAFE_DECISIONS, isNextRecord: () => true };
     let wrong = 0;
     for (let count = 100; count < 140; count += 1) {

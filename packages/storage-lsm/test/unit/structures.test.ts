@@ -1,4 +1,4 @@
-/** The parts that hold keys, each against something plainly right. */
+/** Compares each data structure with a simple reference implementation. */
 
 import { drawInteger, seededRandom } from '@ds/sim';
 import { compareBytes } from '@ds/storage';
@@ -12,7 +12,7 @@ import { SortedKeys } from '../../src/table/sorted-keys.ts';
 import { text, toText } from '../text.ts';
 
 describe('numbers', () => {
-  it('come back as they were written', () => {
+  it('round-trip', () => {
     const numbers = [0, 1, 127, 128, 16_383, 16_384, 2 ** 31, 2 ** 32 + 5, Number.MAX_SAFE_INTEGER];
     const out = new ByteWriter(1);
     for (const number of numbers) out.varint(number);
@@ -21,7 +21,7 @@ describe('numbers', () => {
     const reader = new ByteReader(out.view(), 'file');
     expect(numbers.map(() => reader.varint())).toEqual(numbers);
     expect(numbers.map(() => reader.u64())).toEqual(numbers);
-    expect(() => reader.u8()).toThrow(/file is damaged at byte/);
+    expect(() => reader.u8()).toThrow(/file is corrupt at byte/);
   });
 });
 
@@ -76,7 +76,7 @@ describe('a checksum', () => {
 
 describe('sorted keys', () => {
   for (const seed of [1, 2, 3, 4]) {
-    it(`find where a key belongs as a plain search does (seed ${seed})`, () => {
+    it(`agree with a linear search (seed ${seed})`, () => {
       const random = seededRandom(seed);
       const letters = seed % 2 === 0 ? 2 : 26;
       const draw = (): Uint8Array => {
@@ -115,7 +115,8 @@ describe('a block', () => {
     it(`is searched as a plain search would, keys longer than before included (${seed})`, () => {
       const random = seededRandom(seed);
       const draw = (): Uint8Array =>
-        // Long runs of one byte, so that keys share much, and longer ones than a cursor has room.
+        // Long runs of one byte give long shared prefixes, and keys larger than the cursor's
+        // buffer.
         Uint8Array.from([
           ...new Uint8Array(drawInteger(random, 0, seed > 2 ? 300 : 3)).fill(1),
           ...Array.from({ length: drawInteger(random, 1, 6) }, () => drawInteger(random, 0, 3)),
@@ -144,7 +145,7 @@ describe('a block', () => {
 });
 
 describe('a memtable', () => {
-  it('finds an old version of a key without passing over the newer ones', () => {
+  it('finds an old version of a key without scanning the newer ones', () => {
     const memtable = new Memtable(1, 1 << 16);
     const versions = 20_000;
     for (let i = 1; i <= versions; i += 1) memtable.insert(i, text('counter'), text(`${i}`));

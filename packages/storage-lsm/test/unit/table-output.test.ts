@@ -1,4 +1,4 @@
-/** Where one table ends and the next begins. */
+/** Table boundaries in compaction output. */
 
 import { Memtable } from '@ds/storage/engine';
 import { MemoryFileSystem } from '@ds/storage/memory';
@@ -9,14 +9,14 @@ import { SAFE_DECISIONS } from '../../src/safety-rules.ts';
 import { TableSet } from '../../src/table/table-set.ts';
 import { text, toText } from '../text.ts';
 
-it('a range tombstone that begins where a table ends goes whole into the next', async () => {
+it('a range tombstone that starts at a table boundary goes entirely into the next table', async () => {
   const fileSystem = new MemoryFileSystem();
   fileSystem.mkdir('d');
   const memtable = new Memtable(1, 4096);
   memtable.insert(1, text('a'), text('v'.repeat(900)));
   memtable.insert(2, text('b'), text('w'));
   const end = 'c'.repeat(200);
-  // It makes the table full, and begins at the very key that the next one then begins with.
+  // This tombstone fills the table, and starts at the first key of the next one.
   const fragments = [{ start: text('b'), end: text(end), sequences: [1] }];
   const cursor = memtable.cursor();
   cursor.first();

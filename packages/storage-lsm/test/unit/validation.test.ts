@@ -32,5 +32,5 @@ sweepValidation(lsm, {
   },
   runJob: 'the worker side of a Compactor, which receives only jobs built by the store',
   answerJob: 'deprecated alias of runJob',
-  inspect: 'reads whatever files there are and describes what is wrong with them',
+  inspect: 'reads arbitrary files and reports their faults',
 });

@@ -1,13 +1,13 @@
 /**
- * What a file system owes the next process: rules 3, 5 and 6 of the port, and the table of what is
- * durable when.
+ * Conformance tests for `FileSystem` durability and locking: rules 3, 5 and 6, and the durability
+ * table in file-system.ts.
  */
 
 import type { RuleTest } from '@ds/internal';
 import { contentOf, type FileSystemContext, put, sameBytes } from './file-system-rules.ts';
 import { ascii, codeOf, hex, pattern, rejectedCode, thrownBy, thrownCode } from './observe.ts';
 
-/** What a power cut destroys is random. Tests that need the worst case cut the power this often. */
+/** Data loss in a crash is random, so tests that need the worst case crash this many times. */
 const CRASHES = 12;
 
 export const durabilityTests: readonly RuleTest<FileSystemContext>[] = [
@@ -31,7 +31,7 @@ export const durabilityTests: readonly RuleTest<FileSystemContext>[] = [
     },
   },
   {
-    title: 'durability: a directory that was synced holds the names it held, after a crash',
+    title: 'durability: the entries of a synced directory survive a crash',
     needs: ['crash'],
     async run({ fileSystem, root, at, expect, crash }) {
       let current = fileSystem;
@@ -64,7 +64,7 @@ export const durabilityTests: readonly RuleTest<FileSystemContext>[] = [
     },
   },
   {
-    title: 'durability: a directory made and synced into its parent survives a crash',
+    title: 'durability: a new directory survives a crash once its parent is synced',
     needs: ['crash'],
     async run({ fileSystem, root, at, expect, crash }) {
       let current = fileSystem;
@@ -78,7 +78,7 @@ export const durabilityTests: readonly RuleTest<FileSystemContext>[] = [
     },
   },
   {
-    title: 'durability: a directory that was synced itself survives a crash with its names',
+    title: 'durability: a new directory and its entries survive a crash once it is synced',
     needs: ['crash'],
     async run({ fileSystem, at, expect, crash }) {
       let current = fileSystem;
@@ -110,7 +110,7 @@ export const durabilityTests: readonly RuleTest<FileSystemContext>[] = [
     },
   },
   {
-    title: 'rule 3: after a crash a renamed name holds the old file or the new one, whole',
+    title: 'rule 3: after a crash a rename target holds either the old or the new file, intact',
     needs: ['crash'],
     async run({ fileSystem, root, at, expect, crash }) {
       let current = fileSystem;
@@ -161,7 +161,7 @@ export const durabilityTests: readonly RuleTest<FileSystemContext>[] = [
     },
   },
   {
-    title: 'rule 5: a failed datasync puts in doubt only what it covered',
+    title: 'rule 5: a failed datasync does not affect previously synced data',
     needs: ['failNextDatasync', 'crash'],
     async run({ fileSystem, root, at, expect, failNextDatasync, crash }) {
       const file = fileSystem.open(at('a'), { mode: 'write' });
@@ -193,7 +193,7 @@ export const durabilityTests: readonly RuleTest<FileSystemContext>[] = [
     },
   },
   {
-    title: 'rule 6: no two locks have the same id, one after the other or at once',
+    title: 'rule 6: no two locks have the same id, whether sequential or concurrent',
     run({ fileSystem, at, expect }) {
       const ids = new Set<number>();
       for (let i = 0; i < 3; i += 1) {

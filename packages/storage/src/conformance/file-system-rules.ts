@@ -1,4 +1,4 @@
-/** What a file system owes a running process: rules 1, 2, 4, 7 and 8 of the port. */
+/** Conformance tests for `FileSystem` behaviour within one process: rules 1, 2, 4, 7 and 8. */
 
 import type { Expectation } from '@ds/clock/conformance';
 import type { RuleTest } from '@ds/internal';
@@ -41,7 +41,7 @@ export function contentOf(fileSystem: FileSystem, path: string): Uint8Array {
   }
 }
 
-/** A file at `path` holding exactly `content`, not synced. */
+/** Creates or replaces the file at `path` with `content`, without syncing. */
 export function put(fileSystem: FileSystem, path: string, content: Uint8Array): void {
   const file = fileSystem.open(path, { mode: 'write' });
   try {
@@ -54,7 +54,7 @@ export function put(fileSystem: FileSystem, path: string, content: Uint8Array): 
 
 export const fileSystemTests: readonly RuleTest<FileSystemContext>[] = [
   {
-    title: 'a resolved path leads to the same place, and stays as it is when resolved again',
+    title: 'resolve returns an equivalent path and is idempotent',
     run({ fileSystem, root, at, expect }) {
       fileSystem.open(at('a'), { mode: 'create' }).close();
       const complete = completeFileSystem(fileSystem);
@@ -64,7 +64,7 @@ export const fileSystemTests: readonly RuleTest<FileSystemContext>[] = [
     },
   },
   {
-    title: 'rule 1: a write is read back at once, through any open file of the same name',
+    title: 'rule 1: a write is immediately visible through every handle of the file',
     run({ fileSystem, at, expect }) {
       const writer = fileSystem.open(at('a'), { mode: 'write' });
       const reader = fileSystem.open(at('a'), { mode: 'read' });
@@ -84,7 +84,7 @@ export const fileSystemTests: readonly RuleTest<FileSystemContext>[] = [
     },
   },
   {
-    title: 'rule 1: names appear and go at once, and a directory is listed in order',
+    title: 'rule 1: directory changes are immediately visible, and listings are sorted',
     run({ fileSystem, root, at, expect }) {
       expect(fileSystem.list(root)).toEqual([]);
       for (const name of ['b', 'a', 'C', 'a1']) put(fileSystem, at(name), ascii(name));
@@ -101,7 +101,7 @@ export const fileSystemTests: readonly RuleTest<FileSystemContext>[] = [
     },
   },
   {
-    title: 'rule 1: random writes, cuts and reads agree with a plain array (seed 1)',
+    title: 'rule 1: random writes, truncations and reads agree with a plain array (seed 1)',
     run({ fileSystem, at, expect }) {
       const draw = seeded(1);
       const file = fileSystem.open(at('model'), { mode: 'write' });
@@ -175,7 +175,7 @@ export const fileSystemTests: readonly RuleTest<FileSystemContext>[] = [
     },
   },
   {
-    title: 'rule 2: a write that ran out of space leaves a prefix, and harms nothing before it',
+    title: 'rule 2: a write that runs out of space leaves a prefix and keeps earlier data',
     needs: ['fill'],
     async run({ fileSystem, at, expect, fill }) {
       const file = fileSystem.open(at('a'), { mode: 'write' });
@@ -202,7 +202,7 @@ export const fileSystemTests: readonly RuleTest<FileSystemContext>[] = [
     },
   },
   {
-    title: 'rule 4: what was cut off does not come back when the file grows again',
+    title: 'rule 4: truncated bytes do not reappear when the file grows again',
     run({ fileSystem, at, expect }) {
       const file = fileSystem.open(at('a'), { mode: 'write' });
       file.write(0, ascii('secret'));
@@ -233,7 +233,7 @@ export const fileSystemTests: readonly RuleTest<FileSystemContext>[] = [
     },
   },
   {
-    title: 'rule 7: what is not there is STORAGE_NOT_FOUND, with the path',
+    title: 'rule 7: a missing path is STORAGE_NOT_FOUND, with the path',
     async run({ fileSystem, root, at, expect }) {
       put(fileSystem, at('a'), ascii('a'));
       const attempts: [string, () => unknown][] = [
@@ -259,7 +259,7 @@ export const fileSystemTests: readonly RuleTest<FileSystemContext>[] = [
     },
   },
   {
-    title: 'rule 7: what is there already is STORAGE_EXISTS, and stays as it is',
+    title: 'rule 7: creating an existing file is STORAGE_EXISTS and leaves it unchanged',
     run({ fileSystem, at, expect }) {
       put(fileSystem, at('a'), ascii('old'));
       expect(thrownCode(() => fileSystem.open(at('a'), { mode: 'create' }))).toBe('STORAGE_EXISTS');
@@ -309,7 +309,7 @@ export const fileSystemTests: readonly RuleTest<FileSystemContext>[] = [
     },
   },
   {
-    title: 'rule 7: every other refusal is STORAGE_IO: writing what was opened to be read',
+    title: 'rule 7: any other failure, such as writing a read-only file, is STORAGE_IO',
     run({ fileSystem, at, expect }) {
       put(fileSystem, at('a'), ascii('a'));
       const file = fileSystem.open(at('a'), { mode: 'read' });
@@ -321,7 +321,7 @@ export const fileSystemTests: readonly RuleTest<FileSystemContext>[] = [
     },
   },
   {
-    title: 'rule 7: no space left is STORAGE_FULL, but not within space taken before',
+    title: 'rule 7: a full disk is STORAGE_FULL, except within preallocated space',
     needs: ['fill'],
     async run({ fileSystem, at, expect, fill }) {
       const file = fileSystem.open(at('a'), { mode: 'write' });
@@ -338,7 +338,7 @@ export const fileSystemTests: readonly RuleTest<FileSystemContext>[] = [
     },
   },
   {
-    title: 'rule 8: a removed file stays readable through what has it open',
+    title: 'rule 8: a removed file stays readable through open handles',
     run({ fileSystem, root, at, expect }) {
       put(fileSystem, at('a'), ascii('still'));
       const open = fileSystem.open(at('a'), { mode: 'read' });
@@ -354,7 +354,7 @@ export const fileSystemTests: readonly RuleTest<FileSystemContext>[] = [
     },
   },
   {
-    title: 'rule 8: a file replaced by a rename stays readable through what has it open',
+    title: 'rule 8: a file replaced by a rename stays readable through open handles',
     run({ fileSystem, at, expect }) {
       put(fileSystem, at('a'), ascii('old'));
       put(fileSystem, at('b'), ascii('new'));

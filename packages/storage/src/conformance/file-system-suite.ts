@@ -1,4 +1,4 @@
-/** Runs the rules of the FileSystem port on a file system. */
+/** The conformance suite for `FileSystem` implementations. */
 
 import type { TestRunner } from '@ds/clock/conformance';
 import { type Coverage, checkFunctions, registerRules, unsupported } from '@ds/internal';
@@ -10,22 +10,22 @@ export interface FileSystemUnderTest {
   readonly fileSystem: FileSystem;
   /** An existing, empty directory. */
   readonly root: string;
-  /** Ends the test; also what `crash` gave ends here. */
+  /** Cleans up after the test, including any file system returned by `crash`. */
   close(): void | Promise<void>;
 }
 
-/** Functions that bring failures about. A rule that needs one is tested only if it is passed. */
+/** Fault injection functions. A rule that needs one is tested only if it is passed. */
 export interface FileSystemAbilities<Subject> {
   /**
-   * Cuts the power: everything not durable may be gone, and open files and locks are dead. Gives a
-   * file system over what survived.
+   * Simulates a power loss: unsynced data may be lost, and open files and locks become invalid.
+   * Returns a file system over the surviving data.
    */
   crash?(subject: Subject): FileSystem | Promise<FileSystem>;
-  /** The next `datasync` of any file fails as a device does. */
+  /** Makes the next `datasync` of any file fail with a device error. */
   failNextDatasync?(subject: Subject): void;
-  /** From here on there is room for less than 1 MiB more. */
+  /** Leaves less than 1 MiB of free space. */
   fill?(subject: Subject): void | Promise<void>;
-  /** Another owner takes the lock at `path` and dies with it. */
+  /** Makes another owner take the lock at `path` and die while holding it. */
   lockAndDie?(subject: Subject, path: string): void | Promise<void>;
   /** Another file system over the same medium. */
   secondView?(subject: Subject): FileSystem | Promise<FileSystem>;

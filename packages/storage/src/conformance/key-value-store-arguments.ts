@@ -1,4 +1,4 @@
-/** How an engine refuses arguments that it does not know: rule 11 of the port. */
+/** Conformance tests for rejecting unknown arguments: rule 11 of `KeyValueStore`. */
 
 import type { RuleTest } from '@ds/internal';
 import type { Batch, Bounds, WriteOptions } from '../key-value-store.ts';
@@ -9,7 +9,7 @@ const [B, D] = [ascii('b'), ascii('d')];
 
 export const argumentTests: readonly RuleTest<KeyValueStoreContext>[] = [
   {
-    title: 'rule 11: a range to delete that says nothing, or nothing known, deletes nothing',
+    title: 'rule 11: a deleteRange with missing or unknown bounds deletes nothing',
     async run({ store, expect }) {
       const before = ['a=1', 'b=1', 'c=1', 'd=1'];
       await store.write(['a', 'b', 'c', 'd'].map((key) => put(key, '1')));
@@ -33,7 +33,7 @@ export const argumentTests: readonly RuleTest<KeyValueStoreContext>[] = [
     },
   },
   {
-    title: 'rule 11: a range to read refuses bounds that it does not know',
+    title: 'rule 11: range rejects unknown bounds',
     async run({ store, expect }) {
       await store.write([put('a', '1'), put('b', '1')]);
       const snapshot = store.snapshot();
@@ -56,7 +56,7 @@ export const argumentTests: readonly RuleTest<KeyValueStoreContext>[] = [
     },
   },
   {
-    title: 'rule 11: a write refuses what it does not know, and then changes nothing',
+    title: 'rule 11: write rejects unknown fields and options, and changes nothing',
     async run({ store, expect }) {
       await store.write([put('a', '1')]);
       const change = put('a', '2');

@@ -1,4 +1,4 @@
-/** How an engine closes, and behaves after failures: rules 9 and 10 of the port. */
+/** Conformance tests for closing and failure handling: rules 9 and 10 of `KeyValueStore`. */
 
 import type { RuleTest } from '@ds/internal';
 import type { KeyValueStore } from '../key-value-store.ts';
@@ -38,7 +38,7 @@ export const failureTests: readonly RuleTest<KeyValueStoreContext>[] = [
     },
   },
   {
-    title: 'rule 9: close is idempotent, also at once and by disposal',
+    title: 'rule 9: close is idempotent, also concurrently and by disposal',
     async run({ store, expect }) {
       expect(store.status().state).toBe('open');
       await store.write([put('a', '1')]);
@@ -70,7 +70,7 @@ export const failureTests: readonly RuleTest<KeyValueStoreContext>[] = [
     },
   },
   {
-    title: 'rule 9: close syncs what was written',
+    title: 'rule 9: close syncs all earlier writes',
     needs: ['crash'],
     async run({ store, expect, crash }) {
       let current = store;
@@ -97,7 +97,7 @@ export const failureTests: readonly RuleTest<KeyValueStoreContext>[] = [
     },
   },
   {
-    title: 'rule 10: after a failed sync writes reject with STORAGE_FAILED and reads go on',
+    title: 'rule 10: after a failed sync writes reject with STORAGE_FAILED and reads continue',
     needs: ['failNextSync'],
     async run({ store, expect, failNextSync }) {
       await store.write([put('a', '1')], { durable: true });
@@ -129,7 +129,7 @@ export const failureTests: readonly RuleTest<KeyValueStoreContext>[] = [
     },
   },
   {
-    title: 'rule 10: reopened after a failed sync, a store has what was durable and writes again',
+    title: 'rule 10: reopened after a failed sync, a store has its durable data and accepts writes',
     needs: ['failNextSync', 'crash'],
     async run({ store, expect, failNextSync, crash }) {
       await store.write([put('a', '1')], { durable: true });
@@ -144,7 +144,8 @@ export const failureTests: readonly RuleTest<KeyValueStoreContext>[] = [
     },
   },
   {
-    title: 'rule 10: damage is STORAGE_CORRUPT with file and offset, never wrong or missing data',
+    title:
+      'rule 10: corruption is STORAGE_CORRUPT with file and offset, never wrong or missing data',
     needs: ['corrupt'],
     async run({ store, expect, corrupt }) {
       const entries = Array.from({ length: 300 }, (_, i) => ({

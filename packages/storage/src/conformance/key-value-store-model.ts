@@ -1,7 +1,7 @@
 /**
- * An engine against a sorted array: random batches, reads, ranges and snapshots, compared after
- * every step. The keys are few, short and made of the bytes that go wrong most (0x00, 0x7f, 0x80,
- * 0xff), many of them prefixes of others, some as long as the engine allows.
+ * Model-based test: runs random batches, reads, ranges and snapshots against an engine and a sorted
+ * array, and compares them after every step. Keys are few, mostly short, and built from boundary
+ * bytes (0x00, 0x7f, 0x80, 0xff). Many are prefixes of others, and some have the maximum length.
  */
 
 import type { RuleTest } from '@ds/internal';
@@ -11,7 +11,7 @@ import type { Batch, Bounds, Entry, Operation, Reader, Snapshot } from '../key-v
 import type { KeyValueStoreContext } from './key-value-store-writes.ts';
 import { hex, pattern, seeded } from './observe.ts';
 
-/** Sorted by key; never changed in place, so that a snapshot is the array itself. */
+/** Sorted by key and immutable, so the array itself serves as a snapshot. */
 type Model = readonly Entry[];
 type Draw = (below: number) => number;
 
@@ -96,7 +96,7 @@ function randomBatch(draw: Draw, keyOf: () => Uint8Array): Batch {
   });
 }
 
-/** Mostly narrow ranges, so that something is left; seldom one with an open side. */
+/** Generates mostly narrow ranges, so that some keys survive, and occasionally an unbounded one. */
 function randomDeletion(draw: Draw, a: Uint8Array, b: Uint8Array): Operation {
   const type = 'deleteRange';
   if (draw(40) === 0) return { type, all: true };
@@ -107,7 +107,7 @@ function randomDeletion(draw: Draw, a: Uint8Array, b: Uint8Array): Operation {
   return { type, ...from, ...(draw(2) === 0 ? { lt: end } : { lte: end }) };
 }
 
-/** A range with every kind of bound, read to its end or left early. */
+/** Compares a range with random bounds, read to its end or abandoned early. */
 function compareRange(
   draw: Draw,
   keyOf: () => Uint8Array,

@@ -1,4 +1,4 @@
-/** What an engine owes those who read: rules 5 to 8 of the port. */
+/** Conformance tests for reads: rules 5 to 8 of `KeyValueStore`. */
 
 import type { RuleTest } from '@ds/internal';
 import type { Batch, Bounds, KeyValueStore, Reader } from '../key-value-store.ts';
@@ -20,7 +20,7 @@ function started(reader: Reader, bounds: Bounds = {}): { rest(): string[] } {
 
 export const readingTests: readonly RuleTest<KeyValueStoreContext>[] = [
   {
-    title: 'rule 5: what get returns is a copy',
+    title: 'rule 5: get returns a copy',
     async run({ store, expect }) {
       await store.write([put('a', 'value')]);
       const copy = store.get(ascii('a'))!;
@@ -33,7 +33,7 @@ export const readingTests: readonly RuleTest<KeyValueStoreContext>[] = [
     },
   },
   {
-    title: 'rule 5: what a range yields are copies, each of its own',
+    title: 'rule 5: a range yields independent copies',
     async run({ store, expect }) {
       await letters(store);
       const entries = [...store.range()];
@@ -51,7 +51,7 @@ export const readingTests: readonly RuleTest<KeyValueStoreContext>[] = [
     },
   },
   {
-    title: "rule 5: a view holds until the iterator's next step, whatever is written meanwhile",
+    title: 'rule 5: a view stays valid until the next iterator step, despite concurrent writes',
     async run({ store, expect }) {
       await letters(store);
       for (const reverse of [false, true]) {
@@ -85,7 +85,7 @@ export const readingTests: readonly RuleTest<KeyValueStoreContext>[] = [
     },
   },
   {
-    title: 'rule 6: deleting what a range yields does not disturb it',
+    title: 'rule 6: deleting the yielded entries does not disturb a range',
     async run({ store, expect }) {
       await letters(store);
       const seen: string[] = [];
@@ -118,7 +118,7 @@ export const readingTests: readonly RuleTest<KeyValueStoreContext>[] = [
     },
   },
   {
-    title: 'rule 7: a released snapshot is counted no more and reads no more',
+    title: 'rule 7: a released snapshot is no longer counted or readable',
     async run({ store, expect }) {
       await letters(store);
       expect(store.status().snapshots).toBe(0);
@@ -205,7 +205,7 @@ export const readingTests: readonly RuleTest<KeyValueStoreContext>[] = [
     },
   },
   {
-    title: 'rule 8: bounds lie anywhere between keys, and a range without entries is empty',
+    title: 'rule 8: bounds may fall between keys, and a range without entries is empty',
     async run({ store, expect }) {
       await letters(store);
       const range = (bounds: Bounds) => texts(store.range(bounds)).join(' ');

@@ -1,4 +1,4 @@
-/** Runs the rules of the KeyValueStore port on an engine. */
+/** The conformance suite for `KeyValueStore` implementations. */
 
 import type { TestRunner } from '@ds/clock/conformance';
 import { type Coverage, checkFunctions, registerRules, unsupported } from '@ds/internal';
@@ -12,24 +12,23 @@ import { type KeyValueStoreContext, writingTests } from './key-value-store-write
 export interface KeyValueStoreUnderTest {
   /** Open and empty. */
   readonly store: KeyValueStore;
-  /** Ends the test; also the stores that the abilities gave end here. */
+  /** Cleans up after the test, including any store returned by an ability. */
   close(): void | Promise<void>;
 }
 
-/** Functions that bring failures about. A rule that needs one is tested only if it is passed. */
+/** Fault injection functions. A rule that needs one is tested only if it is passed. */
 export interface KeyValueStoreAbilities<Subject> {
   /** Closes the store, unless a test did, and opens it again on the same medium. */
   reopen?(subject: Subject): Promise<KeyValueStore>;
   /**
-   * Cuts the power, whether the store is open or closed: everything not synced may be gone. Gives
-   * the store opened on what survived.
+   * Simulates a power loss, whether the store is open or closed: unsynced data may be lost. Returns
+   * the store reopened on the surviving data.
    */
   crash?(subject: Subject): Promise<KeyValueStore>;
-  /** The next sync that the store asks of its medium fails. */
+  /** Makes the store's next sync of its medium fail. */
   failNextSync?(subject: Subject): void;
   /**
-   * Closes the store, flips bits in what it stored of its entries and opens it again; rejects with
-   * what opening throws.
+   * Closes the store, flips bits in its stored entries and reopens it. Rejects if opening fails.
    */
   corrupt?(subject: Subject): Promise<KeyValueStore>;
 }
@@ -38,7 +37,7 @@ export interface KeyValueStoreConformance<Subject extends KeyValueStoreUnderTest
   extends TestRunner,
     KeyValueStoreAbilities<Subject> {
   create(): Subject | Promise<Subject>;
-  /** Of the random tests; another one makes another run. @default 1 */
+  /** Seed of the randomized tests. @default 1 */
   seed?: number;
   /** Steps of each random test. @default 3000 */
   steps?: number;

@@ -1,4 +1,4 @@
-/** What an engine owes those who write: rules 1 to 4 of the port. */
+/** Conformance tests for writes: rules 1 to 4 of `KeyValueStore`. */
 
 import type { Expectation } from '@ds/clock/conformance';
 import type { RuleTest } from '@ds/internal';
@@ -49,12 +49,12 @@ export function texts(entries: Iterable<Entry>): string[] {
   );
 }
 
-/** What a power cut destroys is random. Tests that need the worst case cut the power this often. */
+/** Data loss in a crash is random, so tests that need the worst case crash this many times. */
 export const CRASHES = 12;
 
 const keyOf = (i: number): string => `k${String(i).padStart(6, '0')}`;
 
-/** As Node's Buffer: its `slice` shares memory, where that of a Uint8Array copies. */
+/** Mimics Node's `Buffer`, whose `slice` shares memory instead of copying. */
 class SharingBytes extends Uint8Array {
   override slice(start?: number, end?: number): Uint8Array<ArrayBuffer> {
     return this.subarray(start, end) as Uint8Array<ArrayBuffer>;
@@ -82,7 +82,7 @@ export const writingTests: readonly RuleTest<KeyValueStoreContext>[] = [
     },
   },
   {
-    title: 'rule 1: a batch is seen whole or not at all, and by all means once it resolved',
+    title: 'rule 1: a batch becomes visible atomically, at the latest when it resolves',
     async run({ store, expect }) {
       const size = 200;
       await store.write(roundBatch(0, size));
@@ -165,7 +165,7 @@ export const writingTests: readonly RuleTest<KeyValueStoreContext>[] = [
     },
   },
   {
-    title: 'rule 1: deleting a range leaves what its batch puts there afterwards, not before',
+    title: 'rule 1: a deleteRange removes earlier puts of its batch, but not later ones',
     async run({ store, expect }) {
       await store.write([put('a', '1'), put('b', '1'), put('c', '1'), put('d', '1')]);
       const [middle, rest] = [delRange({ gte: 'b', lt: 'd' }), delRange({ gte: 'd' })];
@@ -176,7 +176,7 @@ export const writingTests: readonly RuleTest<KeyValueStoreContext>[] = [
     },
   },
   {
-    title: 'rule 1: deleting a range is kept by reopening, and by a crash once durable',
+    title: 'rule 1: a deleteRange survives reopening, and a crash once durable',
     needs: ['reopen', 'crash'],
     async run({ store, expect, reopen, crash }) {
       await store.write([put('a', '1'), put('b', '1'), put('c', '1'), put('d', '1')]);
@@ -188,7 +188,7 @@ export const writingTests: readonly RuleTest<KeyValueStoreContext>[] = [
     },
   },
   {
-    title: 'rule 1: after a crash there is a prefix of the batches, each one whole',
+    title: 'rule 1: a crash leaves a prefix of the batches, each one complete',
     needs: ['crash'],
     async run({ store, expect, crash }) {
       let current = store;
@@ -227,7 +227,7 @@ export const writingTests: readonly RuleTest<KeyValueStoreContext>[] = [
     },
   },
   {
-    title: 'rule 2: many durable writes at once each survive from the moment they resolve',
+    title: 'rule 2: each of many concurrent durable writes survives from the moment it resolves',
     needs: ['crash'],
     async run({ store, expect, crash }) {
       let current = store;
@@ -235,12 +235,12 @@ export const writingTests: readonly RuleTest<KeyValueStoreContext>[] = [
         const writer = current;
         const acknowledged: string[] = [];
         const pending = Array.from({ length: 64 }, async (_, i) => {
-          // Some come while a sync is running, which does not cover them.
+          // Some writes arrive during a sync, which does not cover them.
           for (let turn = i % 16; turn > 0; turn -= 1) await Promise.resolve();
           await writer.write([put(keyOf(i), `${round}`)], { durable: true });
           acknowledged.push(keyOf(i));
         });
-        // After the crash the others may stay unanswered for ever.
+        // After the crash the remaining writes may never settle.
         pending.forEach(later);
         await pending[round * 5];
         const promised = [...acknowledged];
@@ -268,7 +268,7 @@ export const writingTests: readonly RuleTest<KeyValueStoreContext>[] = [
     },
   },
   {
-    title: 'rule 2: what was written is there after closing and opening again',
+    title: 'rule 2: written data survives closing and reopening',
     needs: ['reopen'],
     async run({ store, expect, reopen }) {
       await store.write([put('a', '1'), put('b', ''), put('c', '3')]);
@@ -343,7 +343,7 @@ export const writingTests: readonly RuleTest<KeyValueStoreContext>[] = [
     },
   },
   {
-    title: 'rule 4: so do the bounds of a range that was deleted',
+    title: 'rule 4: the bounds of a deleteRange are not retained either',
     async run({ store, expect }) {
       const keys = ['a', 'b', 'c', 'd', 'e'];
       await store.write(keys.map((key) => put(key, key)));

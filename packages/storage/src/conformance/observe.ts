@@ -1,11 +1,11 @@
 /**
- * How the suites look at results: codes for errors, text for bytes, so that a failure reads well
- * under any test runner.
+ * Test support for the suites: converts errors to codes and bytes to text, so that failures are
+ * readable under any test runner, and generates seeded random numbers.
  */
 
 /**
- * The code of a `StorageError`, or a sentence about what was thrown instead. By name and code, not
- * by class: two copies of this package in one program are no breach of a rule.
+ * Returns the code of a `StorageError`, or a description of any other error. Matches by name rather
+ * than by class, because a program may load two copies of this package.
  */
 export function codeOf(error: unknown): string {
   if (error instanceof Error && error.name === 'StorageError' && 'code' in error) {
@@ -14,7 +14,7 @@ export function codeOf(error: unknown): string {
   return `not a StorageError: ${String(error)}`;
 }
 
-/** What `run` throws, or `undefined`. */
+/** Returns the error that `run` throws, or `undefined`. */
 export function thrownBy(run: () => unknown): unknown {
   try {
     run();
@@ -24,7 +24,7 @@ export function thrownBy(run: () => unknown): unknown {
   return undefined;
 }
 
-/** The code of what `run` throws. */
+/** Returns the code of the error that `run` throws. */
 export function thrownCode(run: () => unknown): string {
   let outcome = 'nothing was thrown';
   try {
@@ -35,7 +35,7 @@ export function thrownCode(run: () => unknown): string {
   return outcome;
 }
 
-/** The code of what the promise of `start` rejects with; a throw is told apart. */
+/** Returns the code of the rejection of `start`. A synchronous throw is reported differently. */
 export async function rejectedCode(start: () => Promise<unknown>): Promise<string> {
   let promise: Promise<unknown>;
   try {
@@ -47,8 +47,8 @@ export async function rejectedCode(start: () => Promise<unknown>): Promise<strin
 }
 
 /**
- * For a promise that is awaited later: if the test fails before that, its rejection is not
- * reported.
+ * Suppresses the unhandled rejection of a promise that is awaited later, in case the test fails
+ * first.
  */
 export function later<T>(promise: Promise<T>): Promise<T> {
   promise.catch(() => {});
@@ -77,8 +77,8 @@ export function pattern(length: number, seed = 1): Uint8Array {
 }
 
 /**
- * The suites' own chance: the same seed draws the same numbers everywhere.
- * Source: Tommy Ettinger's Mulberry32, a 32-bit counter through a mixing function.
+ * Returns a deterministic generator of integers in `[0, below)`. Source: Tommy Ettinger's
+ * Mulberry32, a 32-bit counter passed through a mixing function.
  */
 export function seeded(seed: number): (below: number) => number {
   let state = seed | 0;

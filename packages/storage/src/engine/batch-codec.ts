@@ -1,14 +1,14 @@
 /**
- * A batch as the payload of a log record: a count, then its operations in order.
+ * Encodes a batch as the payload of a log record.
  *
  * ```
  * varint count, then per operation:
  *   u8 kind (0 put, 1 delete, 2 delete a range) · varint key length · key
  *   · put only: varint value length · value
- *   · range only: varint length of the key that ends it · that key
+ *   · range only: varint end key length · end key
  * ```
- * The range of kind 2 begins with its first key and ends before the other.
- * Operation `i` has the sequence of the record's first plus `i`.
+ * A range includes its first key and excludes its end key. Operation `i` has the record's first
+ * sequence plus `i`.
  */
 
 import type { BoundedBatch } from './bounded-batch.ts';
@@ -38,7 +38,7 @@ export function encodeBatch(out: ByteWriter, batch: BoundedBatch): void {
   }
 }
 
-/** Puts a recorded batch into `memtable`; returns how many operations it held. */
+/** Replays an encoded batch into `memtable`, and returns its number of operations. */
 export function replayBatch(
   bytes: Uint8Array,
   { start, end, path }: { start: number; end: number; path: string },
@@ -53,10 +53,10 @@ export function replayBatch(
     if (kind === KIND_PUT) memtable.insert(firstSequence + i, key, reader.prefixed());
     else if (kind === KIND_DELETE) memtable.insert(firstSequence + i, key, undefined);
     else if (kind === KIND_DELETE_RANGE) {
-      // 0, because snapshots end with the process that took them.
+      // `newestSnapshot` is 0, because snapshots do not survive a restart.
       memtable.deleteRange(firstSequence + i, key, reader.prefixed(), 0);
-    } else throw reader.corrupt(`no operation has the kind ${kind}`);
+    } else throw reader.corrupt(`unknown operation kind ${kind}`);
   }
-  if (!reader.done) throw reader.corrupt('a batch is longer than its operations');
+  if (!reader.done) throw reader.corrupt('trailing bytes after a batch');
   return count;
 }

@@ -1,8 +1,8 @@
 /**
- * Batches whose deleted ranges have both ends, as the log and the memtables need them.
+ * Normalizes range deletions to `[gte, lt)`, the form that the log and the memtable require.
  *
- * A range without a lower end begins with the empty key, which is before all others. One without an
- * upper end gets an end after the last key that exists at that moment, which deletes the same keys.
+ * A missing lower bound becomes the empty key, which sorts first. A missing upper bound becomes a
+ * key after the largest key that currently exists, which deletes the same keys.
  */
 import { laterKey, successor } from '../bytes.ts';
 import { halfOpen } from '../key-range.ts';
@@ -19,7 +19,10 @@ export type BoundedBatch = readonly BoundedOperation[];
 
 export const FIRST_KEY: Uint8Array = new Uint8Array(0);
 
-/** The batch with every range bounded; `endOfKeys` gives a key behind every key there is now. */
+/**
+ * Normalizes every range deletion in `batch`. `endOfKeys` must return a key after all existing
+ * keys.
+ */
 export function bounded(batch: Batch, endOfKeys: () => Uint8Array): BoundedBatch {
   for (const operation of batch) {
     if (isBounded(operation)) continue;

@@ -1,6 +1,6 @@
 /**
- * Decodes bytes and checks each step. Bytes that a {@link ByteWriter} did not write end in a
- * `STORAGE_CORRUPT` that names the file and the offset, never in a wrong number.
+ * Bounds-checked decoder for the output of {@link ByteWriter}. Malformed input throws
+ * `STORAGE_CORRUPT` with the file and offset, and never yields a wrong number.
  */
 import { StorageError } from '../errors.ts';
 import { getU32, getU64 } from './byte-writer.ts';
@@ -12,7 +12,7 @@ export class ByteReader {
   readonly #origin: number;
   at: number;
 
-  /** `origin` is where byte 0 of `bytes` lies in the file at `path`. */
+  /** `origin` is the offset of `bytes[0]` in the file at `path`. */
   constructor(bytes: Uint8Array, path: string, origin = 0, start = 0, end: number = bytes.length) {
     this.bytes = bytes;
     this.at = start;
@@ -54,7 +54,7 @@ export class ByteReader {
     return this.bytes.subarray(start, start + count);
   }
 
-  /** A length, then that many bytes, not copied. */
+  /** Reads a length-prefixed byte string, without copying. */
   prefixed(): Uint8Array {
     return this.take(this.varint());
   }
@@ -65,20 +65,20 @@ export class ByteReader {
 
   #take(count: number): number {
     const start = this.at;
-    if (count > this.end - start) throw this.corrupt('the bytes end too early');
+    if (count > this.end - start) throw this.corrupt('unexpected end of data');
     this.at = start + count;
     return start;
   }
 }
 
-/** The error for damage at `offset` of the file at `path`. */
+/** Builds the `STORAGE_CORRUPT` error for `offset` of the file at `path`. */
 export function corrupt(
   path: string,
   offset: number,
   reason: string,
   cause?: unknown,
 ): StorageError {
-  return new StorageError('STORAGE_CORRUPT', `${path} is damaged at byte ${offset}: ${reason}`, {
+  return new StorageError('STORAGE_CORRUPT', `${path} is corrupt at byte ${offset}: ${reason}`, {
     path,
     offset,
     cause,

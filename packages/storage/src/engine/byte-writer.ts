@@ -1,8 +1,8 @@
 /**
- * Encodes values into bytes: a buffer that doubles when full, little-endian fixed numbers, and
- * varints (base 128, low group first) for whole numbers up to 2^53.
+ * Binary encoder with a growable buffer. Writes little-endian fixed-width integers, and varints
+ * (LEB128) up to 2^53.
  *
- * Cost: amortised O(1) per byte; the buffer is reused after `clear`.
+ * Cost: amortised O(1) per byte. The buffer is reused after `clear`.
  */
 import { grow, writeVarint } from '@ds/internal';
 
@@ -18,7 +18,7 @@ export class ByteWriter {
     this.length = 0;
   }
 
-  /** Makes room for `count` more bytes, so that they can be set in place. */
+  /** Ensures capacity for `count` more bytes, so that they can be written in place. */
   reserve(count: number): void {
     const needed = this.length + count;
     if (needed > this.bytes.length) this.bytes = grow(this.bytes, needed);
@@ -51,8 +51,7 @@ export class ByteWriter {
     const count = end - start;
     this.reserve(count);
     const { bytes, length } = this;
-    // For short strings, such as keys, a loop is faster than the native copy and the view that it
-    // needs.
+    // For short inputs such as keys, a loop is faster than creating a view for the native copy.
     if (count <= 48) for (let i = 0; i < count; i += 1) bytes[length + i] = source[start + i]!;
     else
       bytes.set(
@@ -62,7 +61,7 @@ export class ByteWriter {
     this.length = length + count;
   }
 
-  /** A length, then that many bytes. */
+  /** Appends a length-prefixed byte string. */
   prefixed(source: Uint8Array): void {
     this.varint(source.length);
     this.append(source);
@@ -94,18 +93,18 @@ export function getU32(bytes: Uint8Array, at: number): number {
 
 const TWO_TO_32 = 0x1_0000_0000;
 
-/** `value` is a whole number below 2^53. */
+/** `value` must be a non-negative integer below 2^53. */
 export function setU64(bytes: Uint8Array, at: number, value: number): void {
   setU32(bytes, at, value % TWO_TO_32);
   setU32(bytes, at + 4, Math.floor(value / TWO_TO_32));
 }
 
-/** Exact below 2^53, as everything written here is. */
+/** Exact for values below 2^53, the limit of `setU64`. */
 export function getU64(bytes: Uint8Array, at: number): number {
   return getU32(bytes, at) + getU32(bytes, at + 4) * TWO_TO_32;
 }
 
-/** Writes `value` at `at`, with at most 8 bytes of room; returns the position after it. */
+/** Writes `value` at `at`, using up to 8 bytes, and returns the position after it. */
 export function setVarint(bytes: Uint8Array, at: number, value: number): number {
   return writeVarint(bytes, at, value);
 }

@@ -1,22 +1,22 @@
 /**
- * Reading files while another process may be writing them.
+ * Reads a store's files while another process may be writing them.
  *
- * The state of the files at any one moment can be read, because a crash may leave it like that. But
- * reading takes time, and files from two different moments may not fit together, which looks like
- * damage. Real damage stays, while a writer goes on. So everything is read again after an error,
- * and an error counts only when it comes several times without a change.
+ * The files are readable at any single instant, because a crash could leave them in that state. But
+ * reading takes time, and files read at different instants can be inconsistent, which looks like
+ * corruption. Real corruption is stable while a writer keeps changing the files, so the read is
+ * retried, and an error is reported only if it repeats unchanged several times.
  */
 import { StorageError } from '../errors.ts';
 
-/** The same error this many times in a row counts as damage. */
+/** An error that repeats this many times in a row is reported. */
 const MAX_SAME = 5;
-/** Enough for a writer that never rests: beside it, one attempt in three fails. */
+/** Sufficient under continuous writes, where one attempt in three fails. */
 const MAX_ATTEMPTS = 600;
 
 /**
- * Returns the result of `read`, which has to read everything in `directory` from the beginning.
- * @throws {StorageError} `STORAGE_CHANGED` when the writer was always faster, or the error that
- * stayed
+ * Returns the result of `read`, which must reread `directory` from scratch on each call.
+ * @throws {StorageError} the persistent error, or `STORAGE_CHANGED` if every attempt raced with the
+ *   writer
  */
 export function readWhileWriterActive<T>(directory: string, read: () => T): T {
   let last = '';
@@ -35,10 +35,10 @@ export function readWhileWriterActive<T>(directory: string, read: () => T): T {
   throw changed(directory);
 }
 
-/** The error for a reader whose files the writer has changed meanwhile. */
+/** Builds the `STORAGE_CHANGED` error for a read that raced with the writer. */
 export function changed(directory: string, cause?: unknown): StorageError {
   const message =
-    `${directory} was changed by its writer while it was read; nothing is damaged. ` +
-    'Open it again for what it holds now';
+    `${directory} was changed by its writer during the read; nothing is corrupt. ` +
+    'Reopen it to read the current data';
   return new StorageError('STORAGE_CHANGED', message, { path: directory, cause });
 }

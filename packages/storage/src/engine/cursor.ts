@@ -1,9 +1,9 @@
 /**
- * A position among entries, the same for memtables, tables, levels and merges of them.
+ * The cursor interface shared by memtables, tables, levels and their merges.
  *
- * Entries are ordered by key and, within a key, from the newest sequence to the oldest. A cursor
- * shows its entry as ranges of shared buffers, so that moving allocates nothing: the key is valid
- * until the cursor moves, the value's bytes never change.
+ * Entries are ordered by key, then by descending sequence. A cursor exposes its entry as offsets
+ * into shared buffers, so moving does not allocate. The key is valid until the cursor moves; the
+ * value's bytes never change.
  */
 export interface Cursor {
   readonly valid: boolean;
@@ -15,21 +15,19 @@ export interface Cursor {
   readonly valueBytes: Uint8Array;
   readonly valueStart: number;
   readonly valueEnd: number;
-  /** No entry here is newer than this sequence. */
+  /** Upper bound on the sequences of the cursor's entries. */
   readonly newest: number;
-  /** To the first entry. */
   first(): void;
-  /** To the last entry. */
   last(): void;
-  /** To the first entry whose key is at or after `key`. */
+  /** Moves to the first entry whose key is at or after `key`. */
   seek(key: Uint8Array): void;
-  /** To the last entry whose key is before `key`. */
+  /** Moves to the last entry whose key is before `key`. */
   seekBefore(key: Uint8Array): void;
   next(): void;
   previous(): void;
 }
 
-/** A cursor as functions accept it. Without `newest`, it may hold entries of any sequence. */
+/** A cursor as a parameter type. Without `newest`, its entries may have any sequence. */
 export type CursorInput = Omit<Cursor, 'newest'> & { readonly newest?: number };
 
 export const NO_BYTES: Uint8Array = new Uint8Array(0);
@@ -53,7 +51,7 @@ export function compareRanges(
   return aLength - bLength;
 }
 
-/** Orders the entries under two cursors. */
+/** Compares the current entries of two cursors: by key, then newest first. */
 export function compareEntries(a: CursorInput, b: CursorInput): number {
   return (
     compareRanges(a.keyBytes, a.keyStart, a.keyEnd, b.keyBytes, b.keyStart, b.keyEnd) ||

@@ -1,22 +1,21 @@
 /**
- * Remembers ranges of keys in which every key is deleted, so that readers do not walk over the same
- * tombstones twice.
+ * Caches key ranges that contain only deleted keys, so that scans do not reread the same
+ * tombstones.
  *
- * A program that takes the first key and deletes it, again and again, as for a queue, would pass
- * the tombstones of all earlier keys each time. So a reader that has passed many dead keys in a row
- * notes them as a gap. The next reader that comes to a dead key in the gap continues at its end. A
- * key that is written into a gap cuts it in two.
+ * A queue workload, which repeatedly reads and deletes the first key, would otherwise scan all
+ * earlier tombstones each time. A scan that passes many consecutive deleted keys records them as a
+ * gap, and later scans seek past it. A put into a gap splits it.
  *
- * A gap is worth as much as the number of keys that were passed in it, and each half of a cut gap
- * counts half. So a store that fills up again soon forgets its gaps, and writes are then as fast as
- * if there had never been any.
+ * A gap's weight (`worth`) is the number of keys that were passed in it, and a split gives each
+ * part half. Light gaps are dropped, so a store that refills soon has no gaps and no write
+ * overhead.
  *
- * A reader of an older snapshot can use only gaps that are older than its snapshot. Joining a large
- * old gap with a small new one would make the large one useless for such readers. So neighbours are
- * joined only when they are worth about the same, like the tables of a log-structured merge-tree.
+ * A snapshot can use only gaps older than itself. Joining a large old gap with a small new one
+ * would make the large one unusable for older snapshots, so neighbours are joined only if their
+ * weights are similar, as in size-tiered compaction.
  *
- * Invariants: gaps are in order and share no key; no key in one has lived since its `since`.
- * Cost: a search among the gaps for each key that is written, and nothing while there are none.
+ * Invariants: gaps are sorted and disjoint; no key in a gap has been live since its `since`. Cost:
+ * one binary search per put, and none while the cache is empty.
  */
 import { compareBytes, laterKey, successor } from '../bytes.ts';
 import type { BoundedBatch } from './bounded-batch.ts';
@@ -24,24 +23,24 @@ import { compareRanges } from './cursor.ts';
 
 export interface DeletedRange {
   readonly start: Uint8Array;
-  /** The first key after it. */
+  /** Exclusive. */
   readonly end: Uint8Array;
-  /** Readers of an earlier sequence may see keys in it. */
+  /** Readers at an earlier sequence may still see live keys in the range. */
   readonly since: number;
-  /** About how many dead keys a reader need not pass. */
+  /** Approximate number of deleted keys that a reader can skip. */
   readonly worth: number;
 }
 
-/** A gap of fewer dead keys costs more to remember than to pass. */
+/** A gap with fewer deleted keys costs more to cache than to scan. */
 export const MIN_CACHED_STEPS = 16;
-/** The worth of the gap that a deleted range makes, as an estimate. */
+/** Estimated weight of the gap created by a range deletion. */
 const WORTH_OF_RANGE = 1024;
-/** If there are more gaps than this, those that are worth less than the average are forgotten. */
-const MOST_GAPS = 4096;
+/** Above this many gaps, those of at most average weight are evicted. */
+const MAX_GAPS = 4096;
 
 export class DeletedRangeCache {
   #gaps: DeletedRange[] = [];
-  /** The sequence of the newest operation: a reader at it sees the present. */
+  /** The sequence of the latest write. */
   lastSequence: number;
 
   constructor(lastSequence: number) {
@@ -52,7 +51,7 @@ export class DeletedRangeCache {
     return this.#gaps.length;
   }
 
-  /** Takes note of a batch; `lastSequence` is that of its last operation. */
+  /** Updates the cache for a written batch whose last operation has `lastSequence`. */
   written(batch: BoundedBatch, lastSequence: number): void {
     this.lastSequence = lastSequence;
     for (const operation of batch) {
@@ -66,7 +65,7 @@ export class DeletedRangeCache {
   }
 
   /**
-   * The gap around the key `bytes[0, length)`, if a known one is valid for a reader of `sequence`.
+   * Returns the cached gap that contains the key `bytes[0, length)`, if it is valid at `sequence`.
    */
   around(
     bytes: Uint8Array,
@@ -98,7 +97,7 @@ export class DeletedRangeCache {
     let index = from;
     for (; this.#isWorthJoining(index - 1, index); index -= 1) this.#join(index - 1);
     while (this.#isWorthJoining(index + 1, index)) this.#join(index);
-    if (this.#gaps.length > MOST_GAPS) this.#forget();
+    if (this.#gaps.length > MAX_GAPS) this.#evict();
   }
 
   /** Whether gap `index` ends where the next begins. */
@@ -134,7 +133,7 @@ export class DeletedRangeCache {
     this.#gaps.splice(index, 1, ...halves);
   }
 
-  /** The index of the first gap that ends behind the key. */
+  /** Index of the first gap that ends after the key. */
   #indexFor(bytes: Uint8Array, length: number): number {
     let low = 0;
     let high = this.#gaps.length;
@@ -147,7 +146,7 @@ export class DeletedRangeCache {
     return low;
   }
 
-  #forget(): void {
+  #evict(): void {
     const total = this.#gaps.reduce((sum, { worth }) => sum + worth, 0);
     const average = total / this.#gaps.length;
     this.#gaps = this.#gaps.filter(({ worth }) => worth > average);

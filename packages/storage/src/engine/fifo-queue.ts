@@ -1,34 +1,34 @@
 /**
- * First come, first served. An array's own `shift` moves all that are left once they are many: with
- * 200,000 it takes 0.3 ms, and to serve them all it would stop the program for a minute.
+ * A FIFO queue with amortised O(1) operations: the array is compacted once half of it is consumed.
  *
- * Cost: O(1) for each, since the places that are left empty go when they are half of all.
+ * `Array.prototype.shift` is O(n) on large arrays. At 200,000 items one call takes 0.3 ms, and
+ * draining them would block the thread for a minute.
  */
 export class FifoQueue<T> {
-  #places: (T | undefined)[] = [];
+  #items: (T | undefined)[] = [];
   #first = 0;
 
   get length(): number {
-    return this.#places.length - this.#first;
+    return this.#items.length - this.#first;
   }
 
   push(item: T): void {
-    this.#places.push(item);
+    this.#items.push(item);
   }
 
   shift(): T | undefined {
     if (this.length === 0) return undefined;
-    const item = this.#places[this.#first];
-    this.#places[this.#first] = undefined;
+    const item = this.#items[this.#first];
+    this.#items[this.#first] = undefined;
     this.#first += 1;
-    if (this.#first * 2 >= this.#places.length) this.#places = this.takeAll() as T[];
+    if (this.#first * 2 >= this.#items.length) this.#items = this.takeAll() as T[];
     return item;
   }
 
-  /** Empties the line. */
+  /** Removes and returns all items. */
   takeAll(): T[] {
-    const all = this.#places.slice(this.#first) as T[];
-    this.#places = [];
+    const all = this.#items.slice(this.#first) as T[];
+    this.#items = [];
     this.#first = 0;
     return all;
   }

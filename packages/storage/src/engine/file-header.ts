@@ -1,12 +1,12 @@
 /**
- * The 40 bytes that an engine's files start with: the kind of file, the version of the format, the
- * file's own number, which reveals a file under a wrong name, and the identity of its store, so
- * that an engine never touches the files of another store.
+ * The 40-byte header of every engine file. It holds the file type, the format version, the file
+ * number (to detect a misnamed file) and the store id (so that an engine never touches another
+ * store's files).
  *
  * ```
  *  0  8 bytes  magic                  16  u64  first sequence, 0 for none
- *  8  u32      version of the format  24  u64  identity of the store
- * 12  u32      number of the file     32  u32  flags, 0 so far
+ *  8  u32      format version         24  u64  store id
+ * 12  u32      file number            32  u32  flags, currently 0
  *                                     36  u32  CRC-32 of bytes 0 to 35
  * ```
  */
@@ -23,22 +23,22 @@ const STORE_ID_AT = 24;
 
 /** A kind of file. */
 export interface FileFormat {
-  /** 8 characters that tell it from all others. */
+  /** 8 characters that identify the file type. */
   readonly magic: string;
   /** The version that this code reads and writes. */
   readonly version: number;
-  /** What the names of such files begin with; their numbers follow. */
+  /** File name prefix, followed by the file number. */
   readonly name: string;
 }
 
-/** A format as functions accept it. Files of a format without `name` are called `000001.log`. */
+/** A format as a parameter type. Without `name`, files are named like `000001.log`. */
 export type FileFormatInput = Omit<FileFormat, 'name'> & { readonly name?: string };
 
 export interface FileHeader {
   readonly format: FileFormat;
   readonly number: number;
   readonly firstSequence: number;
-  /** The identity of the store: the id of the lock that its creator held. */
+  /** The store id: the id of the lock that was held when the store was created. */
   readonly storeId: number;
 }
 
@@ -49,7 +49,7 @@ export interface FileHeaderInput extends Omit<FileHeader, 'format' | 'storeId'> 
   readonly storeId?: number | undefined;
 }
 
-/** What a header has to say; without `number` or `storeId`, any will do. */
+/** Expected header fields. An omitted `number` or `storeId` matches any value. */
 export interface ExpectedHeader<Format extends FileFormatInput = FileFormat> {
   readonly format: Format;
   readonly path: string;
@@ -70,16 +70,17 @@ export function encodeFileHeader(header: FileHeaderInput): Uint8Array {
 }
 
 /**
- * Reads a header and checks that it is the one expected.
+ * Decodes a header and checks it against the expected fields.
  * @throws {StorageError} `STORAGE_FORMAT` for a foreign file or another version, `STORAGE_CORRUPT`
- *   for damage
+ *   for corruption
  */
 export function decodeFileHeader<Format extends FileFormatInput = FileFormat>(
   bytes: Uint8Array,
   { format, number, path, storeId }: ExpectedHeader<Format>,
   decisions: Pick<LogDecisions, 'checksumMatches'>,
 ): Omit<FileHeader, 'format'> & { readonly format: Format } {
-  if (bytes.length < FILE_HEADER_BYTES) throw corrupt(path, bytes.length, 'the header is cut off');
+  if (bytes.length < FILE_HEADER_BYTES)
+    throw corrupt(path, bytes.length, 'the header is truncated');
   checkMagic(bytes, format, path);
   if (!decisions.checksumMatches(getU32(bytes, 36), crc32(bytes, 0, 36))) {
     throw corrupt(path, 0, 'the header does not match its checksum');
@@ -89,12 +90,12 @@ export function decodeFileHeader<Format extends FileFormatInput = FileFormat>(
   if (storeId !== undefined && owner !== storeId) throw foreign(path, STORE_ID_AT);
   const written = getU32(bytes, 12);
   if (written !== (number ?? written)) {
-    throw corrupt(path, 12, `the file says it is number ${written}`);
+    throw corrupt(path, 12, `the header has file number ${written}`);
   }
   return { format, number: written, firstSequence: getU64(bytes, 16), storeId: owner };
 }
 
-/** Whether `error` says that a whole file belongs to another store. */
+/** Whether `error` reports an intact file that belongs to another store. */
 export function isOfOtherStore(error: unknown): boolean {
   return (
     error instanceof StorageError && error.code === 'STORAGE_FORMAT' && error.offset === STORE_ID_AT
@@ -102,9 +103,9 @@ export function isOfOtherStore(error: unknown): boolean {
 }
 
 /**
- * Whether the file is one that the store made: one of `format` with the store's identity, or the
- * start of one that a crash cut short, with zeros in the place of what was never written. The name
- * does not matter here: see {@link numberIn}.
+ * Whether the store created the file: its header has the magic of `format` and the store id, or is
+ * a torn header with zeros in place of the unwritten bytes. The name is not checked; see
+ * {@link numberIn}.
  */
 export function isMadeByStore(
   fileSystem: FileSystem,
@@ -121,8 +122,8 @@ export function isMadeByStore(
 }
 
 /**
- * As {@link isMadeByStore}, but for use before a removal: false for a file that cannot be read,
- * because it may be somebody else's.
+ * Like {@link isMadeByStore}, for use before removing a file: returns false for an unreadable file,
+ * which might be foreign.
  */
 export function isKnownToBeMadeByStore(
   ...[fileSystem, path, format, storeId]: Parameters<typeof isMadeByStore>
@@ -143,7 +144,7 @@ export function checkVersion(version: number, format: FileFormatInput, path: str
   if (version === format.version) return;
   throw new StorageError(
     'STORAGE_FORMAT',
-    `${path} has version ${version} of the format; this code reads version ${format.version}`,
+    `${path} has format version ${version}; this release reads version ${format.version}`,
     { path, offset: 8 },
   );
 }
@@ -156,15 +157,15 @@ function foreign(path: string, offset: number): StorageError {
 }
 
 /**
- * The name of a file. Other programs are unlikely to use such names, and they have no ending such
- * as `.log` or `.tmp`, which tools for logs, backups or version control would skip.
+ * Builds a file name. Such names are unlikely to collide with other programs' files, and have no
+ * extension such as `.log` or `.tmp` that log rotation, backup or version control tools would skip.
  */
 export function fileName({ name }: FileFormatInput, number: number): string {
   const digits = String(number).padStart(6, '0');
   return name === undefined ? `${digits}.log` : `${name}-${digits}`;
 }
 
-/** The number in a name of such a file, if it is one. */
+/** Parses the file number from a name of this format; returns `undefined` for other names. */
 export function numberIn(name: string, format: FileFormat): number | undefined {
   const start = `${format.name}-`;
   const digits = name.slice(start.length);

@@ -1,16 +1,17 @@
 /**
- * Finds out whether somebody else keeps data in a directory. An engine needs a directory for
- * itself: it would remove unknown files whose names look like its own. So a store is never created
- * beside another store, of whatever kind. Files of any other kind may lie there and do no harm.
+ * Detects another database in a directory.
  *
- * Cost: reads the first bytes of each file; only where a store is to be made.
+ * An engine removes unreferenced files whose names look like its own, so a store is never created
+ * next to another store of any kind. Unrelated files are allowed.
+ *
+ * Cost: reads the first bytes of each file, only when a store is being created.
  */
 import { StorageError } from '../errors.ts';
 import type { FileSystem } from '../file-system.ts';
 import { readStart } from './whole-file.ts';
 
-/** By the first bytes of any of its files, or of one file. */
-const OCCUPANTS: readonly {
+/** Known databases, recognized by the first bytes of any file, or of the named `file`. */
+const KNOWN_DATABASES: readonly {
   readonly what: string;
   readonly start: string;
   readonly file?: string;
@@ -25,9 +26,9 @@ const OCCUPANTS: readonly {
 const LONGEST_START = 9;
 
 /**
- * Checks that nobody keeps data in `directory`. `isOwn` names the files that are left to the
- * caller's own judgement.
- * @throws {StorageError} with `code`, saying who it is and what to do
+ * Checks that `directory` holds no other database. Files for which `isOwn` returns true are
+ * skipped.
+ * @throws {StorageError} with `code`, naming the database found and the remedy
  */
 export function assertNoForeignFiles(
   fileSystem: FileSystem,
@@ -36,42 +37,43 @@ export function assertNoForeignFiles(
   isOwn: (name: string) => boolean = () => false,
 ): void {
   for (const name of fileSystem.list(directory)) {
-    // Files that an interrupted migration has staged lie beside the old store, which is reported.
+    // Skip files staged by an interrupted migration; the old store next to them is reported
+    // instead.
     if (isOwn(name) || name.startsWith('.ds-migrate')) continue;
     const path = `${directory}/${name}`;
-    const start = String.fromCharCode(...startOf(fileSystem, directory, path));
+    const start = String.fromCharCode(...readPrefix(fileSystem, directory, path));
     if (start === '') continue;
-    const occupant = OCCUPANTS.find(
+    const database = KNOWN_DATABASES.find(
       (each) => start.startsWith(each.start) && (each.file ?? name) === name,
     );
-    if (occupant === undefined) continue;
+    if (database === undefined) continue;
     // The engines' headers have the format version after the 8 bytes of magic.
     if (/^DS(LSM|BTR)/.test(start) && start.charCodeAt(8) === 1) {
       const message =
-        `${directory} holds ${occupant.what} in format 1, which this release cannot read. ` +
+        `${directory} holds ${database.what} in format 1, which this release cannot read. ` +
         `Convert it with "ds-migrate ${directory}" from the package @ds/migrate`;
       throw new StorageError(code, message, { path });
     }
     const message =
-      `${directory} holds ${occupant.what} (${name}), and nothing in it was touched. ` +
-      'Open it with what made it, in the version that did, or give this one an empty directory ' +
-      `beside it, such as ${directory}-2`;
+      `${directory} holds ${database.what} (${name}), and nothing in it was touched. ` +
+      'Open it with the software and version that created it, or use an empty directory ' +
+      `instead, such as ${directory}-2`;
     throw new StorageError(code, message, { path });
   }
 }
 
 /**
- * Undefined if it is not a file. A file that cannot be read is an error: nobody can tell then whose
- * directory it is.
+ * Reads the first bytes of a file; empty if `path` is not a file. An unreadable file is an error,
+ * because it could belong to another database.
  */
-function startOf(fileSystem: FileSystem, directory: string, path: string): Iterable<number> {
+function readPrefix(fileSystem: FileSystem, directory: string, path: string): Iterable<number> {
   try {
     return readStart(fileSystem, path, LONGEST_START) ?? [];
   } catch (cause) {
     if (!(cause instanceof StorageError && cause.code === 'STORAGE_IO')) throw cause;
     const message =
-      `${cause.message}; so nobody can tell whose data ${directory} holds, and nothing in it was ` +
-      `touched. Make that file readable, or take an empty directory, such as ${directory}-2`;
+      `${cause.message}; cannot determine whose data ${directory} holds, so nothing in it was ` +
+      `touched. Make that file readable, or use an empty directory, such as ${directory}-2`;
     throw new StorageError('STORAGE_IO', message, { path, cause });
   }
 }

@@ -1,7 +1,6 @@
 /**
- * Asks range tombstones about one key after another, for a range that goes from entry to entry. It
- * looks at neighbouring fragments first: a step costs O(1), and only a jump costs the O(log n) of a
- * search.
+ * Finds the range tombstone that covers each key of a scan. Neighbouring fragments are checked
+ * first, so a step costs O(1) and only a seek costs O(log n).
  */
 import { compareRanges } from './cursor.ts';
 import {
@@ -12,9 +11,11 @@ import {
 } from './range-tombstones.ts';
 
 export interface TombstoneProbe {
-  /** The newest tombstone over `bytes[start, end)` not newer than `sequence`; 0 for none. */
+  /**
+   * Sequence of the newest tombstone visible at `sequence` that covers `bytes[start, end)`, or 0.
+   */
   newest(bytes: Uint8Array, start: number, end: number, sequence: number): number;
-  /** The range of the last answer, unless the answer was 0. */
+  /** The tombstone found by the last call of `newest`, unless it returned 0. */
   readonly found: FoundRange | undefined;
 }
 
@@ -26,8 +27,8 @@ export interface FoundRange {
 }
 
 /**
- * The first of `probes` that knows a tombstone which covers the key and hides an entry of sequence
- * `found`.
+ * Returns the first probe with a tombstone that covers the key, is visible at `sequence` and is
+ * newer than `found`.
  */
 export function coverOf(
   probes: readonly TombstoneProbe[],

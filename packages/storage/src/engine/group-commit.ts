@@ -1,8 +1,7 @@
 /**
- * Group commit: durable writers wait together for one sync, and while it is under way the next
- * group gathers.
+ * Group commit: durable writes share one sync, and the next group accumulates while it runs.
  *
- * Invariant: a writer is told only after a sync that began after its record reached the file.
+ * Invariant: a write is acknowledged only by a sync that started after its record reached the file.
  * Cost: one sync per group. Source: Gray and Reuter, "Transaction Processing" (1993), 9.4.
  */
 import { isResourceExhausted, type StorageError } from '../errors.ts';
@@ -14,8 +13,8 @@ interface Waiter {
 }
 
 /**
- * For this many turns of the promise queue, writers that one sync has woken may join the next. A
- * caller behind some layers of asynchronous functions needs several; a turn costs little.
+ * Microtasks to wait before a sync, so that writers woken by the previous sync can join the group.
+ * A caller behind several async layers needs several, and a microtask is cheap.
  */
 const GATHERING_TURNS = 16;
 
@@ -43,7 +42,7 @@ export class GroupCommit {
     return this.#syncs;
   }
 
-  /** Resolves when all that is in the log now is durable. */
+  /** Resolves once all records currently in the log are durable. */
   request(): Promise<void> {
     const { log, lastSequence } = this.#options;
     if (lastSequence() <= log.syncedSequence) return Promise.resolve();
@@ -53,7 +52,7 @@ export class GroupCommit {
     });
   }
 
-  /** After a failure: rejects all who wait, and syncs no more. */
+  /** After a failure: rejects all pending writers and stops syncing. */
   reject(error: StorageError): void {
     this.#hasFailed = true;
     const waiters = this.#waiters;
@@ -61,13 +60,14 @@ export class GroupCommit {
     for (const { reject } of waiters) reject(error);
   }
 
-  /** Resolves when no sync is under way; never rejects. */
+  /** Resolves once no sync is in flight. Never rejects. */
   async idle(): Promise<void> {
     await this.#running;
   }
 
   /**
-   * Makes the whole log durable, and then the record that says so. For closing, when nobody writes.
+   * Syncs the log, then writes and syncs a sync marker. Call it on close, when there are no
+   * writers.
    */
   async finish(): Promise<void> {
     await this.request();
@@ -104,8 +104,8 @@ export class GroupCommit {
   }
 
   /**
-   * Records in the log what is durable, so that later damage to the last group is not taken for a
-   * crash. If there is no room for it, the next mark does it.
+   * Appends a sync marker, so that later corruption of the last group is not mistaken for a torn
+   * write. If the disk is full, a later marker covers it.
    */
   #mark(): void {
     const { log, lastSequence } = this.#options;

@@ -1,16 +1,17 @@
-/** The key that was dealt with last, copied into a buffer of its own that is used again. */
+/** A copy of the most recently processed key, in a reusable buffer. */
 import type { Cursor } from './cursor.ts';
 
 type Key = Pick<Cursor, 'keyBytes' | 'keyStart' | 'keyEnd'>;
 
 export class LastKey {
   bytes: Uint8Array = new Uint8Array(64);
-  /** -1 before the first. */
+  /** -1 until a key is set. */
   length = -1;
   #view: Uint8Array = this.bytes;
 
   /**
-   * The key. Returns the same array as long as the length does not change, so a call costs nothing.
+   * Returns a view of the key. The view is reused while the length is unchanged, to avoid
+   * allocation.
    */
   view(): Uint8Array {
     if (this.#view.length !== this.length || this.#view.buffer !== this.bytes.buffer) {
@@ -26,7 +27,7 @@ export class LastKey {
   is({ keyBytes, keyStart, keyEnd }: Key): boolean {
     const { bytes, length } = this;
     if (keyEnd - keyStart !== length) return false;
-    // From the end, where neighbouring keys differ.
+    // Compare from the end, where neighbouring keys usually differ.
     for (let i = length - 1; i >= 0; i -= 1) if (bytes[i] !== keyBytes[keyStart + i]) return false;
     return true;
   }

@@ -1,12 +1,11 @@
 /**
- * Reads the logs back at recovery. Finds the operations since the last flush, and whether a crash
- * or damage has ended them.
+ * Replays the write-ahead log during recovery, and distinguishes a torn tail from corruption.
  *
- * The logs are one sequence of records, cut into segments. Reading stops where the sequence first
- * breaks: at a record that is not whole, or at a segment that does not go on where the one before
- * ended. The rest is searched only for a claim (see record-log.ts) that the missing part had been
- * synced. The caller may know of such a claim, too. If there is one, it is damage. If there is
- * none, a crash lost writes that had not been promised to anybody.
+ * The segments form one sequence of records. Replay stops at the first invalid record, or at a
+ * segment that does not continue its predecessor. The remainder is searched only for a synced
+ * sequence (see record-log.ts), and the caller may supply one too. If the missing records had been
+ * synced, the log is corrupt. Otherwise a crash lost only writes that were never acknowledged as
+ * durable.
  */
 import { StorageError } from '../errors.ts';
 import type { BasicFileSystem } from '../file-system.ts';
@@ -31,32 +30,33 @@ export interface LogReplayOptions {
   /** @default the logs of any store are accepted */
   readonly storeId?: number;
   readonly decisions: LogDecisions;
-  /** A memtable of this size takes no further batch. */
+  /** Size at which replay starts a new memtable. */
   readonly memtableBytes: number;
-  /** Takes each memtable as soon as it is full, so that not all have to fit into memory at once. */
+  /** Receives each memtable once it is full, so that they need not all fit in memory together. */
   take?(memtable: Memtable): void;
 }
 
-/** A log whose records count, and where they end. */
+/** A replayed segment and the offset at which its valid records end. */
 export interface LogEnd {
   readonly number: number;
   readonly offset: number;
 }
 
 export interface LogReplay {
-  /** What the logs held and nobody took, the oldest first; none is empty. */
+  /** The replayed memtables that were not passed to `take`, oldest first. None is empty. */
   readonly memtables: readonly Memtable[];
   readonly lastSequence: number;
   /**
-   * The oldest first. Everything else in the logs was never promised, or is a log that was only
-   * begun.
+   * Oldest first. Any other log data was never acknowledged as durable, or belongs to a segment
+   * whose creation was interrupted.
    */
   readonly ends: readonly LogEnd[];
 }
 
 /**
- * Reads the logs `numbers`, ascending. The first has to exist whole: its beginning was durable
- * before anything named it. The others may have been cut short by a crash, down to nothing.
+ * Replays the segments `numbers`, which must be ascending. The first must have an intact header,
+ * because that was synced before the segment was referenced. A crash may have truncated the others,
+ * even to zero bytes.
  */
 export function replayLogs(
   numbers: readonly number[],
@@ -76,10 +76,10 @@ export function replayLogs(
     const first = readHeader(bytes, number, path, index === 0, options);
     if (first === 'foreign') return;
     if (first !== next && index === 0)
-      throw corrupt(path, 16, 'it does not go on where what was written out ends');
+      throw corrupt(path, 16, 'the log does not start after the last flushed sequence');
     if (broken || first !== next) {
-      // Without a header it was only begun, or is no log at all. The next log may continue the
-      // sequence.
+      // A file without a valid header is an unfinished segment or not a log, so the next segment
+      // may still continue the sequence.
       broken ||= first !== undefined;
       end ??= { path, offset: 0 };
       claimed = Math.max(claimed, claimBehind(bytes, FILE_HEADER_BYTES, number, decisions));
@@ -101,14 +101,14 @@ export function replayLogs(
     ends.push({ number, offset: scan.endOffset });
   });
   if (claimed >= next) {
-    throw corrupt(end!.path, end!.offset, 'a record that had been synced is not whole');
+    throw corrupt(end!.path, end!.offset, 'a synced record is incomplete or fails its checksum');
   }
   return { memtables, lastSequence: next - 1, ends };
 }
 
 /**
- * The sequence a log begins with; `undefined` when a crash may have cut its header off, `'foreign'`
- * for a log of another store that somebody has copied here.
+ * Returns a segment's first sequence, `undefined` if a crash may have torn its header, or
+ * `'foreign'` for a segment copied from another store.
  */
 function readHeader(
   bytes: Uint8Array,
@@ -122,7 +122,7 @@ function readHeader(
   } catch (error) {
     if (isFirst || !(error instanceof StorageError)) throw error;
     if (isOfOtherStore(error)) return 'foreign';
-    // The checksum is right and the version is newer: a crash does not do that.
+    // A valid checksum with another format version cannot result from a crash.
     if (error.code === 'STORAGE_FORMAT' && error.offset === 8) throw error;
     return undefined;
   }

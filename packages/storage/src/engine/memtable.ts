@@ -1,17 +1,17 @@
 /**
- * The newest entries, sorted, in memory: a skip list whose nodes are runs of one Int32Array and
- * whose keys and values are runs of one Uint8Array, so that the garbage collector sees two objects
- * however many entries there are.
+ * The memtable and its cursors: an arena-allocated skip list of the newest entries. Nodes are
+ * stored in one Int32Array and keys and values in one Uint8Array, so the garbage collector sees two
+ * objects regardless of the number of entries.
  *
- * Each node caches the four key bytes behind the prefix that all keys here share: most comparisons
- * are then of two integers that lie next to the links. A key that shortens the shared prefix has
- * the words computed anew, which can happen only as often as a key has bytes. A key after all
- * others, as in a sequential load, is linked without a search.
+ * Each node caches the four key bytes that follow the prefix common to all keys, so most
+ * comparisons use one integer stored next to the links. A key that shortens the common prefix
+ * forces these words to be recomputed, at most once per prefix byte. A key greater than all others,
+ * as in a sequential load, is appended without a search.
  *
- * Invariants: nodes are never changed but for their links, and never removed, so a cursor stays
- * where it is while others insert; sequences rise from insert to insert; of one key the newest
- * version comes first.
- * Cost: O(log n) expected per insert and search, however many versions a key has.
+ * Invariants: nodes are never removed and their entries never change, so inserts do not invalidate
+ * cursors; sequences increase with each insert; a key's versions are ordered newest first.
+ *
+ * Cost: O(log n) expected per insert and search, regardless of the number of versions per key.
  * Source: Pugh, "Skip Lists" (1990).
  */
 import { compareBytes, successor } from '../bytes.ts';
@@ -19,10 +19,10 @@ import { type Cursor, compareRanges, NO_BYTES } from './cursor.ts';
 import { RangeTombstones } from './range-tombstones.ts';
 import { copyOf, viewOf } from './slab-copy.ts';
 
-/** Where in a memtable's node, a run of whole numbers, each of its fields lies. */
+/** Field offsets within a node in the Int32Array. */
 const KEY_START = 0;
 const KEY_LENGTH = 1;
-/** The value lies behind the key; -1 marks a tombstone. */
+/** The value is stored directly after the key. -1 marks a tombstone. */
 const VALUE_LENGTH = 2;
 /** Relative to the table's first sequence. */
 const SEQUENCE = 3;
@@ -30,23 +30,23 @@ const WORD = 4;
 const LINKS = 5;
 
 const MAX_HEIGHT = 12;
-/** What the first entries get, in bytes: many stores hold a few, and are closed again. */
+/** Size of the first allocation. Many stores hold only a few entries before they are closed. */
 const SMALL_BYTES = 32 * 1024;
-/** What is taken when that is full; larger memtables double from there. */
+/** Upper bound on the second allocation. Larger memtables double from there. */
 const MAX_START_BYTES = 16 * 1024 * 1024;
-/** What a range tombstone takes beyond its keys, roughly. */
+/** Approximate size of a range tombstone, excluding its keys. */
 const RANGE_BYTES = 128;
-/** The node before the first; offset 0 in a link means that there is no next node. */
+/** The sentinel before the first node. As a link, 0 means that there is no next node. */
 const HEAD = 0;
 
-/** As `highest`: no version of a key is newer. */
+/** Value of `highest` that accepts every version. */
 const NEWEST = Number.MAX_SAFE_INTEGER;
 
-/** What a lookup found other than a node: nothing, or a range tombstone. */
+/** Lookup results other than a node: no entry, or deleted by a range tombstone. */
 export const ABSENT = -1;
 const DELETED = -2;
 
-/** The memory that a memtable's entries lie in. */
+/** The buffers that hold a memtable's entries. */
 export interface MemtableMemory {
   readonly data: Uint8Array;
   readonly nodes: Int32Array;
@@ -56,12 +56,12 @@ export class Memtable implements MemtableMemory {
   readonly firstSequence: number;
   data: Uint8Array;
   nodes: Int32Array;
-  /** How many ranges read it: as long as there are any, its memory is not to be used again. */
+  /** Number of open scans. The buffers must not be recycled while this is positive. */
   readers = 0;
   entries = 0;
   lastSequence: number;
   readonly tombstones: RangeTombstones = new RangeTombstones();
-  /** Taken at once, since growing leaves garbage behind. */
+  /** Allocated in one step, because incremental growth creates garbage. */
   readonly #startBytes: number;
   #tombstoneBytes = 0;
   #dataEnd = 0;
@@ -73,7 +73,7 @@ export class Memtable implements MemtableMemory {
   readonly #tails = new Int32Array(MAX_HEIGHT);
   readonly #before = new Int32Array(MAX_HEIGHT);
 
-  /** `memory` is that of a memtable that nobody needs any more; without, it grows as needed. */
+  /** `memory` reuses the buffers of a discarded memtable. Without it, buffers grow on demand. */
   constructor(firstSequence: number, capacityBytes: number, memory?: MemtableMemory) {
     this.firstSequence = firstSequence;
     this.lastSequence = firstSequence - 1;
@@ -87,12 +87,15 @@ export class Memtable implements MemtableMemory {
     return this.entries === 0 && this.tombstones.isEmpty;
   }
 
-  /** The memory that its entries take, in bytes. */
+  /** Memory used by the entries, in bytes. */
   get bytes(): number {
     return this.#dataEnd + (this.#nodesEnd - LINKS - MAX_HEIGHT) * 4 + this.#tombstoneBytes;
   }
 
-  /** Adds an entry; without a value, a tombstone. `sequence` is higher than any here. */
+  /**
+   * Inserts an entry, or a tombstone if `value` is undefined. `sequence` must exceed all earlier
+   * ones.
+   */
   insert(sequence: number, key: Uint8Array, value: Uint8Array | undefined): void {
     const keyStart = this.#store(key, value);
     const word = this.#wordForInsert(key, keyStart);
@@ -121,8 +124,8 @@ export class Memtable implements MemtableMemory {
   }
 
   /**
-   * Deletes the keys from `start` up to but not including `end`. `newestSnapshot` is the highest
-   * sequence that a snapshot holds, 0 for none.
+   * Deletes the keys in `[start, end)`. `newestSnapshot` is the sequence of the newest open
+   * snapshot, or 0.
    */
   deleteRange(sequence: number, start: Uint8Array, end: Uint8Array, newestSnapshot: number): void {
     this.lastSequence = sequence;
@@ -138,7 +141,8 @@ export class Memtable implements MemtableMemory {
   }
 
   /**
-   * What was last done to `key` up to `sequence`: a node to ask for its value, or {@link ABSENT}.
+   * Finds the newest version of `key` visible at `sequence`. Returns {@link ABSENT}, or a node to
+   * pass to `isTombstone` and `valueOf`.
    */
   find(key: Uint8Array, sequence: number): number {
     const node = this.#findEntry(key, sequence);
@@ -187,22 +191,25 @@ export class Memtable implements MemtableMemory {
     return this.#tails[0]!;
   }
 
-  /** The last key of an entry. */
+  /** The largest key that has an entry. */
   lastKey(): Uint8Array | undefined {
     return this.lastNode === 0 ? undefined : this.keyOf(this.lastNode).slice();
   }
 
-  /** Over all versions of all keys. */
+  /** A cursor over all versions of all keys. */
   cursor(): Cursor {
     return new MemtableCursor(this);
   }
 
-  /** Over the newest version of each key up to `sequence`. Other versions do not slow it down. */
+  /**
+   * A cursor over the newest version of each key visible at `sequence`. Other versions do not slow
+   * it down.
+   */
   cursorAt(sequence: number): Cursor {
     return new MemtableReader(this, sequence);
   }
 
-  /** The key of a node, as it lies here. */
+  /** Returns a view of a node's key. */
   keyOf(node: number): Uint8Array {
     const start = this.nodes[node + KEY_START]!;
     return viewOf(this.data, start, start + this.nodes[node + KEY_LENGTH]!);
@@ -217,7 +224,7 @@ export class Memtable implements MemtableMemory {
   previousNode(target: number): number {
     const { nodes } = this;
     let node = this.#nodeBefore(this.keyOf(target), NEWEST);
-    // Versions of one key lie side by side, the newest first.
+    // The versions of a key are adjacent, newest first.
     for (let next = nodes[node + LINKS]!; next !== target; next = nodes[node + LINKS]!) node = next;
     return node;
   }
@@ -261,7 +268,9 @@ export class Memtable implements MemtableMemory {
     }
   }
 
-  /** How many bytes of the shared prefix `key` starts with. The first key stored begins with it. */
+  /**
+   * Number of bytes that `key` shares with the common prefix, which starts the first stored key.
+   */
   #sharedWithPrefix(key: Uint8Array): number {
     const { data } = this;
     const limit = Math.min(this.#prefixLength, key.length);
@@ -270,13 +279,15 @@ export class Memtable implements MemtableMemory {
     return shared;
   }
 
-  /** The last node before the versions of `key` up to `highest`; {@link HEAD} without any. */
+  /**
+   * The last node before the version of `key` visible at `highest`; {@link HEAD} if there is none.
+   */
   #nodeBefore(key: Uint8Array, highest: number): number {
     if (this.entries === 0) return HEAD;
     const prefixLength = this.#prefixLength;
     const shared = this.#sharedWithPrefix(key);
     if (shared < prefixLength) {
-      // Outside the shared prefix the key is before every entry or after every one.
+      // A key without the common prefix sorts before or after all entries.
       const isBefore = shared === key.length || key[shared]! < this.data[shared]!;
       return isBefore ? HEAD : this.#tails[0]!;
     }
@@ -284,7 +295,7 @@ export class Memtable implements MemtableMemory {
     return this.#findBefore(word, key, highest, undefined);
   }
 
-  /** The same in the list; fills `before` with the last such node of each level. */
+  /** Skip list search for `#nodeBefore`. Fills `before` with the predecessor on each level. */
   #findBefore(
     word: number,
     key: Uint8Array,
@@ -342,7 +353,9 @@ export class Memtable implements MemtableMemory {
     return node;
   }
 
-  /** Height h with a chance of 1 in 4^(h-1). Its quality matters little, so a xorshift will do. */
+  /**
+   * Returns a height of at least h with probability 4^-(h-1). Xorshift is random enough for this.
+   */
   #randomHeight(): number {
     let x = this.#randomState;
     x ^= x << 13;
@@ -355,12 +368,14 @@ export class Memtable implements MemtableMemory {
   }
 }
 
-/** How long an array becomes that is full: a little at first, then `start`, then twice as much. */
+/** New length of a full array: small at first, then `start`, then doubling. */
 function grownLength(length: number, start: number): number {
   return Math.max(length * 2, length < SMALL_BYTES ? Math.min(start, SMALL_BYTES) : start);
 }
 
-/** Four bytes from `skip` on, zeros where the key ends, ordered as signed integers. */
+/**
+ * Packs four key bytes from offset `skip`, zero-padded, into a signed integer with the same order.
+ */
 function wordAt(bytes: Uint8Array, start: number, length: number, skip: number): number {
   const at = start + skip;
   const left = length - skip;
@@ -371,7 +386,7 @@ function wordAt(bytes: Uint8Array, start: number, length: number, skip: number):
   return (first | second | third | fourth) ^ 0x8000_0000;
 }
 
-/** Steps over this many versions of a key. If there are more, searches for the next key. */
+/** Versions of a key to step over linearly before seeking instead. */
 const MAX_STEPS = 8;
 
 class MemtableCursor implements Cursor {
@@ -439,13 +454,13 @@ class MemtableCursor implements Cursor {
 }
 
 /**
- * A counter that is written a thousand times a second has thousands of versions here. A reader
- * needs only one of them, and when it goes backwards it would meet the oldest first.
+ * Cursor over only the visible version of each key. A hot key, such as a counter, can have
+ * thousands of versions, and a plain reverse scan would visit all of them, oldest first.
  */
 class MemtableReader extends MemtableCursor {
-  /** The newest sequence that it sees, relative to the table's first. */
+  /** The reader's sequence, relative to the memtable's first sequence. */
   readonly #highest: number;
-  /** The last node before all versions of the present key, when going back. */
+  /** In reverse, the last node before all versions of the current key. */
   #before = 0;
 
   constructor(table: Memtable, sequence: number) {
@@ -486,7 +501,7 @@ class MemtableReader extends MemtableCursor {
     this.#backFrom(this.#before);
   }
 
-  /** To the first node from `node` on that the reader sees; of a key the newest comes first. */
+  /** Moves to the first visible node at or after `node`. */
   #forwardFrom(node: number): void {
     const { table } = this;
     let at = node;
@@ -497,7 +512,9 @@ class MemtableReader extends MemtableCursor {
     this.at(at);
   }
 
-  /** To what the reader sees of the key of `oldest`, its last version, or of one before. */
+  /**
+   * Moves to the visible version of the key whose oldest version is `oldest`, or of an earlier key.
+   */
   #backFrom(oldest: number): void {
     const { table } = this;
     let last = oldest;

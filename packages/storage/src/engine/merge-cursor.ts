@@ -1,8 +1,8 @@
 /**
- * Several cursors as one, in order: a binary heap whose root is the cursor that comes next.
+ * K-way merge of cursors, using a binary heap.
  *
- * It goes one way only, set at its start. Cost: a step is one step of a source and up to two
- * comparisons per level of the heap, but only two as long as the same source stays ahead.
+ * The direction is fixed at construction. Cost: a step advances one source and makes up to two
+ * comparisons per heap level, or two in total while the same source stays first.
  */
 import { type Cursor, compareEntries, compareRanges } from './cursor.ts';
 
@@ -10,7 +10,7 @@ export class MergeCursor {
   readonly #heap: Cursor[];
   readonly #reverse: boolean;
 
-  /** The sources are in their starting positions. */
+  /** The sources must already be positioned. */
   constructor(sources: readonly Cursor[], reverse: boolean) {
     this.#heap = sources.filter((source) => source.valid);
     this.#reverse = reverse;
@@ -36,8 +36,8 @@ export class MergeCursor {
   }
 
   /**
-   * Moves on to the first entry at or behind `key`, in reverse to the last before it; sources that
-   * hold anything newer than `sequence` stay where they are.
+   * Seeks to the first entry at or after `key`, or in reverse to the last entry before it. Sources
+   * with entries newer than `sequence` are not moved.
    */
   leap(key: Uint8Array, sequence: number): void {
     const heap = this.#heap;
@@ -53,7 +53,7 @@ export class MergeCursor {
     this.#order();
   }
 
-  /** Whether the source has not come as far as `key`. */
+  /** Whether the source has not yet reached `key`. */
   #isShortOf({ keyBytes, keyStart, keyEnd }: Cursor, key: Uint8Array): boolean {
     const order = compareRanges(keyBytes, keyStart, keyEnd, key, 0, key.length);
     return this.#reverse ? order >= 0 : order < 0;

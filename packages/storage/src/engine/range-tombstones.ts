@@ -1,10 +1,9 @@
 /**
- * Range tombstones, in fragments: ranges of keys that do not overlap, in order, each with the
- * sequences at which it was deleted. An entry is deleted when its key lies in a fragment that has a
- * newer sequence which the reader may see.
+ * Fragmented range tombstones: sorted, disjoint key ranges, each with the sequences at which it was
+ * deleted, in descending order. An entry is deleted if its fragment has a newer sequence that is
+ * visible to the reader.
  *
- * Overlapping ranges are cut where they overlap as they arrive, so that a lookup is one binary
- * search, however many there are: O(log fragments). Within a fragment the sequences descend.
+ * Overlapping ranges are split on insertion, so a lookup is one binary search: O(log fragments).
  *
  * Source: the fragmented range tombstones of RocksDB ("DeleteRange: A New Native RocksDB
  * Operation", 2018).
@@ -14,13 +13,13 @@ import { compareRanges } from './cursor.ts';
 
 export interface TombstoneFragment {
   readonly start: Uint8Array;
-  /** The first key behind it. */
+  /** Exclusive. */
   readonly end: Uint8Array;
-  /** When it was deleted, the newest first; at least one. */
+  /** Sequences of the deletions, newest first. Never empty. */
   readonly sequences: readonly number[];
 }
 
-/** Not more than this are passed as arguments of one call. */
+/** Maximum number of fragments to spread into the arguments of `splice`. */
 const MANY = 1000;
 
 export const NO_FRAGMENTS: readonly TombstoneFragment[] = [];
@@ -43,7 +42,7 @@ export function fragmentIndex(
   return low;
 }
 
-/** Whether a fragment that does not end before the key begins at or before it. */
+/** Whether the fragment starts at or before the key `bytes[start, end)`. */
 export function startsBy(
   { start: first }: TombstoneFragment,
   bytes: Uint8Array,
@@ -74,14 +73,14 @@ export function coveringSequence(
 /**
  * The range tombstones of a memtable.
  *
- * Cost: adding one is O(log fragments) plus a move of the references behind it; ranges that it
- * hides from every reader are merged into it. Lists that were returned never change.
+ * Cost: an insert is O(log fragments) plus shifting the later array elements. Older tombstones that
+ * no reader can distinguish from it are merged into it. Arrays returned by `view` never change.
  */
 export class RangeTombstones {
   #fragments: TombstoneFragment[] = [];
   #isShared = false;
 
-  /** The fragments as they are now. */
+  /** Returns an immutable snapshot of the fragments. */
   view(): readonly TombstoneFragment[] {
     this.#isShared = true;
     return this.#fragments;
@@ -96,9 +95,9 @@ export class RangeTombstones {
   }
 
   /**
-   * Adds the range from `start` up to but not including `end`, which lies behind it; `sequence` is
-   * higher than any here, and `newestSnapshot` the highest that a snapshot holds (0 for none): no
-   * reader can distinguish sequences between `newestSnapshot` and `sequence`.
+   * Adds the non-empty range `[start, end)`. `sequence` must exceed all earlier ones.
+   * `newestSnapshot` is the sequence of the newest open snapshot, or 0; no reader can distinguish
+   * sequences between it and `sequence`.
    */
   add(start: Uint8Array, end: Uint8Array, sequence: number, newestSnapshot: number): void {
     const from = fragmentIndex(this.#fragments, start, 0, start.length);
@@ -127,7 +126,7 @@ export class RangeTombstones {
   }
 }
 
-/** Fragments being put in order; neighbours with the same sequences become one. */
+/** Builds a sorted fragment list, coalescing adjacent fragments that have the same sequences. */
 export class FragmentRun {
   readonly fragments: TombstoneFragment[] = [];
 
@@ -143,7 +142,7 @@ export class FragmentRun {
   }
 }
 
-/** The fragments of several sources as one list. Cost: O(n log n), plus what overlaps. */
+/** Merges the fragments of several sources into one list. Cost: O(n log n) plus the overlaps. */
 export function mergeFragments(
   sources: readonly (readonly TombstoneFragment[])[],
 ): readonly TombstoneFragment[] {

@@ -1,23 +1,25 @@
 /**
- * A file of records that is only ever appended to, and that can tell a crash from damage when it is
- * read back. Used for write-ahead logs and for lists of edits.
+ * An append-only record format that distinguishes torn writes from corruption. Used for write-ahead
+ * logs and manifests.
  *
- * A crash may lose or tear any bytes written since the last sync, in any order; the records that a
- * sync covered are whole. So each record also says which sequence was known to be synced when it
- * was written. At recovery the first record that is not whole is the end, and a crash, unless
- * any whole record found behind it claims that something at or beyond that end had been synced:
- * then bytes that were durable have changed, and that is damage. A claim is written only after the
- * sync returned, so a crash alone never raises a false alarm; and the mark (a record without
- * payload) written when the log falls idle after a sync leaves no synced record without a claim
- * behind it, but for one that a power cut catches before that mark is on the disk.
+ * A crash can lose or tear any bytes written since the last sync, in any order, but synced records
+ * stay intact. Each record therefore stores a claim: the highest sequence known to be synced when
+ * it was written. During recovery, the first invalid record ends the log. If any later record
+ * claims that a sequence at or after that point was synced, durable bytes have changed and the log
+ * is corrupt; otherwise the tail is torn.
+ *
+ * A claim is written only after its sync has returned, so a crash never causes a false positive.
+ * When the log goes idle after a sync, a sync marker (a record without payload) is appended. Every
+ * synced record is thus followed by a claim, unless power is lost before the marker reaches the
+ * disk.
  *
  * ```
  *  0  u32  CRC-32 of bytes 4 to 31, seeded with the record's offset in the file
  *  4  u32  CRC-32 of the payload          16  u64  first sequence in the payload
  *  8  u32  length of the payload          24  u64  synced sequence
- * 12  u32  number of the log (records of a file's earlier life have another)
+ * 12  u32  log number (stale records in a recycled file have a different one)
  * ```
- * Cost: one pass over the bytes; looking for records behind the end, one comparison per byte.
+ * Cost: one pass over the bytes, and one comparison per byte to find records after the end.
  */
 import { crc32 } from '../checksum.ts';
 import { type ByteWriter, getU32, getU64, setU32, setU64 } from './byte-writer.ts';
@@ -33,8 +35,8 @@ export interface RecordStart {
 }
 
 /**
- * Completes the record whose header has been left free at `start` of `out` and whose payload
- * follows up to the end of `out`; `offset` is where it will lie in the file.
+ * Fills in the header reserved at `start` of `out`, for the payload that extends to the end of
+ * `out`. `offset` is the record's position in the file.
  */
 export function sealRecord(out: ByteWriter, start: number, offset: number, of: RecordStart): void {
   const { bytes, length } = out;
@@ -48,7 +50,7 @@ export function sealRecord(out: ByteWriter, start: number, offset: number, of: R
 }
 
 export interface LogRecord {
-  /** Where the record lies in the file. */
+  /** File offset of the record. */
   readonly offset: number;
   readonly payloadStart: number;
   readonly payloadEnd: number;
@@ -56,18 +58,18 @@ export interface LogRecord {
 }
 
 export interface LogScan {
-  /** The sequence after the last one read: where the next log has to go on. */
+  /** The sequence after the last one read, at which the next segment must start. */
   readonly nextSequence: number;
-  /** Where reading ended: the first byte that belongs to no whole record in order. */
+  /** Offset of the first byte after the last valid, consecutive record. */
   readonly endOffset: number;
-  /** The highest sequence that any record, also behind the end, claims to have been synced. */
+  /** The highest synced sequence claimed by any record, including records after `endOffset`. */
   readonly syncedSequence: number;
 }
 
 /**
- * Reads the records of a whole file in order, as long as they are whole and their sequences go on
- * from `nextSequence`; then searches the rest for claims.
- * @param onRecord takes a record and returns how many sequences it holds.
+ * Reads a file's records while they are valid and consecutive from `nextSequence`, then searches
+ * the rest for synced sequences.
+ * @param onRecord receives a record and returns the number of sequences in it
  */
 export function scanLog(
   bytes: Uint8Array,
@@ -82,7 +84,7 @@ export function scanLog(
   );
 }
 
-/** The same, with a pause after every `sliceBytes` of records. */
+/** Like {@link scanLog}, but yields after every `sliceBytes` of records. */
 export function* scanLogInSlices(
   bytes: Uint8Array,
   logNumber: number,
@@ -95,13 +97,13 @@ export function* scanLogInSlices(
   let claimed = 0;
   let at = FILE_HEADER_BYTES;
   let sliceEnd = at + sliceBytes;
-  while (headerIsWhole(bytes, at, decisions)) {
+  while (headerIsValid(bytes, at, decisions)) {
     const payloadStart = at + RECORD_HEADER_BYTES;
     const payloadEnd = payloadStart + getU32(bytes, at + 8);
     const recordNumber = getU32(bytes, at + 12);
     const firstSequence = getU64(bytes, at + 16);
     const facts = { logNumber: logNumber >>> 0, recordNumber, nextSequence: next, firstSequence };
-    if (!decisions.isNextRecord(facts) || !payloadIsWhole(bytes, at, decisions)) break;
+    if (!decisions.isNextRecord(facts) || !payloadIsValid(bytes, at, decisions)) break;
     claimed = Math.max(claimed, getU64(bytes, at + 24));
     if (payloadEnd > payloadStart) {
       next += onRecord({ offset: at, payloadStart, payloadEnd, firstSequence });
@@ -118,7 +120,7 @@ export function* scanLogInSlices(
   };
 }
 
-/** Runs what could pause to its end. */
+/** Runs a generator to completion synchronously and returns its result. */
 export function runToCompletion<T>(slices: Generator<void, T>): T {
   for (;;) {
     const step = slices.next();
@@ -126,7 +128,7 @@ export function runToCompletion<T>(slices: Generator<void, T>): T {
   }
 }
 
-/** The highest claim of any record header at or behind `start`, wherever it may lie. */
+/** The highest synced sequence in any valid record header at any offset from `start` on. */
 export function claimBehind(
   bytes: Uint8Array,
   start: number,
@@ -138,18 +140,18 @@ export function claimBehind(
   for (let at = start; at + RECORD_HEADER_BYTES <= bytes.length; ) {
     // Rejects almost every position: file numbers are not zero, but unwritten bytes are.
     const isOurs = bytes[at + 12] === low && getU32(bytes, at + 12) === logNumber >>> 0;
-    if (!isOurs || !headerIsWhole(bytes, at, decisions)) {
+    if (!isOurs || !headerIsValid(bytes, at, decisions)) {
       at += 1;
       continue;
     }
     claimed = Math.max(claimed, getU64(bytes, at + 24));
-    const whole = payloadIsWhole(bytes, at, decisions);
+    const whole = payloadIsValid(bytes, at, decisions);
     at += RECORD_HEADER_BYTES + (whole ? getU32(bytes, at + 8) : 0);
   }
   return claimed;
 }
 
-function headerIsWhole(bytes: Uint8Array, at: number, decisions: LogDecisions): boolean {
+function headerIsValid(bytes: Uint8Array, at: number, decisions: LogDecisions): boolean {
   return (
     at + RECORD_HEADER_BYTES <= bytes.length &&
     decisions.checksumMatches(
@@ -159,7 +161,7 @@ function headerIsWhole(bytes: Uint8Array, at: number, decisions: LogDecisions): 
   );
 }
 
-function payloadIsWhole(bytes: Uint8Array, at: number, decisions: LogDecisions): boolean {
+function payloadIsValid(bytes: Uint8Array, at: number, decisions: LogDecisions): boolean {
   const start = at + RECORD_HEADER_BYTES;
   const end = start + getU32(bytes, at + 8);
   if (end > bytes.length) return false;

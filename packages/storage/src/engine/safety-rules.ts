@@ -1,19 +1,23 @@
 /**
- * The decisions that a log's safety depends on, as functions. Tests replace one with a plausible
- * mistake, to see that the checkers catch it. The product always runs {@link SAFE_LOG_DECISIONS}.
+ * The rules on which log safety depends. They are injectable so that mutation tests can replace one
+ * with a plausible bug and verify that the checkers catch it. Production code always uses
+ * {@link SAFE_LOG_DECISIONS}.
  */
 export interface LogDecisions {
-  /** Whether bytes are what was written. */
+  /** Whether the data passes its checksum. */
   checksumMatches(stored: number, computed: number): boolean;
   /** Whether a record found in a log was written to this log and comes next. */
   isNextRecord(facts: RecordFacts): boolean;
 }
 
 export interface RecordFacts {
-  /** The log's number, and the one in the record: a recycled file holds records of both. */
+  /**
+   * The number of the log, and the number in the record. They differ for stale records in a
+   * recycled file.
+   */
   readonly logNumber: number;
   readonly recordNumber: number;
-  /** The sequence that is due, and the one that the record begins with. */
+  /** The expected sequence, and the record's actual first sequence. */
   readonly nextSequence: number;
   readonly firstSequence: number;
 }

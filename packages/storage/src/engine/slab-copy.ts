@@ -1,20 +1,20 @@
 /**
- * Copies of short byte strings for callers, cut from a shared buffer: an array of more than 64
- * bytes of its own would cost more than ten times as much to make.
+ * Copies short byte strings into a shared slab, because allocating a separate array of more than 64
+ * bytes is over ten times slower.
  *
- * Cost: one view; a copy that is kept keeps the 8 KiB alive of which it is a part, as with Node's
- * `Buffer`. Long strings get memory of their own; tiny ones are on the JavaScript heap anyway.
+ * As with Node's `Buffer`, a retained copy keeps its entire 8 KiB slab alive. Long strings get
+ * their own buffer, and tiny ones are allocated on the JavaScript heap.
  */
 const POOL_BYTES = 8192;
 const OWN_FROM_BYTES = 2048;
 const HEAP_UP_TO_BYTES = 64;
-/** Up to this length a loop is faster than the native copy and the view that it needs. */
+/** Up to this length, a loop is faster than creating a view for the native copy. */
 const LOOP_UP_TO_BYTES = 128;
 
 let pool = new ArrayBuffer(POOL_BYTES);
 let used = 0;
 
-/** A copy of `source[start, end)`; its `buffer` may hold others beside it. */
+/** Copies `source[start, end)`. The result may share its `buffer` with other copies. */
 export function copyOf(source: Uint8Array, start: number, end: number): Uint8Array {
   const length = end - start;
   if (length >= OWN_FROM_BYTES) return source.slice(start, end);
@@ -35,7 +35,7 @@ function fromPool(length: number): Uint8Array {
     used = 0;
   }
   const piece = new Uint8Array(pool, used, length);
-  // Each piece begins at a multiple of 8, so that other views of it are aligned.
+  // Align each copy to 8 bytes, so that callers can create wider typed views of it.
   used = (used + length + 7) & ~7;
   return piece;
 }

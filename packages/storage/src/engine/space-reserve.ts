@@ -1,26 +1,26 @@
 /**
- * A reserve of disk space, to be used only for freeing space: a store that has filled its disk
- * needs some space to write the deletions that free the rest.
+ * Reserved disk space for recovering from a full disk: a store needs some space to write the
+ * deletions that free the rest.
  *
- * It is a file without a name, so that nothing of it is left when the process ends. A small store
- * does without. It is given up when the disk is found full. From then on puts are refused until it
- * can be made again.
+ * The reserve is an unlinked file, so it disappears when the process exits. Small stores do not
+ * allocate one. It is released when the disk fills up, and puts are then rejected until it can be
+ * reallocated.
  */
 import { isResourceExhausted, type StorageError } from '../errors.ts';
 import type { File, FileSystem } from '../file-system.ts';
 
-/** Allocated before others run, in bytes. */
+/** Bytes allocated between two yields. */
 const SLICE_BYTES = 1024 * 1024;
 
 export interface SpaceReserveOptions {
   readonly fileSystem: FileSystem;
   readonly directory: string;
   readonly bytes: number;
-  /** What the file is called for the moment in which it has a name. */
+  /** Returns a temporary name for the file, used until it is unlinked. */
   newName(): string;
 }
 
-/** Whether the disk is full. */
+/** Whether `error` is `STORAGE_FULL`. */
 export function isFull(error: unknown): error is StorageError {
   return isResourceExhausted(error) && error.code === 'STORAGE_FULL';
 }
@@ -28,7 +28,7 @@ export function isFull(error: unknown): error is StorageError {
 export class SpaceReserve {
   readonly #options: SpaceReserveOptions;
   #file: File | undefined;
-  /** Whether the disk was found full, and the reserve could not be made again since then. */
+  /** Whether the disk filled up and the reserve has not been reallocated since. */
   isMissing: boolean;
 
   constructor(options: SpaceReserveOptions, isMissing: boolean) {
@@ -36,7 +36,10 @@ export class SpaceReserve {
     this.isMissing = isMissing;
   }
 
-  /** Makes it unless it is there. @throws {StorageError} `STORAGE_FULL`: then it is missing */
+  /**
+   * Allocates the reserve unless it exists.
+   * @throws {StorageError} `STORAGE_FULL`, which also sets `isMissing`
+   */
   async take(): Promise<void> {
     if (this.#file !== undefined) return;
     const { fileSystem, directory, bytes, newName } = this.#options;
@@ -45,7 +48,7 @@ export class SpaceReserve {
     this.#file = file;
     try {
       fileSystem.remove(path);
-      // Somebody may need the room meanwhile, and close the file.
+      // A concurrent `give` may close the file while this loop yields.
       for (let size = 0; size < bytes && this.#file === file; ) {
         size = Math.min(bytes, size + SLICE_BYTES);
         file.preallocate(size);
@@ -59,9 +62,7 @@ export class SpaceReserve {
     }
   }
 
-  /**
-   * Frees the space for a caller that has found the disk full; `false` when there is no reserve.
-   */
+  /** Releases the reserve after a disk-full error. Returns `false` if there was none. */
   give(): boolean {
     const hadRoom = this.#file !== undefined;
     this.isMissing = true;

@@ -1,8 +1,9 @@
 /**
- * The state of the store: open, failed after an error of the disk, or closed. A failed store takes
- * no writes until it is reopened, because a failed sync must not be tried again: the data may be
- * lost although it still reads back (Rebello et al., "Can Applications Recover from fsync
- * Failures?", 2020).
+ * Lifecycle state of a store: open, failed after an I/O error, or closed.
+ *
+ * A failed store rejects writes until it is reopened. A failed sync must not be retried, because
+ * the data may be lost even though it still reads back (Rebello et al., "Can Applications Recover
+ * from fsync Failures?", 2020).
  */
 import { isResourceExhausted, StorageError } from '../errors.ts';
 
@@ -26,7 +27,7 @@ export class StoreState {
     return this.#state === 'failed';
   }
 
-  /** From now on new calls are refused. Pending ones go on. */
+  /** Rejects new calls from now on. Pending calls continue. */
   beginClosing(): void {
     this.#isClosing = true;
   }
@@ -36,12 +37,12 @@ export class StoreState {
     const reason = this.#cause instanceof Error ? this.#cause.message : String(this.#cause);
     return new StorageError(
       'STORAGE_FAILED',
-      `the store in ${this.#directory} takes no writes until it is opened again: ${reason}`,
+      `the store in ${this.#directory} failed and rejects writes until it is reopened: ${reason}`,
       { path: this.#directory, cause: this.#cause },
     );
   }
 
-  /** Ends writing, if it is the first failure; returns the error for writers. */
+  /** Marks the store as failed, keeping the first cause, and returns the error for writers. */
   fail(cause: unknown): StorageError {
     if (this.#state === 'open') {
       this.#state = 'failed';
@@ -52,8 +53,8 @@ export class StoreState {
   }
 
   /**
-   * Runs code that writes. An error marks the store as failed, except a shortage: then nothing was
-   * written.
+   * Runs `write`. Any error fails the store, except resource exhaustion, after which nothing has
+   * been written.
    */
   guard(write: () => void): void {
     try {

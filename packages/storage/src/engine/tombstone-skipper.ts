@@ -1,9 +1,9 @@
 /**
- * Dead keys that a reader passes one after another: deleted by themselves, or with a range.
+ * Skips runs of deleted keys during a scan, whether deleted by point or range tombstones.
  *
- * After the first few it looks for a way to skip the rest: a gap that an earlier reader has noted,
- * or the end of the deleted range that covers them. It notes the keys that it had to pass as a gap
- * for the next reader, unless somebody has written since.
+ * After a few deleted keys it tries to seek past the rest, using a gap cached by an earlier scan or
+ * the end of the covering range tombstone. It caches the keys that it had to scan as a new gap,
+ * unless the store has been written since the scan began.
  */
 import { successor } from '../bytes.ts';
 import { type DeletedRangeCache, MIN_CACHED_STEPS } from './deleted-range-cache.ts';
@@ -11,7 +11,7 @@ import type { TombstoneProbe } from './fragment-probe.ts';
 import type { LastKey } from './last-key.ts';
 import type { MergeCursor } from './merge-cursor.ts';
 
-/** After this many keys, and then after every 16, it looks for a way to skip the rest. */
+/** Try to skip after this many deleted keys, and then after every 16. */
 const FIRST_LOOK = 4;
 
 export class TombstoneSkipper {
@@ -19,10 +19,10 @@ export class TombstoneSkipper {
   readonly #sequence: number;
   readonly #isReverse: boolean;
   #passed = 0;
-  /** The first of the keys passed that are in no gap; in reverse, the first key behind them. */
+  /** Boundary of the gap being built: its first key, or in reverse its exclusive end. */
   #edge: Uint8Array | undefined;
 
-  /** For a reader that sees what was written up to `sequence`. */
+  /** `sequence` is the reader's snapshot sequence. */
   constructor(gaps: DeletedRangeCache, sequence: number, isReverse: boolean) {
     this.#gaps = gaps;
     this.#sequence = sequence;
@@ -30,8 +30,8 @@ export class TombstoneSkipper {
   }
 
   /**
-   * The reader has passed the dead key `last`; `cover` has found the deleted range over it, if
-   * there is one. Whether `merge` has been moved on.
+   * Records that the scan passed the deleted key `last`. `cover` is the probe that found a range
+   * tombstone over it, if any. Returns whether `merge` was advanced.
    */
   pass(merge: MergeCursor, last: LastKey, cover: TombstoneProbe | undefined): boolean {
     this.#passed += 1;
@@ -43,7 +43,8 @@ export class TombstoneSkipper {
     if (gap !== undefined) {
       this.#passed = FIRST_LOOK;
       this.#edge = isReverse ? gap.start : gap.end;
-      // Only a transaction sees newer entries, its own writes. The gap does not know of these.
+      // Only a transaction reads above `lastSequence`. The gap does not account for its uncommitted
+      // writes.
       const isOwn = this.#sequence > lastSequence;
       merge.leap(this.#edge, isOwn ? lastSequence : Number.POSITIVE_INFINITY);
       return true;
@@ -54,7 +55,7 @@ export class TombstoneSkipper {
     return true;
   }
 
-  /** Ends the run: `last` is the living key after it or, where none follows, its last dead key. */
+  /** Ends the run. `last` is the live key after it or, if there is none, its last deleted key. */
   end(last: LastKey, isAlive: boolean): void {
     const edge = this.#edge;
     const worth = this.#passed;

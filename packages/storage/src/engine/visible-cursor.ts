@@ -1,11 +1,12 @@
 /**
- * Of several layers merged: the newest entry of each key that one sequence sees, in order.
+ * Merges several layers and yields, in key order, the newest entry of each key visible at one
+ * sequence.
  *
- * Entries that are too new or overwritten are skipped. A deleted key, deleted alone or with a
- * range, is shown as a tombstone: readers skip it, but merges need it.
+ * A key deleted by a point or range tombstone appears as a tombstone, which readers skip and
+ * compactions need.
  *
- * It goes one way only, set at its start. Cost: a step of the merge and a copy of the key, which
- * stays valid until the next step; the value's bytes never change.
+ * The direction is fixed at construction. Cost per step: one merge step and a copy of the key,
+ * which is valid until the next step. The value's bytes never change.
  */
 import { type Cursor, NO_BYTES } from './cursor.ts';
 import { coverOf, type TombstoneProbe } from './fragment-probe.ts';
@@ -26,12 +27,10 @@ export class VisibleCursor {
   valueStart = 0;
   valueEnd = 0;
   #found = 0;
-  /**
-   * Knows the deleted range that covers the key, if the key is shown as a tombstone because of one.
-   */
+  /** The probe whose range tombstone deletes the current key, if any. */
   #cover: TombstoneProbe | undefined;
 
-  /** The sources are in their starting positions; so is this, at its first entry. */
+  /** The sources must already be positioned. The new cursor starts at its first entry. */
   constructor(
     sources: readonly Cursor[],
     probes: readonly TombstoneProbe[],
@@ -58,7 +57,7 @@ export class VisibleCursor {
     return this.#last.view();
   }
 
-  /** To the next entry in its direction. */
+  /** Moves to the next entry in the cursor's direction. */
   next(): void {
     this.valid = false;
     if (this.#reverse) this.#back();
@@ -70,7 +69,7 @@ export class VisibleCursor {
     if (this.#cover !== undefined) this.isTombstone = true;
   }
 
-  /** To the first entry from here on that is alive; `run` finds the way. */
+  /** Moves to the first live entry from the current position, using `run` to skip tombstones. */
   skipDead(run: TombstoneSkipper): void {
     if (!this.valid || !this.isTombstone) return;
     while (this.valid && this.isTombstone) {
@@ -93,7 +92,7 @@ export class VisibleCursor {
     }
   }
 
-  /** A key's entries come oldest first, so the last one that is visible counts. */
+  /** In reverse, a key's versions arrive oldest first, so the last visible one wins. */
   #back(): void {
     const merge = this.#merge;
     for (let top = merge.top; top !== undefined && !this.valid; top = merge.top) {

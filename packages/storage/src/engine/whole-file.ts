@@ -1,4 +1,4 @@
-/** Reading a file that is known to fit into memory, or its start. */
+/** Reads an entire file, which must fit in memory, or its first bytes. */
 import { StorageError } from '../errors.ts';
 import type { BasicFileSystem } from '../file-system.ts';
 
@@ -12,7 +12,7 @@ export function readWholeFile(fileSystem: BasicFileSystem, path: string): Uint8A
   }
 }
 
-/** The first bytes of a file, fewer only where it ends. */
+/** Reads the first `length` bytes of a file, or fewer if it is shorter. */
 export function readFirstBytes(
   fileSystem: BasicFileSystem,
   path: string,
@@ -28,8 +28,8 @@ export function readFirstBytes(
 }
 
 /**
- * As {@link readFirstBytes}; `undefined` for what is no file, such as a directory. A read that
- * fails says nothing about what is there, and throws.
+ * Like {@link readFirstBytes}, but returns `undefined` if `path` is not a regular file. A failed
+ * read throws, because it reveals nothing about the file.
  */
 export function readStart(
   fileSystem: BasicFileSystem,

@@ -1,19 +1,17 @@
 /**
- * The write-ahead log: every batch is here before it is anywhere else on the disk.
+ * The write-ahead log: every batch is written here before any other file.
  *
- * One segment per memtable, so that a segment can go as soon as its memtable has been written out.
- * Records gather in a buffer; `flush` hands them to the file in one call, `sync` makes them
- * durable, older segments first, since what survives a crash has to be a prefix of what was
- * written.
+ * There is one segment per memtable, so a segment can be released as soon as its memtable is
+ * flushed. Records are buffered; `flush` writes them in one call, and `sync` makes them durable,
+ * oldest segment first, because a crash must leave a prefix of the writes.
  *
- * A segment that is no longer needed is kept and used again, under a new name and number: its space
- * is there already, so that a sync has no size to write down. The old records remain after the new
- * ones until they are overwritten. Each record says which log it belongs to, so old records do not
- * count. A crash between the renaming and the new header leaves a file whose header does not fit
- * its name. Such a file is not a segment yet.
+ * Obsolete segments are recycled under a new name and number. Their space is already allocated, so
+ * a sync need not update the file size. Stale records remain until overwritten, and are ignored
+ * because they carry the old log number. A crash between the rename and the new header leaves a
+ * header that does not match the file name; such a file is not treated as a segment.
  *
- * Room is taken before a record is accepted. If there is none, only that record is refused;
- * accepted records can always be written.
+ * Space is preallocated before a record is accepted. If the disk is full, only that record is
+ * rejected, and accepted records can always be written.
  */
 import { inPreallocatedSpace, isResourceExhausted } from '../errors.ts';
 import type { BasicFileSystem, File } from '../file-system.ts';
@@ -24,25 +22,25 @@ import { encodeFileHeader, type FileFormatInput, fileName } from './file-header.
 import type { LogEnd } from './log-replay.ts';
 import { RECORD_HEADER_BYTES, sealRecord } from './record-log.ts';
 
-/** Segments that are kept for later. */
+/** Maximum number of segments kept for recycling. */
 const MAX_SPARE_SEGMENTS = 2;
-/** A segment that a large batch has made larger than this is not kept. */
+/** A segment that a large batch has grown beyond this size is not recycled. */
 const MAX_SPARE_BYTES = 64 * 1024 * 1024;
 
 const BUFFER_BYTES = 64 * 1024;
-/** At most this much, and not more than is taken ahead. */
+/** Space reserved for deletions, capped at `logPreallocateBytes`. */
 const DELETION_BYTES = 64 * 1024;
-/** A batch that makes the buffer larger than this leaves a new one behind. */
+/** A buffer that a large batch has grown beyond this size is replaced after the flush. */
 const MAX_BUFFER_BYTES = 1024 * 1024;
 
 export interface LogSegment {
   readonly number: number;
   readonly path: string;
   readonly file: File;
-  /** Where the next byte goes that is handed to the file. */
+  /** File offset of the next flush. */
   offset: number;
   allocated: number;
-  /** Whether its header and its name are known to be durable. */
+  /** Whether its header and directory entry are known to be durable. */
   headerSynced: boolean;
   /** Whether bytes were written since its last sync began. */
   dirty: boolean;
@@ -62,16 +60,16 @@ export interface WriteAheadLogOptions {
 export class WriteAheadLog {
   readonly #options: WriteAheadLogOptions;
   #buffer = new ByteWriter(BUFFER_BYTES);
-  /** The segments that are not released, the oldest first; the last takes the records. */
+  /** Live segments, oldest first. Records are appended to the last one. */
   readonly #segments: LogSegment[] = [];
-  /** Released while a sync was under way, or while somebody held the segments. */
+  /** Segments whose retirement is deferred by a sync in flight or by `hold`. */
   readonly #released: LogSegment[] = [];
-  /** Not needed any more, to be used again. */
+  /** Obsolete segments kept for recycling. */
   readonly #spare: LogSegment[] = [];
   #round: Promise<void> | undefined;
   #failure: unknown;
   #syncedSequence: number;
-  /** Since opening, headers and marks included. */
+  /** Bytes written since opening, including headers and sync markers. */
   bytesWritten = 0;
   #namesDirty = false;
   #holds = 0;
@@ -82,20 +80,22 @@ export class WriteAheadLog {
     this.#syncedSequence = syncedSequence;
   }
 
-  /** Everything up to this sequence is known to be durable; records claim so. */
+  /** The highest sequence known to be durable. New records store it as their claim. */
   get syncedSequence(): number {
     return this.#syncedSequence;
   }
 
-  /** Everything up to `sequence` has become durable, here or where memtables are written out to. */
+  /**
+   * Records that all sequences up to `sequence` are durable, in the log or in flushed memtables.
+   */
   advance(sequence: number): void {
     if (sequence > this.#syncedSequence) this.#syncedSequence = sequence;
   }
 
   /**
-   * Goes on in logs that were read back, where there is no room for a new one: with the last of
-   * `ends`, behind its last record. What lies there beyond is overwritten, because a record of an
-   * earlier life could be taken for the next one.
+   * Reopens replayed segments, for when the disk is too full to create a new one. Appending
+   * continues after the last valid record of the last segment. The rest of that file is zeroed, so
+   * that a stale record cannot be read as the next one.
    */
   resume(ends: readonly LogEnd[]): void {
     const { fileSystem, directory, format } = this.#options;
@@ -116,7 +116,7 @@ export class WriteAheadLog {
     return this.#segments.at(-1)!;
   }
 
-  /** The segments that are needed, the oldest first; what was flushed ends at each one's offset. */
+  /** Live segments, oldest first. The flushed data of each ends at its `offset`. */
   get segments(): readonly LogSegment[] {
     return this.#segments;
   }
@@ -129,15 +129,15 @@ export class WriteAheadLog {
   }
 
   /**
-   * Begins a new segment for the records from `firstSequence` on. When it fails for a shortage, all
-   * is as it was.
+   * Starts a new segment at `firstSequence`. If that fails for lack of resources, the log is
+   * unchanged.
    */
   rotate(number: number, firstSequence: number): LogSegment {
     if (this.#segments.length > 0) this.flush();
     const { fileSystem, directory, format, storeId } = this.#options;
     const path = `${directory}/${fileName(format, number)}`;
     const header = encodeFileHeader({ format, number, firstSequence, storeId });
-    // Fails if somebody else has a file of that name.
+    // Fails if a foreign file has this name.
     let file = fileSystem.open(path, { mode: 'create' });
     this.#namesDirty = true;
     try {
@@ -145,14 +145,14 @@ export class WriteAheadLog {
       const allocated = spare?.allocated ?? 0;
       if (spare !== undefined) {
         file.close();
-        // Opened again, so that the file object has the new name.
+        // Reopen the file, so that its handle has the new path.
         spare.file.close();
         fileSystem.rename(spare.path, path);
         file = fileSystem.open(path, { mode: 'write' });
       }
       const state = { offset: 0, allocated, headerSynced: false, dirty: false };
       const segment: LogSegment = { number, path, file, ...state };
-      this.#takeRoom(segment, header.length + this.#deletionBytes);
+      this.#preallocate(segment, header.length + this.#deletionBytes);
       this.#write(segment, header);
       this.#segments.push(segment);
       return segment;
@@ -164,8 +164,9 @@ export class WriteAheadLog {
   }
 
   /**
-   * Adds a batch to the buffer. An empty one is a mark: it only says what had been synced.
-   * @throws {StorageError} where there is no room for it; nothing has been added then
+   * Appends a batch to the buffer. An empty batch is a sync marker, which only records the synced
+   * sequence.
+   * @throws {StorageError} if the disk is full; nothing is appended in that case
    */
   append(batch: BoundedBatch, firstSequence: number): void {
     const out = this.#buffer;
@@ -178,20 +179,20 @@ export class WriteAheadLog {
     sealRecord(out, start, offset + start, record);
     const spared = isDeletion(batch) ? 0 : this.#deletionBytes;
     try {
-      this.#takeRoom(this.current, offset + out.length + spared);
+      this.#preallocate(this.current, offset + out.length + spared);
     } catch (error) {
       out.length = start;
       throw error;
     }
   }
 
-  /** Hands the buffer to the file if it holds more than may wait. */
+  /** Flushes the buffer if it exceeds `logBufferBytes`. */
   flushIfDue(): void {
     const { logBufferBytes = 0 } = this.#options;
     if (this.#buffer.length > logBufferBytes) this.flush();
   }
 
-  /** Hands the buffer to the file. */
+  /** Writes the buffer to the file, without syncing. */
   flush(): void {
     const out = this.#buffer;
     if (out.length === 0) return;
@@ -201,40 +202,43 @@ export class WriteAheadLog {
   }
 
   /**
-   * Resolves when all that was flushed before is durable. Rounds follow one another, since of two
-   * syncs of one file at once the one that succeeds may hide the one that failed; and after a
-   * failure there are none.
+   * Resolves once all previously flushed records are durable. Syncs are serialized, because a
+   * successful sync can mask the failure of a concurrent one on the same file. After a failure, all
+   * later syncs reject.
    */
   async sync(): Promise<void> {
     await this.#inRound(() => this.#segments);
   }
 
   /**
-   * Makes the segment's beginning and its name durable, so that others may then refer to it. Older
-   * segments need not be durable: a replay stops where they end.
+   * Syncs the segment's header and directory entry, so that metadata may reference it. Older
+   * segments need not be durable, because replay stops where they end.
    */
   async syncHeader(segment: LogSegment): Promise<void> {
     if (!segment.headerSynced) await this.#inRound(() => [segment]);
   }
 
-  /** Makes the segments before `segment` durable, so that others may refer to their end. */
+  /** Syncs the segments before `segment`, so that metadata may reference their end. */
   async syncBefore(segment: LogSegment): Promise<void> {
     await this.#inRound(() => this.#segments.filter(({ number }) => number < segment.number));
   }
 
-  /** The segment that follows `segment`: its records go on where those of `segment` end. */
+  /** The segment that follows `segment`. */
   segmentAfter(segment: LogSegment): LogSegment {
     return this.#segments[this.#segments.indexOf(segment) + 1]!;
   }
 
-  /** Removes a segment whose records are all durable elsewhere, as are those of older ones. */
+  /** Releases `segment` and all older ones. Their records must be durable elsewhere. */
   release(segment: LogSegment): void {
     const released = this.#segments.splice(0, this.#segments.indexOf(segment) + 1);
     this.#released.push(...released);
     if (this.#round === undefined) this.#retireReleased();
   }
 
-  /** Keeps the files of all segments as they are, but for what is appended, until it is called. */
+  /**
+   * Pins all segment files against removal and recycling until the returned function is called.
+   * Appends continue.
+   */
   hold(): () => void {
     this.#holds += 1;
     let isHeld = true;
@@ -247,12 +251,12 @@ export class WriteAheadLog {
     };
   }
 
-  /** Gives up the segments that are kept for later: somebody needs their room. */
+  /** Removes the segments kept for recycling, to free disk space. */
   removeSpareSegments(): void {
     for (const segment of this.#spare.splice(0)) this.#remove(segment);
   }
 
-  /** Gives up what is kept for later, and what is allocated ahead: for closing. */
+  /** Removes recyclable segments and trims preallocated space. Called on close. */
   removeSpare(): void {
     this.removeSpareSegments();
     const { current } = this;
@@ -305,13 +309,15 @@ export class WriteAheadLog {
     this.bytesWritten += bytes.length;
   }
 
-  /** Room in the current segment that only deletions may use, so that a full disk can be emptied. */
+  /**
+   * Space in the current segment that only deletions may use, so that a full disk can be emptied.
+   */
   get #deletionBytes(): number {
     return Math.min(DELETION_BYTES, this.#options.logPreallocateBytes);
   }
 
-  /** Makes sure that the file can hold `end` bytes: with some more ahead, or else just so many. */
-  #takeRoom(segment: LogSegment, end: number): void {
+  /** Preallocates at least `end` bytes, plus `logPreallocateBytes` if the disk has space. */
+  #preallocate(segment: LogSegment, end: number): void {
     if (end <= segment.allocated) return;
     const ahead = end + this.#options.logPreallocateBytes;
     try {
@@ -329,7 +335,7 @@ export class WriteAheadLog {
     for (const segment of this.#released.splice(0)) this.#retire(segment);
   }
 
-  /** Keeps a segment to be used again, or removes it. */
+  /** Keeps a segment for recycling, or removes it. */
   #retire(segment: LogSegment): void {
     const isLarge = segment.allocated > MAX_SPARE_BYTES;
     if (this.#options.logPreallocateBytes === 0 || isLarge) this.#remove(segment);
@@ -343,7 +349,7 @@ export class WriteAheadLog {
   }
 }
 
-/** Whether a batch only deletes: a full disk has to take it. */
+/** Whether a batch contains only deletions, which must be accepted on a full disk. */
 export function isDeletion(batch: readonly { readonly type: string }[]): boolean {
   return batch.every(({ type }) => type !== 'put');
 }

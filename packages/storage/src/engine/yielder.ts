@@ -1,47 +1,48 @@
 /**
- * Lets the rest of the program run after the thread was held for some milliseconds.
+ * Yields to the event loop after the thread has been busy for a few milliseconds.
  *
- * A promise that has resolved already is awaited within the same turn of the event loop. So a loop
- * of awaited writes, or over a long range, would keep every timer and every request waiting until
- * its end. Code that does such work calls {@link Yielder.due} after each piece of it, and awaits the
- * result.
+ * Awaiting a resolved promise only queues a microtask, so a loop of awaited writes or a long scan
+ * would starve timers and I/O. Such code calls {@link Yielder.due} after each unit of work and
+ * awaits the result.
  *
- * Cost: a subtraction; every 16th time a look at the clock, and every 5 ms a turn of the event
- * loop.
+ * Cost: a subtraction per call, a clock read every 16 calls, and one event-loop turn every 5 ms.
  */
 import type { Clock } from '@ds/clock';
 
-/** What is needed of a clock to give way by it. */
+/** The clock methods that a {@link Yielder} uses. */
 export type YielderClock = Pick<Clock, 'monotonic' | 'setTimer'>;
 
 const HELD_MS = 5;
-const PIECES_PER_LOOK = 16;
+const PIECES_PER_CLOCK_READ = 16;
 
 export class Yielder {
   readonly #clock: YielderClock | undefined;
-  #pieces = PIECES_PER_LOOK;
+  #pieces = PIECES_PER_CLOCK_READ;
   #lastTurnMs = Number.NEGATIVE_INFINITY;
   #turn: Promise<void> | undefined;
 
-  /** Without a clock it never pauses: a simulator decides itself when others run. */
+  /** Without a clock it never yields, which leaves scheduling to a simulator. */
   constructor(clock: YielderClock | undefined) {
     this.#clock = clock;
   }
 
-  /** A promise to await when it is time to let others run; else `undefined`. */
+  /**
+   * Counts `pieces` units of work. Returns a promise to await if a yield is due, otherwise
+   * `undefined`.
+   */
   due(pieces = 1): Promise<void> | undefined {
     this.#pieces -= pieces;
-    return this.#pieces > 0 ? undefined : this.#look();
+    return this.#pieces > 0 ? undefined : this.#checkClock();
   }
 
-  /** The pause that somebody is waiting for at the moment. */
+  /** The pending yield, if any. */
   get turn(): Promise<void> | undefined {
     return this.#turn;
   }
 
-  #look(): Promise<void> | undefined {
+  #checkClock(): Promise<void> | undefined {
     const clock = this.#clock;
-    this.#pieces = clock === undefined ? Number.POSITIVE_INFINITY : PIECES_PER_LOOK;
+    this.#pieces = clock === undefined ? Number.POSITIVE_INFINITY : PIECES_PER_CLOCK_READ;
     if (clock === undefined || clock.monotonic() - this.#lastTurnMs < HELD_MS) return undefined;
     this.#turn ??= new Promise((resolve) => {
       clock.setTimer(0, () => {
@@ -54,14 +55,14 @@ export class Yielder {
   }
 }
 
-/** What `for await` takes from a range: the same entries, giving way between them. */
+/** Async iterator over a synchronous one that periodically yields to the event loop. */
 export class YieldingIterator<T> implements AsyncIterableIterator<T> {
   readonly #entries: Iterator<T>;
-  readonly #pace: Yielder;
+  readonly #yielder: Yielder;
 
   constructor(entries: Iterator<T>, pace: Yielder) {
     this.#entries = entries;
-    this.#pace = pace;
+    this.#yielder = pace;
   }
 
   [Symbol.asyncIterator](): this {
@@ -69,7 +70,7 @@ export class YieldingIterator<T> implements AsyncIterableIterator<T> {
   }
 
   async next(): Promise<IteratorResult<T>> {
-    const turn = this.#pace.due();
+    const turn = this.#yielder.due();
     if (turn !== undefined) await turn;
     return this.#entries.next();
   }

@@ -1,14 +1,14 @@
-/** Stores that pass over what they do not understand: rule 11 of the port. */
+/** Mutant stores that ignore unknown arguments, violating rule 11. */
 import type { Batch, Bounds, Entry, Operation, WriteOptions } from '@ds/storage';
 import { StoreDelegate } from './delegate.ts';
 
-/** What is left of `given` when every name but `names` is passed over. */
+/** Returns `given` with only the fields in `names`. */
 function only<T extends object>(given: T, names: readonly string[]): Partial<T> {
   const known = Object.entries(given ?? {}).filter(([name]) => names.includes(name));
   return Object.fromEntries(known) as Partial<T>;
 }
 
-/** Reads the bounds that it knows, and takes none for all keys. */
+/** Ignores unknown bounds, and treats missing bounds as all keys. */
 export class DeletesAllWhenInDoubt extends StoreDelegate {
   override write(batch: Batch, options?: WriteOptions): Promise<void> {
     const taken = batch?.map?.((operation): Operation => {
@@ -27,7 +27,7 @@ export class ReadsAllWhenInDoubt extends StoreDelegate {
   }
 }
 
-/** As one that takes its options apart, `{ durable = false }`, and looks at nothing else. */
+/** Destructures `{ durable = false }` and ignores other options. */
 export class PassesOverOptions extends StoreDelegate {
   override write(batch: Batch, options?: WriteOptions): Promise<void> {
     return super.write(batch, { durable: options?.durable === true });

@@ -3,7 +3,7 @@ import { brokenFileSystems } from './broken-file-systems.ts';
 import { fileSystemFailures } from './subjects.ts';
 
 describe('the file system suite', () => {
-  it('has nothing against a sound file system', async () => {
+  it('passes a correct file system', async () => {
     expect(await fileSystemFailures((sound) => sound)).toEqual([]);
   });
 
@@ -12,7 +12,7 @@ describe('the file system suite', () => {
     expect(failures).not.toEqual([]);
   });
 
-  it('has for every rule one that breaks it', () => {
+  it('has a mutant for every rule', () => {
     const broken = new Set(brokenFileSystems.map(({ breaks }) => breaks.split(':')[0]));
     for (let rule = 1; rule <= 8; rule += 1) expect(broken).toContain(`rule ${rule}`);
   });

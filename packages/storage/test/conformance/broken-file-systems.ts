@@ -1,13 +1,11 @@
-/**
- * File systems that break one rule each. A suite that lets one of them pass proves nothing.
- */
+/** Mutant file systems that each violate one rule. The suite must fail on all of them. */
 import { type File, type Lock, type OpenOptions, StorageError } from '@ds/storage';
 import type { CrashableFileSystem } from './crashable-file-system.ts';
 import { FileDelegate, FileSystemDelegate } from './delegate.ts';
 import type { Wrap } from './subjects.ts';
 
 export interface BrokenFileSystem {
-  /** How the title of the test that must fail begins. */
+  /** Title prefix of the test that must fail. */
   readonly breaks: string;
   readonly bug: string;
   readonly wrap: Wrap;
@@ -93,7 +91,7 @@ class RenameKeepsTheSource extends FileSystemDelegate {
 class RenameInTwoSteps extends FileSystemDelegate {
   override rename(from: string, to: string): void {
     if (this.list(parentOf(to)).includes(nameOf(to))) {
-      // The removal reaches the device at once, the new name later.
+      // The removal is durable immediately, and the new name only later.
       super.remove(to);
       this.sound.persistNames(parentOf(to));
     }
@@ -321,7 +319,7 @@ class FullIsIo extends FileDelegate {
   }
 }
 
-/** Opens anew at each read, by name. */
+/** Reopens the file by name for each read. */
 class FilesAreTheirNames extends FileSystemDelegate {
   protected override file(file: File, options: OpenOptions): File {
     const { sound } = this;
@@ -344,7 +342,7 @@ const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('/'));
 const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
 export const brokenFileSystems: readonly BrokenFileSystem[] = [
-  { breaks: 'rule 1:', bug: 'keeps writes to itself', wrap: withFiles(WritesKeptUntilClose) },
+  { breaks: 'rule 1:', bug: 'buffers writes until close', wrap: withFiles(WritesKeptUntilClose) },
   { breaks: 'rule 1:', bug: 'lists in no order', wrap: as(UnsortedList) },
   { breaks: 'rule 2:', bug: 'reads less than asked', wrap: withFiles(ShortReads) },
   { breaks: 'rule 2:', bug: 'writes less than given', wrap: withFiles(ShortWrites) },
@@ -357,10 +355,10 @@ export const brokenFileSystems: readonly BrokenFileSystem[] = [
   { breaks: 'rule 4:', bug: 'brings cut bytes back', wrap: withFiles(TruncateKeepsBytes) },
   { breaks: 'rule 4:', bug: 'shrinks at preallocate', wrap: withFiles(PreallocateShrinks) },
   { breaks: 'rule 7:', bug: 'preallocates nothing', wrap: withFiles(PreallocateTakesNoSpace) },
-  { breaks: 'rule 5:', bug: 'keeps a failed sync secret', wrap: withFiles(FailedSyncIsSilent) },
+  { breaks: 'rule 5:', bug: 'hides a failed sync', wrap: withFiles(FailedSyncIsSilent) },
   { breaks: 'rule 5:', bug: 'loses more in a failed sync', wrap: withFiles(FailedSyncDestroys) },
   { breaks: 'rule 6: no two', bug: 'gives all locks one id', wrap: as(LocksWithoutIdentity) },
-  { breaks: 'a resolved', bug: 'resolves what is resolved again', wrap: as(ResolvesAnew) },
+  { breaks: 'resolve returns', bug: 'has a non-idempotent resolve', wrap: as(ResolvesAnew) },
   { breaks: 'rule 6:', bug: 'locks nothing', wrap: as(LockForAll) },
   { breaks: 'rule 6:', bug: 'locks for itself alone', wrap: as(LockOfOneView) },
   { breaks: 'rule 6:', bug: "releases the next owner's lock", wrap: as(ReleaseByPath) },
@@ -368,13 +366,21 @@ export const brokenFileSystems: readonly BrokenFileSystem[] = [
   { breaks: 'rule 6: a crash', bug: 'locks across a crash', wrap: as(LockFileOnDisk) },
   { breaks: 'rule 7:', bug: 'throws errors without codes', wrap: as(PlainErrors) },
   { breaks: 'rule 7:', bug: 'creates what exists', wrap: as(CreateOpensWhatIsThere) },
-  { breaks: 'rule 7:', bug: 'takes a file for nothing', wrap: as(NotADirectoryIsNotFound) },
-  { breaks: 'rule 7:', bug: 'takes a directory for a broken device', wrap: as(DirectoryIsAFault) },
+  {
+    breaks: 'rule 7:',
+    bug: 'reports a file in the path as not found',
+    wrap: as(NotADirectoryIsNotFound),
+  },
+  { breaks: 'rule 7:', bug: 'reports a directory as an I/O error', wrap: as(DirectoryIsAFault) },
   { breaks: 'rule 7:', bug: 'forgets to close', wrap: withFiles(CloseIsForgotten) },
   { breaks: 'rule 7:', bug: 'lets readers write', wrap: as(ReadersMayWrite) },
-  { breaks: 'rule 7:', bug: 'calls a full disk broken', wrap: withFiles(FullIsIo) },
+  { breaks: 'rule 7:', bug: 'reports a full disk as an I/O error', wrap: withFiles(FullIsIo) },
   { breaks: 'rule 8:', bug: 'reads by name', wrap: as(FilesAreTheirNames) },
   { breaks: 'durability', bug: 'does not sync files', wrap: withFiles(SyncSkipsTheDevice) },
   { breaks: 'durability', bug: 'does not sync names', wrap: as(DirectorySyncSkipsTheDevice) },
-  { breaks: 'durability', bug: 'syncs no place', wrap: as(DirectorySyncSkipsItsPlace) },
+  {
+    breaks: 'durability',
+    bug: "does not sync a directory's own entry",
+    wrap: as(DirectorySyncSkipsItsPlace),
+  },
 ];

@@ -4,7 +4,7 @@ import { LogStore } from './log-store.ts';
 import { storeFailures } from './subjects.ts';
 
 describe('the key-value store suite', () => {
-  it('has nothing against a sound store', async () => {
+  it('passes a correct store', async () => {
     expect(await storeFailures((...place) => new LogStore(...place))).toEqual([]);
   });
 
@@ -13,7 +13,7 @@ describe('the key-value store suite', () => {
     expect(failures).not.toEqual([]);
   });
 
-  it('has for every rule one that breaks it', () => {
+  it('has a mutant for every rule', () => {
     const broken = new Set(brokenStores.map(({ breaks }) => breaks.split(':')[0]));
     for (let rule = 1; rule <= 11; rule += 1) expect(broken).toContain(`rule ${rule}`);
   });

@@ -1,6 +1,6 @@
 /**
- * Stores that break one rule each: a {@link LogStore} with one method replaced, or something put
- * before a sound one. A suite that lets one of them pass proves nothing.
+ * Mutant stores that each violate one rule: a {@link LogStore} with one method replaced, or a
+ * wrapper around a correct store. The suite must fail on all of them.
  */
 import {
   type Batch,
@@ -42,7 +42,7 @@ import { LogStore } from './log-store.ts';
 import type { OpenStore } from './subjects.ts';
 
 export interface BrokenStore {
-  /** How the title of the test that must fail begins. */
+  /** Title prefix of the test that must fail. */
   readonly breaks: string;
   readonly bug: string;
   readonly open: OpenStore;
@@ -272,11 +272,11 @@ class TrustsTheDisk extends LogStore {
   }
 }
 
-class DamageIsTheEnd extends LogStore {
+class CorruptionIsTornTail extends LogStore {
   protected override onDamage(): void {}
 }
 
-class DamageWithoutPlace extends LogStore {
+class CorruptionWithoutLocation extends LogStore {
   protected override onDamage(): void {
     throw new StorageError('STORAGE_CORRUPT', 'something is damaged');
   }
@@ -287,7 +287,7 @@ export const brokenStores: readonly BrokenStore[] = [
   { breaks: 'rule 1:', bug: 'shows a batch in pieces', open: as(BatchInPieces) },
   { breaks: 'rule 1:', bug: 'shows durable writes late', open: as(DurableComesLater) },
   { breaks: 'rule 1:', bug: 'lets the first operation win', open: as(FirstWins) },
-  { breaks: 'rule 1: after a', bug: 'logs in pieces', open: as(LogsOperationsOneByOne) },
+  { breaks: 'rule 1: a crash leaves', bug: 'logs in pieces', open: as(LogsOperationsOneByOne) },
   { breaks: 'rule 2:', bug: 'acknowledges without a sync', open: as(DurableWithoutSync) },
   { breaks: 'rule 2:', bug: 'joins a running sync', open: as(AcknowledgesTheSyncInFlight) },
   { breaks: 'rule 2: sync', bug: 'does not sync when told', open: as(SyncDoesNothing) },
@@ -299,8 +299,8 @@ export const brokenStores: readonly BrokenStore[] = [
     open: before(RangeDeletionIncludesItsEnd),
   },
   {
-    breaks: 'rule 1: deleting a range leaves',
-    bug: 'deletes a range only in what was there before its batch',
+    breaks: 'rule 1: a deleteRange removes',
+    bug: 'applies a deleteRange only to data older than its batch',
     open: before(RangeDeletionSeesOnlyTheStore),
   },
   {
@@ -336,20 +336,32 @@ export const brokenStores: readonly BrokenStore[] = [
   { breaks: 'rule 9: close syncs', bug: 'closes without a sync', open: as(CloseDoesNotSync) },
   { breaks: 'rule 10:', bug: 'retries a failed sync', open: as(RetriesAFailedSync) },
   { breaks: 'rule 10:', bug: 'writes after a failed sync', open: as(WritesOnAfterAFailedSync) },
-  { breaks: 'rule 10:', bug: 'reads no more after one', open: as(StopsReadingAfterAFailedSync) },
-  { breaks: 'rule 10: damage', bug: 'checks no checksum', open: as(TrustsTheDisk) },
-  { breaks: 'rule 10: damage', bug: 'takes damage for the end', open: as(DamageIsTheEnd) },
-  { breaks: 'rule 10: damage', bug: 'does not say where', open: as(DamageWithoutPlace) },
   {
-    breaks: 'rule 11: a range to delete',
+    breaks: 'rule 10:',
+    bug: 'stops reading after a failed sync',
+    open: as(StopsReadingAfterAFailedSync),
+  },
+  { breaks: 'rule 10: corruption', bug: 'checks no checksum', open: as(TrustsTheDisk) },
+  {
+    breaks: 'rule 10: corruption',
+    bug: 'mistakes corruption for a torn tail',
+    open: as(CorruptionIsTornTail),
+  },
+  {
+    breaks: 'rule 10: corruption',
+    bug: 'omits file and offset',
+    open: as(CorruptionWithoutLocation),
+  },
+  {
+    breaks: 'rule 11: a deleteRange',
     bug: 'deletes all when in doubt',
     open: before(DeletesAllWhenInDoubt),
   },
   {
-    breaks: 'rule 11: a range to read',
+    breaks: 'rule 11: range',
     bug: 'reads all when in doubt',
     open: before(ReadsAllWhenInDoubt),
   },
-  { breaks: 'rule 11: a write', bug: 'passes over options', open: before(PassesOverOptions) },
-  { breaks: 'rule 11: a write', bug: 'passes over fields', open: before(PassesOverFields) },
+  { breaks: 'rule 11: write', bug: 'ignores unknown options', open: before(PassesOverOptions) },
+  { breaks: 'rule 11: write', bug: 'ignores unknown fields', open: before(PassesOverFields) },
 ];

@@ -1,4 +1,4 @@
-/** Stores that miswrite: rules 1 to 4 of the port, one broken by each. */
+/** Mutant stores that each violate one of the write rules, 1 to 4. */
 import {
   type Batch,
   type DeleteRange,
@@ -76,7 +76,7 @@ export class ForgetsRangeDeletions extends LogStore {
   }
 }
 
-/** Replaces each deletion of a range by what `replace` makes of it. */
+/** Replaces each `deleteRange` with the result of `replace`. */
 abstract class ReplacesRangeDeletions extends StoreDelegate {
   protected abstract replace(deletion: DeleteRange): readonly Operation[];
   override write(batch: Batch, options?: WriteOptions): Promise<void> {

@@ -1,26 +1,26 @@
 /**
- * A file system that forgets at a power cut what was not synced: enough of one to put the
- * conformance suites to the test. What becomes of unsynced bytes and names is drawn.
+ * A minimal file system that loses unsynced data in a simulated power loss, for testing the
+ * conformance suites. The fate of unsynced bytes and names is random.
  *
- * Beside a living MemoryFileSystem it keeps what is on the device: per file the bytes of its last
- * datasync, per directory the names of its last syncDirectory. Paths are absolute.
+ * Alongside a live MemoryFileSystem it tracks the durable state: each file's bytes at its last
+ * datasync, and each directory's entries at its last syncDirectory. Paths are absolute.
  */
 import { type File, type FileSystem, type Lock, type OpenOptions, StorageError } from '@ds/storage';
 import { MemoryFileSystem } from '@ds/storage/memory';
 
 type Draw = (below: number) => number;
 
-/** A file, whatever its names are. */
+/** A file, independent of its names. */
 interface Inode {
   durable: Uint8Array;
-  /** Reads the file as it is now, also when it has no name any more. */
+  /** Reads the file's current content, even after it is unlinked. */
   readonly reader: File;
 }
 
 type Names = ReadonlyMap<string, Inode | 'directory'>;
 
 const SECTOR_BYTES = 512;
-/** A sync takes its time, in which others write. */
+/** Microtasks that a sync takes, during which other writes can happen. */
 const SYNC_TURNS = 12;
 
 export class CrashableFileSystem implements FileSystem {
@@ -98,7 +98,7 @@ export class CrashableFileSystem implements FileSystem {
     return this.#live.lock(path);
   }
 
-  /** Another owner takes the lock and dies, and the host takes it back. */
+  /** Simulates an owner that takes the lock and dies. */
   lockAndDie(path: string): void {
     this.lock(path).release();
   }
@@ -110,7 +110,7 @@ export class CrashableFileSystem implements FileSystem {
     this.persistPlace(directory);
   }
 
-  /** Makes a directory's own name durable, and those above it. */
+  /** Makes the entries of a directory and its ancestors durable. */
   persistPlace(directory: string): void {
     const cut = directory.lastIndexOf('/');
     if (cut < 0) return;
@@ -120,12 +120,12 @@ export class CrashableFileSystem implements FileSystem {
     this.persistPlace(parent);
   }
 
-  /** Names may reach the device at any time, also unasked. */
+  /** Directory entries may become durable at any time, even without a sync. */
   persistNames(directory: string): void {
     this.#durableNames.set(directory, this.#namesIn(directory));
   }
 
-  /** Syncs everything at once: for what a test finds there when it begins. */
+  /** Makes everything durable, to set up a test's initial state. */
   settle(directory = ''): void {
     for (const inode of this.#inodes.values()) inode.durable = contentOf(inode.reader);
     const names = this.#namesIn(directory);
@@ -133,7 +133,7 @@ export class CrashableFileSystem implements FileSystem {
     for (const [name, node] of names) if (node === 'directory') this.settle(`${directory}/${name}`);
   }
 
-  /** Cuts the power. Gives what is found when it is back. */
+  /** Simulates a power loss, and returns the surviving file system. */
   crash(): CrashableFileSystem {
     const next = new CrashableFileSystem(this.#draw);
     const places = new Map<Inode, string>();

@@ -1,10 +1,10 @@
-/** The suites hold for sound subjects that can be put through everything. */
+/** The suites pass on correct implementations that provide every ability. */
 import { fileSystemConformance, keyValueStoreConformance } from '@ds/storage/conformance';
 import { describe, expect, it } from 'vitest';
 import { LogStore } from './log-store.ts';
 import { crashableSuite, storeSuite } from './subjects.ts';
 
-describe('a file system that forgets at a power cut', () => {
+describe('a file system that simulates power loss', () => {
   const { uncovered } = fileSystemConformance({
     describe,
     it,
@@ -12,7 +12,7 @@ describe('a file system that forgets at a power cut', () => {
     ...crashableSuite((sound) => sound),
   });
 
-  it('is put through every rule', () => expect(uncovered).toEqual([]));
+  it('is tested against every rule', () => expect(uncovered).toEqual([]));
 });
 
 describe('a store with a log', () => {
@@ -23,5 +23,5 @@ describe('a store with a log', () => {
     ...storeSuite((fileSystem, directory) => new LogStore(fileSystem, directory)),
   });
 
-  it('is put through every rule', () => expect(uncovered).toEqual([]));
+  it('is tested against every rule', () => expect(uncovered).toEqual([]));
 });

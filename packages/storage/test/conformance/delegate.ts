@@ -1,4 +1,4 @@
-/** Passes everything on; the broken ones override what they break. */
+/** Forwards every call. Mutants override individual methods. */
 import type {
   Batch,
   Bounds,
@@ -21,7 +21,7 @@ export class FileSystemDelegate implements FileSystem {
     this.sound = sound;
   }
 
-  /** What stands for an opened file. */
+  /** Wraps an opened file. */
   protected file(file: File, _options: OpenOptions): File {
     return file;
   }

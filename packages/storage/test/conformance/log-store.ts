@@ -1,9 +1,9 @@
 /**
- * A small engine on files, to put the store suite to the test: a MemoryStore whose batches are
- * also appended to a log of checksummed records. A second file says how much of the log had been
- * synced when it was last written, so that damage below it is told from a torn end above it.
+ * A minimal engine for testing the store suite: a MemoryStore whose batches are also appended to a
+ * log of checksummed records. A second file records the synced length of the log, which
+ * distinguishes corruption from a torn tail.
  *
- * What it does in each situation is a method of its own: the broken stores replace one each.
+ * Each behaviour is a separate method, so that a mutant can override one.
  */
 import {
   type Batch,

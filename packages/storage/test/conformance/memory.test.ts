@@ -19,7 +19,7 @@ describe('MemoryFileSystem', () => {
     secondView: ({ fileSystem }) => fileSystem,
   });
 
-  it('cannot crash, lose a sync or its owner, and is not asked to', () => {
+  it('leaves the rules on crashes, failed syncs and dead owners uncovered', () => {
     expect(rulesOf(uncovered)).toEqual(['durability', 'rule 3', 'rule 5', 'rule 6']);
   });
 });
@@ -35,7 +35,7 @@ describe('MemoryStore', () => {
     },
   });
 
-  it('cannot crash or be damaged or reopened, and is not asked to', () => {
+  it('leaves the rules on crashes, corruption and reopening uncovered', () => {
     const rules = ['rule 1', 'rule 2', 'rule 9', 'rule 10', 'rules 1 to 9'];
     expect(rulesOf(uncovered)).toEqual(rules);
   });

@@ -38,17 +38,17 @@ describe('nodeFileSystem', () => {
     },
   });
 
-  it('leaves uncovered what takes a power cut, a full disk or a broken one', () => {
+  it('leaves the rules on power loss, full disks and device failures uncovered', () => {
     expect(uncovered).toEqual([
-      'rule 2: a write that ran out of space leaves a prefix, and harms nothing before it',
-      'rule 7: no space left is STORAGE_FULL, but not within space taken before',
+      'rule 2: a write that runs out of space leaves a prefix and keeps earlier data',
+      'rule 7: a full disk is STORAGE_FULL, except within preallocated space',
       'durability: bytes and size survive a crash once datasync and syncDirectory resolved',
-      'durability: a directory that was synced holds the names it held, after a crash',
-      'durability: a directory made and synced into its parent survives a crash',
-      'durability: a directory that was synced itself survives a crash with its names',
-      'rule 3: after a crash a renamed name holds the old file or the new one, whole',
+      'durability: the entries of a synced directory survive a crash',
+      'durability: a new directory survives a crash once its parent is synced',
+      'durability: a new directory and its entries survive a crash once it is synced',
+      'rule 3: after a crash a rename target holds either the old or the new file, intact',
       'rule 5: a datasync that failed rejects with STORAGE_IO',
-      'rule 5: a failed datasync puts in doubt only what it covered',
+      'rule 5: a failed datasync does not affect previously synced data',
       'rule 6: a crash ends every lock',
     ]);
   });

@@ -1,4 +1,6 @@
-/** The subjects that the conformance suites are put to the test with, and how to run them. */
+/**
+ * Implementations used to test the conformance suites, and functions that run the suites on them.
+ */
 import { runSuite, type TestRunner } from '@ds/clock/conformance';
 import type { FileSystem, KeyValueStore } from '@ds/storage';
 import {
@@ -27,7 +29,7 @@ export interface CrashableSuite extends FileSystemAbilities<CrashableSubject> {
   create(): CrashableSubject;
 }
 
-/** `wrap` may put a broken file system before the sound one, also before what survives a crash. */
+/** `wrap` can wrap the correct file system in a mutant, also after a crash. */
 export function crashableSuite(wrap: Wrap): CrashableSuite {
   return {
     create: (): CrashableSubject => {
@@ -50,7 +52,7 @@ export function crashableSuite(wrap: Wrap): CrashableSuite {
 
 const successors = new WeakMap<CrashableFileSystem, CrashableFileSystem>();
 
-/** Cuts the power of the last in the row. */
+/** Crashes the most recent incarnation of the file system. */
 function latest(first: CrashableFileSystem): CrashableFileSystem {
   let last = first;
   for (let next = successors.get(last); next; next = successors.get(last)) last = next;

@@ -13,7 +13,7 @@ import { describe, expect, it } from 'vitest';
 import { useHostCrc32 } from '../../src/checksum.ts';
 
 describe('crc32', () => {
-  it('gives the known answers', () => {
+  it('matches known test vectors', () => {
     expect(crc32(Buffer.from('123456789'))).toBe(0xcbf43926);
     expect(crc32(new Uint8Array(0))).toBe(0);
     expect(crc32(Buffer.from('The quick brown fox jumps over the lazy dog'))).toBe(0x414fa339);
@@ -37,11 +37,11 @@ describe('crc32', () => {
 });
 
 describe('the CRC-32 of the host', () => {
-  it('is refused when it computes something else', () => {
+  it('is rejected if it gives different results', () => {
     expect(() => useHostCrc32(() => 0)).toThrow(RangeError);
   });
 
-  it('does the long ones, in any part and any pieces, and is asked for no short one', () => {
+  it('is used for long inputs at any offset and chunking, and never for short ones', () => {
     const lengths: number[] = [];
     useHostCrc32((bytes, seed) => {
       lengths.push(bytes.length);
@@ -76,7 +76,7 @@ describe('byte strings', () => {
     );
   });
 
-  it('lie within bounds as their order says', () => {
+  it('are within bounds according to their order', () => {
     fc.assert(
       fc.property(bytes, pair, (key, [from, to]) => {
         const above = Buffer.compare(key, from);
@@ -101,8 +101,8 @@ describe('the bounds of a prefix', () => {
   });
 });
 
-describe('the checks of input', () => {
-  it('refuse limits that leave no room for a key, and values that are no numbers', () => {
+describe('input validation', () => {
+  it('rejects a key limit below 1, and limits that are not numbers', () => {
     expect(() => checkLimits(DEFAULT_LIMITS)).not.toThrow();
     for (const maxKeyBytes of [0, -1, 1.5, Number.NaN, Number.POSITIVE_INFINITY]) {
       expect(() => checkLimits({ maxKeyBytes, maxValueBytes: 1 })).toThrow(RangeError);
@@ -110,8 +110,8 @@ describe('the checks of input', () => {
     expect(() => checkLimits({ maxKeyBytes: 1, maxValueBytes: -1 })).toThrow(RangeError);
   });
 
-  it('refuse an operation that is none', () => {
+  it('rejects an unknown operation', () => {
     const batch = [{ type: 'merge', key: Uint8Array.of(1) }] as never;
-    expect(() => checkBatch(batch, DEFAULT_LIMITS)).toThrow('no operation is called "merge"');
+    expect(() => checkBatch(batch, DEFAULT_LIMITS)).toThrow('unknown operation type "merge"');
   });
 });

@@ -9,20 +9,23 @@ const keyOf = (n: number): Uint8Array => Uint8Array.of(n >>> 16, (n >>> 8) & 0xf
 const list = (root: Node, reverse = false) =>
   Array.from(walk(root, { reverse }), ({ key, value }) => `${key}=${value}`);
 
-/** `expect` is too slow for what is asked a million times. */
+/** `expect` is too slow for a million assertions. */
 function must(holds: boolean, what: string): void {
   if (!holds) throw new Error(`not so: ${what}`);
 }
 
-/** Checks what the head of the source file promises; gives the height. */
+/** Checks the invariants documented in persistent-tree.ts, and returns the height. */
 function checkShape(node: Node, isRoot: boolean, from?: Uint8Array, to?: Uint8Array): number {
   const slots = node.children ? node.children.length : node.keys.length;
   must(slots <= MAX_SLOTS, 'a node has at most its slots');
   must(isRoot || slots > 0, 'no node but the root is empty');
   node.keys.forEach((key, i) => {
     must(i === 0 || compareBytes(node.keys[i - 1]!, key) < 0, 'keys ascend');
-    must(from === undefined || compareBytes(from, key) <= 0, 'keys are above what is left of them');
-    must(to === undefined || compareBytes(key, to) < 0, 'keys are below what is right of them');
+    must(
+      from === undefined || compareBytes(from, key) <= 0,
+      'keys are not below the left separator',
+    );
+    must(to === undefined || compareBytes(key, to) < 0, 'keys are below the right separator');
   });
   if (!node.children) return 1;
   must(node.children.length === node.keys.length + 1, 'a separator lies between two children');
@@ -34,7 +37,7 @@ function checkShape(node: Node, isRoot: boolean, from?: Uint8Array, to?: Uint8Ar
 }
 
 describe('a persistent tree', () => {
-  it.each([1, 2, 3])('keeps every frozen root as it was (seed %i)', (seed) => {
+  it.each([1, 2, 3])('never changes a frozen root (seed %i)', (seed) => {
     const draw = seeded(seed);
     const tree = new PersistentTree();
     const model = new Map<number, number>();
@@ -47,12 +50,12 @@ describe('a persistent tree', () => {
       const shrinks = step > 9_000 && step < 18_000;
       if (draw(10) < (shrinks ? 8 : 2)) {
         const value = tree.delete(keyOf(n));
-        must(value?.[0] === model.get(n), 'delete gives what was there');
+        must(value?.[0] === model.get(n), 'delete returns the previous value');
         model.delete(n);
       } else {
         const value = draw(256);
         const previous = tree.set(keyOf(n), Uint8Array.of(value));
-        must(previous?.[0] === model.get(n), 'set gives what was there');
+        must(previous?.[0] === model.get(n), 'set returns the previous value');
         model.set(n, value);
       }
       if (step % 2_000 === 0) frozen.push({ root: tree.freeze(), entries: entries() });

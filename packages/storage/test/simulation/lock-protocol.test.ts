@@ -4,7 +4,7 @@ import { type Protocol, runLockWorld } from './lock-world.ts';
 
 const RUNS = 4_000;
 
-/** Runs the sound protocol over a medium that leaves something out. */
+/** Runs the correct protocol over a medium that omits one step. */
 const over =
   (break_: <Owner>(medium: LockMedium<Owner>) => Partial<LockMedium<Owner>>): Protocol =>
   (medium) =>
@@ -13,7 +13,7 @@ const over =
 const planted: Record<string, Protocol> = {
   'does not look at the floor again': over((medium) => {
     let reads = 0;
-    // Every second reading is the one of step 4.
+    // Every second read is the one in step 4.
     return { readFloor: () => (reads++ % 2 === 0 ? medium.readFloor() : 0) };
   }),
   'never writes the floor': over(() => ({ writeFloor: () => {} })),
@@ -31,10 +31,10 @@ const planted: Record<string, Protocol> = {
       return medium.createRecord(generation);
     },
   })),
-  'takes everybody for dead': over(() => ({ isHeld: () => false })),
+  'treats every owner as dead': over(() => ({ isHeld: () => false })),
 };
 
-/** The first seed whose run ends with two holders, or none possible. */
+/** Finds the first seed that ends with two holders or a lock that cannot be acquired. */
 function firstViolation(protocol?: Protocol): { seed: number; acquisitions: number } {
   let acquisitions = 0;
   for (let seed = 1; seed <= RUNS; seed += 1) {
@@ -46,7 +46,7 @@ function firstViolation(protocol?: Protocol): { seed: number; acquisitions: numb
 }
 
 describe('the lock protocol', () => {
-  it('never has two holders, whoever sleeps or dies when, and somebody always gets it', () => {
+  it('is mutually exclusive and live under any pauses and crashes', () => {
     const { seed, acquisitions } = firstViolation();
     expect(`replay: runLockWorld(${seed})`).toBe('replay: runLockWorld(0)');
     expect(acquisitions).toBeGreaterThan(RUNS * 5);

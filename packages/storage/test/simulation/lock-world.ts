@@ -1,10 +1,10 @@
 /**
- * Contenders for one lock, stepped in an order drawn from a seed: they acquire, hold, release, die
- * at any step, and now and then the power is cut. Ends with the first moment at which two hold it.
+ * Simulates contenders for one lock in a seeded interleaving. They acquire, hold, release and die
+ * at any step, with occasional power losses. A run stops as soon as two hold the lock.
  *
- * A directory listing spans the time since the contender's step before: what came or went in
- * between may be listed or not, as drawn. After a power cut any records and an older floor may be
- * what is left. At last everybody dies, and one alone must be able to take the lock.
+ * Directory listings are not atomic: entries created or removed since the contender's previous step
+ * are included at random. A power loss can leave any subset of records and an older floor. Finally
+ * all contenders die, and a new one must be able to acquire the lock.
  */
 import { seeded } from '../../src/conformance/observe.ts';
 import { acquireSteps, type LockMedium, type LockOutcome } from '../../src/lock-protocol.ts';
@@ -29,7 +29,7 @@ interface Contender {
 export interface LockRun {
   /** How many contenders held the lock at the end: 2 is a violation. */
   readonly holders: number;
-  /** Whether, with everybody dead, nobody could take the lock: a violation, too. */
+  /** Whether the lock could not be acquired after all contenders died: a liveness violation. */
   readonly stuck: boolean;
   readonly acquisitions: number;
   readonly steps: number;
@@ -97,7 +97,7 @@ export function runLockWorld(seed: number, protocol: Protocol = acquireSteps): L
     floors.push(floors[draw(floors.length)]!);
   };
 
-  // Some contenders sleep for long while others go on, which is where stale views come from.
+  // Some contenders pause for a long time while others run, which produces stale views.
   let awake = 0;
   for (let step = 1; step <= STEPS; step += 1) {
     if (draw(12) === 0) awake = draw(CONTENDERS);

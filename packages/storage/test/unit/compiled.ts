@@ -1,6 +1,6 @@
 /**
- * The package's Node part as plain JavaScript, for child processes: Node 20 loads no TypeScript.
- * Only types are taken away, file by file, so no bundler is needed.
+ * Compiles the package's Node entry to JavaScript for child processes, because Node 20 cannot load
+ * TypeScript. Types are stripped file by file, so no bundler is needed.
  */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,13 +1,11 @@
-/**
- * Real containers, as far as locks can tell: namespaces of their own, with a boot id and a name.
- */
+/** Minimal containers for lock tests: separate namespaces, boot id and host name. */
 import { spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 
 const NAMESPACES = ['--pid', '--fork', '--kill-child', '--mount-proc', '--uts', '--mount'];
 
-/** Only root may make them; where CI says so, they have to be there. */
+/** Creating them requires root. CI can make them mandatory. */
 export const hasContainers: boolean =
   process.env.CI === 'true' || spawnSync('unshare', [...NAMESPACES, 'true']).status === 0;
 
@@ -15,8 +13,8 @@ const ENTER =
   'hostname "$1"; mount --bind "$2" /proc/sys/kernel/random/boot_id; shift 2; exec "$@"';
 
 /**
- * The command that starts what follows it in a container of its own. LXC and systemd-nspawn give
- * each a boot id, which lies in `directory` here; Docker and Kubernetes leave the machine's.
+ * Returns a command prefix that runs a program in a new container. LXC and systemd-nspawn give each
+ * container its own boot id, stored in `directory` here; Docker and Kubernetes keep the host's.
  */
 export function container({
   directory,

@@ -1,8 +1,8 @@
-/** Real processes that contend for locks, told line by line what to do. */
+/** Real processes that contend for locks, controlled over standard input. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 
-/** Does as it is told, and answers with one line each. */
+/** Executes one command per line and replies with one line. */
 const PROGRAM = `
   import { createInterface } from 'node:readline';
   import { closeSync, existsSync, mkdirSync, openSync, renameSync, rmSync } from 'node:fs';
@@ -60,7 +60,7 @@ const PROGRAM = `
 export interface ContenderOptions {
   /** The URL of the module with `nodeFileSystem`. */
   readonly node: string;
-  /** What starts it, with its arguments, such as `unshare`. @default Node itself */
+  /** Wrapper command and arguments, such as `unshare`. @default none */
   readonly within?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
 }

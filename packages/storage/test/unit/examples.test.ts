@@ -14,7 +14,7 @@ afterAll(() => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-it('the counter counts on, on a disk and in memory', async () => {
+it('the counter example increments, on disk and in memory', async () => {
   process.argv = [argv[0]!, 'counter', directory];
   const log = vi.spyOn(console, 'log').mockImplementation(() => {});
   const { increment } = await import('../../examples/counter.ts');

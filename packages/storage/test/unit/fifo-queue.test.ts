@@ -1,7 +1,7 @@
 import { FifoQueue } from '@ds/storage/engine';
 import { expect, it } from 'vitest';
 
-it('a line serves in order, whoever joins meanwhile', () => {
+it('a queue is FIFO under interleaved pushes and shifts', () => {
   const line = new FifoQueue<number>();
   const model: number[] = [];
   expect(line.shift()).toBeUndefined();
@@ -18,7 +18,7 @@ it('a line serves in order, whoever joins meanwhile', () => {
   expect([line.length, line.shift(), line.takeAll()]).toEqual([0, undefined, []]);
 });
 
-it('a long line is served without moving those who wait', () => {
+it('draining a long queue takes linear time', () => {
   const line = new FifoQueue<number>();
   for (let who = 0; who < 1_000_000; who += 1) line.push(who);
   // An array's own `shift` takes minutes for these.

@@ -8,7 +8,7 @@ import { type Compiled, compile } from './compiled.ts';
 let compiled: Compiled;
 let directory: string;
 
-/** A program whose lines say what it was asked for. */
+/** A program that echoes its parsed arguments. */
 const PROGRAM = (node: string): string => `
   import { runInspect } from '${node}';
   runInspect('usage: example', function* ({ fileSystem, directory, entries }) {
@@ -35,14 +35,14 @@ function run(...given: string[]): { status: number | null; output: string; compl
   return { status, output: stdout, complaint: stderr };
 }
 
-describe('a program for looking at files', () => {
+describe('runInspect', () => {
   it('prints its lines', () => {
     const expected = { status: 0, output: `${directory} true\nprogram.mjs\n`, complaint: '' };
     expect(run('inspect', directory, '--entries')).toEqual(expected);
   });
 
   it.each([[], ['look', 'x'], ['inspect'], ['inspect', 'a', 'b']])(
-    'tells how it is used when asked for: %s',
+    'prints usage for the arguments: %s',
     (...given) => {
       expect(run(...given)).toEqual({ status: 2, output: '', complaint: 'usage: example\n' });
     },
@@ -54,7 +54,7 @@ describe('a program for looking at files', () => {
     expect(complaint).toContain("'--all'");
   });
 
-  it('says in one sentence what it cannot read', () => {
+  it('prints a one-line error for an unreadable directory', () => {
     const { status, output, complaint } = run('inspect', join(directory, 'absent'));
     expect([status, output.split('\n').length]).toEqual([1, 2]);
     expect(complaint.trim().split('\n')).toHaveLength(1);
@@ -62,7 +62,7 @@ describe('a program for looking at files', () => {
   });
 });
 
-it('ends quietly when nobody reads on', () => {
+it('exits quietly when its output pipe closes', () => {
   const many = join(directory, 'many.mjs');
   writeFileSync(
     many,

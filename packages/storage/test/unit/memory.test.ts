@@ -8,7 +8,7 @@ const put = (key: string, length: number) =>
   ({ type: 'put', key: bytes(key), value: new Uint8Array(length) }) as const;
 
 describe('MemoryStore', () => {
-  it('refuses a batch beyond maxBytes whole, and takes one that makes room first', async () => {
+  it('atomically rejects a batch above maxBytes, and accepts one that frees space first', async () => {
     const store = new MemoryStore({ maxBytes: 100 });
     await store.write([put('a', 50), put('b', 40)]);
     expect(store.status().bytes).toBe(92);
@@ -21,12 +21,12 @@ describe('MemoryStore', () => {
     expect(store.status().bytes).toBe(97);
   });
 
-  it('refuses limits that are none', () => {
+  it('rejects invalid limits', () => {
     expect(() => new MemoryStore({ maxBytes: Number.POSITIVE_INFINITY })).toThrow(RangeError);
     expect(() => new MemoryStore({ maxKeyBytes: 0 })).toThrow(RangeError);
   });
 
-  it('keeps no memory of a Buffer, and gives out plain Uint8Arrays', async () => {
+  it("does not retain a Buffer's memory, and returns plain Uint8Arrays", async () => {
     const store = new MemoryStore();
     const value = Buffer.from('value');
     await store.write([{ type: 'put', key: Buffer.from('key'), value }]);
@@ -36,7 +36,7 @@ describe('MemoryStore', () => {
     expect(kept?.constructor).toBe(Uint8Array);
   });
 
-  it('starts a range anew each time it is looped over', async () => {
+  it('restarts a range on each iteration', async () => {
     const store = new MemoryStore();
     const range = store.range();
     expect([...range].length).toBe(0);
@@ -46,7 +46,7 @@ describe('MemoryStore', () => {
 });
 
 describe('MemoryFileSystem', () => {
-  it('gives the space of a removed file back when the last one closes it', () => {
+  it("frees a removed file's space when its last handle closes", () => {
     const fileSystem = new MemoryFileSystem({ maxBytes: 100 });
     const file = fileSystem.open('/a', { mode: 'create' });
     file.preallocate(80);
@@ -67,7 +67,7 @@ describe('MemoryFileSystem', () => {
     file.preallocate(100);
   });
 
-  it('takes relative paths, dots and doubled slashes for what they mean', () => {
+  it('normalizes relative paths, dots and repeated slashes', () => {
     const fileSystem = new MemoryFileSystem();
     fileSystem.mkdir('a/b');
     fileSystem.open('/a//b/./c', { mode: 'create' }).close();
@@ -75,7 +75,7 @@ describe('MemoryFileSystem', () => {
     expect(fileSystem.list('/')).toEqual(['a']);
   });
 
-  it('refuses positions that are none, mistakes of the program', () => {
+  it('throws for invalid positions', () => {
     const file = new MemoryFileSystem().open('a', { mode: 'write' });
     expect(() => file.read(-1, new Uint8Array(1))).toThrow(RangeError);
     expect(() => file.write(0.5, new Uint8Array(1))).toThrow(RangeError);

@@ -42,7 +42,7 @@ it('a released lock is taken over, in a layout that the old release respects', (
   lock().release();
 });
 
-it('a lock is refused while its old owner lives, and taken over after its death', async () => {
+it('a lock is denied while its old owner lives, and taken over after its death', async () => {
   const owner = spawn(process.execPath, ['-e', 'process.stdin.resume()']);
   const exited = once(owner, 'exit');
   try {

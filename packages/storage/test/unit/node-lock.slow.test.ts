@@ -1,4 +1,4 @@
-/** Locks between real processes: owners that are killed, races, and records that must be judged. */
+/** Locks between real processes: killed owners, races and liveness checks of records. */
 import {
   cpSync,
   existsSync,
@@ -53,7 +53,7 @@ function refusal(file = path()): StorageError {
   throw new Error('the lock was free');
 }
 
-/** Puts a record there as an owner with these facts would have, without the kernel's lock. */
+/** Writes a record for an owner with these fields, without taking the kernel lock. */
 function leaveRecord(facts: Partial<Owner> & { version?: number }, generation = 1): string {
   nodeFileSystem().lock(`${path()}-mine`).release();
   const mine = JSON.parse(readFileSync(`${path()}-mine/1/owner`, 'utf8')) as Owner;
@@ -75,7 +75,7 @@ describe('a lock between processes', () => {
     expect(error.code).toBe('STORAGE_LOCKED');
     const { pid, host } = JSON.parse(readFileSync(`${path()}/1/owner`, 'utf8')) as Owner;
     expect(error.message).toMatch(`by process ${pid} on ${host}, since 20`);
-    expect(error.message).toContain('end that one, or open another directory');
+    expect(error.message).toContain('stop that process, or open another directory');
     await owner.kill();
     const lock = nodeFileSystem().lock(path());
     expect(refusal().message).toContain(`by process ${process.pid}`);
@@ -84,7 +84,7 @@ describe('a lock between processes', () => {
   });
 
   it('of a dead owner goes to exactly one of eight that race for it, each time', async () => {
-    // Half of them cannot ask the kernel.
+    // Half of them have no `flock` program.
     const contenders = Array.from({ length: 8 }, (_, i) =>
       contender(i % 2 === 0 ? {} : { env: WITHOUT_PROGRAMS }),
     );
@@ -94,7 +94,7 @@ describe('a lock between processes', () => {
     await victim.kill();
     for (let round = 0; round < rounds; round += 1) {
       const file = `${path()}-${round}`;
-      // Once from the dead, twice from the one before, who has released it.
+      // First from the dead owner, then twice from the previous winner after its release.
       for (let again = 0; again < 3; again += 1) {
         const answers = await Promise.all(contenders.map((one) => one.tell('attempt', file)));
         expect(answers.filter((answer) => answer === 'won')).toEqual(['won']);
@@ -104,7 +104,7 @@ describe('a lock between processes', () => {
     }
   });
 
-  it('lets one in at a time, while six take it over and over and one of them dies', async () => {
+  it('is mutually exclusive while six processes contend and one of them dies', async () => {
     const contenders = Array.from({ length: 6 }, (_, i) =>
       contender(i % 2 === 0 ? {} : { env: WITHOUT_PROGRAMS }),
     );
@@ -155,7 +155,7 @@ describe.runIf(hasContainers)('a lock between containers', () => {
     },
   );
 
-  it('is respected where one of the two cannot ask the kernel, with a way to go on', async () => {
+  it('is respected if either side lacks flock, and the error gives a remedy', async () => {
     for (const ownBootId of [true, false]) {
       for (const [mine, theirs] of [
         [{}, WITHOUT_PROGRAMS],
@@ -172,14 +172,14 @@ describe.runIf(hasContainers)('a lock between containers', () => {
         await owner.kill();
         const reason = await other.tell('why', file);
         expect(reason).toContain('which cannot be seen from here');
-        expect(reason).toContain(`remove ${file}/1 and try again`);
+        expect(reason).toContain(`remove ${file}/1 and retry`);
         rmSync(`${file}/1`, { recursive: true });
         expect(await other.tell('attempt', file)).toBe('won');
       }
     }
   });
 
-  it('lets one in at a time, in and out of containers, while some are killed', async () => {
+  it('is mutually exclusive across containers while some are killed', async () => {
     const places = [undefined, true, false, true, undefined, false];
     const contenders = places.map((ownBootId) =>
       contender(ownBootId === undefined ? {} : { within: container({ directory, ownBootId }) }),
@@ -230,7 +230,7 @@ describe.runIf(hasContainers)('a locked directory that is replaced by another', 
   const withoutProc = ['unshare', '--mount', 'sh', '-c', enter, 'sh'];
 
   it.each([
-    ['goes on being the one that is meant', [], /^in the one it locked$/],
+    ['is still reached by its paths', [], /^in the one it locked$/],
     ['is noticed where the system has no path to it', withoutProc, /was moved or replaced/],
   ])('%s', async (_, within, answer) => {
     const place = join(directory, 'place');
@@ -251,7 +251,7 @@ describe('the owner in a record', () => {
     expect(refusal().code).toBe('STORAGE_LOCKED');
   });
 
-  it('is dead when the machine has been started anew since then, and else unknown', () => {
+  it('is dead if the host has rebooted since, and otherwise unknown', () => {
     const file = leaveRecord({ bootId: 'another boot' });
     expect(refusal().message).toContain('cannot be seen from here');
     utimesSync(file, 1, 1);
@@ -262,7 +262,7 @@ describe('the owner in a record', () => {
     leaveRecord({ pidNamespace: 'pid:[1]', pid: 999_999_999 }, 7);
     const error = refusal();
     expect(error.code).toBe('STORAGE_LOCKED');
-    expect(error.message).toContain(`remove ${path()}/7 and try again`);
+    expect(error.message).toContain(`remove ${path()}/7 and retry`);
     rmSync(`${path()}/7`, { recursive: true });
     nodeFileSystem().lock(path()).release();
   });
@@ -272,12 +272,12 @@ describe('the owner in a record', () => {
     expect(refusal().message).toContain('later version');
   });
 
-  it('is unknown when one side cannot tell the boot', () => {
+  it('is unknown if either boot id is missing', () => {
     leaveRecord({ bootId: null });
     expect(refusal().message).toContain('cannot be seen from here');
   });
 
-  it('is dead when a power cut left nothing of the record, or of the floor', () => {
+  it('is dead if a power loss erased the record or the floor', () => {
     writeFileSync(leaveRecord({}, 4), '');
     writeFileSync(`${path()}/floor`, new Uint8Array(13));
     const lock = nodeFileSystem().lock(path());
@@ -287,7 +287,7 @@ describe('the owner in a record', () => {
 });
 
 describe('the files of a lock', () => {
-  it('are two when all is quiet, and drafts of the dead are cleared away', () => {
+  it('are two when idle, and temporary records of dead contenders are removed', () => {
     nodeFileSystem().lock(path()).release();
     const draft = `${path()}/01234567-89ab-cdef-0123-456789abcdef`;
     mkdirSync(draft);
@@ -299,7 +299,7 @@ describe('the files of a lock', () => {
     expect(readFileSync(`${path()}/floor`, 'utf8')).toBe('generation 5\n');
   });
 
-  it('are not put in the place of something else', () => {
+  it('never replace an unrelated file', () => {
     writeFileSync(path(), 'precious');
     writeFileSync(`${path()}.12345`, 'mine');
     expect(refusal().code).toBe('STORAGE_IO');
@@ -307,7 +307,7 @@ describe('the files of a lock', () => {
     expect(readdirSync(directory)).toEqual(['lock', 'lock.12345']);
   });
 
-  it('may be removed by a person while the lock is held, and releasing is still harmless', () => {
+  it('may be removed by an operator while held, and releasing is still harmless', () => {
     const lock = nodeFileSystem().lock(path());
     rmSync(`${path()}/1`, { recursive: true });
     const next = nodeFileSystem().lock(path());

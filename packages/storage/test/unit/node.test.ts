@@ -36,17 +36,17 @@ function openPaths(): string[] {
     try {
       return [readlinkSync(`/proc/self/fd/${descriptor}`)];
     } catch {
-      // The one that listed them is gone again.
+      // The descriptor used for the listing is already closed.
       return [];
     }
   });
 }
 
 describe('nodeFileSystem', () => {
-  it('reads into more than Node takes in one call', () => {
+  it("reads into a buffer larger than Node's per-call limit", () => {
     const file = fileSystem.open(join(directory, 'file'), { mode: 'create' });
     file.write(0, Uint8Array.of(1, 2, 3));
-    // Only what is read is ever touched.
+    // Only the pages that are read into get allocated.
     expect(file.read(0, new Uint8Array(2 ** 31 + 1))).toBe(3);
     file.close();
   });
@@ -67,7 +67,7 @@ describe('nodeFileSystem', () => {
   });
 
   it.runIf(process.platform === 'linux')(
-    'keeps the file open under a running sync, lest its descriptor come to mean another',
+    'keeps a file open during a sync, so that its descriptor is not reused',
     async () => {
       const path = join(directory, 'a');
       const isOpen = () => openPaths().includes(path);
@@ -89,20 +89,17 @@ describe('nodeFileSystem', () => {
     expect(statSync(path).blocks * 512).toBeGreaterThanOrEqual(1_000_000);
   });
 
-  it.each([-1, 1.5, Number.NaN])(
-    'refuses the position %s, a mistake of the program',
-    (position) => {
-      const file = fileSystem.open(join(directory, 'a'), { mode: 'write' });
-      const byte = new Uint8Array(1);
-      expect(() => file.read(position, byte)).toThrow(RangeError);
-      expect(() => file.write(position, byte)).toThrow(RangeError);
-      expect(() => file.truncate(position)).toThrow(RangeError);
-      expect(() => file.preallocate(position)).toThrow(RangeError);
-      file.close();
-    },
-  );
+  it.each([-1, 1.5, Number.NaN])('throws for the position %s', (position) => {
+    const file = fileSystem.open(join(directory, 'a'), { mode: 'write' });
+    const byte = new Uint8Array(1);
+    expect(() => file.read(position, byte)).toThrow(RangeError);
+    expect(() => file.write(position, byte)).toThrow(RangeError);
+    expect(() => file.truncate(position)).toThrow(RangeError);
+    expect(() => file.preallocate(position)).toThrow(RangeError);
+    file.close();
+  });
 
-  it('takes a sync that fails for want of room for a failure, since nobody knows what it covered', async () => {
+  it('reports ENOSPC from a sync as a failure, because the state of the data is unknown', async () => {
     const file = fileSystem.open(join(directory, 'file'), { mode: 'create' });
     const { fdatasync } = fs;
     const full = Object.assign(new Error('no space left'), { code: 'ENOSPC' });
@@ -117,7 +114,7 @@ describe('nodeFileSystem', () => {
     }
   });
 
-  it('says so where a directory cannot be made, and does not try for ever', () => {
+  it('reports a directory that cannot be created instead of retrying indefinitely', () => {
     const disk = join(directory, 'disk');
     symlinkSync(join(directory, 'not mounted'), disk);
     for (const path of [disk, join(disk, 'a', 'b')]) {
@@ -128,14 +125,14 @@ describe('nodeFileSystem', () => {
     expect(errorOf(() => fileSystem.mkdir('/dev/null/a')).code).toBe('STORAGE_NOT_A_DIRECTORY');
   });
 
-  it.runIf(process.platform === 'linux')('names what takes no directories', () => {
+  it.runIf(process.platform === 'linux')('names a parent that rejects new directories', () => {
     expect(errorOf(() => fileSystem.mkdir('/proc/x/y'))).toMatchObject({
       code: 'STORAGE_IO',
-      message: 'nothing can be made in /proc: choose another place than /proc/x',
+      message: 'cannot create entries in /proc: choose a different path than /proc/x',
     });
   });
 
-  it('holds nothing of a directory whose lock it was refused', () => {
+  it('leaks no descriptor of a directory whose lock was denied', () => {
     const held = fileSystem.lock(join(directory, 'lock'));
     const before = openPaths().length;
     const refused = errorOf(() => nodeFileSystem().lock(join(directory, 'lock')));
@@ -144,9 +141,12 @@ describe('nodeFileSystem', () => {
   });
 });
 
-it.each(['file:///data', '~/data', '~'])('%s is refused: only others know it as a path', (path) => {
-  expect(errorOf(() => fileSystem.resolve(path))).toMatchObject({
-    code: 'STORAGE_INVALID_ARGUMENT',
-    message: expect.stringContaining('working directory'),
-  });
-});
+it.each(['file:///data', '~/data', '~'])(
+  '%s is rejected, because Node does not expand it',
+  (path) => {
+    expect(errorOf(() => fileSystem.resolve(path))).toMatchObject({
+      code: 'STORAGE_INVALID_ARGUMENT',
+      message: expect.stringContaining('working directory'),
+    });
+  },
+);

@@ -9,7 +9,7 @@ import { compile } from './compiled.ts';
 const compiled = compile();
 afterAll(() => compiled.dispose());
 
-/** A home directory of mode 0711: one may go through it, and not read it. */
+/** A home directory of mode 0711, which can be traversed but not read. */
 class ClosedParent extends MemoryFileSystem {
   readonly synced: string[] = [];
 

@@ -24,7 +24,7 @@ const batch = [
   { type: 'deleteRange', gte: key, lt: new Uint8Array([2]) },
 ];
 const read = { args: () => [bounds], close: (range: Iterable<unknown>) => [...range] };
-/** Not a plain object: what a file system is made of is its own affair. */
+/** Not a plain object, so the validation sweep does not mutate its fields. */
 const disk = (): memory.MemoryFileSystem => {
   const files = new MemoryFileSystem();
   files.open('/a', { mode: 'create' }).write(0, key);
@@ -39,7 +39,7 @@ function filesOf(make: () => { fileSystem: storage.FileSystem; root: string }) {
     (...args: unknown[]): unknown => {
       const { fileSystem, root } = make();
       fileSystem.open(`${root}/a`, { mode: 'write' }).close();
-      // Whatever a path is, it stays below the root.
+      // Keep every generated path below the root.
       const below = args.map((each) => (typeof each === 'string' ? `${root}/${each}` : each));
       return call(fileSystem, ...(below as never[]));
     };
@@ -85,7 +85,7 @@ sweepValidation(
   fileBorders,
 );
 
-const FOR_ENGINES = 'for engines, which hand over what they have checked';
+const FOR_ENGINES = 'for engines, which pass validated arguments';
 const INNERMOST = 'the innermost loop of engines, where a check would cost as much as the work';
 /** The limits are an engine's own. */
 const limited =
@@ -94,7 +94,7 @@ const limited =
     check(given, DEFAULT_LIMITS);
 
 sweepValidation(storage, {
-  StorageError: 'says what whoever throws it has to say',
+  StorageError: 'carries arbitrary values from the code that throws it',
   clearAway: FOR_ENGINES,
   inTakenRoom: FOR_ENGINES,
   isResourceExhausted: { args: () => [new Error('any')] },
@@ -143,7 +143,7 @@ sweepValidation(
 
 sweepValidation(node, {
   nodeFileSystem: none,
-  runInspect: 'the whole of a program: it reads the command line, prints and sets the exit code',
+  runInspect: 'a complete program: it reads the command line, prints and sets the exit code',
 });
 
 const quiet = { toBe: () => {}, toEqual: () => {} };

@@ -1,7 +1,7 @@
-/** Nothing grows with history alone; `npm run soak` lives longer. */
+/** Resource use does not grow with history alone. `npm run soak` runs a longer version. */
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
-import { longLife } from '../long-life.ts';
+import { longLife } from '../endurance.ts';
 
 it('a store opened with other options each time neither grows nor loses anything', async () => {
   const fileSystem = new MemoryFileSystem();

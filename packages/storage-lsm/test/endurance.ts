@@ -1,11 +1,11 @@
-/** A long life of this engine: default sizes, and other options each time that it is opened. */
-import { type LifeFigures, type LongLifeOptions, liveLong } from '@ds/sim/engines';
+/** Endurance test setup: default sizes, and different options on each reopening. */
+import { type EnduranceFigures, type EnduranceOptions, runEndurance } from '@ds/sim/engines';
 import { type LsmStoreOptions, openLsmStore } from '../src/index.ts';
 import { deflateCodec } from '../src/node.ts';
 
 const MIB = 1024 * 1024;
 
-/** Each may be followed by any other, and none but the first is for ever. */
+/** Any option set can follow any other. */
 const codecs = [deflateCodec()];
 const CHANGES: readonly Partial<LsmStoreOptions>[] = [
   { codecs },
@@ -22,9 +22,9 @@ const CHANGES: readonly Partial<LsmStoreOptions>[] = [
   },
 ];
 
-export function longLife(options: Omit<LongLifeOptions, 'open'>): Promise<LifeFigures> {
+export function longLife(options: Omit<EnduranceOptions, 'open'>): Promise<EnduranceFigures> {
   const { directory } = options;
-  return liveLong({
+  return runEndurance({
     ...options,
     open: (fileSystem, life) =>
       openLsmStore({ directory, fileSystem, ...CHANGES[life % CHANGES.length] }),
