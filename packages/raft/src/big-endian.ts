@@ -1,12 +1,12 @@
-/** Safe integers as eight bytes, as every format of this package has them. */
+/** Encodes safe integers as big-endian u64, as all of this package's formats do. */
 
-/** Big-endian, so that keys sort as numbers do. */
+/** Big-endian, so that keys sort in numeric order. */
 export function writeU64(bytes: Uint8Array, at: number, value: number): void {
   writeU32(bytes, at, Math.floor(value / 2 ** 32));
   writeU32(bytes, at + 4, value >>> 0);
 }
 
-/** By hand: a view per number costs more than the number. */
+/** Avoids a `DataView`, whose allocation costs more than the write. */
 function writeU32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at] = value >>> 24;
   bytes[at + 1] = value >>> 16;
@@ -17,6 +17,6 @@ function writeU32(bytes: Uint8Array, at: number, value: number): void {
 export function readU64(bytes: Uint8Array, at: number): number {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const [high, low] = [view.getUint32(at), view.getUint32(at + 4)];
-  // What went through the product the engine keeps as a floating-point number, however small it is.
+  // V8 keeps the result of the multiplication as a heap double even when it is small.
   return high === 0 ? low : high * 2 ** 32 + low;
 }

@@ -1,11 +1,11 @@
 #!/usr/bin/env node
-/** `npx @ds/raft inspect DIR [--entries]`: the files of a log as text. */
+/** `npx @ds/raft inspect DIR [--entries]`: prints a log directory as text. */
 import { runInspect } from '@ds/storage/node';
 import { inspect } from './log/inspect.ts';
 
 const USAGE = `usage: raft inspect DIRECTORY [--entries]
 
-Says what the files of a log hold, and where they are damaged. Changes nothing.
-  --entries  every record, not only how many there are`;
+Prints the contents of a Raft log directory and reports corruption. Read-only.
+--entries  print every record instead of record counts`;
 
 runInspect(USAGE, inspect);

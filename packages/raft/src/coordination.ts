@@ -1,6 +1,4 @@
-/**
- * Keys with leases and watchers, and what is made of them: locks with fencing tokens, elections.
- */
+/** Replicated keys with leases and watchers, and locks and leader election built on them. */
 export {
   type Batch,
   type Condition,

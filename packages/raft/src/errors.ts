@@ -1,6 +1,6 @@
 import { CodedError } from '@ds/internal';
 
-/** What can go wrong, by code; the README has a heading for each. */
+/** Error codes; docs/errors.md describes each. */
 export type RaftErrorCode =
   | 'RAFT_NOT_LEADER'
   | 'RAFT_UNCERTAIN'
@@ -18,7 +18,7 @@ export type RaftErrorCode =
   | 'RAFT_FORMAT'
   | 'RAFT_WRONG_IDENTITY';
 
-/** Why a change is refused; see {@link RaftError.refusal}. */
+/** Why a membership change was rejected; see {@link RaftError.refusal}. */
 export type ChangeRefusal =
   | 'already-joint'
   | 'not-joint'
@@ -36,19 +36,19 @@ export type ChangeRefusal =
   | 'new-leader';
 
 export interface RaftErrorOptions extends ErrorOptions {
-  /** The member believed to lead, for `RAFT_NOT_LEADER` and `RAFT_UNCERTAIN`. */
+  /** For `RAFT_NOT_LEADER` and `RAFT_UNCERTAIN`: the presumed leader. */
   readonly leaderHint?: string | undefined;
-  /** For `RAFT_OVERLOADED`: when to try again, in ms from now. */
+  /** For `RAFT_OVERLOADED`: how long to wait before retrying. */
   readonly retryAfterMs?: number | undefined;
-  /** For `RAFT_UNSAFE_CHANGE`: why the members may not change like this, or not now. */
+  /** For `RAFT_UNSAFE_CHANGE`: why the membership change was rejected. */
   readonly refusal?: ChangeRefusal | undefined;
-  /** For `RAFT_CORRUPT` and `RAFT_FORMAT`: the file concerned. */
+  /** For `RAFT_CORRUPT` and `RAFT_FORMAT`: the affected file. */
   readonly path?: string | undefined;
-  /** For `RAFT_CORRUPT`: where in the file the damage was noticed, in bytes. */
+  /** For `RAFT_CORRUPT`: byte offset of the corruption in the file. */
   readonly offset?: number | undefined;
 }
 
-/** The one error of this package; match on `code`. */
+/** This package's error class; match on `code`. */
 export class RaftError extends CodedError<RaftErrorCode> {
   protected static override readonly codePrefix = 'RAFT_';
   override readonly name = 'RaftError';
@@ -77,40 +77,38 @@ interface Leadership {
 export function notLeader(core: Leadership): RaftError {
   const leaderHint = core.transferringTo ?? core.leader;
   const text = leaderHint === undefined ? 'no leader is known' : `'${leaderHint}' leads`;
-  return new RaftError('RAFT_NOT_LEADER', `this node does not lead: ${text}`, { leaderHint });
+  return new RaftError('RAFT_NOT_LEADER', `this node is not the leader: ${text}`, { leaderHint });
 }
 
 export function overloaded(what: string, retryAfterMs: number): RaftError {
-  return new RaftError('RAFT_OVERLOADED', `too many ${what} are waiting`, { retryAfterMs });
+  return new RaftError('RAFT_OVERLOADED', `too many ${what} are pending; retry later`, { retryAfterMs });
 }
 
-/** What is in the log may be committed by others, and is not applied here. */
+/** For an appended command that other members may commit but this node cannot apply. */
 export function unwritableDiskError(): RaftError {
   const text = 'this member cannot write to its disk: the command may or may not be applied';
   return new RaftError('RAFT_UNCERTAIN', text);
 }
 
 export function diskFullError(): RaftError {
-  const text = 'there is no room on the disk: nothing was appended';
+  const text = 'the disk is full: the command was not appended';
   return new RaftError('RAFT_OVERLOADED', text, { retryAfterMs: 1_000 });
 }
 
-/** What is here and what the leader has cannot both be what the group has decided. */
+/** This node's committed entries conflict with the leader's log. */
 export function contradicted(leader: string): RaftError {
   const text =
-    `'${leader}' leads without entries that are committed here: an older copy of some member's ` +
-    'directory was put back, or a group was divided, and the members hold different data; stop ' +
-    'them, see which data counts, and remove and add again the members that have other';
+    `the members have diverged: leader '${leader}' lacks entries that are committed here. A data ` + 'directory was restored from an older copy, or the cluster was split. Stop the members, choose ' + 'the data to keep, then remove and re-add the members whose data differs';
   return new RaftError('RAFT_CORRUPT', text);
 }
 
-/** The node has stopped for `cause`. */
+/** The node has stopped because of `cause`. */
 export function failed(cause: unknown): RaftError {
-  const text = `the node stopped taking part: ${messageOf(cause)}`;
+  const text = `the node has failed and stopped: ${messageOf(cause)}`;
   return new RaftError('RAFT_FAILED', text, { cause });
 }
 
-/** What was thrown, in words. */
+/** The message of any thrown value. */
 export function messageOf(thrown: unknown): string {
   return (thrown as Error | undefined)?.message ?? String(thrown);
 }

@@ -1,4 +1,4 @@
-/** A log and a whole group in memory: for tests, demos and benchmarks. */
+/** An in-memory log and cluster for tests, demos and benchmarks. */
 
 export { MemoryRaftLog } from './log/memory-log.ts';
 export {

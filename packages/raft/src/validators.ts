@@ -1,4 +1,4 @@
-/** Kinds of arguments that several borders of this package take. */
+/** Argument validators shared by this package's public functions. */
 
 import type { Clock } from '@ds/clock';
 import {
@@ -15,7 +15,7 @@ import { checkNodeId, type NodeId, type Transport } from '@ds/transport';
 import { isCount, type SessionTag } from './log/entry.ts';
 
 export const nodeId: Validator<NodeId> = validator(
-  "a node's id, a string of 1 to 128 bytes",
+  'a node id (a string of 1 to 128 bytes)',
   (value) => {
     try {
       checkNodeId(value as NodeId);
@@ -27,9 +27,9 @@ export const nodeId: Validator<NodeId> = validator(
   'string',
 );
 
-/** Opaque, but for what the bytes of a configuration hold. */
+/** An address is opaque, but must fit the configuration encoding. */
 export const address: Validator<string> = validator(
-  'a string of whole characters, up to 250 bytes',
+  'a well-formed Unicode string of up to 250 bytes',
   (value) =>
     typeof value === 'string' &&
     value.isWellFormed() &&
@@ -53,9 +53,9 @@ export const store: Validator<KeyValueStore> = object<KeyValueStore>(
   'sync',
 );
 
-/** A number that every member takes: see `entry.ts`. */
+/** A number that every member's decoder accepts; see log/entry.ts. */
 export const count: Validator<number> = validator(
-  'a whole number from 0 to 2 ** 49',
+  'an integer from 0 to 2 ** 49',
   isCount,
   'number',
 );
@@ -66,7 +66,7 @@ export const TAG: Fields<SessionTag> = {
   acknowledged: required(count),
 };
 
-/** What every call takes that waits. */
+/** Options of every call that waits. */
 export const WAIT: Fields<{ readonly signal?: AbortSignal | undefined }> = { signal };
 
 export const CLOSE: Fields<{ readonly transfer?: boolean | undefined }> = { transfer: flag };

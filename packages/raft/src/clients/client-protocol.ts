@@ -1,4 +1,4 @@
-/** What clients and members say to each other, as plain data, checked field by field. */
+/** The client protocol: requests and responses as plain data, validated field by field. */
 import type { NodeId } from '@ds/transport';
 import { isCount, type SessionTag } from '../log/entry.ts';
 
@@ -11,20 +11,20 @@ export type ClientResponse =
   | { readonly kind: 'session'; readonly session: number }
   | { readonly kind: 'result'; readonly result: Uint8Array }
   | { readonly kind: 'not-leader'; readonly leader: NodeId | undefined }
-  /** Whether the command is applied is not known. */
+  /** The command may or may not have been applied. */
   | { readonly kind: 'uncertain' }
   | { readonly kind: 'overloaded' }
   | { readonly kind: 'expired' }
-  /** Trying again would change nothing. */
+  /** A permanent failure: a retry would get the same response. */
   | { readonly kind: 'refused'; readonly reason: string }
-  /** It was done, and the answer is larger than a message. */
+  /** The request succeeded, but its result exceeds the message size limit. */
   | { readonly kind: 'too-large'; readonly reason: string }
-  /** This member is of another group than the one that was meant. Nothing was done. */
+  /** The request named another group id than this member's, and was not executed. */
   | { readonly kind: 'other-group' };
 
 /**
- * What travels: also which group a client means, and which one answers; 0 where it is not known
- * yet. Names alone do not tell: a group and one that went on without it use the same.
+ * A request or response with the group id that the client expects or the server has (0 if not known
+ * yet). Node names are not enough: a cluster and its `forceNewCluster` successor share them.
  */
 export interface Addressed<Body> {
   readonly group: number;
@@ -50,7 +50,7 @@ export function encodeRequest({ group, body: request }: Addressed<ClientRequest>
   }
 }
 
-/** @throws {TypeError} for what no client asks. */
+/** @throws {TypeError} for a malformed request. */
 export function decodeRequest(plain: unknown): Addressed<ClientRequest> {
   const [group, kind, bytes, ...numbers] = Array.isArray(plain) ? (plain as unknown[]) : [];
   if (!isCount(group)) throw malformed();
@@ -83,7 +83,7 @@ export function encodeResponse({ group, body: response }: Addressed<ClientRespon
   }
 }
 
-/** @throws {TypeError} for what no member answers. */
+/** @throws {TypeError} for a malformed response. */
 export function decodeResponse(plain: unknown): Addressed<ClientResponse> {
   const [group, kind, value, more] = Array.isArray(plain) ? (plain as unknown[]) : [];
   if (!isCount(group) || more !== undefined) throw malformed();
@@ -103,5 +103,5 @@ function decodeResponseBody(kind: unknown, value: unknown): ClientResponse {
 }
 
 function malformed(): TypeError {
-  return new TypeError('not a message between client and member');
+  return new TypeError('malformed client protocol message');
 }

@@ -1,11 +1,11 @@
 /**
- * One client's numbers: which command is which, and up to where all answers have arrived.
+ * Client side of a session: assigns sequence numbers and tracks which results have arrived.
  *
- * Members remember the answer to every command above `acknowledged`, so a command sent twice is
- * applied once and answered alike; what is acknowledged they may forget (thesis 6.3).
+ * Members cache the result of every command above `acknowledged`, so a duplicate is applied once
+ * and returns the same result. They may discard acknowledged results (thesis 6.3).
  *
- * Invariants: a sequence is given out once; `acknowledged` counts only sequences that will not be
- * sent again. Cost: O(1) per command, a set of those that were answered out of turn.
+ * Invariants: a sequence number is assigned once; `acknowledged` covers only sequences that will
+ * not be resent. Cost: O(1) per command, plus a set of the sequences settled out of order.
  */
 import { argument, integer } from '@ds/internal';
 import type { SessionTag } from '../log/entry.ts';
@@ -14,7 +14,7 @@ import { MAX_UNACKNOWLEDGED } from '../state-machine/sessions.ts';
 const ID = integer(1);
 
 export class ClientSession {
-  /** What `registerSession` has returned. */
+  /** The id returned by `registerSession`. */
   readonly id: number;
   readonly #answered = new Set<number>();
   #next = 1;
@@ -24,12 +24,12 @@ export class ClientSession {
     this.id = argument('ClientSession: the id', id, ID);
   }
 
-  /** Whether members keep no more answers for this session: the next command needs another. */
+  /** True at the limit of unacknowledged commands: the next command needs a new session. */
   get isFull(): boolean {
     return this.#next - this.#acknowledged >= MAX_UNACKNOWLEDGED;
   }
 
-  /** The number of a command that was not sent before. */
+  /** Returns the next unused sequence number. */
   take(): number {
     return this.#next++;
   }
@@ -38,7 +38,7 @@ export class ClientSession {
     return { session: this.id, sequence, acknowledged: this.#acknowledged };
   }
 
-  /** `sequence` has its answer, or is given up: it is never sent again. */
+  /** Marks `sequence` as completed or abandoned. It must not be sent again. */
   settle(sequence: number): void {
     this.#answered.add(sequence);
     while (this.#answered.delete(this.#acknowledged + 1)) this.#acknowledged += 1;

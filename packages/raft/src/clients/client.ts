@@ -1,14 +1,14 @@
 /**
- * A client of a group, from a process that is no member: finds the leader, tries again with growing
- * and jittered waits, and has every command applied once, however often it had to be sent.
+ * Raft client: finds the leader, retries with jittered exponential backoff, and applies each
+ * command exactly once.
  *
- * It opens one session and numbers its commands; a member that has applied a command answers a
- * repeated one from memory (thesis 6.3). Later commands say which answers the client has, so that
- * members may forget them. If the group has forgotten the session, the client opens another. Then
- * only a command rejects that may have been applied in the old one.
+ * It registers a session and numbers its commands, so members deduplicate retries and return the
+ * cached result (thesis 6.3). Each command acknowledges earlier results, which members may then
+ * discard. If the session expires, the client registers a new one, and rejects only the commands
+ * that may have been applied in the old one.
  *
- * Invariants: every sequence of a session is one command; `acknowledged` covers settled ones only.
- * Cost: a request per attempt; nothing is kept of what is settled.
+ * Invariants: a sequence number identifies one command; `acknowledged` covers only settled
+ * commands. Cost: one request per attempt; no state for settled commands.
  */
 
 import { type Clock, sleep, systemClock } from '@ds/clock';
@@ -47,35 +47,38 @@ import { ClientSession } from './client-session.ts';
 import { CLIENT_CHANNEL, type ServeClientsOptions, serveOn } from './serve-clients.ts';
 
 export interface RaftClientOptions {
-  /** Members to ask, in any order; others are found through them if the transport reaches them. */
+  /**
+   * Members to contact, in any order. Leader hints lead to others, if the transport reaches them.
+   */
   readonly servers: readonly NodeId[];
   /** Stays open when the client closes. */
   readonly transport: Transport;
   /**
-   * For a process that is a member itself: its client serves those of the others as well, on the
-   * same channel, since one transport has a channel once. They write; each reads its own machine.
+   * This process's own node, if it is a member. The client then also serves the other members'
+   * clients, because a transport can open a channel only once. It serves only writes: each member
+   * reads from its own state machine.
    */
   readonly member?: RaftNode | undefined;
   /**
-   * For a member: where clients come in who are none, on a transport of their own. They have to
-   * reach one member only, since each asks the leader for them.
+   * Serves external clients on a separate transport and forwards their requests to the leader, so
+   * they need to reach only one member. Requires `member`.
    */
   readonly proxy?: ProxyOptions | undefined;
   /** @deprecated Use `proxy`. */
   readonly door?: ProxyOptions | undefined;
   /** @default systemClock */
   readonly clock?: Clock;
-  /** A number in [0, 1). @default Math.random */
+  /** Returns a number in [0, 1). @default Math.random */
   readonly random?: () => number;
-  /** How long to wait for one member's answer. @default 2_000 */
+  /** Timeout of one attempt against one member. @default 2_000 */
   readonly timeoutMs?: number;
-  /** The waits between attempts. @default 20 ms to 1 s, full jitter */
+  /** Delays between attempts. @default 20 ms to 1 s, full jitter */
   readonly backoff?: BackoffOptions;
   /** @default 'raft-client' */
   readonly channelName?: string;
   /**
-   * Told when a call has waited for 10 seconds without any answer, and why. Calls go on waiting.
-   * @default one line on the console
+   * Called with the cause when a call has been retrying for 10 seconds. The call keeps retrying.
+   * @default console.warn
    */
   readonly onProblem?: (problem: string) => void;
 }
@@ -84,7 +87,7 @@ export interface RaftClientOptions {
 export type ProxyOptions = Pick<ServeClientsOptions, 'transport' | 'query'>;
 
 export interface CallOptions {
-  /** Ends the waiting; whether a command is applied is then unknown. */
+  /** Aborts the wait. The command may still be applied. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -108,10 +111,10 @@ const FIELDS: Fields<Omit<RaftClientOptions, 'door'>> = {
 
 const QUERY: Fields<QueryOptions> = { ...WAIT, maxStalenessMs: number(0) };
 
-/** Longer than an election takes, and whatever else passes by itself. */
+/** Longer than an election or another transient outage. */
 const ALERT_AFTER_MS = 10_000;
 
-/** Requests that the transport did not take were never sent. */
+/** Transport errors that guarantee that the request was not sent. */
 const NOT_SENT: ReadonlySet<string> = new Set(['REQUEST_UNREACHABLE', 'REQUEST_SATURATED']);
 
 export class RaftClient {
@@ -120,13 +123,13 @@ export class RaftClient {
   readonly #requests: Requests<unknown, unknown>;
   readonly #served: Requests<unknown, unknown> | undefined;
   readonly #closed = new AbortController();
-  /** Whom to ask next: the leader, as far as is known. */
+  /** Target of the next request: the presumed leader. */
   #server: NodeId;
   #session: Promise<ClientSession> | undefined;
-  /** Whose members have answered so far; 0 before any has. */
+  /** Group id from the first response; 0 until then. */
   #group = 0;
   readonly #alerts: OperatorAlerts;
-  /** Why the latest attempt came to nothing. */
+  /** The transport error of the latest attempt, if it had one. */
   #failure: unknown;
 
   constructor(given: RaftClientOptions) {
@@ -135,14 +138,14 @@ export class RaftClient {
     const { servers, transport, clock = systemClock, random } = options;
     const { channelName: name = CLIENT_CHANNEL, backoff, member, proxy } = options;
     const [first] = servers;
-    if (first === undefined) throw new RangeError('RaftClient: name at least one server');
+    if (first === undefined) throw new RangeError('RaftClient: servers must name at least one server');
     if (proxy && !member)
       throw new TypeError("RaftClient: proxy requires member; pass this process's node as member");
-    // Checked now, since it is used only when something has gone wrong.
+    // Validate the options now; otherwise a mistake would surface only at the first retry.
     new Backoff(backoff);
     this.#options = options;
     this.#clock = clock;
-    // So that `{ execute: client.propose }` works as it reads.
+    // Bound, so that callers can pass `{ execute: client.propose }`.
     this.propose = this.propose.bind(this);
     this.#server = first;
     const { self } = transport;
@@ -159,12 +162,11 @@ export class RaftClient {
   }
 
   /**
-   * Has `command` applied once and resolves with the machine's result. Tries until it succeeds:
-   * pass a signal.
-   * @throws {RaftError} `RAFT_SESSION_EXPIRED` when the group has forgotten this client meanwhile,
-   * and may or may not have applied the command; `RAFT_REFUSED` when the machine cannot do it;
-   * `RAFT_ANSWER_TOO_LARGE`; `RAFT_WRONG_IDENTITY` when a server belongs to another group;
-   * `RAFT_CLOSED`.
+   * Applies `command` exactly once and resolves with the state machine's result. Retries
+   * indefinitely, so pass a signal.
+   * @throws {RaftError} `RAFT_SESSION_EXPIRED` if the session expired while the outcome was
+   *   unknown; `RAFT_REFUSED` if the state machine rejects the command; `RAFT_ANSWER_TOO_LARGE`;
+   *   `RAFT_WRONG_IDENTITY` if a server belongs to another cluster; `RAFT_CLOSED`.
    */
   async propose(command: Uint8Array, options: CallOptions = {}): Promise<Uint8Array> {
     argument('propose: the command', command, bytes);
@@ -186,7 +188,7 @@ export class RaftClient {
         if (answer.response.kind === 'result') return answer.response.result;
         if (this.#session === opened) this.#session = undefined;
         if (answer.maybeApplied) {
-          const text = 'the session expired while the outcome of the command was not known';
+          const text = 'the session expired while the outcome of the command was unknown';
           throw new RaftError('RAFT_SESSION_EXPIRED', text);
         }
       } finally {
@@ -196,8 +198,8 @@ export class RaftClient {
   }
 
   /**
-   * Has a member answer `query` from its machine, with everything that was answered before; or,
-   * with `maxStalenessMs`, before that long ago. Tries until it succeeds: pass a signal.
+   * Runs `query` against a member's state machine. The read is linearizable, or at most
+   * `maxStalenessMs` stale. Retries indefinitely, so pass a signal.
    */
   async query(query: Uint8Array, options: QueryOptions = {}): Promise<Uint8Array> {
     argument('query: the query', query, bytes);
@@ -205,25 +207,25 @@ export class RaftClient {
     const maxStalenessMs = Math.min(Math.floor(givenMs), MAX_COUNT);
     const request: ClientRequest = { kind: 'query', query, maxStalenessMs };
     const { response } = await this.#retryUntilFinal(() => request, signal);
-    if (response.kind !== 'result') throw new TypeError(`a query was answered ${response.kind}`);
+    if (response.kind !== 'result') throw new TypeError(`unexpected response to a query: ${response.kind}`);
     return response.result;
   }
 
-  /** Rejects what is waiting. Idempotent. */
+  /** Rejects pending calls with `RAFT_CLOSED`. Idempotent. */
   close(): void {
     this.#closed.abort(new RaftError('RAFT_CLOSED', 'the client was closed'));
     this.#requests.close();
     this.#served?.close();
   }
 
-  /** For all who wait for a session: no caller's signal ends it. */
+  /** Shared by all calls that need a session, so no single caller's signal aborts it. */
   async #register(): Promise<ClientSession> {
     const { response } = await this.#retryUntilFinal(() => ({ kind: 'register' }), undefined);
-    if (response.kind !== 'session') throw new TypeError(`registered as ${response.kind}`);
+    if (response.kind !== 'session') throw new TypeError(`unexpected response to a session registration: ${response.kind}`);
     return new ClientSession(response.session);
   }
 
-  /** Asks until there is an answer that trying again would not change. */
+  /** Retries until it gets a response that another retry would not change. */
   async #retryUntilFinal(
     request: () => ClientRequest,
     signal: AbortSignal | undefined,
@@ -251,7 +253,7 @@ export class RaftClient {
           this.#switchServer(asked, undefined);
           throw otherGroup(asked);
         case 'not-leader':
-          // A hint is worth an attempt at once.
+          // Follow a leader hint immediately, without backoff.
           if (this.#switchServer(asked, response.leader)) continue;
           break;
         case 'overloaded':
@@ -270,13 +272,12 @@ export class RaftClient {
 
   #alertUnavailable(): void {
     const { servers, member } = this.#options;
-    // Members serve one another by themselves.
-    const toServe = member ? '' : `, and ${servers.join(', ')} have to call serveClients`;
+    // With `member`, the members' clients serve each other without `serveClients`.
+    const toServe = member ? '' : `, and ${servers.join(', ')} must call serveClients`;
     const why = this.#failure === undefined ? 'no leader' : messageOf(this.#failure);
     this.#alerts.raise(
       'servers',
-      `calls have waited for ${ALERT_AFTER_MS / 1_000} seconds: a majority of the group has to be ` +
-        `up${toServe} (last: ${why})`,
+      `calls have waited for ${ALERT_AFTER_MS / 1_000} seconds: a majority of the cluster must be ` + `up${toServe} (last error: ${why})`,
     );
   }
 
@@ -296,7 +297,7 @@ export class RaftClient {
     } catch (error) {
       if (signal.aborted) throw withCause(signal.reason, server, this.#failure);
       this.#failure = error;
-      // An error of the transport and not of the request: the next attempt would end the same way.
+      // A `TRANSPORT_` error concerns the transport itself, so a retry would fail the same way.
       if (!(error instanceof TransportError) || error.code.startsWith('TRANSPORT_')) throw error;
       return { kind: NOT_SENT.has(error.code) ? 'not-sent' : 'uncertain' };
     }
@@ -311,9 +312,12 @@ export class RaftClient {
     return response.kind === 'not-sent' ? { kind: 'not-leader', leader: undefined } : response;
   }
 
-  /** Asks `leader` next, or another server than `asked`. Returns whether it is worth a try now. */
+  /**
+   * Switches to `leader`, or else to the server after `asked`. Returns whether to retry
+   * immediately.
+   */
   #switchServer(asked: NodeId, leader: NodeId | undefined): boolean {
-    // Another call may have found out more meanwhile.
+    // A concurrent call has already switched servers.
     if (this.#server !== asked) return true;
     if (leader !== undefined && leader !== asked) {
       this.#server = leader;
@@ -326,21 +330,20 @@ export class RaftClient {
 }
 
 function refuseQuery(): never {
-  throw new TypeError('members of this group answer no queries: each reads its own machine');
+  throw new TypeError('this cluster serves no queries: each member reads its own state machine');
 }
 
-/** Two groups use the same names: which of them counts a person has to say. */
+/** Two clusters use the same node names, and an operator must choose one. */
 function otherGroup(server: NodeId): RaftError {
   const text =
-    `'${server}' belongs to another group than the one that this client has used: one member went ` +
-    'on alone, or an address is wrong; see which group counts, stop the other, and open a new client';
+    `'${server}' belongs to another cluster than the one this client has used: forceNewCluster was ` + 'run, or an address is wrong. Choose the cluster to keep, stop the other, and create a new client';
   return new RaftError('RAFT_WRONG_IDENTITY', text);
 }
 
-/** The reason itself, as callers expect; it learns what was waited for, unless it has a cause. */
+/** Returns the abort reason itself, adding the last failure as its `cause` if it has none. */
 function withCause(reason: unknown, server: NodeId, failure: unknown): unknown {
   if (!(reason instanceof Error) || reason.cause !== undefined) return reason;
-  const text = `'${server}' has not answered: is it up, and does it serve clients?`;
+  const text = `'${server}' has not responded: check that it is up and serves clients`;
   const value = new Error(text, { cause: failure });
   Reflect.defineProperty(reason, 'cause', { value, configurable: true, writable: true });
   return reason;

@@ -1,4 +1,4 @@
-/** Lets clients on the transport use a member: the other end of client.ts. */
+/** Server side of the client protocol; see client.ts. */
 
 import { type Clock, systemClock } from '@ds/clock';
 import { callable, checkOptions, type Fields, integer, name, object, required } from '@ds/internal';
@@ -16,7 +16,7 @@ import {
   encodeResponse,
 } from './client-protocol.ts';
 
-/** The channel of clients and members that serve them. */
+/** Default transport channel of the client protocol. */
 export const CLIENT_CHANNEL = 'raft-client';
 
 const MAX_REASON_LENGTH = 1_000;
@@ -26,16 +26,16 @@ export interface ServeClientsOptions {
   readonly transport: Transport;
   /** @default systemClock */
   readonly clock?: Clock;
-  /** A number in [0, 1). @default Math.random */
+  /** Returns a number in [0, 1). @default Math.random */
   readonly random?: () => number;
   /**
-   * Answers a client's query from the local machine, which shows all it has to. An answer has to
-   * fit a message of the transport.
+   * Runs a client's query against the local state machine, after `readIndex` has resolved. The
+   * result must fit in one transport message.
    */
   readonly query: (query: Uint8Array) => Uint8Array | Promise<Uint8Array>;
   /** @default 'raft-client' */
   readonly channelName?: string;
-  /** Requests being worked on at one time; more are refused. @default 4096 */
+  /** Maximum concurrent requests; further ones are rejected. @default 4096 */
   readonly maxServing?: number;
 }
 
@@ -51,7 +51,7 @@ const FIELDS: Fields<ServeClientsOptions> = {
   maxServing: integer(1),
 };
 
-/** Serves until the result is called. Whoever may use the transport may use the member. */
+/** Serves clients until the returned function is called. Every peer of the transport has access. */
 export function serveClients(options: ServeClientsOptions): () => void {
   checkOptions('serveClients', options, FIELDS);
   const { node, transport, clock = systemClock, random, query, maxServing = 4096 } = options;
@@ -69,7 +69,7 @@ export function serveClients(options: ServeClientsOptions): () => void {
 }
 
 export interface ServeOnOptions extends Pick<ServeClientsOptions, 'node' | 'transport' | 'query'> {
-  /** Asks the leader for a client that may not know how to reach it. @default the client has to */
+  /** Forwards a request to the leader. @default the client gets a leader hint */
   readonly askLeader?: (
     leader: NodeId,
     request: ClientRequest,
@@ -77,7 +77,7 @@ export interface ServeOnOptions extends Pick<ServeClientsOptions, 'node' | 'tran
   ) => Promise<ClientResponse>;
 }
 
-/** Answers what comes on a channel that may be used for asking, too. */
+/** Serves requests on a channel that may also carry this node's outgoing requests. */
 export function serveOn(
   requests: Requests<unknown, unknown>,
   { node, transport, query, askLeader }: ServeOnOptions,
@@ -98,12 +98,12 @@ export function serveOn(
   });
 }
 
-/** The response, unless it takes more than a message. */
+/** Replaces a result that exceeds the message size limit with a `too-large` response. */
 function limitSize(response: ClientResponse, maxMessageBytes: number): ClientResponse {
   if (response.kind !== 'result') return response;
   const [bytes, limit] = [response.result.length, maxMessageBytes - MESSAGE_OVERHEAD_BYTES];
   if (bytes <= limit) return response;
-  const reason = `an answer of ${bytes} bytes exceeds the limit of ${limit}, that of a message`;
+  const reason = `a result of ${bytes} bytes exceeds the limit of ${limit} for one message`;
   return { kind: 'too-large', reason };
 }
 
@@ -126,7 +126,7 @@ async function answer(
         return { kind: 'result', result: await query(request.query) };
     }
   } catch (error) {
-    // Any other error is a mistake in the request or in `query`: trying again would not help.
+    // Other errors come from a bad request or from `query`, so a retry would not help.
     if (!(error instanceof RaftError)) return { kind: 'refused', reason: truncatedMessage(error) };
     const response = refusal(error);
     if (response === undefined) throw error;

@@ -1,35 +1,36 @@
 /**
- * Commands of a coordination machine as the bytes that the log keeps.
+ * Binary encoding of coordination commands, as stored in the log.
  *
  *     batch       21 | lease, or 0 | count | operation ...
- *     grant       22 | time in ms
+ *     grant       22 | TTL in ms
  *     keep-alive  23 | lease
  *     revoke      24 | lease
- *     advance     25 | time that has passed, in ms
- *     apply       26 | 0, or 1 and a check | command of the machine's own
+ *     advance     25 | elapsed time in ms
+ *     apply       26 | 0, or 1 and a check | command for the user's `apply`
  *     operation   kind + 16 * condition | [version] | length | key | [length | value]
  *
- * The first byte is the format, 2, and the kind, in hexadecimal. Kinds of operations: 1 put (has a
- * value), 2 delete, 3 check. Conditions: 0 none, 1 `version` (has a version), 2 `exists`,
- * 3 `absent`, 4 none, but a put looks whether there was a value. Numbers are LEB128 varints.
+ * The first byte, shown in hexadecimal, is the format version (2) and the command kind. Operation
+ * kinds: 1 put (has a value), 2 delete, 3 check. Conditions: 0 none, 1 `version` (has a version), 2
+ * `exists`, 3 `absent`, 4 none, but the put reports whether the key existed. Numbers are LEB128
+ * varints.
  *
- * Invariants: what decodes encodes to the same bytes. Decoding trusts nothing, reads each byte once
- * and allocates no more than the input is long; keys and values are views of the input.
+ * Invariants: a decoded command re-encodes to the same bytes. The decoder validates everything,
+ * reads each byte once and allocates O(input); keys and values are views of the input.
  */
 import { ByteReader, varintBytes, writeVarint } from '@ds/internal';
 
-/** The longest key. Every member must read a command the same way, so no option changes it. */
+/** Maximum key length. Not configurable, because all members must decode commands identically. */
 export const MAX_KEY_BYTES = 1_024;
-/** The most operations in a batch. */
+/** Maximum number of operations in a batch. */
 export const MAX_OPERATIONS = 1_024;
 
-/** What must be so for an operation, and with it the whole batch, to take effect. */
+/** Precondition of an operation. If it fails, the batch has no effect. */
 export type Condition =
   | { readonly type: 'version'; readonly version: number }
   | { readonly type: 'exists' }
   | { readonly type: 'absent' };
 
-/** One step of a batch, with keys and values as `Bytes`. */
+/** One operation of a batch, with keys and values of type `Bytes`. */
 export type MapOperation<Bytes> =
   | {
       readonly type: 'put';
@@ -37,7 +38,7 @@ export type MapOperation<Bytes> =
       readonly key: Bytes;
       readonly value: Bytes;
       readonly condition?: Condition | undefined;
-      /** Whether to look if there was a value; a condition looks in any case. @default false */
+      /** Report whether the key existed. A conditional put always does. @default false */
       readonly look?: boolean | undefined;
     }
   | {
@@ -48,21 +49,21 @@ export type MapOperation<Bytes> =
 
 export type DecodedOperation = MapOperation<Uint8Array>;
 
-/** A lease is asked for, lives and ends. */
+/** Commands that grant, renew and end leases. */
 export type LeaseCommand =
-  /** A new lease; its id is the answer's number. */
+  /** Creates a lease. The result's `number` is its id. */
   | { readonly kind: 'grant'; readonly ttlMs: number }
-  /** Its time begins anew; how long that is, in ms, is the answer's number. */
+  /** Renews a lease. The result's `number` is its TTL in ms. */
   | { readonly kind: 'keep-alive'; readonly lease: number }
   | { readonly kind: 'revoke'; readonly lease: number }
-  /** Time has passed, by the clock of whoever leads. Members say this by themselves. */
+  /** Advances lease time by the leader's clock. The leader proposes it automatically. */
   | { readonly kind: 'advance'; readonly elapsedMs: number };
 
 export interface Batch<Bytes = Uint8Array> {
   readonly kind: 'batch';
-  /** 1 to 1024. */
+  /** 1 to 1024 operations. */
   readonly operations: readonly MapOperation<Bytes>[];
-  /** What is put goes when this lease does. */
+  /** Keys put by this batch are deleted when this lease ends. */
   readonly lease?: number | undefined;
 }
 
@@ -70,10 +71,10 @@ export type DecodedCommand =
   | Batch
   | LeaseCommand
   | {
-      /** For the machine's own `apply`. */
+      /** A command for the user's `apply` function. */
       readonly kind: 'apply';
       readonly command: Uint8Array;
-      /** Only if this holds. */
+      /** The command runs only if this check passes. */
       readonly check: DecodedOperation | undefined;
     };
 
@@ -83,7 +84,7 @@ const TYPES = ['', 'put', 'delete', 'check'] as const;
 const CONDITIONS = ['', 'version', 'exists', 'absent'] as const;
 const LOOK = 4;
 
-/** The bytes of a command whose fields are in order. */
+/** Encodes an already validated command. */
 export function encodeCommand(command: DecodedCommand): Uint8Array {
   switch (command.kind) {
     case 'batch':
@@ -153,26 +154,26 @@ function writeOperation(target: Uint8Array, start: number, operation: DecodedOpe
   return at + operation.value.length;
 }
 
-/** The command that `bytes` spell; nothing for anything else. */
+/** Returns `undefined` for malformed input. */
 export function decodeCommand(bytes: Uint8Array): DecodedCommand | undefined {
   try {
     return readCommand(bytes);
   } catch {
-    // Encoding checked it, so only a peer of another version or a hostile one gets here.
+    // The encoder validates, so this input came from another version or a hostile peer.
     return undefined;
   }
 }
 
-/** @throws {RangeError} for what is no command. */
+/** @throws {RangeError} for malformed input. */
 function readCommand(bytes: Uint8Array): DecodedCommand {
   const reader = new ByteReader(bytes, 1);
   const kind = KINDS[bytes[0]! - FORMAT];
-  if (!kind) throw new RangeError('a command of no known kind');
+  if (!kind) throw new RangeError('unknown command kind');
   if (kind === 'apply') {
     const count = reader.integer();
     if (count > 1) throw new RangeError('more than one check');
     const check = count === 1 ? readOperation(reader) : undefined;
-    if (check && check.type !== 'check') throw new RangeError('another operation than a check');
+    if (check && check.type !== 'check') throw new RangeError('the guard of an apply command must be a check');
     return { kind, command: reader.bytes(reader.remaining), check };
   }
   const number = reader.integer();
@@ -189,7 +190,7 @@ function leaseCommand(kind: LeaseCommand['kind'], number: number): LeaseCommand 
 
 function readBatch(reader: ByteReader, lease: number): Batch {
   const count = reader.integer();
-  if (count < 1 || count > MAX_OPERATIONS) throw new RangeError('a count out of range');
+  if (count < 1 || count > MAX_OPERATIONS) throw new RangeError('operation count out of range');
   const operations: DecodedOperation[] = [];
   for (let i = 0; i < count; i += 1) operations.push(readOperation(reader));
   return { kind: 'batch', operations, lease: lease === 0 ? undefined : lease };
@@ -198,11 +199,11 @@ function readBatch(reader: ByteReader, lease: number): Batch {
 function readOperation(reader: ByteReader): DecodedOperation {
   const tag = reader.byte();
   const type = TYPES[tag & 15];
-  if (!type) throw new RangeError('an operation of no known kind');
+  if (!type) throw new RangeError('unknown operation kind');
   const look = (type === 'put' && tag >> 4 === LOOK) || undefined;
   const condition = look ? undefined : readCondition(reader, tag >> 4);
   const key = reader.bytes(reader.integer());
-  if (key.length < 1 || key.length > MAX_KEY_BYTES) throw new RangeError('a key of bad length');
+  if (key.length < 1 || key.length > MAX_KEY_BYTES) throw new RangeError('key length out of range');
   if (type !== 'put') return { type, key, condition };
   return { type, key, value: reader.bytes(reader.integer()), condition, look };
 }
@@ -210,6 +211,6 @@ function readOperation(reader: ByteReader): DecodedOperation {
 function readCondition(reader: ByteReader, kind: number): Condition | undefined {
   if (kind === 0) return undefined;
   const type = CONDITIONS[kind];
-  if (!type) throw new RangeError('a condition of no known kind');
+  if (!type) throw new RangeError('unknown condition kind');
   return type === 'version' ? { type, version: reader.integer() } : { type };
 }

@@ -1,6 +1,6 @@
 /**
- * What can be asked of a coordination machine, as people write it: strings or bytes, checked before
- * they become a command (command-codec.ts).
+ * Public form of coordination commands, with keys and values as strings or bytes. Validates them
+ * before command-codec.ts encodes them.
  */
 import {
   argument,
@@ -26,12 +26,12 @@ import {
 } from './command-codec.ts';
 import { bytesOf, type Text, text } from './text.ts';
 
-/** One step of a batch. Strings stand for their UTF-8. */
+/** One operation of a batch. Strings are encoded as UTF-8. */
 export type CoordinationOperation = MapOperation<Text>;
 
 /**
- * Only if this key has this version now; 0: only if it is not there. With the key of a lock and its
- * token, whoever has lost the lock changes nothing any more.
+ * Fencing check: `key` must currently have `version` (0: must be absent). Pass a lock's key and
+ * token, and the writes of a holder that has lost the lock are rejected.
  */
 export interface Fence {
   readonly key: Text;
@@ -40,22 +40,22 @@ export interface Fence {
 
 export type CoordinationCommand =
   /**
-   * All operations or none: every condition is judged against the keys as they are before the
-   * batch. Of several operations on one key the last wins.
+   * Atomic batch. All conditions are evaluated against the state before the batch. If several
+   * operations write one key, the last wins.
    */
   | Batch<Text>
-  /** A batch of one put. `onlyIf` is a check before it, and so operation 0. */
+  /** A batch of one put. `onlyIf`, if given, becomes a check at operation index 0. */
   | {
       readonly kind: 'put';
       readonly key: Text;
       readonly value: Text;
-      /** Only if the key has this version now; 0: only if it is not there. */
+      /** The key must currently have this version; 0 means that it must be absent. */
       readonly ifVersion?: number | undefined;
-      /** The key goes when this lease does. */
+      /** The key is deleted when this lease ends. */
       readonly lease?: number | undefined;
       readonly onlyIf?: Fence | undefined;
     }
-  /** The same with a delete. */
+  /** A batch of one delete, with the same conditions as `put`. */
   | {
       readonly kind: 'delete';
       readonly key: Text;
@@ -63,17 +63,17 @@ export type CoordinationCommand =
       readonly onlyIf?: Fence | undefined;
     }
   | LeaseCommand
-  /** For the machine's own `apply`. */
+  /** A command for the user's `apply` function. */
   | { readonly kind: 'apply'; readonly command: Uint8Array; readonly onlyIf?: Fence | undefined };
 
 const number = kindOf(
-  'a whole number of at least 0',
+  'a non-negative integer',
   (value) => Number.isSafeInteger(value) && (value as number) >= 0,
   'number',
 );
-/** 0 would put keys without a lease, which stay for ever. */
+/** Rejects 0, which encodes "no lease" and would create keys that never expire. */
 const lease = kindOf(
-  'the id of a lease, a whole number of at least 1',
+  'a lease id (a positive integer)',
   (value) => number.accepts(value) && value !== 0,
   'number',
 );
@@ -116,8 +116,8 @@ const FIELDS_OF_PUT = { type: true, key: true, value: true, condition: true, loo
 const FIELDS_OF_OTHERS = { type: true, key: true, condition: true } as const;
 
 /**
- * The bytes of a command, for `node.propose` or a client's.
- * @throws {TypeError|RangeError} for what the machine would answer as malformed.
+ * Encodes a command for `node.propose` or `client.propose`.
+ * @throws {TypeError|RangeError} for a command that the state machine would reject as malformed.
  */
 export function encodeCommand(command: CoordinationCommand): Uint8Array {
   if (isBatch(command)) return encode(plainBatch(command));
@@ -126,7 +126,7 @@ export function encodeCommand(command: CoordinationCommand): Uint8Array {
   return encode(plain(checkOptions('encodeCommand', command, fields as Fields<typeof command>)));
 }
 
-/** With bytes in the place of strings, and one kind of write in the place of three. */
+/** Converts strings to bytes, and a single put or delete to a batch. */
 function plain(command: CoordinationCommand): DecodedCommand {
   switch (command.kind) {
     case 'batch':
@@ -162,7 +162,7 @@ function hasVersion(version: number | undefined): Condition | undefined {
   return version === 0 ? { type: 'absent' } : { type: 'version', version };
 }
 
-/** What is in order is seen by hand, since every write of a store comes this way. */
+/** Hand-written fast path of validation, because every key-value write passes through here. */
 function isBatch(command: CoordinationCommand): command is Batch<Text> {
   if (Object(command).kind !== 'batch' || unknownKey(command, FIELDS_OF_BATCH)) return false;
   const { operations: given, lease: id } = command as Batch<Text>;
@@ -177,21 +177,21 @@ function plainOperation(operation: CoordinationOperation): DecodedOperation {
   const { type, key, condition: given } = Object(operation) as CoordinationOperation;
   const isPut = type === 'put';
   if (!isPut && type !== 'delete' && type !== 'check') {
-    throw new TypeError("an operation has a type: 'put', 'delete' or 'check'");
+    throw new TypeError("an operation's type must be 'put', 'delete' or 'check'");
   }
   const unknown = unknownKey(operation, isPut ? FIELDS_OF_PUT : FIELDS_OF_OTHERS);
-  if (unknown !== undefined) throw new TypeError(`a ${type} has no '${unknown}'`);
+  if (unknown !== undefined) throw new TypeError(`unknown field '${unknown}' in a ${type} operation`);
   if (given !== undefined) argument(`the condition of a ${type}`, given, condition);
   const bytes = keyBytes(key);
   if (!isPut) return { type, key: bytes, condition: given };
   const { value, look } = operation as CoordinationOperation & { type: 'put' };
-  if (look !== undefined) argument('the look of a put', look, flag);
+  if (look !== undefined) argument('the look option of a put', look, flag);
   return { type, key: bytes, value: bytesOf('the value', value), condition: given, look };
 }
 
-/** The bytes of a key. @throws {RangeError} for one that no machine takes. */
+/** Encodes a key. @throws {RangeError} if it is empty or too long. */
 export function keyBytes(key: Text): Uint8Array {
   const bytes = bytesOf('the key', key);
   if (bytes.length >= 1 && bytes.length <= MAX_KEY_BYTES) return bytes;
-  throw new RangeError(`a key has 1 to ${MAX_KEY_BYTES} bytes, got ${bytes.length}`);
+  throw new RangeError(`a key must have 1 to ${MAX_KEY_BYTES} bytes, got ${bytes.length}`);
 }

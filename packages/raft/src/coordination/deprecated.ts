@@ -27,7 +27,7 @@ export interface LeaseClockOptions {
  * Applies `intervalMs` and `onError` to the node's lease clock. It starts a clock only if there is
  * none, as when the machine is wrapped in a `StateMachine` that does not forward `opened`.
  *
- * @deprecated A coordination machine expires leases by itself: remove the `LeaseClock`.
+ * @deprecated A coordination machine expires leases automatically: remove the `LeaseClock`.
  */
 export class LeaseClock {
   readonly #undo: () => void;

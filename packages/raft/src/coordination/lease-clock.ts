@@ -1,10 +1,10 @@
 /**
- * Lets leases age: while its member leads, it says in the log how much time has passed by this
- * member's own clock. A new leader counts from its election on, so what passed since the last word
- * of the one before is given to the holders of leases, never taken from them.
+ * Drives lease expiry. While its node leads, it proposes `advance` commands with the time elapsed
+ * on the local clock. A new leader counts from its election, so the time since the previous
+ * leader's last `advance` extends leases and never shortens them.
  *
- * If the log refuses such a word, the next one covers its time as well. So leases end as long as
- * somebody leads. Cost: one command per `INTERVAL_MS` while there are leases, none otherwise.
+ * If a proposal is rejected, the next one includes its time, so leases expire whenever there is a
+ * leader. Cost: one command per `INTERVAL_MS` while leases exist, otherwise none.
  */
 import type { Clock, Timer } from '@ds/clock';
 import type { Unsubscribe } from '@ds/transport';
@@ -15,18 +15,18 @@ import { encodeCommand } from './commands.ts';
 export interface LeaseClockOptions {
   readonly node: RaftNode;
   readonly clock: Clock;
-  /** How many there are. */
+  /** Returns the number of live leases. */
   readonly leases: () => number;
 }
 
 /** Overrides the defaults of a running clock. */
 export interface LeaseClockTuning {
   readonly intervalMs: number;
-  /** Called when a command is refused because the node has failed. */
+  /** Called when a proposal is rejected because the node has failed. */
   readonly onError: ((error: unknown) => void) | undefined;
 }
 
-/** How exact leases are. */
+/** Resolution of lease expiry. */
 export const INTERVAL_MS = 500;
 
 const running: WeakMap<RaftNode, LeaseClock> = /* @__PURE__ */ new WeakMap();
@@ -42,7 +42,7 @@ export class LeaseClock {
   readonly #options: LeaseClockOptions;
   readonly #unsubscribe: Unsubscribe;
   #timer: Timer | undefined;
-  /** When this member last said what time it is, or began to lead. */
+  /** Local time covered by the last `advance`, or the start of this leadership. */
   #lastAdvanceMs = 0;
 
   constructor(options: LeaseClockOptions, tuning?: LeaseClockTuning) {
@@ -81,20 +81,20 @@ export class LeaseClock {
     const elapsedMs = Math.floor(clock.monotonic() - this.#lastAdvanceMs);
     const timer = this.#timer;
     const over = (isSaid: boolean): void => {
-      // Unless this member has stopped leading meanwhile, and perhaps begun anew.
+      // The node lost leadership during the proposal, and may have regained it since.
       if (this.#timer !== timer) return;
       if (isSaid) this.#lastAdvanceMs += elapsedMs;
       this.#wait();
     };
     const say = async (): Promise<void> => {
-      // Who is elected while its machine is still being restored does not know of any.
+      // Inside the async function, because `leases()` throws while a snapshot is being restored.
       if (leases() > 0) await node.propose(encodeCommand({ kind: 'advance', elapsedMs }));
     };
     say().then(
       () => over(true),
       (error: unknown) => {
         const code = error instanceof RaftError ? error.code : undefined;
-        // What may count must not be said twice, or a lease could end early.
+        // An uncertain `advance` may have been applied. Counting it twice could end a lease early.
         over(code === 'RAFT_UNCERTAIN');
         if (code === 'RAFT_FAILED') this.tuning?.onError?.(error);
       },

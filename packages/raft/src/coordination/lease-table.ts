@@ -1,11 +1,11 @@
 /**
- * The leases of a coordination machine, and which keys hang on them.
+ * Stores the leases of a coordination machine and the keys attached to them.
  *
- * Time is the log's own (lease-clock.ts). A lease gets `MAX_ADVANCE_MS` on top of its time, since
- * part of what the next command lets pass may have passed before the lease began.
+ * Time is logical and advances only through the log (lease-clock.ts). Each lease lasts its TTL plus
+ * `MAX_ADVANCE_MS`, because the next `advance` may include time from before the grant.
  *
- * Invariant: how many leases and leased keys there are is known without looking, so what is written
- * while there are none costs nothing here. Cost: two or three small records for each change.
+ * Invariant: the numbers of leases and attached keys are cached, so writes cost nothing here while
+ * there are none. Cost: two or three small records per change.
  */
 import type { Transaction } from '@ds/storage';
 import {
@@ -21,15 +21,15 @@ import {
   SPACE,
 } from './records.ts';
 
-/** The longest lease: a day. */
+/** Maximum TTL: one day. */
 export const MAX_TTL_MS = 86_400_000;
 
-/** The most time that one command lets pass. */
+/** Maximum time that one `advance` command adds. */
 export const MAX_ADVANCE_MS = 1_000;
 
 /**
- * The most leases that end by one command. When all clients of a group die at once, their leases
- * end together: no member may stand still for that, or the group would lose its leader.
+ * Maximum leases expired by one command. If all clients die together, their leases expire together,
+ * and one long apply would stall every member and depose the leader.
  */
 export const MAX_ENDED = 1_000;
 
@@ -41,10 +41,10 @@ export interface LeaseLimits {
 }
 
 export interface LeaseTotals {
-  /** The log's own time, in ms. */
+  /** Logical lease time, in ms. */
   readonly now: number;
   readonly leases: number;
-  /** Keys that hang on leases. */
+  /** Number of keys attached to leases. */
   readonly keys: number;
 }
 
@@ -61,7 +61,7 @@ export class LeaseTable {
     this.#limits = limits;
   }
 
-  /** After changes that do not count: the store knows better. */
+  /** Drops the cached totals after a rollback, so that they are reloaded from the store. */
   forget(): void {
     this.#totals = undefined;
   }
@@ -75,12 +75,12 @@ export class LeaseTable {
     return transaction.get(numbered(SPACE.lease, lease)) !== undefined;
   }
 
-  /** How many more keys can hang on leases. */
+  /** How many more keys can be attached to leases. */
   room(transaction: Transaction): number {
     return this.#limits.maxLeasedKeys - this.tally(transaction).keys;
   }
 
-  /** Returns whether there was room. */
+  /** Returns false if `maxLeases` is reached. */
   grant(transaction: Transaction, lease: number, ttlMs: number): boolean {
     const tally = this.tally(transaction);
     if (tally.leases >= this.#limits.maxLeases) return false;
@@ -89,14 +89,14 @@ export class LeaseTable {
     return true;
   }
 
-  /** Gives a lease its full time again, and returns that; nothing when there is no such lease. */
+  /** Renews a lease and returns its TTL, or `undefined` if it does not exist. */
   keepAlive(transaction: Transaction, lease: number): number | undefined {
     const ttlMs = this.#stop(transaction, lease);
     if (ttlMs !== undefined) this.#begin(transaction, lease, ttlMs);
     return ttlMs;
   }
 
-  /** Ends a lease. Returns the keys that hang on it; nothing when there is no such lease. */
+  /** Ends a lease and returns its attached keys, or `undefined` if it does not exist. */
   end(transaction: Transaction, lease: number): readonly Uint8Array[] | undefined {
     if (this.#stop(transaction, lease) === undefined) return undefined;
     transaction.delete(numbered(SPACE.lease, lease));
@@ -106,7 +106,7 @@ export class LeaseTable {
     return attached.map(({ key }) => key.subarray(KEY_OVERHEAD_BYTES));
   }
 
-  /** Lets time pass, and returns the leases that have to end now; the next call has the rest. */
+  /** Advances time and returns up to `MAX_ENDED` expired leases. Later calls return the rest. */
   advance(transaction: Transaction, elapsedMs: number): readonly number[] {
     const tally = this.tally(transaction);
     const now = tally.now + Math.min(elapsedMs, MAX_ADVANCE_MS);
@@ -116,7 +116,7 @@ export class LeaseTable {
     );
   }
 
-  /** The key goes with this lease from now on. */
+  /** Attaches `key` to `lease`, so that it is deleted when the lease ends. */
   attach(transaction: Transaction, lease: number, key: Uint8Array): void {
     const tally = this.tally(transaction);
     transaction.put(attachment(lease, key), NOTHING);
@@ -135,7 +135,7 @@ export class LeaseTable {
     transaction.put(numbered(SPACE.expiry, endsAt, lease), NOTHING);
   }
 
-  /** Takes a lease from those that end by themselves, and returns its time. */
+  /** Removes a lease from the expiry index and returns its TTL. */
   #stop(transaction: Transaction, lease: number): number | undefined {
     const known = transaction.get(numbered(SPACE.lease, lease));
     if (known === undefined) return undefined;

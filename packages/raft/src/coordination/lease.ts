@@ -1,12 +1,12 @@
 /**
- * A lease that is kept alive: what its holder has in the group goes when the holder is gone.
+ * Client side of a lease, renewed in the background. Its keys are deleted when the holder dies.
  *
- * `lost` aborts when the holder can no longer know that the lease lasts, which by its own clock is
- * before it can end: the machine adds a second to every lease, so clocks may differ in speed by a
- * second over its time.
+ * `lost` aborts when the TTL has passed on the holder's clock without a confirmed renewal, which is
+ * before the lease can expire. The state machine adds one second to each lease, so clocks may drift
+ * by up to one second per TTL.
  *
- * Invariants: it is kept alive until it is released or lost; `lost` aborts once. Cost: a command to
- * begin, and one every third of its time.
+ * Invariants: renewal continues until the lease is released or lost; `lost` aborts once. Cost: one
+ * command for the grant, and one every third of the TTL.
  */
 
 import { type Clock, deadline, sleep, systemClock, type Timer } from '@ds/clock';
@@ -17,7 +17,7 @@ import { type CoordinationCommand, encodeCommand } from './commands.ts';
 import { MAX_TTL_MS } from './lease-table.ts';
 import { type CoordinationResult, decodeResult } from './results.ts';
 
-/** Has a command applied once, and resolves with the machine's answer. */
+/** Applies a command once and resolves with the state machine's result. */
 export type Execute = (
   command: Uint8Array,
   options: { readonly signal?: AbortSignal | undefined },
@@ -28,17 +28,20 @@ export interface LeaseOptions {
   readonly execute: Execute;
   /** @default systemClock */
   readonly clock?: Clock | undefined;
-  /** How long it lasts when its holder is gone, in whole ms. @default 10_000 */
+  /** How long the lease outlives its last renewal, in ms; an integer. @default 10_000 */
   readonly ttlMs?: number | undefined;
 }
 
-/** A lease that is held. */
+/** A granted lease. */
 export interface Lease extends AsyncDisposable {
-  /** For the `lease` of what is put. */
+  /** Pass it as `lease` in a put. */
   readonly id: number;
-  /** Aborts when the lease can no longer be known to last, or was released. */
+  /** Aborts when the lease may have expired, or was released. */
   readonly lost: AbortSignal;
-  /** Ends it, and with it all that hangs on it. Idempotent; resolves at its end at the latest. */
+  /**
+   * Revokes the lease and deletes its keys. Idempotent; resolves by the lease's expiry at the
+   * latest.
+   */
   release(): Promise<void>;
 }
 
@@ -48,7 +51,10 @@ export const LEASE_FIELDS: Fields<LeaseOptions> = {
   ttlMs: integer(1, MAX_TTL_MS),
 };
 
-/** @throws {RaftError} `RAFT_OVERLOADED` when there are too many leases; what `execute` throws. */
+/**
+ * Grants a lease and keeps it alive.
+ * @throws {RaftError} `RAFT_OVERLOADED` if there are too many leases, and any error of `execute`.
+ */
 export async function openLease(
   options: LeaseOptions,
   waiting: { readonly signal?: AbortSignal | undefined } = {},
@@ -61,7 +67,7 @@ export async function openLease(
     throw new RaftError('RAFT_OVERLOADED', 'there are too many leases', { retryAfterMs: ttlMs });
   }
   if (time.leftMs < ttlMs / 2) {
-    // The group was away for a while. The lease began when it came back: how long ago is not known.
+    // The grant was slow, so little of the TTL is known to remain. Renew before returning.
     const since = time.now();
     const kept = await executeCommand(
       execute,
@@ -73,7 +79,7 @@ export async function openLease(
   return new RenewingLease(execute, time, granted.number);
 }
 
-/** One command and its answer; an abort ends the waiting. */
+/** Executes a command and decodes its result. An abort ends only the wait. */
 export async function executeCommand(
   execute: Execute,
   command: CoordinationCommand,
@@ -84,8 +90,8 @@ export async function executeCommand(
 }
 
 /**
- * How long the lease lasts, by whichever clock shows less: the monotonic one stands still in a
- * machine that is suspended. It counts from before the group was asked.
+ * Tracks the remaining TTL, counted from before the request was sent. Uses the smaller remainder of
+ * the monotonic and wall clocks, because the monotonic clock stops while the host is suspended.
  */
 class LeaseTime {
   readonly clock: Clock;
@@ -130,7 +136,7 @@ class RenewingLease implements Lease {
   }
 
   get lost(): AbortSignal {
-    // No timer fires while the machine is suspended, nor at once when it goes on.
+    // Check the clock directly: timers do not fire during a suspend, and fire late after it.
     if (this.#time.leftMs <= 0) this.#lose();
     return this.#lost.signal;
   }
@@ -147,7 +153,7 @@ class RenewingLease implements Lease {
   async #release(): Promise<void> {
     const leftMs = Math.max(0, this.#time.leftMs);
     this.#lose();
-    // Best effort: what is not told to the group while the lease lasts has ended by itself.
+    // Best effort: if the revoke does not arrive within the TTL, the lease has expired anyway.
     const end = deadline(this.#time.clock, leftMs);
     const revoke = { kind: 'revoke', lease: this.id } as const;
     await executeCommand(this.#execute, revoke, end.signal).catch(() => {});
@@ -178,6 +184,6 @@ class RenewingLease implements Lease {
   #lose(): void {
     if (this.#lost.signal.aborted) return;
     this.#end?.cancel();
-    this.#lost.abort(new RaftError('RAFT_UNCERTAIN', 'the lease may have ended'));
+    this.#lost.abort(new RaftError('RAFT_UNCERTAIN', 'the lease may have expired'));
   }
 }

@@ -1,15 +1,14 @@
 /**
- * A lock that many processes share, with fencing tokens (Kleppmann, "How to do distributed
- * locking", 2016), and election of a leader among them, which is the same thing: who holds it
- * leads.
+ * Distributed lock with fencing tokens (Kleppmann, "How to do distributed locking", 2016). It also
+ * serves as leader election: the holder is the leader.
  *
- * The lock is a key that goes with its holder's lease. Its token is the version under which the key
- * was written, so a later holder has a higher one. A holder that is paused or cut off may believe
- * in its lock for too long whatever it does: what it works on must refuse tokens lower than the
- * highest it has seen, and the group's own keys do so with `onlyIf`.
+ * The lock is a key attached to the holder's lease. The token is the key's version, so each
+ * holder's token exceeds all earlier ones. A paused or partitioned holder can always outlive its
+ * lock, so the protected resource must reject tokens below the highest it has seen. For the
+ * cluster's own keys, `onlyIf` does this.
  *
- * Invariant: `lost` aborts before anybody else can hold the lock, as long as clocks keep to the
- * lease's bound. Cost: a command to take it and one to give it back, and those of its lease.
+ * Invariant: `lost` aborts before another caller can acquire the lock, provided that clock drift is
+ * within the lease's bound. Cost: one command to acquire, one to release, plus lease renewals.
  */
 
 import { type Clock, sleep, systemClock } from '@ds/clock';
@@ -41,31 +40,31 @@ import type { CoordinationMachine } from './state-machine.ts';
 import { type Text, text } from './text.ts';
 
 export interface LockOptions extends LeaseOptions {
-  /** The lock's name, such as `'nightly-report'`: one key of the coordination machine. */
+  /** The key that represents the lock, such as `'nightly-report'`. */
   readonly key: Text;
-  /** Who holds it, for people and for other candidates to see. @default nobody in particular */
+  /** Stored as the key's value, so that operators and contenders can see the holder. @default '' */
   readonly owner?: Text | undefined;
-  /** What the lock hangs on; it ends with it. @default a lease of its own, for `ttlMs` */
+  /** The lock is released when this lease ends. @default a new lease of `ttlMs` */
   readonly lease?: Lease | undefined;
-  /** A member's own machine: by it a waiting caller learns at once that the lock is free. */
+  /** The local state machine, on a member. The caller then watches the key instead of polling. */
   readonly machine?: Pick<CoordinationMachine, 'watch'> | undefined;
-  /** A number in [0, 1). @default Math.random */
+  /** Returns a number in [0, 1). @default Math.random */
   readonly random?: (() => number) | undefined;
 }
 
-/** A lock that is held. */
+/** An acquired lock. */
 export interface HeldLock extends AsyncDisposable {
-  /** Higher than that of every earlier holder: send it with everything the lock protects. */
+  /** Fencing token, higher than any earlier holder's. Send it with every protected operation. */
   readonly token: number;
-  /** Aborts when the lock can no longer be known to be held, or was released. */
+  /** Aborts when the lock may have been lost, or was released. */
   readonly lost: AbortSignal;
-  /** Gives it up. Idempotent; without a group to tell it resolves when the lease has ended. */
+  /** Releases the lock. Idempotent. If the cluster is unavailable, resolves when the lease ends. */
   release(): Promise<void>;
 }
 
-/** How long to wait before asking again for a lock that somebody holds. */
+/** Backoff between attempts on a contended lock. */
 const POLLING = { initialMs: 50, maxMs: 1_000 };
-/** The same where a machine tells when the lock is free: each question is written to the log. */
+/** Fallback polling interval with a watch. It is long because every attempt is a log entry. */
 const WATCHING_MS = 30_000;
 
 const FIELDS: Fields<LockOptions> = {
@@ -78,9 +77,9 @@ const FIELDS: Fields<LockOptions> = {
 };
 
 /**
- * Waits until the lock is this caller's: pass a signal.
- * @throws {RaftError} `RAFT_OVERLOADED` when too many locks are held; what `execute` throws; an
- * abort rejects with the signal's reason.
+ * Waits until the lock is acquired. There is no timeout, so pass a signal.
+ * @throws {RaftError} `RAFT_OVERLOADED` if too many locks are held, and any error of `execute`. An
+ *   abort rejects with the signal's reason.
  */
 export async function acquireLock(
   options: LockOptions,
@@ -100,24 +99,24 @@ export async function acquireLock(
     new Lock({ execute, clock, random, key, token, lease, isOwn: own !== undefined });
   try {
     for (;;) {
-      // It is watched before the group is asked: it may be free again before the answer is here.
+      // Watch before trying, because the lock may be released before the result arrives.
       const freed = new DeletionWaiter(given.machine, key);
       try {
-        // No signal ends this: what the group has given has to be given back.
+        // No signal here: a lock granted after an abort must still be seen and released.
         const asked = executeCommand(execute, put, undefined);
         const { status, number } = await orAborted(asked, signal).catch((error) => {
           releaseLateLock(asked, held, lease);
           throw error;
         });
-        // Its holder may think that the lease lasts: the group knows better.
+        // The cluster has already expired the lease, although the holder has not noticed.
         if (status === 'no-lease') void lease.release();
         if (lease.lost.aborted) {
-          throw new RaftError('RAFT_UNCERTAIN', 'the lease ended while the lock was waited for');
+          throw new RaftError('RAFT_UNCERTAIN', 'the lease ended while waiting for the lock');
         }
         if (status === 'ok') return held(number);
         if (status === 'too-many-leases') {
           const options = { retryAfterMs: POLLING.maxMs };
-          throw new RaftError('RAFT_OVERLOADED', 'too many keys hang on leases', options);
+          throw new RaftError('RAFT_OVERLOADED', 'too many keys are attached to leases', options);
         }
         await freed.within(clock, given.machine ? WATCHING_MS : backoff.nextMs(), signal);
       } finally {
@@ -125,13 +124,13 @@ export async function acquireLock(
       }
     }
   } catch (error) {
-    // Nobody waits for it: who has given up wants to know now.
+    // Not awaited, so that the caller gets the error immediately.
     void own?.release();
     throw error;
   }
 }
 
-/** For a lock that comes when its caller has given up waiting. */
+/** Releases a lock that is granted after its caller has aborted. */
 function releaseLateLock(
   asked: Promise<CoordinationResult>,
   held: (token: number) => Lock,
@@ -140,19 +139,19 @@ function releaseLateLock(
   const release = async ({ status, number }: CoordinationResult): Promise<void> => {
     if (status === 'ok') await held(number).release();
   };
-  // Without an answer nobody knows whether the lock was taken: only the end of its lease is sure to
-  // free it, and takes all else along that hangs on it.
+  // If the outcome is unknown, only ending the lease is sure to free the lock. That also deletes
+  // the lease's other keys.
   asked.then(release, () => void lease.release());
 }
 
-/** Waits for a key to be deleted, where there is a machine to see it by; else just for a while. */
+/** Waits until a key is deleted or a delay has passed. Without a state machine it only sleeps. */
 class DeletionWaiter {
   readonly #deleted = new AbortController();
   readonly #unsubscribe: Unsubscribe | undefined;
 
   constructor(machine: Pick<CoordinationMachine, 'watch'> | undefined, key: Uint8Array) {
     this.#unsubscribe = machine?.watch((event) => {
-      // The key itself, or anything at all.
+      // The watch matches by prefix. Wake up only for a delete of this exact key, or a reset.
       const isOther =
         event.type === 'put' || (event.type === 'delete' && event.key.length !== key.length);
       if (!isOther) this.#deleted.abort();
@@ -197,7 +196,7 @@ class Lock implements HeldLock {
   }
 
   get lost(): AbortSignal {
-    // The lease looks at the clock: no timer fires while the machine is suspended.
+    // The lease's getter checks the clock, since timers do not fire while the host is suspended.
     if (this.#holding.lease.lost.aborted) this.#lose();
     return this.#lost.signal;
   }
@@ -213,7 +212,7 @@ class Lock implements HeldLock {
 
   readonly #lose = (): void => {
     offAbort(this.#holding.lease.lost, this.#lose);
-    this.#lost.abort(new RaftError('RAFT_UNCERTAIN', 'the lock may be held by somebody else'));
+    this.#lost.abort(new RaftError('RAFT_UNCERTAIN', 'the lock may be held by another owner'));
   };
 
   async #release(): Promise<void> {
@@ -221,7 +220,7 @@ class Lock implements HeldLock {
     const { execute, clock, random, key, token, lease, isOwn } = this.#holding;
     if (isOwn) return lease.release();
     const remove = { kind: 'delete', key, ifVersion: token } as const;
-    // Nobody can have the lock before this is known, for as long as the lease is kept alive.
+    // Retry while the lease lasts: it keeps the lock held until the delete succeeds.
     const backoff = new Backoff({ ...POLLING, random });
     while (!lease.lost.aborted) {
       const answer = await executeCommand(execute, remove, lease.lost).catch(() => undefined);

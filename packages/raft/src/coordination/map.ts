@@ -1,4 +1,4 @@
-/** What commands do to the keys of a coordination machine: the one place where that is written. */
+/** Applies coordination commands to the keys and leases, and collects the watch events. */
 import { textOf, type WriteSet } from '../state-machine/write-set.ts';
 import type { Batch, Condition, DecodedCommand, DecodedOperation } from './command-codec.ts';
 import { type LeaseLimits, LeaseTable } from './lease-table.ts';
@@ -6,15 +6,15 @@ import { type CoordinationRecord, decodeRecord, encodeRecord, recordKey } from '
 import type { CoordinationResult, Found } from './results.ts';
 
 /**
- * What has happened to a key; `'reset'`: anything may have, since a snapshot was restored. Keys and
- * values are views of the command that wrote them: copy what you keep for long.
+ * A change of one key, or `'reset'` after a snapshot restore, when any key may have changed. Keys
+ * and values are views of the command's bytes: copy them before retaining them.
  */
 export type CoordinationEvent =
   | {
       readonly type: 'put';
       readonly key: Uint8Array;
       readonly record: CoordinationRecord;
-      /** How much more all keys and values take now; only if the machine `countsBytes`. */
+      /** Change in the total size of keys and values. Set only with `countsBytes`. */
       readonly grownBytes: number | undefined;
     }
   | {
@@ -38,9 +38,9 @@ export class CoordinationMap {
   readonly #leases: LeaseTable;
   readonly #maxKeyBytes: number;
   readonly #countsBytes: boolean;
-  /** Of commands whose changes are not yet written. */
+  /** Events of commands whose changes are not yet written to the store. */
   #events: CoordinationEvent[] = [];
-  /** The record that was looked at last, until something changes. */
+  /** One-entry cache of the last record read; cleared by every write. */
   #seen: { readonly key: Uint8Array; readonly record: CoordinationRecord | undefined } | undefined;
 
   constructor(options: CoordinationMapOptions) {
@@ -49,20 +49,20 @@ export class CoordinationMap {
     this.#countsBytes = options.countsBytes;
   }
 
-  /** What was computed and is not written does not count. */
+  /** Discards the events and cached totals of a batch that was not written. */
   startOver(): void {
     this.#events = [];
     this.#leases.forget();
   }
 
-  /** What has happened since the last call. */
+  /** Returns and clears the events collected since the last call. */
   takeEvents(): readonly CoordinationEvent[] {
     const events = this.#events;
     if (events.length > 0) this.#events = [];
     return events;
   }
 
-  /** Does what the command of the entry at `index` says. What throws has changed nothing. */
+  /** Applies the command of the entry at `index`. If it throws, its events are discarded. */
   take(
     changes: WriteSet,
     index: number,
@@ -104,7 +104,7 @@ export class CoordinationMap {
     }
   }
 
-  /** Why `operations` cannot be done, if so; else `found` gets what there was for each. */
+  /** Checks the conditions. Returns the failure, or else fills `found` for each operation. */
   refusal(
     changes: WriteSet,
     operations: readonly DecodedOperation[],
@@ -142,20 +142,20 @@ export class CoordinationMap {
     return { status: 'ok', number: index, found };
   }
 
-  /** Whether what is put can hang on a lease: at the limit, only what does so already. */
+  /** Whether the puts fit in `maxLeasedKeys`. Keys that already have a lease do not count. */
   #hasRoom(changes: WriteSet, operations: readonly DecodedOperation[]): boolean {
     const room = this.#leases.room(changes);
     if (operations.length <= room) return true;
     const added = operations.filter(
       ({ type, key }) => type === 'put' && this.#record(changes, key)?.lease === undefined,
     );
-    // Several puts of one key take the room of one.
+    // Several puts of one key count once.
     return new Set(added.map(({ key }) => textOf(key))).size <= room;
   }
 
   #put(changes: WriteSet, key: Uint8Array, record: CoordinationRecord): void {
     const { lease } = record;
-    // Only a former lease, and whoever counts bytes, make it worth looking at what was there.
+    // Read the old record only if it may have a lease to detach, or if bytes are counted.
     const looks = this.#countsBytes || this.#leases.tally(changes).keys > 0;
     const former = looks ? this.#record(changes, key) : undefined;
     if (former?.lease !== lease) {
@@ -186,14 +186,14 @@ export class CoordinationMap {
     return this.#countsBytes ? sizeOf(key, record) - sizeOf(key, former) : undefined;
   }
 
-  /** Ends a lease, and with it its keys. Returns whether there was one. */
+  /** Ends a lease and deletes its keys. Returns whether it existed. */
   #end(changes: WriteSet, index: number, lease: number): boolean {
     const keys = this.#leases.end(changes, lease);
     for (const key of keys ?? []) this.#delete(changes, key, index);
     return keys !== undefined;
   }
 
-  /** What is there now. Who has looked at a condition need not look again to write. */
+  /** Reads a record. The cache saves a second read between a condition check and its write. */
   #record(changes: WriteSet, key: Uint8Array): CoordinationRecord | undefined {
     if (this.#seen?.key === key) return this.#seen.record;
     const stored = changes.get(recordKey(key));

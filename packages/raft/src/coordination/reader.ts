@@ -7,7 +7,7 @@ import { bytesOf, type Text, text } from './text.ts';
 
 export interface CoordinationReader {
   lookup(key: Text): CoordinationRecord | undefined;
-  /** The keys that begin with `prefix`, in the order of their bytes. Cost: as the loop goes on. */
+  /** Iterates lazily over the keys that start with `prefix`, in byte order. */
   entries(
     prefix?: Text,
     options?: EntriesOptions,
@@ -15,11 +15,11 @@ export interface CoordinationReader {
 }
 
 export interface EntriesOptions {
-  /** Only keys behind this one: the last that was seen. */
+  /** Start after this key, typically the last key of the previous page. */
   readonly after?: Text | undefined;
-  /** At most so many. @default all */
+  /** Maximum number of entries. @default all */
   readonly limit?: number | undefined;
-  /** Copies nothing: keys and values last until the next step. @default false */
+  /** Return views instead of copies, valid until the next iteration step. @default false */
   readonly views?: boolean | undefined;
 }
 

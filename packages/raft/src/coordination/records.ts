@@ -1,13 +1,13 @@
 /**
- * How a coordination machine spells what it keeps. Its keys begin with a byte that says what they
- * are; numbers in keys are u64, so that they sort, and in values LEB128 varints:
+ * Store layout of a coordination machine. The first byte of a key gives the record type. Numbers
+ * are u64 in keys, so that they sort, and LEB128 varints in values:
  *
- *     'k' <key>                     version | lease, or 0 | value
- *     'l' <lease>                   time in ms | when it ends
- *     'e' <when it ends> <lease>    nothing: leases in the order in which they go
- *     'a' <lease> <key>             nothing: the keys that hang on a lease
- *     't'                           now | number of leases | number of keys that hang on them
- *     00 ...                        what the machine's own `apply` keeps, if it has one
+ *     'k' <key>                version | lease, or 0 | value
+ *     'l' <lease>              TTL in ms | expiry time
+ *     'e' <expiry> <lease>     empty: index of leases by expiry time
+ *     'a' <lease> <key>        empty: index of attached keys by lease
+ *     't'                      logical time | number of leases | number of attached keys
+ *     00 ...                   keys of the user's `apply` function, if any
  */
 import { ByteReader, varintBytes, writeVarint } from '@ds/internal';
 import type { Bounds } from '@ds/storage';
@@ -16,17 +16,17 @@ import { readU64, writeU64 } from '../big-endian.ts';
 export const SPACE = { key: 0x6b, lease: 0x6c, expiry: 0x65, attached: 0x61 } as const;
 export const LEASE_TOTALS_KEY: Uint8Array = Uint8Array.of(0x74);
 
-/** What stands before a key in the longest of our keys. */
+/** Longest prefix added to a user key: `'a' <lease>`. */
 export const KEY_OVERHEAD_BYTES = 9;
-/** The longest of our keys that hold none: `'e' <when it ends> <lease>`. */
+/** Length of the longest key without a user key: `'e' <expiry> <lease>`. */
 export const EXPIRY_KEY_BYTES = 17;
 
-/** A key as it is. */
+/** The current value and metadata of a key. */
 export interface CoordinationRecord {
   readonly value: Uint8Array;
   /** The log index of the entry that wrote it. */
   readonly version: number;
-  /** The lease it goes with. */
+  /** The lease that the key is attached to. */
   readonly lease: number | undefined;
 }
 
@@ -82,17 +82,17 @@ export function attachment(lease: number, key: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** The keys of a lease: what follows in each is the key itself. */
+/** Range of the keys attached to `lease`. Each index key ends with the user key. */
 export function attachedTo(lease: number): Bounds {
   return { prefix: numbered(SPACE.attached, lease) };
 }
 
-/** The leases that have ended by `now`. */
+/** Range of the leases that have expired by `now`. */
 export function dueAt(now: number): Bounds {
   return { gte: Uint8Array.of(SPACE.expiry), lt: numbered(SPACE.expiry, now + 1) };
 }
 
-/** The lease that a key of {@link dueAt} names. */
+/** Extracts the lease id from a key in the {@link dueAt} range. */
 export function leaseIn(expiry: Uint8Array): number {
   return readU64(expiry, 9);
 }

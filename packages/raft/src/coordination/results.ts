@@ -1,40 +1,40 @@
 /**
- * What a coordination machine answers, as bytes. Sessions keep them, so they are short.
+ * Binary encoding of coordination results. It is compact because sessions cache results.
  *
- *     0 | number | found ...               the batch, or what was asked of a lease, was done
- *     1 | number | result                  the same of the machine's own `apply`
- *     2 | version now, or 0 | operation    a condition does not hold, and nothing has changed
- *     3 to 5                               refusals that say no more
+ *     0 | number | found ...                   a batch or lease command succeeded
+ *     1 | number | result                      the user's `apply` succeeded
+ *     2 | current version, or 0 | operation    a condition failed; nothing changed
+ *     3 to 5                                   rejections without details
  *
- * Found, one byte for each operation: 0 nobody looked, 1 there was a value, 2 there was none.
- * Numbers are LEB128 varints. Decoding trusts nothing.
+ * `found` is one byte per operation: 0 not checked, 1 the key existed, 2 it did not. Numbers are
+ * LEB128 varints. The decoder validates its input.
  */
 import { argument, ByteReader, bytes as bytesKind, varintBytes, writeVarint } from '@ds/internal';
 import { MAX_OPERATIONS } from './command-codec.ts';
 
 /**
- * - `conflict`: a condition does not hold
- * - `no-lease`: it has ended, or there never was one
- * - `too-many-leases`: or too many keys that hang on them
- * - `malformed`: no command that this machine can read
+ * - `conflict`: a condition failed
+ * - `no-lease`: the lease has ended or never existed
+ * - `too-many-leases`: `maxLeases` or `maxLeasedKeys` is reached
+ * - `malformed`: this state machine cannot decode or run the command
  */
 export type CoordinationStatus = 'ok' | 'conflict' | (typeof REFUSALS)[number];
 
-/** Whether there was a value under the key before; `unknown` for a put that did not look. */
+/** Whether the key existed before; `unknown` for an unconditional put without `look`. */
 export type Found = (typeof FOUND)[number];
 
 export interface CoordinationResult {
   readonly status: CoordinationStatus;
   /**
-   * `ok`: the version written, the id of a new lease, or the time of one that was kept alive.
-   * `conflict`: the version that the key has now, 0 for no such key.
+   * `ok`: the version written, the id of a new lease, or the TTL of a renewed one.
+   * `conflict`: the key's current version, or 0 if it is absent.
    */
   readonly number: number;
   /** `ok`: for each operation of a batch, in order. */
   readonly found?: readonly Found[] | undefined;
-  /** `conflict`: the first operation whose condition does not hold; `onlyIf` is operation 0. */
+  /** `conflict`: index of the first failed operation; `onlyIf` is operation 0. */
   readonly operation?: number | undefined;
-  /** What the machine's own `apply` has returned, if it was asked. */
+  /** The return value of the user's `apply`, for an `'apply'` command. */
   readonly result?: Uint8Array | undefined;
 }
 
@@ -72,13 +72,13 @@ function allocateWithHeader(kind: number, number: number, more: number): Uint8Ar
   return target;
 }
 
-/** @throws {TypeError} for what no coordination machine answers. */
+/** Decodes the result of a coordination command. @throws {TypeError} for malformed input. */
 export function decodeResult(bytes: Uint8Array): CoordinationResult {
-  argument('decodeResult: the answer', bytes, bytesKind);
+  argument('decodeResult: the result', bytes, bytesKind);
   try {
     return readResult(bytes);
   } catch (cause) {
-    throw new TypeError('decodeResult: no coordination machine has answered this', { cause });
+    throw new TypeError('decodeResult: the bytes are not a result of a coordination machine', { cause });
   }
 }
 
@@ -97,14 +97,14 @@ function readResult(bytes: Uint8Array): CoordinationResult {
       if (reader.remaining === 0) return { status: 'conflict', number, operation };
     }
   }
-  throw new RangeError('an answer of no known kind');
+  throw new RangeError('unknown result kind');
 }
 
 function readFound(bytes: Uint8Array): Found[] {
-  if (bytes.length > MAX_OPERATIONS) throw new RangeError('more findings than operations');
+  if (bytes.length > MAX_OPERATIONS) throw new RangeError('more found flags than operations');
   return Array.from(bytes, (byte) => {
     const found = FOUND[byte];
-    if (found === undefined) throw new RangeError('a finding of no known kind');
+    if (found === undefined) throw new RangeError('unknown found flag');
     return found;
   });
 }

@@ -1,22 +1,20 @@
 /**
- * Keys with versions, leases and watchers: what locks, elections, registries and whole key-value
- * stores are made of.
+ * Coordination state machine: versioned keys, leases and watchers, for building locks, elections,
+ * registries and key-value stores.
  *
- * A key's version is the log index of the entry that wrote it, so versions of all keys grow with
- * time: a version serves as a fencing token. Several operations take effect together or not at all,
- * each under a condition if it has one.
+ * A key's version is the log index of the entry that wrote it. Versions therefore increase across
+ * all keys and serve as fencing tokens. A batch of operations is atomic, and each operation may
+ * have a condition.
  *
- * A lease is kept alive by its holder and goes, with its keys, when that has not happened for its
- * time. Time is part of the log: whoever leads says how much has passed by its own clock
- * (lease-clock.ts), so clocks need not agree, every member lets a lease go at the same entry, and a
- * change of leaders only makes leases longer.
+ * A lease that is not renewed within its TTL expires, and its keys are deleted. Time advances
+ * through the log, by the leader's clock (lease-clock.ts). So clocks need not be synchronized, all
+ * members expire a lease at the same entry, and a leader change can only extend leases.
  *
- * Invariant: what a command does depends on the keys, the command and its index alone, and a
- * command that cannot be read is answered, alike by every member: none of them stops for it.
+ * Invariant: a command's effect depends only on the state, the command and its index. A malformed
+ * command gets the same result on every member and stops none of them.
  *
- * Cost: a put without a condition reads nothing as long as no key hangs on a lease, and copies its
- * value once; conditions, deletes, and puts while keys hang on leases look at the former record.
- * Letting a lease go costs a deletion for each of its keys.
+ * Cost: an unconditional put copies its value once, and reads nothing while no key has a lease.
+ * Conditions, deletes and other puts read the old record. Expiry costs one delete per key.
  */
 
 import type { Clock } from '@ds/clock';
@@ -56,46 +54,47 @@ import { type CoordinationResult, encodeResult } from './results.ts';
 import { bytesOf, type Text } from './text.ts';
 
 export interface CoordinationMachineOptions {
-  /** Belongs to the machine. */
+  /** Must be used by this state machine only. */
   readonly store: KeyValueStore;
-  /** The same on every member. @default 10000 */
+  /** Maximum client sessions. Must be equal on all members. @default 10000 */
   readonly maxSessions?: number;
-  /** The same on every member. @default 10000 */
+  /** Maximum live leases. Must be equal on all members. @default 10000 */
   readonly maxLeases?: number;
   /**
-   * Of all leases together; the same on every member. A lease goes with all its keys in one step,
-   * which takes some 10 us for each. @default 10000
+   * Maximum keys attached to all leases together. Must be equal on all members. A lease's keys are
+   * deleted in one step, at about 10 us each. @default 10000
    */
   readonly maxLeasedKeys?: number;
   /**
-   * Longer keys are refused; the same on every member. The store has to take 10 bytes more.
-   * @default 1024, the most that is possible
+   * Maximum key length. Must be equal on all members. The store must accept keys that are 10 bytes
+   * longer.
+   * @default 1024, the upper limit
    */
   readonly maxKeyBytes?: number;
-  /** Whether events have `grownBytes`; every put then looks at what was there. @default false */
+  /** Adds `grownBytes` to events, at the cost of one read per put. @default false */
   readonly countsBytes?: boolean;
   /**
-   * Keeps something else beside the keys, such as a journal: it gets the commands of the kind
-   * `'apply'`. As that of `openKvStateMachine`; the keys that it writes begin with a zero byte.
+   * Handles commands of kind `'apply'`, to keep other state (such as a journal) beside the keys.
+   * Same contract as in `openKvStateMachine`. Keys that it writes must start with a zero byte.
    */
   readonly apply?: (transaction: Transaction, command: Uint8Array) => Uint8Array;
 }
 
-/** Reads the keys as this member has them; for what is newest call `readIndex` first. */
+/** Reads return this member's local state. For a linearizable read, await `readIndex` first. */
 export interface CoordinationMachine extends KvStateMachine, CoordinationReader {
-  /** Calls `listener` for every change of a key that begins with `prefix`, in order, once. */
+  /** Calls `listener` once, in order, for every change of a key that starts with `prefix`. */
   watch(listener: (event: CoordinationEvent) => void, prefix?: Text): Unsubscribe;
-  /** Leases that there are. */
+  /** Number of live leases. */
   readonly leases: number;
   snapshot(): CoordinationSnapshot;
 }
 
-/** All keys as they were after `index`, until released. */
+/** A read-only view of the keys as of `index`, valid until released. */
 export interface CoordinationSnapshot extends KvStateMachineSnapshot, CoordinationReader {}
 
 const NOTHING = new Uint8Array(0);
 
-/** Opens the machine that `store` holds, or an empty one. The store stays open when it closes. */
+/** Opens the state machine in `store`, or an empty one. Closing it leaves the store open. */
 export async function openCoordinationMachine(
   options: CoordinationMachineOptions,
 ): Promise<CoordinationMachine> {
@@ -172,7 +171,7 @@ class Coordinator extends KeyValueMachine implements CoordinationMachine {
     areOwn?: boolean,
   ): Promise<readonly ApplyResult[]> {
     const results = await super.apply(entries, areOwn);
-    // Only now do reads show what the events tell.
+    // Emit only after the write, so that a listener's reads reflect the events.
     const events = this.#map.takeEvents();
     if (this.#watchers.size > 0) for (const event of events) this.#watchers.emit(event);
     return results;
@@ -215,11 +214,11 @@ class Coordinator extends KeyValueMachine implements CoordinationMachine {
   }
 }
 
-/** The same for the machine's own `apply`, which cannot write to the keys above. */
+/** Wraps a transaction so that the user's `apply` cannot write to the coordination keys. */
 function guardReservedKeys(transaction: Transaction): Transaction {
   const own = (key: Uint8Array): Uint8Array => {
     if (key[0] === 0) return key;
-    throw new RangeError('apply: the keys that it writes have to begin with a zero byte');
+    throw new RangeError('apply: keys that it writes must begin with a zero byte');
   };
   return {
     get: (key) => transaction.get(key),

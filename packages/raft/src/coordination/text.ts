@@ -1,8 +1,8 @@
 /**
- * Names as people write them: a string, or bytes. A string stands for its UTF-8.
+ * Keys and values given as strings or bytes. Strings are encoded as UTF-8.
  *
- * Two different strings are two different names. So a string with half of a character is refused:
- * in UTF-8 all of them would become the same replacement.
+ * A string with a lone surrogate is rejected: UTF-8 would turn it into the replacement character,
+ * and distinct strings would become the same key.
  */
 import { argument, type Validator, validator } from '@ds/internal';
 
@@ -11,12 +11,12 @@ export type Text = string | Uint8Array;
 const encoder = new TextEncoder();
 
 export const text: Validator<Text> = validator(
-  'a string of whole characters, or a Uint8Array',
+  'a well-formed Unicode string or a Uint8Array',
   (value) => (typeof value === 'string' && value.isWellFormed()) || value instanceof Uint8Array,
   'string',
 );
 
-/** The bytes of `value`. @throws {TypeError} what neither is. */
+/** Encodes `value`. @throws {TypeError} unless it is a well-formed string or bytes. */
 export function bytesOf(what: string, value: Text): Uint8Array {
   argument(what, value, text);
   return typeof value === 'string' ? encoder.encode(value) : value;

@@ -1,19 +1,20 @@
 /**
- * What is committed goes to the machine, one range at a time (paper 5.3; invariant 8).
+ * Hands committed entries to the state machine, one range at a time (paper 5.3; invariant 8 in
+ * core.ts).
  *
- * The machine may change the bytes that it is given. So an entry normally leaves memory when the
- * machine gets it. If a follower has not been sent the entry yet, the entry stays in memory, and
- * the machine copies it. A follower that falls behind later gets its entries from the log on disk.
+ * The state machine may mutate the bytes it receives, so entries are normally evicted from the
+ * cache when handed over. If a follower has not been sent them yet, they stay cached and the state
+ * machine copies them. A follower that falls behind later is served from the log on disk.
  *
- * Cost: O(entries), without a copy of their bytes.
+ * Cost: O(entries), without copying their bytes.
  */
 import type { Apply } from './events.ts';
 import type { RaftState } from './raft-state.ts';
 
-/** The most entry bytes handed to the machine at once. */
+/** Maximum entry bytes in one apply call. */
 const MAX_APPLY_BYTES = 2 ** 20;
 
-/** What the machine may apply next, if it is free. */
+/** Returns the next range to apply, unless an apply or restore is in progress. */
 export function takeApply(raft: RaftState): Apply | undefined {
   const { log, appliedIndex, commitIndex, durableIndex } = raft;
   if (raft.applying !== undefined || raft.restoring !== undefined) return undefined;
@@ -33,17 +34,17 @@ export function takeApply(raft: RaftState): Apply | undefined {
   return { firstIndex, lastIndex, entries, areOwn };
 }
 
-/** The machine has applied everything up to `index`. */
+/** Records that the state machine has applied all entries up to `index`. */
 export function receiveApplied(raft: RaftState, index: number): void {
   if (raft.role === 'leader') raft.unappliedBytes -= raft.applying?.bytes ?? 0;
   raft.applying = undefined;
   if (index <= raft.appliedIndex) return;
   raft.appliedIndex = index;
-  // Only what is applied may leave memory: the machine is fed from it.
+  // Evict only applied entries, because the state machine is fed from the cache.
   raft.log.trim(raft.options.maxCacheBytes, index + 1);
 }
 
-/** Whether there is a follower that this leader has not sent everything up to `index`. */
+/** Whether some follower has not yet been sent all entries up to `index`. */
 function isToBeSent({ progress }: RaftState, index: number): boolean {
   for (const { nextIndex } of progress.values()) if (nextIndex <= index) return true;
   return false;

@@ -1,17 +1,17 @@
-/** What a core says of itself. The driver adds what it alone knows. */
+/** The core's part of `status()`. The driver adds the remaining fields. */
 import type { NodeId } from '@ds/transport';
 import type { Configuration } from '../members/configuration.ts';
 import type { ProgressState } from './progress.ts';
 import type { RaftRole, RaftState } from './raft-state.ts';
 
-/** What a leader knows of a follower. */
+/** The leader's replication progress for one follower. */
 export interface PeerStatus {
   readonly matchIndex: number;
   readonly nextIndex: number;
   readonly state: ProgressState;
-  /** Append messages sent and not yet answered. */
+  /** Unacknowledged append messages. */
   readonly inFlight: number;
-  /** Whether it answered within the last election timeout. */
+  /** Whether the follower responded within the last election timeout. */
   readonly active: boolean;
 }
 
@@ -25,23 +25,23 @@ export interface CoreStatus {
   readonly appliedIndex: number;
   readonly firstIndex: number;
   readonly lastIndex: number;
-  /** Entries up to here are on this node's disk. */
+  /** Last entry that is synced to this node's disk. */
   readonly durableIndex: number;
-  /** Entries up to here live on in the state machine alone. */
+  /** Last compacted entry. Entries up to here exist only in the state machine. */
   readonly snapshotIndex: number;
-  /** Everybody who receives the log. */
+  /** All voters and learners. */
   readonly members: readonly NodeId[];
-  /** Who takes part, and as what, by this node's log. */
+  /** The latest configuration in this node's log. */
   readonly configuration: Configuration;
-  /** The entry that made it so; committed or not, as `commitIndex` tells. */
+  /** Log index of `configuration`. It is committed once `commitIndex` reaches it. */
   readonly configurationIndex: number;
-  /** The followers, while this node leads. */
+  /** Progress of each follower; empty unless this node leads. */
   readonly peers: Readonly<Record<NodeId, PeerStatus>>;
   readonly pendingReads: number;
-  /** Candidacies of this node since it was opened; pre-votes do not count. */
+  /** Elections that this node has started since it was opened, excluding pre-votes. */
   readonly electionsStarted: number;
   readonly snapshotsInstalled: number;
-  /** Messages dropped because no correct member sends them. */
+  /** Messages dropped as protocol violations or for a mismatched identity. */
   readonly messagesRefused: number;
 }
 

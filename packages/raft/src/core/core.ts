@@ -1,26 +1,27 @@
 /**
- * Raft as a pure function of its events: no timer, promise, clock, chance or I/O in here.
+ * The Raft protocol as a deterministic function of events, with no timers, promises, clock,
+ * randomness or I/O.
  *
- * What always holds (figure 3 of the extended paper, and three rules of asynchronous appends):
+ * Invariants (figure 3 of the extended paper, and three rules for asynchronous log writes):
  *
  *  1. Election safety: at most one leader per term.
- *  2. Leader append-only: a leader never overwrites or drops entries of its log.
- *  3. Log matching: logs that agree at an index and term agree on everything before it.
- *  4. Leader completeness: what is committed in a term is in the log of every later leader.
- *  5. State machine safety: no two members apply different entries at an index; what is committed
- *     is never dropped.
- *  6. A vote, and any answer that depends on a term, leaves only when term and vote are on disk.
- *  7. An append is acknowledged, by followers and by the leader to itself, only as far as the log
- *     as it is now would survive a crash; `durableIndex` never exceeds what writes in their order
- *     prove.
- *  8. Only entries on this node's own disk are applied to its machine.
+ *  2. Leader append-only: a leader never overwrites or deletes entries in its log.
+ *  3. Log matching: logs that agree on an entry's index and term agree on all earlier entries.
+ *  4. Leader completeness: a committed entry is in the log of every later leader.
+ *  5. State machine safety: no two members apply different entries at one index, and a committed
+ *     entry is never dropped.
+ *  6. A vote, or any response that depends on the term, is sent only after term and vote are
+ *     durable.
+ *  7. Followers and the leader acknowledge only the prefix of the current log that would survive a
+ *     crash. `durableIndex` never exceeds the index that the completed writes prove.
+ *  8. A node applies only entries that are durable on its own disk.
  *
- * Cheap ones are asserted where they could break; a node that breaks one stops. All of them are
- * checked from outside by the simulations.
+ * The cheap ones are asserted at run time, and a violation stops the node. The simulations check
+ * all of them from outside.
  *
- * Cost: a step is O(members), an append O(entries); a term lookup O(log terms) at worst.
+ * Cost: O(members) per step, O(entries) per append, at most O(log terms) per term lookup.
  * Source: Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm (extended
- * version)", 2014; Ongaro's dissertation for pre-vote, transfer, reads and sessions.
+ * version)", 2014; Ongaro's dissertation for pre-vote, leadership transfer, reads and sessions.
  */
 import type { NodeId } from '@ds/transport';
 import type { LogPosition } from '../log/raft-log.ts';
@@ -78,18 +79,18 @@ import {
 export type { CoreStatus } from './core-status.ts';
 export type { CoreOptions } from './raft-state.ts';
 
-/** A term further ahead than this is absurd: it would use up the terms there are. */
+/** Messages further ahead than this are dropped, so that a bad peer cannot exhaust the terms. */
 const MAX_TERM_JUMP = 2 ** 32;
 
 export class RaftCore {
   readonly #raft: RaftState;
 
-  /** `rules` stands for the protocol's decisions; anything but the default breaks Raft. */
+  /** Only mutation tests pass `rules`; any other rules than the default break Raft. */
   constructor(options: CoreOptions, rules: Rules = raftRules) {
     const raft = new RaftState(options, rules);
     this.#raft = raft;
     raft.resetElectionTimer();
-    // Alone, there is nobody to wait for.
+    // A single-node cluster campaigns immediately.
     if (raft.isVoter && raft.peers.length === 0) raft.electionDeadlineMs = raft.nowMs;
   }
 
@@ -105,12 +106,12 @@ export class RaftCore {
     return this.#raft.leader;
   }
 
-  /** A leader that contradicts what is committed here: the group's members hold different data. */
+  /** A leader whose log conflicts with entries committed here: the members have diverged. */
   get contradictedBy(): NodeId | undefined {
     return this.#raft.contradictedBy;
   }
 
-  /** Where the log ends. */
+  /** Index and term of the last log entry. */
   get end(): LogPosition {
     return this.#raft.end;
   }
@@ -123,34 +124,34 @@ export class RaftCore {
     return this.#raft.appliedIndex;
   }
 
-  /** Everything up to here lives in the machine alone. */
+  /** Last compacted entry. */
   get baseIndex(): number {
     return this.#raft.log.baseIndex;
   }
 
-  /** Whether the machine is being replaced by a snapshot. */
+  /** Whether the state machine is being restored from a snapshot. */
   get restoring(): boolean {
     return this.#raft.restoring !== undefined;
   }
 
-  /** To whom leadership is being handed. */
+  /** Target of the leadership transfer in progress. */
   get transferringTo(): NodeId | undefined {
     return this.#raft.transfer?.to;
   }
 
-  /** When a time event is next needed, by the clock whose readings the events carry. */
+  /** When the next time event is due, on the clock that the events carry. */
   get deadline(): number {
     const raft = this.#raft;
     if (raft.role === 'leader') return raft.heartbeatDueMs;
     return Math.min(raft.electionDeadlineMs, readDeadline(raft));
   }
 
-  /** The room for entries, or for a piece of a snapshot, in a message that every member accepts. */
+  /** Maximum bytes of entries or snapshot data in a message that every member accepts. */
   get maxPayloadBytes(): number {
     return this.#raft.maxPayloadBytes;
   }
 
-  /** Who takes part, by this node's log. */
+  /** The latest configuration in this node's log. */
   get configuration(): Configuration {
     return this.#raft.configuration;
   }
@@ -160,17 +161,17 @@ export class RaftCore {
     return this.#raft.configurationIndex;
   }
 
-  /** Who takes part at `index`, which is not before the log's base. */
+  /** The configuration active at `index`, which must not precede the log's base. */
   configurationAt(index: number): Configuration {
     return this.#raft.configurations.at(index).configuration;
   }
 
-  /** An entry that is known to be committed, and is not here. */
+  /** An entry that is known to be committed but is missing from this log. */
   get missing(): LogPosition | undefined {
     return missingCommittedEntry(this.#raft, this.#raft.end);
   }
 
-  /** How far a follower's log is known to reach, while this node leads. */
+  /** A follower's match index, while this node leads. */
   matchIndex(peer: NodeId): number | undefined {
     return this.#raft.progress.get(peer)?.matchIndex;
   }
@@ -180,22 +181,22 @@ export class RaftCore {
     return this.#raft.log.term(index);
   }
 
-  /** Whether `peer` needs what the log no longer holds. */
+  /** Whether `peer` needs entries that have been compacted. */
   needsSnapshot(peer: NodeId): boolean {
     return this.#raft.progress.get(peer)?.state === 'snapshot';
   }
 
-  /** Whether a snapshot of this position would bring this node further. */
+  /** Whether a snapshot at this position is ahead of the commit index and can be installed now. */
   isWanted({ index }: LogPosition): boolean {
     return index > this.commitIndex && !this.restoring;
   }
 
   /**
-   * Takes one event in. Never throws on what a peer sent.
+   * Processes one event. Never throws on input from a peer.
    *
-   * An event changes the state, and notes what has to follow. `ready` does that, once for all the
-   * events since it was last asked. So what arrives together shares one commit, one message to each
-   * follower and one write. The notes stand together in raft-state.ts.
+   * An event updates the state and sets flags for deferred work (see raft-state.ts). `ready` does
+   * that work once for all events since its last call, so events that arrive together share one
+   * commit, one message per follower and one log write.
    */
   step(event: RaftEvent): void {
     const raft = this.#raft;
@@ -258,7 +259,7 @@ export class RaftCore {
     }
   }
 
-  /** What is to be done now, handed out once; `undefined` when there is nothing. */
+  /** Returns the pending effects, each exactly once, or `undefined` if there are none. */
   ready(): Ready | undefined {
     const raft = this.#raft;
     if (raft.role === 'leader') {
@@ -269,7 +270,7 @@ export class RaftCore {
     if (raft.reads.waiting.length + raft.reads.rounds.length + raft.reads.confirmed.length > 0) {
       advanceReads(raft);
     }
-    invariant(raft.commitIndex <= raft.log.lastIndex, 3, 'committed beyond the end of the log');
+    invariant(raft.commitIndex <= raft.log.lastIndex, 3, 'the commit index is beyond the end of the log');
     const write = takeWrite(raft);
     const apply = takeApply(raft);
     const effects = raft.effects;
@@ -311,7 +312,7 @@ export class RaftCore {
     if (!raft.peers.includes(from) && !mayBeUnknown(message, raft.term)) return;
     if (message.kind === 'vote' && isDisruptive(raft, message)) return;
     if (message.term > raft.term) {
-      // A pre-vote, or a grant of one, does not begin the term that it names.
+      // A pre-vote request or grant carries a prospective term, which must not be adopted.
       const isPreVote =
         message.kind === 'pre-vote' || (message.kind === 'pre-vote-response' && message.granted);
       if (!isPreVote) enterTerm(raft, message.term);
@@ -334,7 +335,9 @@ export class RaftCore {
     this.#receiveCurrent(from, message);
   }
 
-  /** A leader of an older term learns of the current one; everything else is forgotten. */
+  /**
+   * Handles a message of an older term: a stale leader gets the current term, others are ignored.
+   */
   #receiveOld(from: NodeId, message: RaftMessage): void {
     const isFromLeader =
       message.kind === 'append' || message.kind === 'heartbeat' || message.kind === 'snapshot';
@@ -394,8 +397,8 @@ export class RaftCore {
 }
 
 /**
- * Whether the message can be one of a member that this node's log does not know yet, or of one that
- * will be a member: a leader, a candidate, or a reader in the same term. All else is too late.
+ * Whether to accept this message from a node outside the local configuration, which may be behind.
+ * Accepts leaders, candidates, and read requests up to the current term. Anything else is stale.
  */
 function mayBeUnknown({ kind, term }: RaftMessage, ownTerm: number): boolean {
   switch (kind) {

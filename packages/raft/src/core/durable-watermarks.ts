@@ -1,29 +1,28 @@
 /**
- * Who is known to have what on its disk.
+ * Durable watermarks: the last committed entry known to be on each member's disk.
  *
- * Raft trusts disks to forget nothing. One that was replaced by an older copy of itself has
- * forgotten votes and entries that it had acknowledged, and looks like one that is merely behind.
- * Its own member cannot know; the others can. In its regular heartbeats a leader tells everybody
- * the last committed entry on each member's disk. All remember that, durably with what they write
- * next, and say it again in every message of an election. So an election knows what any member
- * that takes part in it has ever heard:
+ * Raft assumes that disks lose nothing. A disk restored from an older copy has lost votes and
+ * acknowledged entries, yet looks like one that merely lags. Its own node cannot detect that, but
+ * the others can. The leader sends all watermarks in its periodic heartbeats. Members persist them
+ * with their next write and repeat them in every election message, so an election uses the
+ * watermarks known to any participant:
  *
- *  1. Nobody stands or is voted for without an entry that is known to be committed.
- *  2. The vote of a member whose disk has lost something does not count.
- *  3. That member learns of it, and stops (rollback-detection.ts).
+ *  1. A node that lacks a known committed entry neither campaigns nor receives votes.
+ *  2. The vote of a member whose log ends before its own watermark is not counted.
+ *  3. That member learns of the rollback and stops (rollback-detection.ts).
  *
- * Invariant: a holding is a committed entry, which stays in every log that has it. So no member
- * with a sound disk is ever refused, and no election fails that could have been won without this.
- * Disks are told apart by their identity: what one had says nothing of another under its name.
+ * Invariant: a watermark is a committed entry, which is never truncated. So a member with an intact
+ * disk is never rejected, and no winnable election fails. Watermarks are keyed by disk id, so they
+ * do not apply to a replacement disk under the same node name.
  *
- * Cost: three numbers per member in each regular heartbeat, and in one write after it.
+ * Cost: three numbers per member in each periodic heartbeat, and in the next log write.
  */
 import type { NodeId } from '@ds/transport';
 import type { DurableWatermark, LogPosition } from '../log/raft-log.ts';
 import { memberInfo } from '../members/configuration.ts';
 import type { RaftState } from './raft-state.ts';
 
-/** A leader looks how far its members are. */
+/** Leader only: derives the watermarks from the match indexes and the commit index. */
 export function recordWatermarks(raft: RaftState): void {
   const { self, log, commitIndex, durableIndex, progress } = raft;
   const noted: DurableWatermark[] = [];
@@ -37,7 +36,7 @@ export function recordWatermarks(raft: RaftState): void {
   mergeWatermarks(raft, noted);
 }
 
-/** Takes in what another member knows, of those that are members by this node's own log. */
+/** Merges received watermarks, ignoring disks that are not in this node's configuration. */
 export function mergeWatermarks(raft: RaftState, received: readonly DurableWatermark[]): void {
   const places = Object.values(raft.configuration.places);
   let hasChanged = false;
@@ -56,7 +55,7 @@ export function mergeWatermarks(raft: RaftState, received: readonly DurableWater
   raft.watermarksDirty = true;
 }
 
-/** An entry that is known to be committed, and that a log ending at `end` lacks. */
+/** Returns a known committed entry that a log ending at `end` lacks. */
 export function missingCommittedEntry(
   { holdings, rules }: RaftState,
   end: LogPosition,
@@ -64,7 +63,7 @@ export function missingCommittedEntry(
   return holdings.find((holding) => rules.hasLostEntries(holding, end));
 }
 
-/** Whether `member`, whose log ends at `end`, had more on its disk. */
+/** Whether the log of `member`, which ends at `end`, is behind that member's own watermark. */
 export function hasRolledBack(raft: RaftState, member: NodeId, end: LogPosition): boolean {
   const { disk } = memberInfo(raft.configuration, member);
   const holding = raft.holdings.find((each) => each.disk === disk);

@@ -1,12 +1,12 @@
 /**
- * Who leads: pre-vote, votes, randomised timeouts, and stepping down (paper 5.2, thesis 9.6).
+ * Leader election: pre-vote, voting, randomized timeouts and check-quorum (paper 5.2, thesis 9.6).
  *
- * A node that times out first asks whether an election could succeed (pre-vote) and changes nothing
- * until a majority says so; members that hear from a leader say no. So a node that rejoins after a
- * partition disturbs nobody. A leader that hears from no majority for an election timeout steps
- * down (check-quorum), so that its clients look elsewhere and its followers are free.
+ * A node that times out first runs a pre-vote, and increments its term only if a majority would
+ * elect it. Members with a live leader do not grant it, so a node that rejoins after a partition
+ * cannot disrupt the cluster. A leader that has no response from a majority for one election
+ * timeout steps down (check-quorum), so that clients fail over and followers can elect another.
  *
- * Votes leave a node, and its own vote counts, only when they are on disk.
+ * A vote is sent, and a candidate counts its own, only once it is durable.
  */
 import type { NodeId } from '@ds/transport';
 import type { LogPosition } from '../log/raft-log.ts';
@@ -20,10 +20,10 @@ import { becomeFollower, setRole } from './role.ts';
 
 type Message<K extends RaftMessage['kind']> = Extract<RaftMessage, { kind: K }>;
 
-/** Few beside the 2^49 terms that there are. */
+/** Negligible against the 2^49 available terms. */
 const MAX_SKIPPED_TERMS = 1_000;
 
-/** The election timer has run out, or the leader has asked for an election. */
+/** Starts an election after an election timeout, or on the leader's `timeout-now` (`transfer`). */
 export function campaign(raft: RaftState, transfer: boolean): void {
   if (
     raft.term >= MAX_TERM - 1 ||
@@ -46,7 +46,7 @@ export function receivePreVote(raft: RaftState, from: NodeId, message: Message<'
   }
   if (raft.leaderIsAlive) return;
   const granted = message.term > raft.term && isCandidateUpToDate(raft, message);
-  // A grant answers for the term that was asked about, a refusal tells this node's own.
+  // A grant echoes the prospective term; a rejection carries this node's current term.
   const term = granted ? message.term : raft.term;
   raft.sendWhenSettled(from, { kind: 'pre-vote-response', term, granted, ...voteMetadata(raft) });
 }
@@ -62,7 +62,7 @@ export function receivePreVoteResponse(
   if (isElected(raft)) becomeCandidate(raft);
 }
 
-/** Whether a vote request gets no answer, and does not even raise the term: the leader is alive. */
+/** Whether to ignore a vote request, without adopting its term, because the leader is alive. */
 export function isDisruptive(raft: RaftState, { term, transfer }: Message<'vote'>): boolean {
   return !transfer && raft.leaderIsAlive && raft.rules.holdsBack(term, raft.term);
 }
@@ -98,7 +98,7 @@ export function receiveVoteResponse(
   electIfWon(raft);
 }
 
-/** Term and vote have reached the disk: what waited for that may leave, and one's own vote counts. */
+/** Term and vote are now durable: sends the deferred messages and counts a candidate's own vote. */
 export function hardStateSettled(raft: RaftState): void {
   const deferred = raft.deferred;
   raft.deferred = [];
@@ -112,7 +112,7 @@ export function hardStateSettled(raft: RaftState): void {
   }
 }
 
-/** Steps down when no majority has answered for an election timeout. */
+/** Steps down if no majority has responded for one election timeout. */
 export function checkQuorum(raft: RaftState): void {
   const { self, nowMs, progress } = raft;
   const contactMs = raft.rules.agreed(raft.configuration, (id) =>
@@ -145,16 +145,16 @@ function becomeCandidate(raft: RaftState): void {
   raft.resetElectionTimer();
   const { term, transferElection: transfer } = raft;
   const question = { kind: 'vote', term, transfer, ...voteMetadata(raft) } as const;
-  // Deferred, since a voter must be able to trust that this candidate keeps its vote and its log:
-  // the write that carries the vote comes after those of all entries so far.
+  // Deferred until the candidate's own vote is durable. That write follows all earlier entry
+  // writes, so the advertised log is durable too.
   for (const peer of raft.peers) raft.sendWhenSettled(peer, question);
 }
 
 /**
- * The first candidacy since this node was opened skips some terms. A voter whose directory was
- * replaced by an older copy can vote twice in one term, and then entries of two leaders would have
- * the same place and term: nobody could tell them apart. With terms of their own they conflict, and
- * whoever has the others' committed ones says so.
+ * The first candidacy after a restart skips a random number of terms. A voter restored from an
+ * older copy can vote twice in one term. Two leaders could then write different entries with the
+ * same index and term, which would be undetectable. With distinct terms the entries conflict, and a
+ * member that has committed the other leader's entries reports the divergence.
  */
 function skippedTerms({ term, electionsStarted, random }: RaftState): number {
   return term > 0 && electionsStarted === 0 ? Math.floor(random * MAX_SKIPPED_TERMS) : 0;
@@ -165,14 +165,15 @@ function electIfWon(raft: RaftState): void {
 }
 
 function becomeLeader(raft: RaftState): void {
-  invariant(raft.hardStateSettled, 1, 'a leader whose own vote is not on disk');
+  invariant(raft.hardStateSettled, 1, 'elected before its own vote was durable');
   setRole(raft, 'leader');
   raft.leader = raft.self;
   syncProgress(raft);
   const { lastIndex, bytes } = raft.applying ?? { lastIndex: raft.appliedIndex, bytes: 0 };
   raft.unappliedBytes = bytes + raft.log.bytesBetween(lastIndex + 1, raft.log.lastIndex);
-  // Paper section 8: what earlier leaders left uncommitted commits with the first own entry.
-  // The first leader of all writes down who began the group, so that whoever joins learns it.
+  // Paper section 8: entries of earlier terms commit with the new leader's first entry. The very
+  // first leader appends the initial configuration instead of a no-op, so that joining nodes get
+  // it.
   if (raft.configurationIndex === 0) appendConfiguration(raft, raft.configuration);
   else leaderAppend(raft, { kind: 'no-op', command: new Uint8Array(0), tag: undefined });
   periodicHeartbeat(raft);
@@ -186,12 +187,12 @@ function rejectOldTerm(
   raft.sendWhenSettled(to, { kind, term: raft.term, granted: false, ...voteMetadata(raft) });
 }
 
-/** What this node tells of itself and the others in every message of an election. */
+/** The log position and watermarks that every election message carries. */
 function voteMetadata({ end, holdings }: RaftState): VoteMetadata {
   return { lastIndex: end.index, lastTerm: end.term, holdings };
 }
 
-/** Whether a candidate has all that this node has, and all that it knows to be committed. */
+/** Whether the candidate's log is as up to date as this one and has all known committed entries. */
 function isCandidateUpToDate(
   raft: RaftState,
   { lastIndex, lastTerm, holdings }: VoteMetadata,
@@ -214,7 +215,7 @@ function voteForSelf(raft: RaftState): void {
   raft.votes.set(raft.self, { granted: true, end: raft.end });
 }
 
-/** Uses what all voters have told, the last one too. */
+/** Recounts all votes against the latest watermarks, including those of the last response. */
 function isElected(raft: RaftState): boolean {
   if (missingCommittedEntry(raft, raft.end) !== undefined) return false;
   return raft.rules.isElected(raft.configuration, (voter) => {

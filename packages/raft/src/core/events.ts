@@ -1,6 +1,6 @@
 /**
- * What goes into the core and what comes out of it: plain values on both sides, so that a trace is
- * a list of events and a replay is a fold over it.
+ * Inputs (events) and outputs (effects) of the core. Both are plain values, so a trace is a list of
+ * events and a replay is a fold over it.
  */
 import type { NodeId } from '@ds/transport';
 import type { RaftError } from '../errors.ts';
@@ -9,17 +9,17 @@ import type { LogBase, LogPosition, LogWrite } from '../log/raft-log.ts';
 import type { Configuration, MemberChange } from '../members/configuration.ts';
 import type { RaftMessage, SnapshotMessage } from './message.ts';
 
-/** What a client wants appended. */
+/** An entry that a client asks to append. */
 export interface Proposal {
   readonly kind: EntryKind;
   readonly command: Uint8Array;
   readonly tag: SessionTag | undefined;
-  /** For `'configuration'`: what is to change; the leader makes the command of it. */
+  /** For `'configuration'`: the membership changes, from which the leader builds the command. */
   readonly changes?: readonly MemberChange[] | undefined;
 }
 
 export type RaftEvent =
-  /** Time has passed. `random` is a fresh draw from [0, 1), the only chance the core knows. */
+  /** A clock tick. `random` is a fresh sample from [0, 1), the core's only source of randomness. */
   | { readonly kind: 'time'; readonly nowMs: number; readonly random: number }
   | {
       readonly kind: 'message';
@@ -28,15 +28,15 @@ export type RaftEvent =
       readonly nowMs: number;
     }
   | { readonly kind: 'propose'; readonly proposals: readonly Proposal[] }
-  /** Someone wants to read; `id` comes back in `Ready.reads`. */
+  /** A read request. `id` is returned in `Ready.reads`. */
   | { readonly kind: 'read'; readonly id: number; readonly nowMs: number }
-  /** All who begin a new group have been found to be new: these are its voters. */
+  /** All initial members have reported empty logs: start with this configuration. */
   | { readonly kind: 'bootstrap'; readonly configuration: Configuration }
-  /** The machine was suspended: more time may have passed than `nowMs` tells. */
+  /** The host was suspended, so more time may have passed than `nowMs` shows. */
   | { readonly kind: 'resumed' }
   /**
-   * The write of this sequence is on disk, and with it every earlier one. Term and index are those
-   * of the write. They serve as a check: only its place in the order of writes is proof.
+   * The write with this sequence number is durable, as are all earlier ones. `term` and `index` are
+   * only a consistency check: durability is derived from the sequence number.
    */
   | {
       readonly kind: 'persisted';
@@ -45,21 +45,21 @@ export type RaftEvent =
       readonly index: number;
     }
   | { readonly kind: 'applied'; readonly index: number }
-  /** Entries that were asked for by `Ready.loads`. */
+  /** Entries read from the log in response to `Ready.loads`. */
   | { readonly kind: 'loaded'; readonly peer: NodeId; readonly entries: readonly LogEntry[] }
   /** The transport did not accept a message for `peer`. */
   | { readonly kind: 'undelivered'; readonly peer: NodeId }
-  /** The transport has room for, or a connection to, `peer` again. */
+  /** The transport has drained its queue to `peer`, or has reconnected to it. */
   | { readonly kind: 'reachable'; readonly peer: NodeId }
-  /** A snapshot of this position is on its way to `peer`. */
+  /** A snapshot at `index` is being sent to `peer`. */
   | { readonly kind: 'snapshot-sending'; readonly peer: NodeId; readonly index: number }
-  /** The transfer to `peer` is over. Its answers will tell what it holds now. */
+  /** The snapshot transfer to `peer` has ended. Its next responses will show its progress. */
   | { readonly kind: 'snapshot-ended'; readonly peer: NodeId }
-  /** A snapshot has arrived here, whole and durable. */
+  /** A received snapshot is complete and durable. */
   | { readonly kind: 'staged'; readonly base: LogBase }
-  /** The machine has been replaced by the snapshot of this position, durably. */
+  /** The state machine has been durably restored from the snapshot at this position. */
   | { readonly kind: 'restored'; readonly position: LogPosition }
-  /** The machine would survive with everything up to `index`; keep `tailEntries` before it. */
+  /** The state machine is durable up to `index`. Compact, keeping `tailEntries` before it. */
   | { readonly kind: 'compact'; readonly index: number; readonly tailEntries: number }
   | { readonly kind: 'transfer'; readonly to: NodeId | undefined };
 
@@ -68,49 +68,51 @@ export interface Outgoing {
   readonly message: RaftMessage;
 }
 
-/** A write, and its place in the order of writes. */
+/** A log write with its sequence number. */
 export interface SequencedWrite extends LogWrite {
   readonly sequence: number;
   readonly term: number;
   readonly index: number;
 }
 
-/** What became of a `propose` event: its first `accepted` proposals are in the log. */
+/** Outcome of a `propose` event: the first `accepted` proposals were appended. */
 export interface Proposed {
   readonly proposals: readonly Proposal[];
   readonly accepted: number;
   readonly firstIndex: number;
   readonly term: number;
-  /** Why the rest was not appended. */
+  /** Why the remaining proposals were rejected. */
   readonly refusal: 'RAFT_NOT_LEADER' | 'RAFT_OVERLOADED' | RaftError | undefined;
 }
 
-/** Entries that a follower needs and memory no longer holds. */
+/** Entries that a follower needs and that must be read from the log on disk. */
 export interface Load {
   readonly peer: NodeId;
   readonly firstIndex: number;
   readonly lastIndex: number;
 }
 
-/** Entries that are committed, on this node's disk, and next for the machine. */
+/** The next entries to apply: committed and locally durable. */
 export interface Apply {
   readonly firstIndex: number;
   readonly lastIndex: number;
   /** The entries, or `undefined` when they have to be read from the log. */
   readonly entries: readonly LogEntry[] | undefined;
-  /** Nobody else needs these very entries: the machine may change their bytes. */
+  /** The entries are not shared, so the state machine may mutate their bytes. */
   readonly areOwn: boolean;
 }
 
-/** Effects, in no particular order, each taken once. What must wait for the disk is not in yet. */
+/**
+ * Unordered effects, each returned once. Messages that must wait for a sync come in a later one.
+ */
 export interface Ready {
   readonly write: SequencedWrite | undefined;
   readonly messages: readonly Outgoing[];
   readonly proposed: readonly Proposed[];
-  /** One range at a time. */
+  /** At most one range is being applied at a time. */
   readonly apply: Apply | undefined;
   readonly loads: readonly Load[];
-  /** These reads may be served: the machine has applied all they must see. */
+  /** Reads that can be served, because the state machine has reached their read index. */
   readonly reads: readonly { readonly id: number; readonly index: number }[];
   /** These followers need a snapshot. */
   readonly snapshotsWanted: readonly NodeId[];
@@ -120,8 +122,8 @@ export interface Ready {
     readonly offset: number;
   }[];
   readonly snapshotChunks: readonly { readonly from: NodeId; readonly message: SnapshotMessage }[];
-  /** The log has been reset to the staged snapshot, durably: restore the machine from it. */
+  /** The log has been durably reset to the staged snapshot: restore the state machine from it. */
   readonly restore: LogPosition | undefined;
-  /** The staged snapshot is of no use. */
+  /** The staged snapshot is obsolete and can be deleted. */
   readonly discardStaged: boolean;
 }

@@ -1,7 +1,6 @@
 /**
- * The follower's side of replication (paper 5.3): what its leader sends goes into its log where the
- * logs meet, and is acknowledged as far as it is on disk. Messages may come late, twice, and in any
- * order.
+ * Follower side of log replication (paper 5.3): appends the leader's entries where the logs match,
+ * and acknowledges them once durable. Messages may be delayed, duplicated or reordered.
  */
 import type { NodeId } from '@ds/transport';
 import { onEntryAppended, refreshConfiguration } from './active-configuration.ts';
@@ -29,7 +28,7 @@ export function receiveAppend(raft: RaftState, from: NodeId, message: AppendMess
   const first = message.previousIndex + skip + 1;
   const conflict = raft.rules.firstConflict(first, terms, (index) => log.term(index));
   if (conflict !== undefined) {
-    // Log matching: no leader ever contradicts what is committed.
+    // A correct leader never conflicts with a committed entry.
     if (conflict <= raft.commitIndex) {
       raft.refuseLeader(from);
       return;
@@ -83,7 +82,7 @@ export function receiveHeartbeat(
   });
 }
 
-/** What the leader has committed is committed here, as far as the logs are known to agree. */
+/** Advances the commit index to the leader's, up to the last entry known to match its log. */
 export function followCommit(raft: RaftState, leaderCommit: number): void {
   const commitIndex = Math.min(leaderCommit, raft.verifiedIndex);
   if (commitIndex <= raft.commitIndex) return;
@@ -91,13 +90,13 @@ export function followCommit(raft: RaftState, leaderCommit: number): void {
   refreshConfiguration(raft);
 }
 
-/** The leader wants to know how far this log matches; up to `index` it does. */
+/** Records that the log matches the leader's up to `index`, and schedules an acknowledgement. */
 export function oweAcknowledgement(raft: RaftState, index: number): void {
   raft.verifiedIndex = Math.max(raft.verifiedIndex, index);
   raft.acknowledgementOwed = true;
 }
 
-/** Acknowledges what is on disk by now; one message answers for all appends before it. */
+/** Acknowledges the durable entries. One cumulative response covers all earlier appends. */
 export function acknowledge(raft: RaftState): void {
   if (raft.leader === undefined || !raft.hardStateSettled) return;
   const { matchIndex, matchTerm } = matchOf(raft);
@@ -108,7 +107,7 @@ export function acknowledge(raft: RaftState): void {
   raft.send(raft.leader, { kind: 'append-response', term: raft.term, matchIndex, matchTerm });
 }
 
-/** The last entry that is on disk here and should be the leader's, too, which its term will show. */
+/** The last durable entry believed to match the leader's log. The leader verifies its term. */
 function matchOf({ log, durableIndex, verifiedIndex }: RaftState): Match {
   const matchIndex = Math.min(durableIndex, verifiedIndex);
   return { matchIndex, matchTerm: log.term(matchIndex) ?? 0 };

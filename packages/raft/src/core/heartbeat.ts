@@ -1,6 +1,6 @@
 /**
- * How a leader shows that it leads, and asks how far its followers are: regularly, and whenever
- * reads want to know (thesis 6.4).
+ * Leader heartbeats, which assert leadership and poll follower progress. They are sent
+ * periodically, and on demand to confirm reads (thesis 6.4).
  */
 import type { DurableWatermark } from '../log/raft-log.ts';
 import { recordWatermarks } from './durable-watermarks.ts';
@@ -8,7 +8,7 @@ import type { RaftState } from './raft-state.ts';
 
 const NONE: readonly DurableWatermark[] = [];
 
-/** Tells every follower that this node leads, what is committed, and what was sent. */
+/** Sends each follower the commit index, the current read round and the last index sent to it. */
 export function broadcastHeartbeat(
   raft: RaftState,
   holdings: readonly DurableWatermark[] = NONE,
@@ -21,7 +21,7 @@ export function broadcastHeartbeat(
     raft.send(progress.peer, {
       kind: 'heartbeat',
       term: raft.term,
-      // Only what this follower is known to match may be committed there.
+      // A follower may commit only entries that are known to match the leader's.
       commitIndex: Math.min(raft.commitIndex, progress.matchIndex),
       round: raft.reads.round,
       sentIndex: progress.nextIndex - 1,
@@ -31,8 +31,8 @@ export function broadcastHeartbeat(
 }
 
 /**
- * The regular heartbeat: also lets every probe try again, and tells what is on whose disk. Those
- * for reads do not put it off: under steady reads a probe that was lost would never be sent again.
+ * The periodic heartbeat also re-arms probes and carries the durable watermarks. Read heartbeats do
+ * not postpone it; otherwise a lost probe would never be resent under constant reads.
  */
 export function periodicHeartbeat(raft: RaftState): void {
   raft.heartbeatDueMs = raft.nowMs + raft.options.heartbeatIntervalMs;

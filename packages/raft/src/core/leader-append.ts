@@ -1,4 +1,4 @@
-/** What a leader appends to its own log; invariant 2: it never takes anything back. */
+/** Appends entries to the leader's own log, which is append-only (invariant 2 in core.ts). */
 
 import { entryBytes, type LogEntry } from '../log/entry.ts';
 import type { Configuration } from '../members/configuration.ts';
@@ -7,7 +7,6 @@ import { onEntryAppended } from './active-configuration.ts';
 import type { Proposal } from './events.ts';
 import type { RaftState } from './raft-state.ts';
 
-/** Appends to this leader's own log. */
 export function leaderAppend(raft: RaftState, { kind, command, tag }: Proposal): void {
   const entry: LogEntry = { index: raft.log.lastIndex + 1, term: raft.term, kind, command, tag };
   raft.log.append(entry);

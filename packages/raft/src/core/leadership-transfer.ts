@@ -1,6 +1,6 @@
 /**
- * Leadership moves on purpose (thesis 3.10): a follower that holds everything is told to stand at
- * once, and nothing new is taken in until it has, or an election timeout has passed.
+ * Leadership transfer (thesis 3.10). The leader sends `timeout-now` to a follower once it has the
+ * entire log, and rejects proposals until that follower campaigns or an election timeout passes.
  */
 import type { NodeId } from '@ds/transport';
 import { broadcastHeartbeat } from './heartbeat.ts';
@@ -8,7 +8,7 @@ import type { Progress } from './progress.ts';
 import type { RaftState } from './raft-state.ts';
 import { becomeFollower } from './role.ts';
 
-/** Chooses whom to hand leadership to, and starts. */
+/** Starts a transfer to `to`, or to the most up-to-date follower. */
 export function transfer(raft: RaftState, to: NodeId | undefined): void {
   if (raft.role !== 'leader' || raft.transfer !== undefined) return;
   const best = to === undefined ? mostUpToDateFollower(raft) : raft.progress.get(to);
@@ -17,7 +17,7 @@ export function transfer(raft: RaftState, to: NodeId | undefined): void {
   raft.transfer = { to: best.peer, deadlineMs, sent: false };
 }
 
-/** The voter that answers and holds the most. */
+/** The responsive voter with the highest match index. */
 export function mostUpToDateFollower(raft: RaftState): Progress | undefined {
   const timeoutMs = raft.options.electionTimeoutMs;
   let best: Progress | undefined;
@@ -29,7 +29,7 @@ export function mostUpToDateFollower(raft: RaftState): Progress | undefined {
   return best;
 }
 
-/** Tells the chosen follower to stand, once it holds everything. */
+/** Sends `timeout-now` to the transfer target once it has caught up. */
 export function sendTimeoutNow(raft: RaftState): void {
   const { transfer } = raft;
   if (transfer === undefined || transfer.sent) return;
@@ -40,9 +40,8 @@ export function sendTimeoutNow(raft: RaftState): void {
 }
 
 /**
- * Hands over when this leader's own disk holds up the answers: the others have had entries on
- * theirs for a while, and this one has not. Where all disks are slow nobody is ahead, and nothing
- * happens.
+ * Transfers leadership if the leader's own disk delays results: entries have been committed by the
+ * followers for a while but are not durable here. If all disks are slow, nothing happens.
  */
 export function detectSlowDisk(raft: RaftState): void {
   detectStalledApply(raft);
@@ -54,16 +53,15 @@ export function detectSlowDisk(raft: RaftState): void {
   raft.overtaken ??= { index: commitIndex, sinceMs: nowMs };
   const patienceMs = Math.max(options.electionTimeoutMs / 4, 2 * options.heartbeatIntervalMs);
   if (nowMs - raft.overtaken.sinceMs < patienceMs) return;
-  // If nobody takes over, the next attempt comes after an election timeout in which commands are
-  // taken.
+  // If the transfer fails, accept proposals for one election timeout before trying again.
   raft.overtaken = { index: commitIndex, sinceMs: nowMs + 2 * options.electionTimeoutMs };
   transfer(raft, undefined);
 }
 
 /**
- * Hands over when this leader's machine does not get on: something is to be applied, and nothing
- * has been for two election timeouts, as when the disk of its store hangs, which need not be that
- * of the log. Or a snapshot is still being restored: its log was complete, so it was elected.
+ * Transfers leadership if the state machine has had work but made no progress for two election
+ * timeouts. Its store may be on a hung disk other than the log's, or the node may have been elected
+ * while still restoring a snapshot.
  */
 function detectStalledApply(raft: RaftState): void {
   const { appliedIndex, nowMs, options } = raft;
@@ -72,18 +70,18 @@ function detectStalledApply(raft: RaftState): void {
   if (!isBusy || raft.stalled?.index !== appliedIndex) {
     raft.stalled = { index: appliedIndex, sinceMs: nowMs };
   } else if (nowMs - raft.stalled.sinceMs >= patienceMs) {
-    // If nobody takes over, the next attempt waits as long again.
+    // If the transfer fails, wait the same time again before the next attempt.
     raft.stalled = { index: appliedIndex, sinceMs: nowMs + patienceMs };
     transfer(raft, undefined);
   }
 }
 
-/** Tells everybody what is committed, asks the furthest to stand at once, and follows. */
+/** Broadcasts the commit index, sends `timeout-now` to the best follower, and steps down. */
 export function resign(raft: RaftState): void {
   broadcastHeartbeat(raft);
   const successor = mostUpToDateFollower(raft);
   if (successor !== undefined) {
-    // It follows at once, and so holds no lease that the successor could break.
+    // This node steps down immediately, so it keeps no read lease that the successor could violate.
     raft.send(successor.peer, { kind: 'timeout-now', term: raft.term });
   }
   becomeFollower(raft, undefined);

@@ -1,18 +1,16 @@
 /**
- * Reads without a round trip (thesis 6.4.1): a follower that has heard from its leader votes for
- * nobody else for an election timeout by its own clock, so a leader that a quorum has answered
- * knows that for that long, from when it asked, no other can have committed anything.
+ * Leader lease for reads without a round trip (thesis 6.4.1). After a message from its leader, a
+ * follower grants no other vote for one election timeout. So once a quorum acknowledges a
+ * heartbeat, no other leader can commit for that long after the heartbeat was sent.
  *
- * What is assumed: no two clocks differ in speed by more than `maxClockDrift` to either side, and a
- * member does not forget that it heard from a leader: after a restart it waits an election timeout
- * before it votes. What is not assumed: that clocks show the same time, that messages are quick,
- * that a process is not paused. While a machine is suspended its monotonic clock stands still: the
- * driver tells when that may have been, and what was confirmed before counts no more. A leader that
- * has told another to stand holds no lease for the rest of its term, since that candidate need not
- * wait.
+ * Assumptions: each clock's rate is within `maxClockDrift`, and a restarted member waits one
+ * election timeout before voting. Synchronized clocks, fast messages and the absence of process
+ * pauses are not assumed. The monotonic clock stops while the host is suspended, so the driver
+ * reports a possible suspend, which voids the lease. A leader that has sent `timeout-now` has no
+ * lease for the rest of its term, because that candidate does not wait.
  *
- * Invariant: `#since` is when the latest round confirmed by a quorum was sent.
- * Cost: one small record per heartbeat under way.
+ * Invariant: `#sinceMs` is the send time of the latest round that a quorum has confirmed.
+ * Cost: one small record per heartbeat in flight.
  */
 
 interface SentRound {
@@ -20,7 +18,7 @@ interface SentRound {
   readonly sentMs: number;
 }
 
-/** Upper bound on the heartbeat rounds that are remembered without an answer. */
+/** Maximum unconfirmed heartbeat rounds that are tracked. */
 const MAX_ROUNDS = 256;
 
 export class Lease {
@@ -33,7 +31,7 @@ export class Lease {
     return this.#sinceMs;
   }
 
-  /** Somebody was told to stand for election in this term. */
+  /** Whether `timeout-now` was sent in this term. */
   get handedOver(): boolean {
     return this.#handedOver;
   }
@@ -43,7 +41,7 @@ export class Lease {
     this.#sent.push({ round, sentMs });
   }
 
-  /** A quorum has answered rounds up to this one. */
+  /** Records that a quorum has acknowledged all rounds up to `round`. */
   confirmed(round: number, startOf: (sentMs: number) => number): void {
     let count = 0;
     while (count < this.#sent.length && this.#sent[count]!.round <= round) {
@@ -57,13 +55,13 @@ export class Lease {
     this.#handedOver = true;
   }
 
-  /** Forgets when rounds were sent: the clock may have stood still since. */
+  /** Voids the lease and the recorded send times, because the clock may have stopped since. */
   suspend(): void {
     this.#sent = [];
     this.#sinceMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** Another term has begun: nothing of the old one counts. */
+  /** Resets all state when leadership begins or ends. */
   startOver(): void {
     this.suspend();
     this.#handedOver = false;

@@ -1,22 +1,21 @@
 /**
- * The log as the core sees it: the positions and terms of everything since the last compaction, and
- * the most recent entries themselves, up to a number of bytes. The driver reads back what has left
- * memory.
+ * The core's view of the log: index and term of every entry since the last compaction, and a
+ * size-bounded cache of the latest entries. The driver reads evicted entries from disk.
  *
  * Invariant: the cached entries are the contiguous tail [cachedFrom, lastIndex].
- * Cost: appending and trimming O(1) per entry.
+ * Cost: O(1) per entry to append or trim.
  */
 import { entryBytes, type LogEntry } from '../log/entry.ts';
 import type { LogPosition, RecoveredLog } from '../log/raft-log.ts';
 import { TermRuns } from '../log/term-runs.ts';
 
-/** Fewer dropped entries than this are not worth a new array. */
+/** Minimum number of evicted slots before the array is copied. */
 const MIN_DEAD = 32;
 
 export class LogView {
   readonly #terms: TermRuns;
   #entries: LogEntry[] = [];
-  /** Cached entries start here in `#entries`; what is before it was trimmed. */
+  /** Offset of the first cached entry in `#entries`. Earlier slots are evicted. */
   #head = 0;
   #cachedBytes = 0;
 
@@ -24,7 +23,7 @@ export class LogView {
     this.#terms = new TermRuns(base, lastIndex, terms);
   }
 
-  /** Everything up to here lives in the state machine alone. */
+  /** Last compacted entry. */
   get baseIndex(): number {
     return this.#terms.baseIndex;
   }
@@ -45,12 +44,12 @@ export class LogView {
     return this.#cachedBytes;
   }
 
-  /** The first entry that `slice` can give. */
+  /** Index of the first cached entry. */
   get cachedFrom(): number {
     return this.#terms.lastIndex - (this.#entries.length - this.#head) + 1;
   }
 
-  /** The term of the entry at `index`, or `undefined` when it is compacted away or not there. */
+  /** The term of the entry at `index`, or `undefined` if it is compacted or beyond the end. */
   term(index: number): number | undefined {
     return this.#terms.term(index);
   }
@@ -66,7 +65,7 @@ export class LogView {
     this.#cachedBytes += entryBytes(entry);
   }
 
-  /** Forgets every entry after `index`. */
+  /** Drops every entry after `index`. */
   truncateAfter(index: number): void {
     let drop = this.#terms.lastIndex - index;
     for (; drop > 0 && this.#entries.length > this.#head; drop -= 1) {
@@ -75,13 +74,13 @@ export class LogView {
     this.#terms.truncateAfter(index);
   }
 
-  /** Forgets every entry up to `index`, which the log holds. */
+  /** Drops every entry up to `index`, which must be in the log. */
   compact(index: number): void {
     this.#terms.compact(index);
     this.#dropCachedBefore(index + 1);
   }
 
-  /** Starts over after `position`. */
+  /** Drops all entries; the log restarts after `position`. */
   reset(position: LogPosition): void {
     this.#terms.reset(position);
     this.#entries = [];
@@ -134,10 +133,10 @@ export class LogView {
     const drop = Math.min(index - this.cachedFrom, cached);
     if (drop <= 0) return;
     this.#head += drop;
-    // A compaction drops nearly all: the few that are kept are looked at, not the many old ones.
+    // When most entries are dropped, as in a compaction, summing the remaining ones is cheaper.
     if (drop * 2 > cached) this.#cachedBytes = this.#bytesOf(this.#head, this.#entries.length);
     else this.#cachedBytes -= this.#bytesOf(this.#head - drop, this.#head);
-    // Copying only once half of the array is dead makes dropping O(1) per entry over time.
+    // Copy only once half of the array is evicted, for amortized O(1) per entry.
     if (this.#head >= MIN_DEAD && this.#head * 2 >= this.#entries.length) {
       this.#entries = this.#entries.slice(this.#head);
       this.#head = 0;

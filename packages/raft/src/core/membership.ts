@@ -1,13 +1,13 @@
 /**
- * How a leader changes who takes part (paper section 6, thesis chapter 4).
+ * Membership changes on the leader (paper section 6, thesis chapter 4).
  *
- * A change that needs more than one step goes through a joint configuration, which the leader, or
- * the next one, leaves as soon as it is committed. A leader that is no voter any more goes on until
- * that configuration is committed, counting everybody but itself; then it hands over and follows.
+ * A change of more than one voter goes through a joint configuration, which this or the next leader
+ * leaves as soon as it is committed. A leader that is no longer a voter keeps leading, without
+ * counting itself, until that configuration is committed. It then transfers leadership.
  *
- * Members that were removed and do not know it ask for votes in vain: who hears from a leader does
- * not answer (election.ts). Members not known here may lead or be voted for, since their log may
- * have the entry that made them members, and this one not yet.
+ * A removed member that campaigns is ignored by members with a live leader (election.ts). A node
+ * outside the local configuration may lead or receive votes, because the local log may not have the
+ * entry that added it yet.
  */
 
 import { RaftError } from '../errors.ts';
@@ -24,7 +24,7 @@ import { resign } from './leadership-transfer.ts';
 import type { RaftState } from './raft-state.ts';
 import { becomeFollower } from './role.ts';
 
-/** The configuration to propose for `changes`, or why there is none. */
+/** Returns the encoded configuration to propose for `changes`, or the reason to reject them. */
 export function changeMembers(
   raft: RaftState,
   changes: readonly MemberChange[],
@@ -34,11 +34,11 @@ export function changeMembers(
     const knows = rules.knowsCommitIndex(raft.log.term(commitIndex), raft.term);
     if (!rules.mayChangeMembers(configurationIndex, commitIndex, knows)) {
       throw knows
-        ? refused('uncommitted', 'a change is under way: wait until it is complete')
-        : refused('new-leader', 'the leader is new: ask again when it has committed an entry');
+        ? refused('uncommitted', 'a membership change is in progress: wait until it is complete')
+        : refused('new-leader', 'the leader has not committed an entry in its term yet: retry shortly');
     }
     const command = encodeConfiguration(nextConfiguration(configuration, changes));
-    // What this member appends every member has to take.
+    // Validate with the decoder, because every follower must be able to decode the entry.
     decodeConfiguration(command);
     return command;
   } catch (error) {
@@ -50,7 +50,10 @@ export function changeMembers(
   }
 }
 
-/** Begins a new group, or waits for one, unless this node has anything in its log by now. */
+/**
+ * Installs the initial configuration, or an empty one to await joining. No-op if the log has
+ * entries.
+ */
 export function bootstrap(raft: RaftState, configuration: Configuration): void {
   if (raft.log.lastIndex > 0) return;
   becomeFollower(raft, undefined);
@@ -61,7 +64,7 @@ export function bootstrap(raft: RaftState, configuration: Configuration): void {
   raft.resetElectionTimer();
 }
 
-/** What a leader owes to a configuration that is committed. */
+/** After a configuration commits: leaves a joint one, or resigns if no longer a voter. */
 export function settleConfiguration(raft: RaftState): void {
   const { configuration, configurationIndex, commitIndex, rules } = raft;
   if (configuration.outgoing.length > 0) {

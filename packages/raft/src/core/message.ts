@@ -1,14 +1,14 @@
 /**
- * What members say to each other: the messages, how they travel, and how an arriving one is
- * checked field by field, since a peer can be hostile, broken or of another version.
+ * Raft messages and their wire encoding. Incoming messages are validated field by field, because a
+ * peer may be hostile, faulty or of another version.
  *
- * On the wire a message is one flat array of numbers, booleans and bytes: first its kind, last who
- * its sender is. Entries follow one another as `head, (session, sequence, acknowledged,) command`,
- * where `head = term * 8 + code`. Flat, because every nested container costs more than the numbers
- * in it.
+ * On the wire a message is one flat array of numbers, booleans and bytes, starting with its kind
+ * and ending with the sender's identity. Entries are inlined as `head, (session, sequence,
+ * acknowledged,) command`, where `head = term * 8 + code`. The array is flat because a nested
+ * container costs more than the numbers in it.
  *
- * The decoder knows nothing of the receiver's state. What is well formed and yet absurd (a leader
- * that contradicts committed entries, an acknowledgement of entries never sent) the core refuses.
+ * The decoder is stateless. The core rejects messages that are well formed but impossible, such as
+ * a conflict with committed entries or an acknowledgement of entries never sent.
  */
 
 import {
@@ -22,14 +22,14 @@ import type { DurableWatermark } from '../log/raft-log.ts';
 import type { Configuration } from '../members/configuration.ts';
 import { decodeConfiguration, encodeConfiguration } from '../members/configuration-codec.ts';
 
-/** What all say in an election: where their own log ends, and what is on whose disk. */
+/** Carried by every election message: the sender's last entry and the durable watermarks. */
 export interface VoteMetadata {
   readonly lastIndex: number;
   readonly lastTerm: number;
   readonly holdings: readonly DurableWatermark[];
 }
 
-/** The last entry of a follower that is on its disk and matches the leader's. */
+/** A follower's last entry that is durable and matches the leader's log. */
 export interface Match {
   readonly matchIndex: number;
   readonly matchTerm: number;
@@ -47,7 +47,7 @@ export type RaftMessage =
   | (VoteMetadata & {
       readonly kind: 'vote';
       readonly term: number;
-      /** The leader asked for this election: do not wait for its time to run out. */
+      /** The leader requested this election, so voters do not wait for its lease to expire. */
       readonly transfer: boolean;
     })
   | AppendMessage
@@ -57,7 +57,7 @@ export type RaftMessage =
       readonly term: number;
       /** The `previousIndex` that did not match. */
       readonly rejectedIndex: number;
-      /** Where the logs may still agree, by the follower's log. */
+      /** The last position in the follower's log at which the logs may still match. */
       readonly hintIndex: number;
       readonly hintTerm: number;
     }
@@ -65,11 +65,11 @@ export type RaftMessage =
       readonly kind: 'heartbeat';
       readonly term: number;
       readonly commitIndex: number;
-      /** Answers confirm reads of this round and of earlier ones. */
+      /** A response confirms the reads of this round and earlier ones. */
       readonly round: number;
       /** The last entry sent to this follower so far. */
       readonly sentIndex: number;
-      /** What is on whose disk; empty in heartbeats that reads cause. */
+      /** Durable watermarks; empty in heartbeats triggered by reads. */
       readonly holdings: readonly DurableWatermark[];
     }
   | (Match & {
@@ -77,7 +77,7 @@ export type RaftMessage =
       readonly term: number;
       readonly round: number;
       readonly sentIndex: number;
-      /** The last entry known to match the leader's, on disk or not. */
+      /** The last entry known to match the leader's, durable or not. */
       readonly receivedIndex: number;
     })
   | { readonly kind: 'read'; readonly term: number; readonly context: number }
@@ -93,7 +93,7 @@ export type RaftMessage =
       readonly kind: 'snapshot-response';
       readonly term: number;
       readonly id: number;
-      /** The follower has this many bytes of it. */
+      /** Number of snapshot bytes that the follower has received. */
       readonly offset: number;
     };
 
@@ -109,18 +109,18 @@ export interface AppendMessage {
 export interface SnapshotMessage {
   readonly kind: 'snapshot';
   readonly term: number;
-  /** Names the transfer among all of this leader in this term. */
+  /** Identifies the transfer among this leader's transfers in this term. */
   readonly id: number;
   readonly index: number;
   readonly indexTerm: number;
-  /** Who takes part at `index`. */
+  /** The configuration active at `index`. */
   readonly configuration: Configuration;
   readonly offset: number;
   readonly data: Uint8Array;
   readonly last: boolean;
 }
 
-/** Which group a node belongs to, and which disk it has; 0 where there is none yet. */
+/** The sender's group id and disk id; 0 if not assigned yet. */
 export interface SenderIdentity {
   readonly group: number;
   readonly disk: number;
@@ -131,7 +131,7 @@ const NO_SENDER: SenderIdentity = { group: 0, disk: 0 };
 /** A message as plain data. */
 export type WireMessage = readonly (number | boolean | Uint8Array)[];
 
-/** The fields of a stamp: the last of each message. */
+/** Number of trailing fields in each message that hold the sender's identity. */
 export const SENDER_FIELDS = 2;
 
 const KINDS = [
@@ -156,10 +156,10 @@ const CODE = Object.fromEntries(KINDS.map((kind, code) => [kind, code])) as Reco
   number
 >;
 
-/** The last term there can be: `head` of an entry still fits a safe integer. */
+/** Largest term for which an entry's `head` is still a safe integer. */
 export const MAX_TERM: number = MAX_COUNT;
 
-/** What a message takes beside its entries or its data, in bytes; an upper bound. */
+/** Upper bound on a message's size excluding entries or snapshot data, in bytes. */
 export const MESSAGE_OVERHEAD_BYTES = 128;
 
 const HEAD_COMMAND = 0;
@@ -171,7 +171,7 @@ const HEAD_CODES = 8;
 const NOTHING = new Uint8Array(0);
 const NO_WATERMARKS: readonly DurableWatermark[] = [];
 
-/** The plain form of `message`. */
+/** Encodes `message` as a flat array. */
 export function encodeMessage(
   message: RaftMessage,
   { group, disk }: SenderIdentity = NO_SENDER,
@@ -235,8 +235,8 @@ export function encodeMessage(
 }
 
 /**
- * The message that `plain` spells, whose last fields are a stamp.
- * @throws {TypeError} for anything else.
+ * Decodes a message, ignoring the trailing sender identity.
+ * @throws {TypeError} for malformed input.
  */
 export function decodeMessage(plain: readonly unknown[]): RaftMessage {
   const fields = new Fields(plain, plain.length - SENDER_FIELDS);
@@ -322,7 +322,7 @@ function decodeVoteMetadata(f: Fields): VoteMetadata {
   return { lastIndex: f.index(), lastTerm: f.integer(MAX_TERM), holdings: decodeWatermarks(f) };
 }
 
-/** All that is left of the message. */
+/** Consumes all remaining fields. */
 function decodeWatermarks(f: Fields): readonly DurableWatermark[] {
   if (f.done) return NO_WATERMARKS;
   const holdings: DurableWatermark[] = [];
@@ -375,13 +375,13 @@ function decodeAppend(term: number, f: Fields): AppendMessage {
     const head = f.integer(MAX_TERM * HEAD_CODES + HEAD_CONFIGURATION);
     const code = head % HEAD_CODES;
     const entryTerm = (head - code) / HEAD_CODES;
-    // In every log terms ascend, and no entry is of a later term than its sender.
+    // Terms never decrease within a log, and never exceed the sender's term.
     if (entryTerm < lastTerm || entryTerm > term || entryTerm === 0)
-      throw new TypeError('not a term');
+      throw new TypeError('invalid entry term');
     lastTerm = entryTerm;
     entries.push(decodeEntry(index, entryTerm, code, f));
   }
-  if (previousTerm > term) throw new TypeError('not a term');
+  if (previousTerm > term) throw new TypeError('invalid previous term');
   return { kind: 'append', term, previousIndex, previousTerm, commitIndex, entries };
 }
 
@@ -397,13 +397,13 @@ function decodeEntry(index: number, term: number, code: number, f: Fields): LogE
     decodeConfiguration(command);
     return { index, term, kind: 'configuration', command, tag: undefined };
   }
-  if (code > HEAD_CONFIGURATION) throw new TypeError('not a kind of entry');
-  if (f.bytes().length > 0) throw new TypeError('bytes where none belong');
+  if (code > HEAD_CONFIGURATION) throw new TypeError('unknown entry kind');
+  if (f.bytes().length > 0) throw new TypeError('unexpected command bytes in an entry');
   const kind = code === HEAD_NO_OP ? 'no-op' : 'register-session';
   return { index, term, kind, command: NOTHING, tag: undefined };
 }
 
-/** A reader of positional fields that trusts none of them. */
+/** Reads and validates positional fields. */
 class Fields {
   readonly #plain: readonly unknown[];
   readonly #end: number;
@@ -421,31 +421,31 @@ class Fields {
   integer(max: number): number {
     const value = this.#plain[this.#at++];
     if (typeof value !== 'number' || !Number.isInteger(value) || value < 0 || value > max) {
-      throw new TypeError('not a whole number within its limits');
+      throw new TypeError('expected an integer within range');
     }
     return value;
   }
 
-  /** An index, a round or an offset: far below the safe integers, so that sums stay exact. */
+  /** Reads an index, round or offset, bounded far below 2^53 so that sums stay exact. */
   index(): number {
     const value = this.#plain[this.#at++];
-    if (!isCount(value)) throw new TypeError('not a whole number within its limits');
+    if (!isCount(value)) throw new TypeError('expected an integer within range');
     return value;
   }
 
   boolean(): boolean {
     const value = this.#plain[this.#at++];
-    if (typeof value !== 'boolean') throw new TypeError('not a boolean');
+    if (typeof value !== 'boolean') throw new TypeError('expected a boolean');
     return value;
   }
 
   bytes(): Uint8Array {
     const value = this.#plain[this.#at++];
-    if (!(value instanceof Uint8Array)) throw new TypeError('not bytes');
+    if (!(value instanceof Uint8Array)) throw new TypeError('expected bytes');
     return value;
   }
 
   end(): void {
-    if (this.#at !== this.#end) throw new TypeError('too many fields, or too few');
+    if (this.#at !== this.#end) throw new TypeError('wrong number of fields');
   }
 }

@@ -1,16 +1,16 @@
 /**
- * What goes to stable storage, in which order, and what is known to be there (invariants 6 and 7).
+ * Orders writes to stable storage and tracks which are durable (invariants 6 and 7 in core.ts).
  *
- * Every write has a sequence number. Storage reports them in order, so one number says that all
- * before it are on disk as well; how much of the log as it is now that proves, `rules.durableIndex`
- * decides from the writes still under way.
+ * Each write has a sequence number. Writes complete in order, so one number also covers all earlier
+ * writes. `rules.durableIndex` derives the durable prefix of the current log from the writes still
+ * in flight.
  */
 import { hardStateSettled } from './election.ts';
 import type { SequencedWrite } from './events.ts';
 import { invariant, type RaftState } from './raft-state.ts';
 import type { WriteRecord } from './safety-rules.ts';
 
-/** What has changed since the last write, if anything has. */
+/** Collects the changes since the last write, if there are any. */
 export function takeWrite(raft: RaftState): SequencedWrite | undefined {
   const { log } = raft;
   const hasEntries = raft.unwrittenFrom <= log.lastIndex;
@@ -23,7 +23,7 @@ export function takeWrite(raft: RaftState): SequencedWrite | undefined {
   const entries = hasEntries ? log.slice(firstIndex, log.lastIndex, Number.MAX_VALUE)! : [];
   const term = log.lastTerm;
   const index = log.lastIndex;
-  // A reset touches the whole log.
+  // A reset invalidates every index.
   const touched = resetTo === undefined ? firstIndex : 1;
   raft.pendingWrites.push({ sequence, firstIndex: touched, lastIndex: index, lastTerm: term });
   if (hardStateDirty) raft.hardStateSequence = sequence;
@@ -36,7 +36,7 @@ export function takeWrite(raft: RaftState): SequencedWrite | undefined {
   return { sequence, term, index, hardState, reset: resetTo, entries, compact: compactTo };
 }
 
-/** A write is on disk, and with it every earlier one. */
+/** Records that write `sequence` and all earlier writes are durable. */
 export function receivePersisted(
   raft: RaftState,
   sequence: number,
@@ -52,7 +52,7 @@ export function receivePersisted(
   invariant(
     done.sequence === sequence && done.lastIndex === index && done.lastTerm === term,
     7,
-    'a write is reported that was never handed out',
+    'storage reported a write that was never issued',
   );
   raft.persisted = done;
   const ownTerm = (at: number): number | undefined => raft.log.term(at);
@@ -61,8 +61,8 @@ export function receivePersisted(
     raft.durableIndex = durable;
     raft.commitMayAdvance = true;
   }
-  // A follower's machine may be far behind, and gets from the log what has left memory. A leader's
-  // cannot be: `maxUncommittedBytes` bounds what it lacks.
+  // A follower's apply may lag without bound, so evict durable entries and reread them later. On
+  // the leader, `maxUncommittedBytes` bounds the unapplied entries.
   if (raft.role !== 'leader') raft.log.trim(raft.options.maxCacheBytes, durable + 1);
   if (raft.hardStateSettled) hardStateSettled(raft);
   if (raft.restoreAfterSequence > 0 && sequence >= raft.restoreAfterSequence) {

@@ -1,12 +1,12 @@
 /**
- * What a leader knows of one follower, and how much it may send it.
+ * The leader's replication state and flow control for one follower.
  *
- * `probe`: where the logs agree is not known; one message at a time. `replicate`: it is known;
- * messages go out without waiting, up to a window of messages and bytes. `snapshot`: what the
- * follower needs is compacted away; nothing goes out until a snapshot has arrived.
+ * - `probe`: the match point is unknown; one append is in flight at a time.
+ * - `replicate`: appends are pipelined, up to a window of messages and bytes.
+ * - `snapshot`: the needed entries are compacted; no appends until a snapshot is installed.
  *
- * Invariants: `matchIndex < nextIndex`; `matchIndex` never falls within a term; the window is empty
- * except in `replicate`.
+ * Invariants: `matchIndex < nextIndex`; `matchIndex` never decreases within a term; the window is
+ * empty except in `replicate`.
  */
 import type { NodeId } from '@ds/transport';
 
@@ -19,22 +19,22 @@ interface InFlight {
 
 export class Progress {
   readonly peer: NodeId;
-  /** The disk that these acknowledgements are of; 0 when not known yet. */
+  /** Id of the disk that the acknowledgements refer to; 0 if not known yet. */
   readonly disk: number;
   state: ProgressState = 'probe';
   matchIndex = 0;
   nextIndex: number;
-  /** A probe is under way: wait for its answer or for the next heartbeat. */
+  /** A probe is in flight: wait for its response or the next heartbeat. */
   probeSent = false;
   /** Entries for this follower are being read back from the log. */
   loading = false;
-  /** When it last answered, by the core's clock. */
+  /** Time of the follower's last response, on the core's clock. */
   lastContactMs: number;
-  /** It answered in this term at least once. */
+  /** Whether the follower has responded in this term. */
   answered = false;
-  /** The latest round of reads it confirmed. */
+  /** The latest read round that the follower has confirmed. */
   round = 0;
-  /** In `snapshot`: what the transfer under way will bring it to. */
+  /** In `snapshot`: index of the snapshot being sent. */
   snapshotIndex = 0;
   readonly #inFlight: InFlight[] = [];
   #inFlightBytes = 0;
@@ -58,14 +58,14 @@ export class Progress {
     return this.#inFlightBytes;
   }
 
-  /** Records a message of entries up to `lastIndex`, which is not waited for. */
+  /** Records a pipelined append that ends at `lastIndex`. */
   sent(lastIndex: number, bytes: number): void {
     this.nextIndex = lastIndex + 1;
     this.#inFlight.push({ lastIndex, bytes });
     this.#inFlightBytes += bytes;
   }
 
-  /** The follower holds everything up to `index`. Returns whether that is news. */
+  /** Records an acknowledgement up to `index`. Returns whether `matchIndex` advanced. */
   matched(index: number): boolean {
     while (this.#inFlight.length > 0 && this.#inFlight[0]!.lastIndex <= index) {
       this.#inFlightBytes -= this.#inFlight[0]!.bytes;

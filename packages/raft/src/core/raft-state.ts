@@ -1,6 +1,6 @@
 /**
- * The state of figure 2 and the bookkeeping around it: one plain record that the parts of the core
- * (election, replication, reads, snapshots) work on. Only those parts and core.ts touch it.
+ * The state of the paper's figure 2 and related bookkeeping, as one mutable record. Only the
+ * modules in core/ access it.
  */
 import type { NodeId } from '@ds/transport';
 import { RaftError } from '../errors.ts';
@@ -34,16 +34,16 @@ export type RaftRole = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
 export interface CoreOptions {
   readonly self: NodeId;
-  /** With at least one configuration. */
+  /** Must contain at least one configuration. */
   readonly recovered: RecoveredLog;
-  /** What the machine had applied when it was opened. */
+  /** The state machine's applied index at startup. */
   readonly appliedIndex: number;
   readonly nowMs: number;
-  /** A draw from [0, 1) for the first timeout. */
+  /** A sample from [0, 1) for the first election timeout. */
   readonly random: number;
   /**
-   * Below 2^48, and far from those of this node's earlier lives: what this life asks is numbered
-   * from here on, which tells old answers from new.
+   * A random number below 2^48. Read requests are numbered from it, so that responses addressed to
+   * an earlier incarnation of this node match nothing.
    */
   readonly incarnation: number;
   readonly electionTimeoutMs: number;
@@ -58,10 +58,10 @@ export interface CoreOptions {
   readonly maxCacheBytes: number;
 }
 
-/** Shared empty list, so that a turn without effects allocates nothing. */
+/** Shared empty list, so that a step without effects allocates nothing. */
 const NONE: readonly never[] = [];
 
-/** What waits to be handed out by `ready`, which hands out this very object. */
+/** Accumulates effects. `ready` returns this object itself, without copying. */
 export class Effects implements Ready {
   write: SequencedWrite | undefined;
   apply: Ready['apply'];
@@ -76,7 +76,7 @@ export class Effects implements Ready {
   discardStaged = false;
 }
 
-/** What a member has answered to a candidate, and where its log ends. */
+/** A voter's response and the end of its log. */
 export interface Vote {
   readonly granted: boolean;
   readonly end: LogPosition;
@@ -92,33 +92,33 @@ export class RaftState {
   readonly lease: Lease = new Lease();
   effects: Effects = new Effects();
 
-  // Notes that events leave for the next `ready`; see `step` in core.ts.
-  /** More may be on the disks of a majority: for `advanceCommit`. */
+  // Deferred work that events leave for the next `ready`; see `step` in core.ts.
+  /** A match index or the durable index has changed: run `advanceCommit`. */
   commitMayAdvance = false;
-  /** The leader is to hear how far this log matches: for `acknowledge`. */
+  /** The leader is owed an append response: run `acknowledge`. */
   acknowledgementOwed = false;
-  /** What is to be written: for `takeWrite`. Term or vote have changed. */
+  /** Term or vote changed. This and the next four fields are consumed by `takeWrite`. */
   hardStateDirty = false;
-  /** `holdings` have changed. They go along with the next write: nothing waits for them. */
+  /** The watermarks changed. They join the next write but do not trigger one. */
   watermarksDirty = false;
-  /** The first entry that is not written yet. */
+  /** First entry not yet handed to storage. */
   unwrittenFrom: number;
-  /** The log starts over after this position. */
+  /** Pending reset: the log restarts after this position. */
   resetTo: LogBase | undefined;
-  /** The log may forget everything up to here. */
+  /** Pending compaction up to this position. */
   compactTo: LogBase | undefined;
 
   // Persistent (figure 2); the log is above.
   term: number;
   votedFor: NodeId | undefined;
 
-  // The configuration in force, and what follows from it (membership.ts keeps them).
+  // The active configuration and values derived from it; see `updateConfiguration`.
   configuration: Configuration = initialConfiguration([]);
   configurationIndex = -1;
   members: readonly NodeId[] = [];
   peers: readonly NodeId[] = [];
   isVoter = false;
-  /** The room for entries, or for a piece of a snapshot, in a message that every member accepts. */
+  /** Maximum bytes of entries or snapshot data in a message that every member accepts. */
   maxPayloadBytes: number = Number.POSITIVE_INFINITY;
 
   // Volatile on all members.
@@ -127,20 +127,20 @@ export class RaftState {
   commitIndex: number;
   appliedIndex: number;
   nowMs: number;
-  /** The latest draw; timeouts are stretched by it. */
+  /** The latest random sample, used to randomize the election timeout. */
   random: number;
   electionDeadlineMs = 0;
-  /** When a leader was last heard from; an election before a timeout has passed is refused. */
+  /** Time of the last leader message. Votes are withheld for one election timeout after it. */
   leaderContactMs: number = Number.NEGATIVE_INFINITY;
   electionsStarted = 0;
   snapshotsInstalled = 0;
   messagesRefused = 0;
-  /** The last committed entry known to be on each member's disk. */
+  /** Durable watermarks: the last committed entry known to be on each member's disk. */
   holdings: readonly DurableWatermark[];
-  /** A leader that lacked what is committed here, or that led beside another one. */
+  /** A leader that lacked entries committed here, or was a second leader in one term. */
   contradictedBy: NodeId | undefined;
 
-  // Followers: what is known to match the leader of this term, and what it has been told.
+  // Followers: the last index known to match this term's leader, and the last acknowledged.
   verifiedIndex = 0;
   acknowledgedIndex = 0;
 
@@ -152,25 +152,25 @@ export class RaftState {
   readonly progress: Map<NodeId, Progress> = new Map();
   heartbeatDueMs = 0;
   transfer: { readonly to: NodeId; readonly deadlineMs: number; sent: boolean } | undefined;
-  /** An entry that is on the others' disks and not on this leader's, and since when, at least. */
+  /** Slow-disk detection: a committed entry not yet durable here, and when that was first seen. */
   overtaken: { readonly index: number; readonly sinceMs: number } | undefined;
-  /** Where the machine has stopped, and since when, at least. */
+  /** Stall detection: the applied index, and since when it has not advanced. */
   stalled: { readonly index: number; readonly sinceMs: number } | undefined;
   /** Bytes of entries beyond `appliedIndex`. */
   unappliedBytes = 0;
 
-  // What has been handed to stable storage, and what is known to be there.
+  // Writes issued to stable storage, and those known to be durable.
   sequence = 0;
   persisted: WriteRecord;
   readonly pendingWrites: WriteRecord[] = [];
   /** The last write that carried a hard state. */
   hardStateSequence = 0;
   durableIndex: number;
-  /** Leave once the hard state is on disk. */
+  /** Messages held back until the hard state is durable. */
   deferred: Outgoing[] = [];
 
   // Applying and restoring.
-  /** What the machine is at work on: up to which entry, and how much of it was in memory. */
+  /** The apply in progress: its last index, and the bytes of its entries that were cached. */
   applying: { readonly lastIndex: number; readonly bytes: number } | undefined;
   restoring: LogPosition | undefined;
   restoreAfterSequence = 0;
@@ -189,7 +189,7 @@ export class RaftState {
     this.nowMs = options.nowMs;
     this.random = options.random;
     if (rules.mayHavePromised(options.leaseReads, this.term)) this.leaderContactMs = this.nowMs;
-    // What the machine holds was committed, whatever this node last knew of the commit index.
+    // Applied entries are committed, so the commit index starts at the applied index.
     this.appliedIndex = Math.max(options.appliedIndex, recovered.base.index);
     this.commitIndex = this.appliedIndex;
     this.updateConfiguration();
@@ -203,12 +203,12 @@ export class RaftState {
     };
   }
 
-  /** The most entry bytes in one message, unless one entry alone is larger. */
+  /** Maximum entry bytes per message. A single larger entry is sent alone. */
   get maxBatchBytes(): number {
     return Math.min(this.options.maxBatchBytes, this.maxPayloadBytes);
   }
 
-  /** Where this node's log ends. */
+  /** Index and term of the last log entry. */
   get end(): LogPosition {
     return { index: this.log.lastIndex, term: this.log.lastTerm };
   }
@@ -219,12 +219,12 @@ export class RaftState {
     return { term, votedFor, ...(disk && { disk }), ...(holdings.length > 0 && { holdings }) };
   }
 
-  /** Whether term and vote are on disk as they are now. */
+  /** Whether the current term and vote are durable. */
   get hardStateSettled(): boolean {
     return !this.hardStateDirty && this.persisted.sequence >= this.hardStateSequence;
   }
 
-  /** Whether a leader was heard from so recently that nobody may be elected instead of it. */
+  /** Whether this node leads, or heard from a leader within the last election timeout. */
   get leaderIsAlive(): boolean {
     return (
       this.role === 'leader' || this.nowMs - this.leaderContactMs < this.options.electionTimeoutMs
@@ -236,8 +236,8 @@ export class RaftState {
   }
 
   /**
-   * Sends once term and vote are on disk; at once, when they are. A disk can be full for days: of
-   * what is to be said to a member, the latest message of each kind waits.
+   * Sends a message once term and vote are durable. Only the latest deferred message per peer and
+   * kind is kept, because a disk can stay full for days.
    */
   sendWhenSettled(to: NodeId, message: RaftMessage): void {
     if (this.hardStateSettled) {
@@ -250,21 +250,21 @@ export class RaftState {
     this.deferred.push({ to, message });
   }
 
-  /** Counts a message that no correct member sends. */
+  /** Counts a message that violates the protocol. */
   refuse(): void {
     this.messagesRefused += 1;
   }
 
-  /** Refuses a leader that cannot be one, unless somebody has lost what it had acknowledged. */
+  /** Rejects a leader that could only have been elected if a member lost acknowledged data. */
   refuseLeader(leader: NodeId): void {
     this.contradictedBy = leader;
     this.refuse();
   }
 
   /**
-   * Whether this node may seek election: a voter, or one that was until an entry that is not known
-   * to be committed. Such a one may be the only one with that entry, and so the only one who can be
-   * elected: the two of them would wait for each other for ever (thesis 4.2.2).
+   * Whether this node may campaign: it is a voter, or was one until a configuration entry that is
+   * not known to be committed. It may then be the only node with that entry and the only electable
+   * one, so excluding it could deadlock the cluster (thesis 4.2.2).
    */
   get mayCampaign(): boolean {
     if (this.isVoter) return true;
@@ -274,9 +274,7 @@ export class RaftState {
     );
   }
 
-  /**
-   * A node that may not stand never times out. Those of low priority wait longer: others go first.
-   */
+  /** A node that may not campaign never times out. A lower priority lengthens the timeout. */
   resetElectionTimer(): void {
     const { electionTimeoutMs, electionPriority } = this.options;
     const timeouts = 1 + this.random + 2 * (1 - electionPriority);
@@ -285,7 +283,7 @@ export class RaftState {
       : Number.POSITIVE_INFINITY;
   }
 
-  /** Finds the configuration that counts now. Returns whether it has changed. */
+  /** Recomputes the active configuration. Returns whether it changed. */
   updateConfiguration(): boolean {
     const { index, configuration } = this.#activeConfiguration();
     if (index === this.configurationIndex && configuration === this.configuration) return false;
@@ -302,10 +300,10 @@ export class RaftState {
     return this.rules.configurationInForce(this.configurations.all, this.commitIndex);
   }
 
-  /** Drops the entries after `index` for a leader whose log differs. */
+  /** Drops the entries after `index`, which conflict with the leader's log. */
   truncateAfter(index: number): void {
-    invariant(this.role !== 'leader', 2, 'a leader drops entries of its own log');
-    invariant(index >= this.commitIndex, 5, 'a committed entry is dropped');
+    invariant(this.role !== 'leader', 2, 'a leader truncated its own log');
+    invariant(index >= this.commitIndex, 5, 'a committed entry was truncated');
     this.log.truncateAfter(index);
     this.configurations.truncateAfter(index);
     this.unwrittenFrom = Math.min(this.unwrittenFrom, index + 1);
@@ -313,7 +311,7 @@ export class RaftState {
   }
 }
 
-/** The rules at the head of core.ts, where they are cheap to check: a node that breaks one stops. */
+/** Asserts one of the numbered invariants listed in core.ts. A violation stops the node. */
 export function invariant(holds: boolean, number: number, what: string): asserts holds {
-  if (!holds) throw new RaftError('RAFT_FAILED', `invariant ${number} is broken: ${what}`);
+  if (!holds) throw new RaftError('RAFT_FAILED', `invariant ${number} violated: ${what}`);
 }

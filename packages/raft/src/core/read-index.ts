@@ -1,9 +1,9 @@
 /**
- * Linearizable reads without writing to the log (thesis 6.4): the leader notes its commit index,
- * shows with one round of heartbeats that it still leads, and serves once the machine has applied
- * that far. Reads that arrive together share a round. A follower asks its leader for the index.
+ * ReadIndex: linearizable reads without a log write (thesis 6.4). The leader records its commit
+ * index, confirms its leadership with one heartbeat round, and serves the read once that index is
+ * applied. Concurrent reads share a round. A follower requests the index from the leader.
  *
- * Nothing here fails when leaders change: local reads start over with the next one.
+ * A leader change fails no read: local reads are retried with the next leader.
  */
 import type { NodeId } from '@ds/transport';
 import { followCommit } from './follower.ts';
@@ -18,7 +18,7 @@ export function receiveRead(raft: RaftState, id: number): void {
   raft.reads.waiting.push({ from: undefined, id });
 }
 
-/** A follower asks; it will ask again if it gets no answer. */
+/** Queues a follower's read request. Dropping it is safe, because the follower retries. */
 export function receiveReadRequest(
   raft: RaftState,
   from: NodeId,
@@ -40,7 +40,7 @@ export function receiveReadResponse(
   followCommit(raft, index);
 }
 
-/** Moves reads on as far as they can go. */
+/** Advances each pending read as far as possible. */
 export function advanceReads(raft: RaftState): void {
   const { reads } = raft;
   if (raft.role === 'leader') {
@@ -52,7 +52,7 @@ export function advanceReads(raft: RaftState): void {
   if (reads.confirmed.length > 0) serveReads(raft);
 }
 
-/** Asks again what the leader has not answered. */
+/** Resends read requests that timed out or were sent to an earlier leader. */
 export function retryReads(raft: RaftState): void {
   const { leader, reads, nowMs } = raft;
   if (leader === undefined || raft.role === 'leader') return;
@@ -101,7 +101,7 @@ function confirmRounds(raft: RaftState): void {
   }
 }
 
-/** The latest round that a quorum has answered, this leader among them. */
+/** The latest heartbeat round acknowledged by a quorum, counting the leader. */
 function confirmedRound({ reads, self, progress, rules, configuration }: RaftState): number {
   return rules.agreed(configuration, (id) =>
     id === self ? reads.round : (progress.get(id)?.round ?? 0),
@@ -135,7 +135,7 @@ function askLeader(raft: RaftState): void {
 
 function serveReads(raft: RaftState): void {
   const { reads, appliedIndex } = raft;
-  // While a snapshot is being restored the machine is neither old nor new.
+  // The state machine is unreadable while a snapshot is being restored.
   if (raft.restoring !== undefined) return;
   const ready = reads.confirmed.filter((read) => read.index <= appliedIndex);
   if (ready.length === 0) return;

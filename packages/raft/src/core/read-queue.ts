@@ -1,35 +1,35 @@
 /**
- * Reads on their way through ReadIndex (thesis 6.4), in four stages: waiting for a round to start,
- * in a round that a majority must confirm, asked of the leader by a follower, and confirmed but
- * waiting for the machine to catch up. A read is local (somebody waits here) or of a follower.
+ * Pending ReadIndex reads (thesis 6.4), in four stages: waiting for a round, in a round awaiting a
+ * quorum, forwarded to the leader, and confirmed but not yet applied. A read is either local or on
+ * behalf of a follower.
  */
 import type { NodeId } from '@ds/transport';
 
-/** A local read by its id, or a follower's by its context. */
+/** A local read (`id` is its id) or a follower's read (`id` is its context). */
 export interface Read {
   readonly from: NodeId | undefined;
   readonly id: number;
 }
 
-/** Reads that the same answers confirm. */
+/** Reads confirmed by the same heartbeat round. */
 export interface ReadRound {
   readonly round: number;
-  /** The commit index when the round began: what these reads must see. */
+  /** The read index: the commit index when the round began. */
   readonly index: number;
   readonly reads: readonly Read[];
 }
 
-/** Reads asked of the leader with one message. */
+/** Reads forwarded to the leader in one message. */
 export interface AskedReads {
   readonly ids: readonly number[];
   askedOf: NodeId;
   askedMs: number;
 }
 
-/** Rounds under way at once; later reads gather in the next one. */
+/** Maximum rounds in flight. Further reads are batched into the next round. */
 export const MAX_READ_ROUNDS = 8;
 
-/** Followers' reads that one leader holds at once; more are dropped, and asked again later. */
+/** Maximum follower reads queued on a leader. Further ones are dropped, and followers retry. */
 export const MAX_REMOTE_READS = 4096;
 
 export class ReadQueue {
@@ -39,7 +39,7 @@ export class ReadQueue {
   round = 0;
   readonly asked: Map<number, AskedReads> = new Map();
   confirmed: { readonly id: number; readonly index: number }[] = [];
-  /** Starts at the node's incarnation, so that an answer to an earlier life finds nothing. */
+  /** Starts at the node's incarnation, so that a response from before a restart matches nothing. */
   #context: number;
 
   constructor(incarnation: number) {
@@ -51,7 +51,9 @@ export class ReadQueue {
     return this.#context;
   }
 
-  /** The role has changed: local reads start over, those of followers will be asked again. */
+  /**
+   * After a role change: requeues local reads and drops followers' reads, which they will retry.
+   */
   startOver(): void {
     const local: Read[] = [];
     for (const round of this.rounds) local.push(...round.reads.filter(isLocal));
@@ -65,7 +67,7 @@ export class ReadQueue {
     this.asked.clear();
   }
 
-  /** Reads of other members under way here. */
+  /** Number of pending follower reads. */
   get remote(): number {
     let count = this.waiting.reduce((sum, read) => sum + (isLocal(read) ? 0 : 1), 0);
     for (const { reads } of this.rounds) for (const read of reads) if (!isLocal(read)) count += 1;

@@ -1,10 +1,10 @@
 /**
- * Getting the leader's log onto a majority (paper 5.3), and knowing when it is there (5.4).
+ * Leader side of log replication (paper 5.3) and commitment (5.4).
  *
- * The leader sends while its own disk is still syncing, and counts itself like any other member: up
- * to what is on its disk. Per follower it probes one message at a time until the logs meet, then
- * pipelines within a window. Nothing depends on order or on delivery: heartbeats tell what was
- * sent, their answers what arrived, and what is missing goes out again.
+ * The leader sends entries in parallel with its own sync, and counts itself only up to its durable
+ * index. It probes each follower one message at a time until the logs match, then pipelines within
+ * a window. Ordered or reliable delivery is not required: heartbeats carry the last index sent,
+ * responses the last index received, and gaps are retransmitted.
  */
 import type { NodeId } from '@ds/transport';
 import { RaftError } from '../errors.ts';
@@ -20,10 +20,10 @@ import { invariant, type RaftState } from './raft-state.ts';
 
 type Message<K extends RaftMessage['kind']> = Extract<RaftMessage, { kind: K }>;
 
-/** A probe carries little: it may well be rejected. */
+/** Probes are small because they are likely to be rejected. */
 const PROBE_BYTES = 4096;
 
-/** Takes in what clients propose, or says why not. */
+/** Appends proposals in order until one is rejected, and reports the outcome as an effect. */
 export function propose(raft: RaftState, proposals: readonly Proposal[]): void {
   const firstIndex = raft.log.lastIndex + 1;
   let accepted = 0;
@@ -51,7 +51,7 @@ export function propose(raft: RaftState, proposals: readonly Proposal[]): void {
   raft.effects.proposed = [...raft.effects.proposed, proposed];
 }
 
-/** Sends every follower what it may have. */
+/** Sends each follower as many entries as its flow control allows. */
 export function replicate(raft: RaftState): void {
   const made: AppendMessage[] = [];
   for (const progress of raft.progress.values()) replicateTo(raft, progress, made);
@@ -59,8 +59,8 @@ export function replicate(raft: RaftState): void {
 }
 
 /**
- * Followers that have reached the same entry get the same message, so that it is made and encoded
- * once. `made` holds the messages of this turn.
+ * Followers at the same index share one message object, so that it is built and encoded once.
+ * `made` holds the messages built in this pass.
  */
 function replicateTo(raft: RaftState, progress: Progress, made: AppendMessage[]): void {
   const { maxInFlightMessages, maxInFlightBytes } = raft.options;
@@ -124,13 +124,13 @@ function sendAppend(raft: RaftState, progress: Progress, append: AppendMessage):
   progress.sent(previousIndex + entries.length, bytes);
 }
 
-/** Entries read back for a follower have arrived. */
+/** Sends entries that were read from disk for a follower. */
 export function receiveLoaded(raft: RaftState, peer: NodeId, entries: readonly LogEntry[]): void {
   const progress = raft.progress.get(peer);
   if (progress === undefined || !progress.loading) return;
   progress.loading = false;
   const first = entries[0];
-  // Between asking and reading the follower may have moved, or its place been compacted away.
+  // Since the load was requested, `nextIndex` may have changed or been compacted.
   if (first === undefined || first.index !== progress.nextIndex) return;
   if (progress.state === 'snapshot' || progress.nextIndex <= raft.log.baseIndex) return;
   if (raft.log.term(first.index) !== first.term) return;
@@ -138,7 +138,7 @@ export function receiveLoaded(raft: RaftState, peer: NodeId, entries: readonly L
 }
 
 function wantSnapshot(raft: RaftState, progress: Progress): void {
-  // This leader's own machine is neither old nor new.
+  // The leader cannot take a snapshot while its own state machine is being restored.
   if (raft.restoring !== undefined) return;
   progress.become('snapshot', progress.nextIndex);
   progress.snapshotIndex = raft.log.baseIndex;
@@ -163,7 +163,7 @@ export function receiveAppendRejected(
 ): void {
   noteContact(raft, progress);
   if (progress.state === 'snapshot' || rejectedIndex <= progress.matchIndex) return;
-  // A probe is answered by its own previousIndex; anything else is late.
+  // A rejection that does not name the current probe's `previousIndex` is stale.
   if (progress.state === 'probe' && rejectedIndex !== progress.nextIndex - 1) return;
   const hint = Math.min(hintIndex, rejectedIndex - 1);
   const { log } = raft;
@@ -185,15 +185,15 @@ export function receiveHeartbeatResponse(
   }
   progress.round = Math.max(progress.round, round);
   noteMatch(raft, progress, matchIndex);
-  // Sent before the heartbeat and not there when it arrived: lost, or overtaken.
+  // Entries sent before the heartbeat had not arrived before it: they were lost or reordered.
   const isMissing = receivedIndex < sentIndex && receivedIndex < progress.nextIndex - 1;
   if (progress.state === 'replicate' && isMissing) progress.become('probe', receivedIndex + 1);
 }
 
 /**
- * Whether what a follower holds is in this log. It takes for granted that the leader has all that
- * is committed there. If not, somebody has lost what was acknowledged: the next probe shows the
- * follower that the two differ.
+ * Whether the entry that a follower acknowledged is in the leader's log. The follower assumes that
+ * the leader has all entries committed there. A mismatch means that acknowledged data was lost, and
+ * the next probe reveals the divergence to the follower.
  */
 function isOwnEntry(raft: RaftState, progress: Progress, index: number, term: number): boolean {
   const { log } = raft;
@@ -211,23 +211,23 @@ function noteContact(raft: RaftState, progress: Progress): void {
 
 function noteMatch(raft: RaftState, progress: Progress, matchIndex: number): void {
   if (progress.matched(matchIndex)) raft.commitMayAdvance = true;
-  // By then the log may start even later: then the next snapshot is wanted.
+  // If the log has been compacted further meanwhile, the probe triggers another snapshot.
   const reached = Math.min(progress.snapshotIndex, raft.log.baseIndex);
   if (progress.state === 'snapshot' && progress.matchIndex >= reached) {
     progress.become('probe', progress.matchIndex + 1);
   }
 }
 
-/** A message was not accepted by the transport: what followed it is in doubt too. */
+/** The transport rejected an append, so later pipelined appends cannot match: return to probing. */
 export function receiveUndelivered(raft: RaftState, peer: NodeId): void {
   const progress = raft.progress.get(peer);
   if (progress === undefined || progress.state === 'snapshot') return;
   progress.become('probe', progress.matchIndex + 1);
-  // Until the transport has room, a connection, or the next heartbeat is due.
+  // Pause until the transport drains or reconnects, or until the next heartbeat.
   progress.probeSent = true;
 }
 
-/** Commits what a majority has on disk, if it may be counted (5.4.2). */
+/** Commits the entries durable on a quorum, if the last one is of the current term (5.4.2). */
 export function advanceCommit(raft: RaftState): void {
   raft.commitMayAdvance = false;
   const { self, durableIndex, progress } = raft;

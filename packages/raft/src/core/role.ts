@@ -1,10 +1,8 @@
-/**
- * Terms and roles (paper 5.1): which term this node is in, what it is there, and whom it follows.
- */
+/** Term and role transitions (paper 5.1). */
 import type { NodeId } from '@ds/transport';
 import type { RaftRole, RaftState } from './raft-state.ts';
 
-/** Moves on to `term`, in which nobody has this node's vote yet. */
+/** Advances to a higher `term`, clears the vote and becomes a follower. */
 export function enterTerm(raft: RaftState, term: number): void {
   if (term <= raft.term) return;
   raft.term = term;
@@ -13,7 +11,7 @@ export function enterTerm(raft: RaftState, term: number): void {
   becomeFollower(raft, undefined);
 }
 
-/** Follows `leader` in the current term, or nobody yet. */
+/** Becomes a follower in the current term. `leader` is `undefined` if not known yet. */
 export function becomeFollower(raft: RaftState, leader: NodeId | undefined): void {
   setRole(raft, 'follower');
   raft.leader = leader;
@@ -23,7 +21,7 @@ export function becomeFollower(raft: RaftState, leader: NodeId | undefined): voi
   raft.resetElectionTimer();
 }
 
-/** A leader of this term has shown itself. Returns whether it can be one. */
+/** Records a message from this term's leader. Returns false if the term has another leader. */
 export function heardFromLeader(raft: RaftState, from: NodeId): boolean {
   // Election safety: a second leader of one term is a broken or hostile peer.
   if (raft.role === 'leader' || (raft.leader !== undefined && raft.leader !== from)) {
@@ -36,7 +34,7 @@ export function heardFromLeader(raft: RaftState, from: NodeId): boolean {
   return true;
 }
 
-/** What belongs to a leader alone begins and ends with its leadership. */
+/** Sets the role, and clears leader-only state when leadership begins or ends. */
 export function setRole(raft: RaftState, role: RaftRole): void {
   if (raft.role === role) return;
   const leadershipChanges = raft.role === 'leader' || role === 'leader';

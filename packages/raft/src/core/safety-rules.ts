@@ -1,10 +1,10 @@
 /**
- * The decisions on which safety rests, one function each, away from all bookkeeping: who gets a
- * vote, what counts as committed, what may be acknowledged, truncated, installed and read.
+ * The safety-critical decisions of Raft, one function each and free of bookkeeping: voting,
+ * commitment, acknowledgement, truncation, snapshot installation and reads.
  *
- * Every other part of the core may be late or wasteful and the cluster stays correct; a mistake
- * here loses data. "Paper" is the extended version of "In Search of an Understandable Consensus
- * Algorithm" (2014), "thesis" is Ongaro's dissertation (2014).
+ * The rest of the core can be slow or wasteful without affecting correctness; a mistake here loses
+ * data. "Paper" is the extended version of "In Search of an Understandable Consensus Algorithm"
+ * (2014), "thesis" is Ongaro's dissertation (2014).
  */
 
 import type { LogPosition } from '../log/raft-log.ts';
@@ -12,27 +12,27 @@ import type { Configuration } from '../members/configuration.ts';
 import type { IndexedConfiguration } from '../members/configuration-history.ts';
 import { quorumIndex, quorumVote } from '../members/quorum.ts';
 
-/** One write handed to stable storage and, as far as the core knows, still on its way. */
+/** Summary of one write issued to stable storage. */
 export interface WriteRecord {
   readonly sequence: number;
   /** The lowest index whose entry it changed. */
   readonly firstIndex: number;
-  /** The last entry of the log after it. */
+  /** The log's last index after the write. */
   readonly lastIndex: number;
   /** The term of that entry. */
   readonly lastTerm: number;
 }
 
 export interface Rules {
-  /** Whether a log that ends at `candidate` holds all that one ending at `own` may have. */
+  /** Whether a log ending at `candidate` is at least as up to date as one ending at `own`. */
   isUpToDate(candidate: LogPosition, own: LogPosition): boolean;
-  /** Whether a voter in `term` that voted for `votedFor` may vote for `candidate`. */
+  /** Whether a voter that has voted for `votedFor` in this term may vote for `candidate`. */
   mayVote(votedFor: string | undefined, candidate: string): boolean;
-  /** Whether a leader of `currentTerm` may commit up to an entry of `entryTerm` by counting it. */
+  /** Whether a leader in `currentTerm` may commit an entry of `entryTerm` by counting replicas. */
   mayCommit(entryTerm: number, currentTerm: number): boolean;
   /**
-   * Where the follower's log starts to differ from the `terms` of entries that begin at
-   * `firstIndex`; `undefined` when it holds them all already, and nothing may be truncated.
+   * First index at which the follower's log differs from the received `terms`, which start at
+   * `firstIndex`. `undefined` if it already has all of them; nothing may be truncated then.
    */
   firstConflict(
     firstIndex: number,
@@ -40,8 +40,8 @@ export interface Rules {
     ownTerm: (index: number) => number | undefined,
   ): number | undefined;
   /**
-   * How much of the log as it is now would survive a crash: `done` is the last write known to be on
-   * disk, `pending` those after it in order, `unwrittenFrom` the first entry not handed over yet.
+   * Last index of the current log that would survive a crash. `done` is the last durable write,
+   * `pending` the later writes in order, and `unwrittenFrom` the first entry not yet issued.
    */
   durableIndex(
     done: WriteRecord,
@@ -49,26 +49,23 @@ export interface Rules {
     unwrittenFrom: number,
     ownTerm: (index: number) => number | undefined,
   ): number;
-  /** What a follower does with a whole snapshot, given its commit index and own term there. */
+  /** How a follower installs a received snapshot, given its own term at the snapshot's index. */
   installDecision(
     snapshot: LogPosition,
     commitIndex: number,
     ownTerm: number | undefined,
   ): 'ignore' | 'keep-log' | 'reset-log';
-  /** Whether a leader of `term`, whose last committed entry is of `committedTerm`, knows enough. */
+  /**
+   * Whether a leader in `term` knows the true commit index, given its last committed entry's term.
+   */
   knowsCommitIndex(committedTerm: number | undefined, term: number): boolean;
-  /** Whether a quorum that has confirmed rounds up to `confirmed` shows that it led at `round`. */
+  /** Whether a quorum's confirmation of round `confirmed` proves leadership at `round`. */
   stillLeads(confirmed: number, round: number): boolean;
-  /**
-   * Whether a member of `ownTerm` that has just heard from its leader leaves a vote request
-   * unanswered.
-   */
+  /** Whether a member in `ownTerm` with a live leader ignores a vote request for `voteTerm`. */
   holdsBack(voteTerm: number, ownTerm: number): boolean;
-  /** From when on a lease counts that a quorum confirms: a heartbeat left, and was answered. */
+  /** Start time of the lease granted by a heartbeat that a quorum has acknowledged. */
   leaseStart(sentMs: number, answeredMs: number): number;
-  /**
-   * Whether a leader may read without asking, `elapsedMs` after it sent what a quorum has answered.
-   */
+  /** Whether the lease is valid `elapsedMs` after the acknowledged heartbeat was sent. */
   leaseHolds(
     elapsedMs: number,
     electionTimeoutMs: number,
@@ -76,24 +73,24 @@ export interface Rules {
     handedOver: boolean,
   ): boolean;
   /**
-   * Whether a log that ends at `end` lacks an entry that is `committed`: then it cannot lead, and
-   * if its disk had that entry, it is not that disk any more.
+   * Whether a log ending at `end` lacks the entry `committed`. Such a node cannot lead, and if its
+   * disk once held that entry, the disk has been rolled back.
    */
   hasLostEntries(committed: LogPosition, end: LogPosition): boolean;
-  /** Whether a node that starts may have promised, in an earlier life, to vote for nobody. */
+  /** Whether a starting node must withhold votes because it may have granted a lease before. */
   mayHavePromised(leaseReads: boolean, term: number): boolean;
-  /** Which of a log's configurations a member uses; they ascend by index. */
+  /** Selects the active configuration from a log's history, which ascends by index. */
   configurationInForce(
     history: readonly IndexedConfiguration[],
     commitIndex: number,
   ): IndexedConfiguration;
-  /** The highest value that enough voters have reached. */
+  /** The highest value that a quorum has reached. */
   agreed(configuration: Configuration, reached: (voter: string) => number): number;
-  /** Whether enough voters gave their vote. */
+  /** Whether a quorum has granted its vote. */
   isElected(configuration: Configuration, vote: (voter: string) => boolean | undefined): boolean;
   /**
-   * Whether a leader may propose a change of members, when its latest configuration is at
-   * `configurationIndex`, and it `knowsCommitIndex` as for reads.
+   * Whether a leader whose latest configuration is at `configurationIndex` may propose a membership
+   * change. `knowsCommitIndex` is the result of the rule of that name.
    */
   mayChangeMembers(
     configurationIndex: number,
@@ -109,15 +106,15 @@ export const raftRules: Rules = {
   isUpToDate: (candidate, own) =>
     candidate.term > own.term || (candidate.term === own.term && candidate.index >= own.index),
 
-  // Paper 5.2: at most one vote per term, on disk before it leaves.
+  // Paper 5.2: at most one vote per term, durable before it is sent.
   mayVote: (votedFor, candidate) => votedFor === undefined || votedFor === candidate,
 
   // Paper 5.4.2 and figure 8: an entry of an older term can be on a majority and still be
   // overwritten; it commits only together with a later entry of the leader's own term.
   mayCommit: (entryTerm, currentTerm) => entryTerm === currentTerm,
 
-  // Figure 2, AppendEntries 3 and 4: a late, doubled message may carry a prefix of what the log
-  // holds by now. Truncating without a conflict would drop entries already acknowledged.
+  // Figure 2, AppendEntries 3 and 4: a delayed or duplicated message may carry a prefix of the
+  // current log. Truncating without a conflict would drop acknowledged entries.
   firstConflict(firstIndex, terms, ownTerm) {
     for (let i = 0; i < terms.length; i += 1) {
       if (ownTerm(firstIndex + i) !== terms[i]) return firstIndex + i;
@@ -125,18 +122,18 @@ export const raftRules: Rules = {
     return undefined;
   },
 
-  // An index and even its term are not enough (the ABA of asynchronous appends): the same entry can
-  // have been written, overwritten and written again, and while the overwriting is the last write
-  // known to be on disk, the entry is not. Writes reach the disk in order, so the log survives up
-  // to the first index that any later write has touched.
+  // Comparing index and term is not enough (the ABA problem of asynchronous appends): an entry can
+  // be written, overwritten and written again, and it is not durable while the overwrite is the
+  // last completed write. Writes complete in order, so the log is durable up to just before the
+  // first index that any pending write touches.
   durableIndex(done, pending, unwrittenFrom) {
     let index = Math.min(done.lastIndex, unwrittenFrom - 1);
     for (const write of pending) index = Math.min(index, write.firstIndex - 1);
     return index;
   },
 
-  // Paper section 7: a snapshot that covers less than what is committed here is old news; one that
-  // ends at an entry of this log leaves the entries after it valid.
+  // Paper section 7: a snapshot at or below the commit index is stale. If its last entry matches
+  // this log, the entries after it remain valid.
   installDecision(snapshot, commitIndex, ownTerm) {
     if (snapshot.index <= commitIndex) return 'ignore';
     return ownTerm === snapshot.term ? 'keep-log' : 'reset-log';
@@ -146,39 +143,39 @@ export const raftRules: Rules = {
   // until it has committed one of its own.
   knowsCommitIndex: (committedTerm, term) => committedTerm === term,
 
-  // Thesis 6.4, step 3: a deposed leader finds no majority that answers it after the read arrived.
+  // Thesis 6.4, step 3: a deposed leader gets no quorum for a round that began after the read.
   stillLeads: (confirmed, round) => confirmed >= round,
 
-  // Thesis 6.4.1: it promised its leader to elect nobody else for a while. Its own term may be that
-  // of the vote already: a late answer to a question of its own can have raised it.
+  // Thesis 6.4.1: the member has granted its leader a lease. Equal terms count too, because a
+  // delayed response to its own pre-vote may already have raised its term to the candidate's.
   holdsBack: (voteTerm, ownTerm) => voteTerm >= ownTerm,
 
-  // The promise began when the heartbeat arrived, and nobody knows when: perhaps at once.
+  // The follower's timeout started when the heartbeat arrived, at the earliest when it was sent.
   leaseStart: (sentMs) => sentMs,
 
-  // Thesis 6.4.1, with drift to both sides: this clock may be slow while a voter's is fast.
+  // Thesis 6.4.1, with drift in both directions: this clock may be slow while a voter's is fast.
   leaseHolds: (elapsedMs, electionTimeoutMs, maxClockDrift, handedOver) =>
     !handedOver && elapsedMs * (1 + maxClockDrift) < electionTimeoutMs * (1 - maxClockDrift),
 
-  // Paper 5.4: what is committed stays in every log that holds it, and terms only ascend after it.
+  // Paper 5.4: a committed entry is never truncated, and later entries have no lower term.
   hasLostEntries: (committed, end) => !raftRules.isUpToDate(end, committed),
 
   mayHavePromised: (leaseReads, term) => leaseReads && term > 0,
 
   // Paper section 6: the latest in the log, committed or not. A member that waited for the commit
-  // would count by the old members while others count by the new.
+  // would use the old quorum while others use the new one.
   configurationInForce: (history) => history[history.length - 1]!,
 
   // Paper section 6: a majority of the old voters and one of the new; learners do not count.
   agreed: quorumIndex,
   isElected: (configuration, vote) => quorumVote(configuration, vote) === 'won',
 
-  // Thesis 4.1: one change at a time. And not before the leader has committed in its own term
-  // (Ongaro, raft-dev, July 2015): else two leaders can each take a step that the other's log does
-  // not have, away from one configuration, to majorities that have nobody in common.
+  // Thesis 4.1: one change at a time, and only after the leader has committed in its own term
+  // (Ongaro, raft-dev, July 2015). Otherwise two leaders can make different changes to the same
+  // configuration and reach disjoint quorums.
   mayChangeMembers: (configurationIndex, commitIndex, knowsCommitIndex) =>
     configurationIndex <= commitIndex && knowsCommitIndex,
 
-  // Paper section 6: from then on no decision can be made by the old members alone.
+  // Paper section 6: once the joint entry is committed, the old voters alone cannot decide.
   mayLeaveJoint: (jointIndex, commitIndex) => jointIndex <= commitIndex,
 };

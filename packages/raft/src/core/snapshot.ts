@@ -1,11 +1,10 @@
 /**
- * Followers that need what is compacted away (paper section 7), and this node's own compaction.
+ * Snapshot installation (paper section 7) and log compaction.
  *
- * The bytes travel outside the core: it says who needs a snapshot, and passes pieces and their
- * acknowledgements on to the driver, after checking who speaks. What happens to the log when a
- * whole snapshot has arrived is decided here: the log is reset first, in the order of its writes,
- * and the machine restored after that reset is on disk. A crash between the two finds the staged
- * snapshot and a log that starts after it, and restores again.
+ * The driver transfers the bytes. The core decides which followers need a snapshot, and passes
+ * chunks and acknowledgements to the driver after checking the sender. Once a snapshot is staged,
+ * the log is reset first, in write order, and the state machine is restored after that reset is
+ * durable. Recovery from a crash in between finds the staged snapshot and restores again.
  */
 import type { NodeId } from '@ds/transport';
 import type { LogBase, LogPosition } from '../log/raft-log.ts';
@@ -25,7 +24,7 @@ export function receiveSnapshotChunk(
     oweAcknowledgement(raft, raft.commitIndex);
     return;
   }
-  // While one snapshot is being restored the stage is taken; the sender will try again.
+  // The staging file is in use during a restore. The sender will retry.
   if (raft.restoring !== undefined) return;
   const { effects } = raft;
   effects.snapshotChunks = [...effects.snapshotChunks, { from, message }];
@@ -53,11 +52,11 @@ export function receiveSnapshotEnded(raft: RaftState, peer: NodeId): void {
   const progress = raft.progress.get(peer);
   if (progress?.state !== 'snapshot') return;
   progress.become('probe', progress.matchIndex + 1);
-  // Not at once: the follower may be about to say that it has it.
+  // Delay the probe, because the follower may be about to acknowledge the snapshot.
   progress.probeSent = true;
 }
 
-/** A whole snapshot is on disk here. */
+/** Installs or discards a snapshot that is now complete and durable on this node. */
 export function receiveStaged(raft: RaftState, base: LogBase): void {
   const { log } = raft;
   const decision = raft.rules.installDecision(base, raft.commitIndex, log.term(base.index));
@@ -88,15 +87,15 @@ export function receiveRestored(raft: RaftState, position: LogPosition): void {
   raft.appliedIndex = Math.max(raft.appliedIndex, position.index);
 }
 
-/** Forgets entries that the machine would survive without, but for a tail and what is in use. */
+/** Compacts the durably applied entries, except for a tail and those a snapshot recipient needs. */
 export function compact(raft: RaftState, durablyApplied: number, tailEntries: number): void {
   const { log } = raft;
-  invariant(durablyApplied <= raft.appliedIndex, 5, 'the machine is ahead of what was applied');
+  invariant(durablyApplied <= raft.appliedIndex, 5, 'the state machine reports a durable index beyond the applied index');
   let index = Math.min(durablyApplied, raft.durableIndex) - tailEntries;
   const timeoutMs = raft.options.electionTimeoutMs;
   for (const progress of raft.progress.values()) {
     const isActive = raft.nowMs - progress.lastContactMs < timeoutMs;
-    // A follower that is being brought to `snapshotIndex` will need the entries after it.
+    // A follower that is receiving `snapshotIndex` will need the entries after it.
     if (progress.state === 'snapshot' && isActive) index = Math.min(index, progress.snapshotIndex);
   }
   if (index <= log.baseIndex) return;

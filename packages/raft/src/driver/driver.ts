@@ -1,14 +1,13 @@
 /**
- * Connects the pure core to the ports: the one file where Raft meets clock, network, log and
- * machine.
+ * Connects the pure core to the clock, transport, log and state machine.
  *
- * Everything that happens is an event for the core; at the end of the current work one `#flush`
- * carries out what the core wants, so that all that arrived together shares one write, one message
- * per follower and one round of reads. One sync is in flight while the next group gathers; one
- * apply is in flight while the log goes on.
+ * Every input becomes an event for the core. One `#flush` per microtask then executes the core's
+ * effects, so inputs that arrive together share one log write, one message per follower and one
+ * read round. One sync is in flight while the next batch accumulates, and one apply runs
+ * concurrently with replication.
  *
- * A failed write, sync or apply ends this node's part in the group: what reached the disk is then
- * unknown, and a member that guesses is worse than one that is missing.
+ * A failed write, sync or apply stops the node. The state of its disk is then unknown, and a member
+ * with wrong state is more dangerous than a missing one.
  */
 
 import type { Clock } from '@ds/clock';
@@ -55,7 +54,7 @@ import { LogSync } from './storage/log-sync.ts';
 
 const NOTHING = new Uint8Array(0);
 const DONE = Promise.resolve();
-/** Longer than a sync takes on any working disk. */
+/** Longer than a sync on any working disk. */
 const CLOSE_TIMEOUT_MS = 15_000;
 
 export class RaftDriver {
@@ -191,10 +190,10 @@ export class RaftDriver {
   }
 
   status(): RaftStatus {
-    // `Object.assign`, since spreading an object of so many members takes seventy times as long,
-    // and some callers ask often.
+    // `Object.assign` is seventy times faster than a spread for an object this large, and some
+    // callers poll.
     const status = this.core.status();
-    // A member that has stopped leads nobody, though its core may still say so.
+    // The core of a stopped node may still have the leader role.
     if (this.#state !== 'open') Object.assign(status, { role: 'follower', leader: undefined });
     const { joinRequests } = this.#bootstrap;
     return Object.assign(status, {
@@ -209,7 +208,7 @@ export class RaftDriver {
     });
   }
 
-  /** Keeps a proposal for the next flush. */
+  /** Queues a proposal for the next flush. */
   submit(pending: PendingProposal, signal: AbortSignal | undefined): void {
     this.checkOpen();
     signal?.throwIfAborted();
@@ -218,7 +217,7 @@ export class RaftDriver {
     this.#schedule();
   }
 
-  /** Goes to the core at once and alone, so that a refusal concerns no other proposal. */
+  /** Bypasses batching, so that a rejected change does not reject other proposals with it. */
   #proposeChanges(asked: readonly MemberChange[], signal?: AbortSignal): Promise<Uint8Array> {
     const changes = asked.map((change) => this.#bootstrap.withMemberInfo(change));
     return new Promise((resolve, reject) => {
@@ -232,7 +231,7 @@ export class RaftDriver {
     });
   }
 
-  /** Carries a change out, and resolves when it is complete. */
+  /** Runs a membership change and resolves when it is complete. */
   changeMembers(
     changes: readonly MemberChange[],
     signal: AbortSignal | undefined,
@@ -278,7 +277,7 @@ export class RaftDriver {
     const closing = this.#closeStorage();
     await new Promise<void>((resolve, reject) => {
       const timer = this.#clock.setTimer(CLOSE_TIMEOUT_MS, () => {
-        const text = `the disk has not answered for ${CLOSE_TIMEOUT_MS} ms: end the process without waiting`;
+        const text = `closing timed out: the disk has not responded for ${CLOSE_TIMEOUT_MS} ms; exit the process without waiting`;
         reject(new RaftError('RAFT_FAILED', text));
       });
       closing.then(resolve, reject).finally(() => timer.cancel());
@@ -315,7 +314,7 @@ export class RaftDriver {
     else this.step({ kind: 'message', from, message, nowMs: this.#clock.monotonic() });
   }
 
-  /** Returns whether the node still takes part. */
+  /** Feeds an event to the core and schedules a flush. Returns false if the node has stopped. */
   step(event: RaftEvent): boolean {
     const isTaken = this.#tryStep(event);
     if (isTaken) this.#schedule();
@@ -333,14 +332,14 @@ export class RaftDriver {
     }
   }
 
-  /** All that happens until the current work is done shares one flush. */
+  /** Schedules one flush for all events of the current synchronous run. */
   #schedule(): void {
     if (this.#flushDue) return;
     this.#flushDue = true;
     void DONE.then(this.#flushDueNow);
   }
 
-  /** Made once: there are several flushes per commit. */
+  /** Allocated once, because each commit takes several flushes. */
   readonly #flushDueNow = (): void => this.#flush();
 
   // --- Effects out -----------------------------------------------------------------------------
@@ -371,7 +370,7 @@ export class RaftDriver {
     }
   }
 
-  /** After a suspension of this machine, what was fresh before may be stale. */
+  /** After a host suspend, voids the read lease and the freshness of earlier reads. */
   #checkSuspend(): void {
     if (!this.#suspendDetector.wasSuspended()) return;
     this.core.step({ kind: 'resumed' });
@@ -380,11 +379,11 @@ export class RaftDriver {
 
   #processReady(ready: Ready): void {
     const { log } = this.#options;
-    // Messages first. Those that must wait for the write below are not handed out yet.
+    // Send first. The core withholds messages that depend on the write below.
     for (const { to, message } of ready.messages) this.#send(to, message);
-    // All that came together is in there. So the others write while this node does.
+    // The batch is complete. Flush it now, so that followers write in parallel with this node.
     if (ready.messages.length > 0) this.#options.transport.flush?.();
-    // Before the write: when that fails, whoever has proposed has to be told.
+    // Register proposals before the write, so that a failed write rejects them.
     for (const proposed of ready.proposed) {
       this.#proposals.proposed(proposed, {
         notLeader: () => notLeader(this.core),
@@ -417,7 +416,7 @@ export class RaftDriver {
     if (this.#state !== 'open') return;
     this.#proposals.applied(entries, results);
     if (!this.#tryStep({ kind: 'applied', index: entries[entries.length - 1]!.index })) return;
-    // If nobody waits for it, a flush would find nothing to do.
+    // Skip the flush unless a read, a waiter or further committed entries depend on it.
     const isAwaited = this.#reads.size + this.#conditions.size > 0;
     if (isAwaited || this.core.commitIndex > this.core.appliedIndex) this.#schedule();
     this.#compaction.afterApply(entries);
@@ -436,7 +435,7 @@ export class RaftDriver {
     this.#bootstrap.update();
   }
 
-  // --- Endings ---------------------------------------------------------------------------------
+  // --- Shutdown --------------------------------------------------------------------------------
 
   #fail(cause: unknown): void {
     if (this.#state !== 'open') return;

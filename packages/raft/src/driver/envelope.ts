@@ -1,6 +1,6 @@
 /**
- * What travels between nodes: a message of Raft, or a greeting, and the identity of its sender. A
- * name alone is not enough: another group, or another disk, may use the same.
+ * The wire envelope: a Raft message or a hello, plus the sender's group id and disk id. A node name
+ * is not enough, because another cluster or a replacement disk may reuse it.
  */
 
 import type { Channel, NodeId } from '@ds/transport';
@@ -17,20 +17,20 @@ import { decodeConfiguration, encodeConfiguration } from '../members/configurati
 
 export type { SenderIdentity };
 
-/** How nodes get to know each other. */
+/** Handshake message for bootstrap, joining and address changes; see discovery/bootstrap.ts. */
 export interface Hello {
   readonly kind: 'greeting';
-  /** An answer is welcome. */
+  /** The receiver should reply with its own hello. */
   readonly wantsReply: boolean;
-  /** It has no data, and belongs to no group. */
+  /** The sender's log has no entries. */
   readonly isEmpty: boolean;
   readonly configuration: Configuration;
   readonly address: string;
-  /** The name of its cluster, as people gave it. */
+  /** The sender's configured cluster name. */
   readonly clusterId: string;
-  /** The largest message that its transport takes. */
+  /** The message size limit of the sender's transport. */
   readonly maxMessageBytes: number;
-  /** Whom it was told to found a group with. */
+  /** The sender's `members` option. */
   readonly members: readonly string[];
 }
 
@@ -60,12 +60,12 @@ function encodeEnvelope(body: Envelope['body'], sender: SenderIdentity): Plain {
   ];
 }
 
-/** @throws {TypeError} for what no member sends. */
+/** @throws {TypeError} for malformed input. */
 export function decodeEnvelope(plain: unknown): Envelope {
-  if (!Array.isArray(plain) || plain.length < 3) throw new TypeError('not a message');
+  if (!Array.isArray(plain) || plain.length < 3) throw new TypeError('malformed envelope');
   const group: unknown = plain[plain.length - 2];
   const disk: unknown = plain[plain.length - 1];
-  if (!isCount(group) || !isCount(disk)) throw new TypeError('not an identity');
+  if (!isCount(group) || !isCount(disk)) throw new TypeError('malformed sender identity');
   const body =
     plain[0] === HELLO ? decodeHello(plain.slice(0, -SENDER_FIELDS)) : decodeMessage(plain);
   return { group, disk, body };
@@ -79,7 +79,7 @@ function decodeHello([, wantsReply, isEmpty, most, bytes, ...texts]: readonly un
     bytes instanceof Uint8Array &&
     texts.length > 1 &&
     texts.every((text) => typeof text === 'string');
-  if (!isValid) throw new TypeError('not a greeting');
+  if (!isValid) throw new TypeError('malformed hello');
   const [address, clusterId, ...members] = texts as [string, string, ...string[]];
   const configuration = decodeConfiguration(bytes as Uint8Array);
   return {
@@ -110,7 +110,7 @@ export class MessageSender {
     this.#channel = channel;
   }
 
-  /** Returns whether the transport has taken it. */
+  /** Returns whether the transport accepted the message. */
   send(to: NodeId, body: Envelope['body'], sender: SenderIdentity): boolean {
     const { group } = sender;
     if (body !== this.#encoded.body || group !== this.#encoded.group) {

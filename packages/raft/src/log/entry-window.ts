@@ -1,4 +1,4 @@
-/** Reading entries back from segments: those that lie together are read from the disk together. */
+/** Reads entries from segments with read-ahead, so that adjacent entries share one disk read. */
 import type { LogEntry } from './entry.ts';
 import { corrupt, type Segment } from './log-recovery.ts';
 import {
@@ -11,13 +11,13 @@ import {
 
 const READ_BYTES = 256 * 1024;
 
-/** A stretch of a segment in memory. */
+/** A buffered byte range of one segment. */
 export class EntryWindow {
   #segment: Segment | undefined;
   #bytes: Uint8Array = new Uint8Array(0);
   #from = 0;
 
-  /** The entry at `place`; damage is `RAFT_CORRUPT`. */
+  /** Reads the entry at a stream position. @throws {RaftError} `RAFT_CORRUPT` */
   read(segment: Segment, place: number): LogEntry {
     let end = this.#segment === segment ? this.#recordEnd(place) : 0;
     if (end === 0) {
@@ -29,7 +29,7 @@ export class EntryWindow {
     }
     const at = HEADER_BYTES + place - segment.start;
     const record = end === 0 ? undefined : decodeRecord(this.#bytes, place - this.#from);
-    if (record?.kind !== 'entry') throw corrupt(segment.path, at, 'an entry is damaged');
+    if (record?.kind !== 'entry') throw corrupt(segment.path, at, 'an entry is invalid');
     return record.entry;
   }
 

@@ -1,29 +1,29 @@
 /**
- * One entry of the replicated log, as it is proposed, persisted, sent, committed and applied.
+ * Entries of the replicated log.
  *
- * An entry never changes once its leader has made it: `index` and `term` name it in the whole
+ * An entry is immutable once its leader has created it: `index` and `term` identify it across the
  * cluster (log matching, extended paper section 5.3).
  */
 
 /**
- * `'no-op'` opens a leader's term, so that it can commit what came before (section 8);
- * `'configuration'` says who takes part from this entry on (section 6).
+ * `'no-op'` starts a leader's term, so that it can commit earlier entries (section 8).
+ * `'configuration'` defines the membership from this entry on (section 6).
  */
 export type EntryKind = 'command' | 'register-session' | 'no-op' | 'configuration';
 
-/** Whose command this is, so that a retried one is applied once (thesis section 6.3). */
+/** Identifies a command within a client session, to deduplicate retries (thesis section 6.3). */
 export interface SessionTag {
-  /** The session's id: the log index of its registration. */
+  /** The session id. Inside the log it is the index of the session's registration. */
   readonly session: number;
-  /** 1, 2, ... within the session; a retry carries the number of the first attempt. */
+  /** 1, 2, ... within the session. A retry reuses the number of the first attempt. */
   readonly sequence: number;
-  /** The client has the answers to all sequences up to this one: they may be forgotten. */
+  /** The client has the results of all sequences up to this one, so members may discard them. */
   readonly acknowledged: number;
 }
 
 /**
- * An entry of the log; `command` is empty unless `kind` is `'command'` or `'configuration'`, whose
- * bytes are not the machine's.
+ * A log entry. `command` holds the user's bytes for `'command'`, an encoded configuration for
+ * `'configuration'`, and is otherwise empty.
  */
 export interface LogEntry {
   readonly index: number;
@@ -33,21 +33,21 @@ export interface LogEntry {
   readonly tag?: SessionTag | undefined;
 }
 
-/** The largest number in a log: a term or an index, or what a tag holds. Sums stay exact. */
+/** Upper bound on terms, indexes and tag fields, low enough that sums stay exact. */
 export const MAX_COUNT: number = 2 ** 49;
 
-/** The one rule for numbers of an entry: for whoever proposes, for every decoder, for the disk. */
+/** The range check for entry numbers, shared by argument validation and all decoders. */
 export function isCount(value: unknown): value is number {
   return Number.isInteger(value) && (value as number) >= 0 && (value as number) <= MAX_COUNT;
 }
 
-/** What a state machine sees: entries that a majority holds and this node has on disk. */
+/** An entry passed to the state machine: committed, and durable on this node. */
 export type CommittedEntry = LogEntry;
 
-/** What an entry costs in memory and on the wire beside its command, in bytes; an upper bound. */
+/** Upper bound on an entry's size in memory and on the wire, excluding its command, in bytes. */
 export const ENTRY_OVERHEAD_BYTES = 48;
 
-/** The size of an entry, as all limits in bytes count it. */
+/** The size of an entry for the purpose of all byte limits. */
 export function entryBytes(entry: Pick<LogEntry, 'command'>): number {
   return entry.command.length + ENTRY_OVERHEAD_BYTES;
 }

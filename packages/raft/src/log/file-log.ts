@@ -1,20 +1,20 @@
 /**
- * The log on a disk: one stream of checksummed records in preallocated segments, written at once,
- * synced by the group; docs/format.md draws the bytes.
+ * The on-disk Raft log: one stream of checksummed records in preallocated segments, with
+ * synchronous writes and group commit. See docs/format.md for the layout.
  *
- * Nothing is ever overwritten. Hard state, entries, resets and compactions are records of the same
- * stream. So one sync covers them all, and a crash keeps them in their order. An entry at an index
- * that is taken replaces that entry and all after it. So a conflicting tail is cut by writing the
- * new one: at no moment is the log half old and half new. Every segment's header repeats the hard
- * state and the log's ends, so that compaction only removes files.
+ * The stream is append-only. Hard state, entries, resets and compactions are all records, so one
+ * sync covers them and a crash preserves their order. An entry at an existing index replaces that
+ * entry and all later ones, so truncating a conflicting tail is atomic with writing the new one.
+ * Each segment header repeats the hard state and the log's bounds, so compaction only deletes
+ * files.
  *
- * Invariants: records lie one after the other from the first segment's start to `#end`; everything
- * before `#synced` is on the device; segments are removed only when a synced record tells that
- * their entries are not needed. After a failed write or sync nothing is written any more, since
- * what reached the device is unknown. Only a new segment can be done without: where there is no
- * room for one, or no more files may be open, the current one grows.
+ * Invariants: records are contiguous from the first segment's start to `#end`; all bytes before
+ * `#synced` are durable; a segment is deleted only after a synced record has made its entries
+ * obsolete. After a failed write or sync nothing more is written, because the device's state is
+ * unknown. The exception is creating a segment: without disk space or file descriptors for a new
+ * one, the current one grows.
  *
- * Cost: one write per call of `write`, one datasync per group; 8 bytes of memory per entry.
+ * Cost: one file write per `write`, one datasync per batch, 8 bytes of memory per entry.
  */
 import type { Timer } from '@ds/clock';
 import { type File, type FileSystem, inTakenRoom, isShortage, type Lock } from '@ds/storage';
@@ -44,7 +44,7 @@ import {
 } from './segment-format.ts';
 import type { SnapshotStaging } from './staged-snapshot.ts';
 
-/** A log that is written more often than this announces a sync with the next write. */
+/** How long a `synced` record may wait to be included in the next write. */
 const ANNOUNCE_AFTER_MS = 100;
 
 export interface LogSettings {
@@ -57,7 +57,7 @@ export interface LogSettings {
   readonly staging: SnapshotStaging;
 }
 
-/** See the top of this file; `openRaftLog` makes them. */
+/** Created by `openRaftLog`. */
 export class FileRaftLog implements RaftLog {
   readonly #settings: LogSettings;
   readonly #segments: Segment[];
@@ -65,11 +65,11 @@ export class FileRaftLog implements RaftLog {
   readonly #writer: RecordWriter = new RecordWriter();
   readonly #unsynced = new Set<File>();
   #directoryUnsynced = false;
-  /** Everything before this position is on the device. */
+  /** All bytes before this position are durable. */
   #synced: number;
-  /** The position that the last `synced` record names. */
+  /** The position in the last `synced` record. */
   #announced: number;
-  /** End of the last record that somebody may wait for. A `synced` record alone needs no sync. */
+  /** End of the last record that needs a sync. A `synced` record alone needs none. */
   #needsSyncUpTo: number;
   #syncing: Promise<void> | undefined;
   #announcing: Timer | undefined;
@@ -89,7 +89,7 @@ export class FileRaftLog implements RaftLog {
     this.#synced = this.#end;
     this.#needsSyncUpTo = this.#end;
     this.#announced = 0;
-    // Says that what was found is acknowledged from now on.
+    // Mark the recovered records as synced, because the node may acknowledge them from now on.
     this.#announce();
   }
 
@@ -106,7 +106,8 @@ export class FileRaftLog implements RaftLog {
     try {
       this.#write(write);
     } catch (error) {
-      // Only a new segment needs room, and nothing has changed before there is one.
+      // Only a new segment needs space, and nothing is modified before it exists, so a retry is
+      // safe.
       throw isShortage(error) ? error : this.#fail(error);
     }
   }
@@ -120,7 +121,7 @@ export class FileRaftLog implements RaftLog {
       if (place === undefined) throw new RangeError(`the log holds no entry ${index}`);
       const entry = buffer.read(this.#segmentOf(place), place);
       if (entry.index !== index)
-        throw corrupt(this.#segmentOf(place).path, undefined, 'wrong entry');
+        throw corrupt(this.#segmentOf(place).path, undefined, 'an entry has the wrong index');
       bytes += entryBytes(entry);
       if (bytes > maxBytes && entries.length > 0) break;
       entries.push(entry);
@@ -131,7 +132,7 @@ export class FileRaftLog implements RaftLog {
   sync(): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     if (this.#synced >= this.#needsSyncUpTo) return Promise.resolve();
-    // What was written after the running sync began is not covered by it.
+    // Queue another sync: the one in flight does not cover writes made after it started.
     this.#syncing = (this.#syncing ?? Promise.resolve()).then(() => this.#syncOnce());
     return this.#syncing;
   }
@@ -165,7 +166,7 @@ export class FileRaftLog implements RaftLog {
   #write({ hardState, reset, entries, compact }: LogWrite): void {
     const writer = this.#writer;
     const { segmentBytes } = this.#settings;
-    // An upper bound: begin a new segment rather than split a write.
+    // Compute an upper bound on the size, because a write never spans segments.
     let size = hardStateBytes(hardState ?? this.#index.hardState) + 64;
     for (const entry of entries) size += 2 * RECORD_BYTES + entryBytes(entry);
     for (const base of [reset, compact]) if (base !== undefined) size += baseRecordBytes(base);
@@ -200,7 +201,7 @@ export class FileRaftLog implements RaftLog {
     if (compact !== undefined || reset !== undefined || replaces) this.#forgottenAt = this.#end;
   }
 
-  /** Hands the writer's records to the file. */
+  /** Writes the buffered records to the current segment. */
   #put(): void {
     const current = this.#current;
     const { bytes } = this.#writer;
@@ -222,7 +223,7 @@ export class FileRaftLog implements RaftLog {
     }
   }
 
-  /** Begins a segment in which at least `needed` bytes of records have room. */
+  /** Starts a segment with space for at least `needed` bytes of records. */
   #beginSegment(bytes: number, needed: number): void {
     const { fileSystem, directory, identity } = this.#settings;
     const known = this.#index.knownBase;
@@ -248,7 +249,7 @@ export class FileRaftLog implements RaftLog {
     if (known === undefined) return;
     this.#writer.start(start);
     this.#writer.add({ kind: 'compact', base: known });
-    // The header has all of it but what is known of the others' disks.
+    // The header holds the hard state except for the watermarks.
     if (hardState.holdings !== undefined) this.#writer.add({ kind: 'hard-state', hardState });
     this.#put();
   }
@@ -266,7 +267,7 @@ export class FileRaftLog implements RaftLog {
     try {
       await (syncs.length === 1 ? syncs[0] : Promise.all(syncs));
       this.#synced = end;
-      // While more is waiting, the next write carries the announcement.
+      // If more writes are pending, the next one carries the `synced` record.
       if (this.#needsSyncUpTo === worthy) this.#announceSoon();
       if (this.#removing === undefined && this.#hasRemovable) this.#startRemoving();
     } catch (error) {
@@ -275,8 +276,8 @@ export class FileRaftLog implements RaftLog {
   }
 
   /**
-   * Writes down how far the stream is on the device, unless the next write will do so in a moment.
-   * Only damage to the last group, after a kill within that moment, would be taken for a crash.
+   * Schedules a `synced` record, unless the next write includes one first. If the process is killed
+   * within this delay, corruption of the last batch is indistinguishable from a torn write.
    */
   #announceSoon(): void {
     const { clock } = this.#settings.fileSystem;
@@ -295,7 +296,7 @@ export class FileRaftLog implements RaftLog {
     }
   }
 
-  /** Writes down how far the stream is on the device; nobody waits for that to be synced. */
+  /** Appends a `synced` record with the durable position. The record itself needs no sync. */
   #announce(): void {
     const { current, end } = { current: this.#current, end: this.#end };
     const room = current.size - HEADER_BYTES - (end - current.start);
@@ -313,8 +314,8 @@ export class FileRaftLog implements RaftLog {
   }
 
   /**
-   * Removes whole segments from the head, one after the other, so that a crash leaves no gap; what
-   * they held the others repeat. Nobody waits for it but `close`.
+   * Deletes obsolete segments oldest first, each durably, so that a crash leaves no gap. Runs in
+   * the background; only `close` waits for it.
    */
   async #removeCompacted(): Promise<void> {
     const { fileSystem, directory } = this.#settings;
@@ -357,7 +358,7 @@ export class FileRaftLog implements RaftLog {
 
   async #close(): Promise<void> {
     try {
-      // A failure in the background, as of a removal, is told here if nobody has met it before.
+      // A background failure, such as a failed deletion, surfaces here unless reported earlier.
       if (this.#synced < this.#needsSyncUpTo) await this.sync();
       await this.#removing;
       this.#announceNow();

@@ -1,8 +1,8 @@
 /**
- * The files of a log as text for people: what each says, and where it ends or is damaged.
+ * Renders a log directory as text: each file's contents, and where it ends or is corrupt.
  *
- * It changes and locks nothing and believes nothing that it has not read. Beside a running node it
- * may see a record that is just being written.
+ * Read-only, takes no lock, and validates all input. Next to a running node it may see a partially
+ * written record.
  */
 import type { FileSystem } from '@ds/storage';
 import type { Configuration } from '../members/configuration.ts';
@@ -22,11 +22,11 @@ import {
 export interface InspectOptions {
   readonly fileSystem: FileSystem;
   readonly directory: string;
-  /** Every record, not only how many there are. @default false */
+  /** Print every record instead of record counts. @default false */
   readonly entries?: boolean;
 }
 
-/** Line by line. @throws the file system's error when the directory itself cannot be read */
+/** Yields lines. @throws the file system's error if the directory cannot be read */
 export function* inspect({
   fileSystem,
   directory,

@@ -1,9 +1,9 @@
 /**
- * Where each entry of a log on disk begins, and what the log holds: built by replaying records in
- * their order, the same way while writing and at recovery, so that both agree by construction.
+ * In-memory index of the on-disk log: each entry's stream position, the terms, configurations and
+ * hard state. Writing and recovery both build it by replaying records, so they cannot disagree.
  *
- * A segment read without those before it knows from its header how far the log reached, not where
- * those entries are: entries that are to be replaced later, or compacted away, or else missing.
+ * The first remaining segment's header gives the last index at that point, but not the positions of
+ * earlier entries. Later records must replace or compact those entries; otherwise they are missing.
  *
  * Cost: 8 bytes per entry since the last compaction.
  */
@@ -17,13 +17,13 @@ import { TermRuns } from './term-runs.ts';
 export class LogIndex {
   hardState: HardState;
   #base: LogPosition;
-  /** Terms of the entries whose places are known; its base is the entry before the first of them. */
+  /** Terms of the entries whose positions are known. Its base precedes the first of them. */
   readonly #terms: TermRuns;
-  /** Nothing in a log that nobody has told yet who takes part. */
+  /** `undefined` until the log has its first configuration. */
   #configurations: ConfigurationHistory | undefined;
-  /** The places of the entries after the base of `#terms`. */
+  /** Stream positions of the entries after the base of `#terms`. */
   #places: number[] = [];
-  /** Dead places at the start of `#places`. */
+  /** Number of compacted slots at the start of the positions array. */
   #head = 0;
 
   constructor({ base, last, hardState }: SegmentHeader) {
@@ -36,7 +36,7 @@ export class LogIndex {
     return this.#base;
   }
 
-  /** The base and who takes part there, once that is known. */
+  /** The base with its configuration, once that is known. */
   get knownBase(): LogBase | undefined {
     const placed = this.#configurations?.all[0];
     return placed && { ...this.#base, configuration: placed.configuration };
@@ -46,12 +46,12 @@ export class LogIndex {
     return { index: this.#terms.lastIndex, term: this.#terms.lastTerm };
   }
 
-  /** The place of the first entry after the base, or `undefined` when there is none. */
+  /** Position of the first entry after the base, or `undefined` if there is none. */
   get firstPosition(): number | undefined {
     return this.place(this.#base.index + 1);
   }
 
-  /** Whether every entry after the base has its place. */
+  /** Whether the position of every entry after the base is known. */
   get isComplete(): boolean {
     return this.#terms.baseIndex <= this.#base.index;
   }
@@ -61,7 +61,7 @@ export class LogIndex {
     return at < 0 ? undefined : this.#places[this.#head + at];
   }
 
-  /** Takes in the record at `place`. Returns whether it can follow those before. */
+  /** Indexes a record. Returns false if it is inconsistent with the earlier records. */
   replay(record: SegmentRecord, place: number): boolean {
     switch (record.kind) {
       case 'entry':
@@ -84,7 +84,7 @@ export class LogIndex {
     const { index, term } = entry;
     if (index > this.#terms.lastIndex + 1 || index <= this.#base.index) return false;
     if (index <= this.#terms.baseIndex) {
-      // The entries up to here lie in segments that are gone. The base's own term is known.
+      // This replaces entries in deleted segments. Of their terms only the base's is known.
       const known = index - 1 === this.#base.index ? this.#base.term : 0;
       this.#terms.reset({ index: index - 1, term: known });
       this.#places = [];

@@ -1,15 +1,15 @@
 /**
- * What the files of a log are called. Each name carries the log's identity, a number drawn when the
- * log was made: what a crash has left of a file whose header was never whole is still known to be
- * this log's, and nobody else's is ever touched.
+ * File names of a log. Each contains the log id, a random number chosen at creation. A file whose
+ * header was torn by a crash can thus be attributed to its log, and foreign files are never
+ * touched.
  *
- * The names avoid endings that tools for logs, backups or version control ignore.
+ * The names avoid extensions that log rotation, backup tools or version control ignore.
  */
 import type { FileSystem } from '@ds/storage';
 
 export const LOCK_NAME = 'raft-lock';
 
-/** Where a log lies, and which it is. */
+/** A log's directory and id. */
 export interface LogLocation {
   readonly directory: string;
   readonly logId: number;
@@ -22,12 +22,12 @@ export function segmentPath({ directory, logId }: LogLocation, sequence: number)
   return `${directory}/raft-log-${logId.toString(36)}-${String(sequence).padStart(16, '0')}`;
 }
 
-/** A whole snapshot that waits to be restored. */
+/** Path of the staged snapshot, which is complete and awaits its restore. */
 export function snapshotPath({ directory, logId }: LogLocation): string {
   return `${directory}/raft-snapshot-${logId.toString(36)}`;
 }
 
-/** The sequences of the log's segments, ascending. */
+/** Sequence numbers of the log's segments, ascending. */
 export function segmentsOf(fileSystem: FileSystem, { directory, logId }: LogLocation): number[] {
   const own = logId.toString(36);
   return fileSystem.list(directory).flatMap((name) => {
@@ -38,18 +38,18 @@ export function segmentsOf(fileSystem: FileSystem, { directory, logId }: LogLoca
 
 export const isSnapshotName = (name: string): boolean => SNAPSHOT.test(name);
 
-/** Whether a file is named as a segment is, or a snapshot. */
+/** Whether `name` is that of a segment or a staged snapshot. */
 export const isLogName = (name: string): boolean => SEGMENT.test(name) || SNAPSHOT.test(name);
 
 const DRAFT_ENDING = '-part';
 
-/** Where a file grows until it is whole. */
+/** Temporary path of a file until it is complete. */
 export const draftOf = (path: string): string => `${path}${DRAFT_ENDING}`;
 
 export const isDraftName = (name: string): boolean =>
   name.endsWith(DRAFT_ENDING) && isLogName(name.slice(0, -DRAFT_ENDING.length));
 
-/** The identities of the logs that have segments in `directory`. */
+/** Ids of the logs that have segments in `directory`. */
 export function logIdsIn(fileSystem: FileSystem, directory: string): number[] {
   const ids = fileSystem.list(directory).flatMap((name) => SEGMENT.exec(name)?.[1] ?? []);
   return [...new Set(ids)].map((id) => Number.parseInt(id, 36));

@@ -1,23 +1,22 @@
 /**
- * Reading a log's segments after a crash, and telling a crash from damage.
+ * Reads a log's segments at startup and distinguishes a torn write from corruption.
  *
- * A crash leaves a prefix of what was written and, after it, anything: whole records, torn ones,
- * nothing. All of that was written after the last sync that was reported, so nobody was told of it,
- * and it is cut off. Damage to what a sync had covered must never be cut off in silence. The two
- * look alike where the first record is broken; they differ in what comes after. The log writes,
- * after each sync, a record that says how far the stream was on the device. So:
+ * A crash leaves a prefix of the writes, followed by any mix of intact records, torn records and
+ * zeros. That tail was written after the last reported sync and was never acknowledged, so it is
+ * truncated. Corruption of synced data must never be truncated silently. Both look the same at the
+ * first invalid record (the break). To distinguish them, the log appends a `synced` record with the
+ * durable position after each sync:
  *
- *   a valid record after the break that says "synced beyond the break"  ->  damage, RAFT_CORRUPT
- *   no such record                                                      ->  the crash's torn tail
+ *   a valid `synced` record after the break names a position beyond it  ->  RAFT_CORRUPT
+ *   no such record                                                      ->  torn tail
  *
- * What remains in doubt is a break in the last group alone, when neither the record that follows
- * its sync nor anything later reached the disk: a power cut within moments of that sync, and damage
- * to exactly that group, together.
+ * One case stays ambiguous: corruption of exactly the last batch, combined with a power loss before
+ * that batch's `synced` record or any later one reached the disk.
  *
- * Segments before the current one are whole, up to where the next begins: a break there is judged
- * by the same rule, with the later segments' records as witnesses. So is a gap in their numbers:
- * the oldest are removed one after the other, each durably, so a gap is a segment whose name a
- * crash has lost, or damage.
+ * Earlier segments must be intact up to the start of the next. A break in one is classified by the
+ * same rule, using the later segments' records. So is a gap in the sequence numbers: old segments
+ * are deleted in order and durably, so a gap means a directory entry lost in a crash, or
+ * corruption.
  */
 import type { File, FileSystem } from '@ds/storage';
 import { readFirstBytes } from '@ds/storage/engine';
@@ -41,11 +40,11 @@ interface SegmentLocation {
   readonly sequence: number;
   readonly start: number;
   end: number;
-  /** How large the file is. */
+  /** File size in bytes. */
   size: number;
 }
 
-/** A file of the log; its records are the stream from `start` to `end`. */
+/** An open segment file, holding the stream from `start` to `end`. */
 export interface Segment extends SegmentLocation {
   readonly file: File;
 }
@@ -60,25 +59,25 @@ export interface ReadLogOptions {
 export interface ReadLog {
   readonly segments: Segment[];
   readonly index: LogIndex;
-  /** Everything before this position is on the device, as far as the log itself knows. */
+  /** The durable position according to the log's own `synced` records. */
   readonly synced: number;
-  /** The current segment was cut at its end and must be made clean before it is written to. */
+  /** The current segment has a torn tail, which must be zeroed before the next write. */
   readonly torn: boolean;
-  /** Segments that are of no use any more. */
+  /** Segments after the break, to be deleted. */
   readonly leftovers: readonly string[];
 }
 
 interface FoundSegment {
   readonly path: string;
   readonly sequence: number;
-  /** Reads the whole file. One at a time: a long log takes no more memory than a short one. */
+  /** Reads the entire file. Segments are read one at a time to bound memory. */
   readonly read: () => Uint8Array;
-  /** `undefined`: damaged, never whole, or another segment's. */
+  /** `undefined` if the header is corrupt, torn, or that of another segment. */
   readonly header: SegmentHeader | undefined;
 }
 
 /**
- * Reads all segments of `directory`; `undefined` when there are none.
+ * Reads all segments in `directory`. Returns `undefined` if there are none.
  * @throws {RaftError} `RAFT_CORRUPT`, `RAFT_FORMAT` or `RAFT_WRONG_IDENTITY`.
  */
 export function readLog(options: ReadLogOptions): ReadLog | undefined {
@@ -86,7 +85,7 @@ export function readLog(options: ReadLogOptions): ReadLog | undefined {
   const found = findSegments(fileSystem, directory, identity);
   const [first] = found;
   if (first === undefined) return undefined;
-  if (first.header === undefined) throw corrupt(first.path, 0, 'its header is damaged');
+  if (first.header === undefined) throw corrupt(first.path, 0, 'its header is invalid');
   const index = new LogIndex(first.header);
   const places: SegmentLocation[] = [];
   let synced = first.header.start;
@@ -100,7 +99,7 @@ export function readLog(options: ReadLogOptions): ReadLog | undefined {
       const scan = replay(bytes, header.start, index, path, limit);
       synced = Math.max(synced, scan.synced);
       position = scan.end;
-      // Without its first record, which says who takes part, a later segment was not begun.
+      // A later segment counts only if it has its first record, which holds the configuration.
       const isBegun = i === 0 || position > header.start;
       const place = { path, sequence, start: header.start, end: position, size: bytes.length };
       if (isBegun) places.push(place);
@@ -108,7 +107,7 @@ export function readLog(options: ReadLogOptions): ReadLog | undefined {
       if (isBegun && (limit === undefined ? isBlank(bytes, at) : position === limit)) continue;
       torn = true;
     }
-    // The stream breaks here: in this segment, or because it or one before it was only just begun.
+    // The stream breaks here: inside this segment, or at a segment whose creation was cut short.
     classifyBreak(found.slice(i), isNext, position, rules);
     break;
   }
@@ -117,7 +116,7 @@ export function readLog(options: ReadLogOptions): ReadLog | undefined {
   return { segments: openSegments(fileSystem, places), index, synced, torn, leftovers };
 }
 
-/** Where the segment after `found[i]` begins, if it is there and has a header. */
+/** Start position of the segment after `found[i]`, if it exists and has a valid header. */
 function startOfNext(found: readonly FoundSegment[], i: number): number | undefined {
   const next = found[i + 1];
   return next?.sequence === found[i]!.sequence + 1 ? next.header?.start : undefined;
@@ -145,10 +144,10 @@ function findSegments(
   const place = { directory, logId: identity.logId };
   for (const sequence of segmentsOf(fileSystem, place)) {
     const path = segmentPath(place, sequence);
-    // A read that fails ends the recovery: taken for damage or a crash, it would cost the segment.
+    // A read error aborts recovery. Treating it as a torn write would discard the segment.
     const start = readFirstBytes(fileSystem, path, HEADER_BYTES);
     const header = decodeSegmentHeader(start, identity, path);
-    // A power cut can leave the bytes of a removed segment in one whose own were never synced.
+    // After a power loss, a segment that was never synced may hold the bytes of a deleted one.
     const isOwn = header?.sequence === sequence;
     const read = (): Uint8Array => readWhole(fileSystem, path);
     found.push({ path, sequence, read, header: isOwn ? header : undefined });
@@ -156,9 +155,7 @@ function findSegments(
   return found;
 }
 
-/**
- * Takes in the valid records of a segment, in order, up to the first that is not, or to `limit`.
- */
+/** Indexes a segment's records in order, up to the first invalid one or to `limit`. */
 function replay(
   bytes: Uint8Array,
   start: number,
@@ -174,14 +171,14 @@ function replay(
     if (end === 0) return { end: position, synced };
     const record = indexRecord(bytes, at, index, position);
     if (record === undefined) {
-      throw corrupt(path, at, 'a valid record does not follow from those before it');
+      throw corrupt(path, at, 'a record is inconsistent with the preceding records');
     }
     if (record.kind === 'synced') synced = Math.max(synced, record.before);
     at = end;
   }
 }
 
-/** The record at `at`, taken into `index`; nothing when it cannot be. */
+/** Decodes and indexes the record at `at`. Returns `undefined` if it is inconsistent. */
 function indexRecord(
   bytes: Uint8Array,
   at: number,
@@ -192,15 +189,15 @@ function indexRecord(
     const record = decodeRecord(bytes, at);
     return record !== undefined && index.replay(record, position) ? record : undefined;
   } catch (error) {
-    // A configuration that breaks its rules.
+    // A `TypeError` means an invalid configuration.
     if (!(error instanceof TypeError)) throw error;
     return undefined;
   }
 }
 
 /**
- * Throws when a record behind the break tells that the break had been synced. `isNext`: the first
- * of `rest` is the segment that the stream breaks in or would go on in, not one after a gap.
+ * Throws if a record after the break proves that the broken range was synced. `isNext` is true if
+ * `rest[0]` contains or directly follows the break, and false if it follows a gap.
  */
 function classifyBreak(
   rest: readonly FoundSegment[],
@@ -210,7 +207,7 @@ function classifyBreak(
 ): void {
   for (const [i, { path, read, header }] of rest.entries()) {
     const isBroken = isNext && i === 0;
-    // Without its header a segment can only be read as the one that follows the break.
+    // Without a header, a segment's start is known only if it directly follows the break.
     if (header === undefined && !isBroken) continue;
     const start = header?.start ?? position;
     const broken = HEADER_BYTES + position - start;
@@ -218,8 +215,8 @@ function classifyBreak(
     for (let at = isBroken ? broken : HEADER_BYTES; at < bytes.length; at += 8) {
       const synced = syncedBefore(bytes, at, start + at - HEADER_BYTES);
       if (synced === 0 || !rules.isCorruption(position, synced)) continue;
-      if (isBroken) throw corrupt(path, broken, 'what was synced is damaged');
-      throw corrupt(rest[0]!.path, undefined, 'it, or one before it, is damaged or missing');
+      if (isBroken) throw corrupt(path, broken, 'synced data is invalid');
+      throw corrupt(rest[0]!.path, undefined, 'this segment or an earlier one is invalid or missing');
     }
   }
 }
@@ -241,5 +238,5 @@ export function readWhole(fileSystem: FileSystem, path: string): Uint8Array {
 
 export function corrupt(path: string, offset: number | undefined, why: string): RaftError {
   const place = offset === undefined ? '' : ` at byte ${offset}`;
-  return new RaftError('RAFT_CORRUPT', `${path} is damaged${place}: ${why}`, { path, offset });
+  return new RaftError('RAFT_CORRUPT', `${path} is corrupt${place}: ${why}`, { path, offset });
 }

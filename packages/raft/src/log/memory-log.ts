@@ -1,8 +1,8 @@
 /**
- * A log in memory: for tests, benchmarks, and groups that accept to lose everything with their
- * process. It survives the node that used it, so a test can reopen a node on the same log.
+ * In-memory log for tests, benchmarks, and clusters that may lose their data on process exit. It
+ * outlives its node, so a test can reopen a node on the same log.
  *
- * Cost: O(1) per entry; `sync` resolves in the same turn of the event loop.
+ * Cost: O(1) per entry; `sync` resolves in the same event-loop tick.
  */
 import { decodeConfiguration } from '../members/configuration-codec.ts';
 import type { IndexedConfiguration } from '../members/configuration-history.ts';
@@ -25,7 +25,7 @@ const DONE = Promise.resolve();
 export class MemoryRaftLog implements RaftLog {
   #hardState: HardState = { term: 0, votedFor: undefined };
   #base: LogPosition = { index: 0, term: 0 };
-  /** In force at the base. */
+  /** The configuration at the base. */
   #configuration: IndexedConfiguration | undefined;
   #entries = new PackedEntries();
   #staged: StagedSnapshot | undefined;

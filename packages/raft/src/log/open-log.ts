@@ -1,7 +1,4 @@
-/**
- * Opening a log on disk: making it, or reading what is there and putting right what a crash has
- * left behind.
- */
+/** Opens an on-disk log: creates it, or recovers it and cleans up after a crash. */
 import { checkOptions, type Fields, integer, name, required } from '@ds/internal';
 import { type BasicFileSystem, type FileSystem, openDirectory } from '@ds/storage';
 import {
@@ -30,16 +27,16 @@ import { SnapshotStaging } from './staged-snapshot.ts';
 
 export interface RaftLogOptions {
   readonly fileSystem: BasicFileSystem;
-  /** Made when absent; belongs to this log alone. */
+  /** Created if absent. Must be used by this log only. */
   readonly directory: string;
   readonly self: string;
   readonly clusterId: string;
-  /** The size of one file of the log; from 4 KiB to 1 GiB. @default 8 MiB */
+  /** Size of one segment file, from 4 KiB to 1 GiB. @default 8 MiB */
   readonly segmentBytes?: number;
 }
 
 const MIN_SEGMENT_BYTES = 4 * HEADER_BYTES;
-/** A whole segment is read at once when the log is opened, so its size has a limit. */
+/** Bounded because recovery reads each segment into memory. */
 const MAX_SEGMENT_BYTES = 2 ** 30;
 const ORIGIN: LogPosition = { index: 0, term: 0 };
 
@@ -52,15 +49,15 @@ const FIELDS: Fields<RaftLogOptions> = {
 };
 
 /**
- * Opens the log in `directory`, or makes one, and holds its lock until closed.
- * @throws {RaftError} `RAFT_CORRUPT`, `RAFT_FORMAT`, `RAFT_WRONG_IDENTITY`; the file system's own
- * errors, `STORAGE_LOCKED` among them.
+ * Opens or creates the log in `directory`, and holds its lock until closed.
+ * @throws {RaftError} `RAFT_CORRUPT`, `RAFT_FORMAT`, `RAFT_WRONG_IDENTITY`; also file system
+ *   errors, including `STORAGE_LOCKED`.
  */
 export function openRaftLog(options: RaftLogOptions): Promise<RaftLog> {
   return openLogWithRules(options);
 }
 
-/** As {@link openRaftLog}; `replaced` are decisions, for tests that break one. */
+/** Like {@link openRaftLog}, with safety rules replaced for mutation tests. */
 export async function openLogWithRules(
   options: RaftLogOptions,
   replaced: Partial<LogRules> = {},
@@ -70,7 +67,7 @@ export async function openLogWithRules(
   const fileSystem = completeFileSystem(options.fileSystem);
   checkIdentity({ clusterId, self });
   const directory = await openDirectory(fileSystem, options.directory);
-  // Before the lock leaves its traces in somebody else's directory; again under the lock.
+  // Check before locking, to leave no lock files in a foreign directory, and again under the lock.
   readBesideWriter(directory, () => findLogId(fileSystem, directory));
   const lock = takeLock(fileSystem, `${directory}/${LOCK_NAME}`);
   try {
@@ -87,14 +84,14 @@ export async function openLogWithRules(
 }
 
 /**
- * The identity of the log in `directory`; `undefined` where one is still to be made.
- * @throws where somebody else keeps data there: {@link StorageError} `STORAGE_FORMAT`,
- * {@link RaftError} `RAFT_WRONG_IDENTITY`
+ * Returns the id of the log in `directory`, or `undefined` if there is none yet.
+ * @throws if the directory holds foreign data: {@link StorageError} `STORAGE_FORMAT`,
+ *   {@link RaftError} `RAFT_WRONG_IDENTITY`
  */
 function findLogId(fileSystem: FileSystem, directory: string): number | undefined {
   const [logId, other] = logIdsIn(fileSystem, directory);
   if (other !== undefined) {
-    const text = `${directory} holds the files of two logs: move those of one to another directory`;
+    const text = `${directory} holds the files of two logs: move one log's files to another directory`;
     throw new RaftError('RAFT_WRONG_IDENTITY', text, { path: directory });
   }
   if (logId === undefined) {
@@ -120,7 +117,7 @@ function rejectVersion1(fileSystem: FileSystem, directory: string): void {
   }
 }
 
-/** Goes on from what was found, or makes the first segment. */
+/** Repairs and resumes the recovered log, or creates the first segment. */
 async function begin(settings: LogSettings, found: ReadLog | undefined): Promise<RaftLog> {
   if (found === undefined) return new FileRaftLog(settings, await createLog(settings));
   try {
@@ -132,7 +129,7 @@ async function begin(settings: LogSettings, found: ReadLog | undefined): Promise
   }
 }
 
-/** The first segment is whole before it has its name, so a damaged header is never a crash. */
+/** The first segment is synced and then renamed, so an invalid header always means corruption. */
 async function createLog(settings: LogSettings): Promise<ReadLog> {
   const { fileSystem, directory, identity, segmentBytes } = settings;
   const hardState = { term: 0, votedFor: undefined };
@@ -152,8 +149,8 @@ async function createLog(settings: LogSettings): Promise<ReadLog> {
 }
 
 /**
- * Removes what crashes have left of first segments: under such a name, and either blank or with the
- * header of a log that has nothing in it yet.
+ * Deletes first segments whose creation a crash interrupted: files with a temporary name that are
+ * blank or have a valid header.
  */
 function removeDrafts({ fileSystem, directory }: LogSettings): void {
   for (const name of fileSystem.list(directory)) {
@@ -166,18 +163,19 @@ function removeDrafts({ fileSystem, directory }: LogSettings): void {
 }
 
 /**
- * Removes what a crash left behind, durably, before anything new is written after it, and makes
- * what was read durable: after a crash of the process alone it may not be on the device yet.
+ * Durably removes torn data before new writes follow it, and syncs the recovered data, which may
+ * exist only in the page cache after a process crash.
  */
 async function repair(read: ReadLog, settings: LogSettings): Promise<void> {
   const { segments, synced, torn, leftovers } = read;
   const { fileSystem, directory, rules } = settings;
   for (const path of leftovers) fileSystem.remove(path);
-  // Also what was found: the process that made a file may have died before it synced the name.
+  // Sync even without deletions: the previous process may have died before syncing a new file's
+  // name.
   await fileSystem.syncDirectory(directory);
   const current = segments[segments.length - 1]!;
   if (torn) {
-    // Cut and grown again, the tail reads as zeros: no old record can follow a new one.
+    // Truncating and regrowing zeroes the tail, so that no stale record can follow a new one.
     current.file.truncate(HEADER_BYTES + current.end - current.start);
     current.file.preallocate(current.size);
   }
@@ -187,7 +185,7 @@ async function repair(read: ReadLog, settings: LogSettings): Promise<void> {
   }
 }
 
-/** Writes again what the segment holds from a position on; its header, when that is before it. */
+/** Rewrites a segment from stream position `from`, including its header if `from` precedes it. */
 function rewrite({ file, start, end }: Segment, from: number): void {
   if (end < from) return;
   const at = from <= start ? 0 : HEADER_BYTES + from - start;

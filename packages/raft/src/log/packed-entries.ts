@@ -1,24 +1,24 @@
 /**
- * Entries in memory that share no bytes with anybody: their commands lie one after another in one
- * buffer. To the garbage collector a hundred thousand of them are four objects.
+ * Columnar in-memory entries, with all commands copied into one buffer. Any number of untagged
+ * entries costs the garbage collector four objects.
  *
- * Cost: one copy of each command on its way in, and one on its way out.
+ * Cost: one copy of each command on write and one on read.
  */
 import { ENTRY_OVERHEAD_BYTES, type EntryKind, type LogEntry, type SessionTag } from './entry.ts';
 
 export class PackedEntries {
   #commands: Uint8Array = new Uint8Array(4096);
-  /** Where the command of each entry ends. */
+  /** End offset of each entry's command. */
   #ends: number[] = [];
   #terms: number[] = [];
-  /** What each entry is; for a command with a tag, the tag. */
+  /** Each entry's kind, or its tag if it is a tagged command. */
   #kinds: (EntryKind | SessionTag)[] = [];
 
   get length(): number {
     return this.#ends.length;
   }
 
-  /** As `entryBytes` counts. */
+  /** Total size as counted by `entryBytes`. */
   get bytes(): number {
     return this.#startOf(this.length) + this.length * ENTRY_OVERHEAD_BYTES;
   }
@@ -33,7 +33,7 @@ export class PackedEntries {
     this.#kinds.push(kind === 'command' && tag !== undefined ? tag : kind);
   }
 
-  /** The entry at `at`, as that of `index`. Its command is a copy. */
+  /** The entry in slot `at`, with log index `index` and a copy of its command. */
   get(at: number, index: number): LogEntry {
     const command = this.#commands.slice(this.#startOf(at), this.#ends[at]);
     const kind = this.#kinds[at]!;
@@ -57,7 +57,7 @@ export class PackedEntries {
     for (const column of [this.#ends, this.#terms, this.#kinds]) column.length = length;
   }
 
-  /** Drops the first `count` entries. The buffer stays: the log will grow again. */
+  /** Drops the first `count` entries, keeping the buffer for reuse. */
   dropFirst(count: number): void {
     const start = this.#startOf(count);
     this.#commands.copyWithin(0, start, this.#startOf(this.length));

@@ -1,58 +1,57 @@
 /**
- * What Raft asks of stable storage, in its own words: the hard state, the log, and a place for a
- * snapshot that is arriving.
+ * Raft's interface to stable storage: the hard state, the log, and staging for an incoming
+ * snapshot.
  *
- * Writes are synchronous and take effect in the order of the calls; only `sync` and the end of a
- * staging wait for the device. A crash keeps a prefix of the writes that holds at least all that a
- * resolved `sync` covered.
+ * Writes are synchronous and take effect in call order. Only `sync` and `SnapshotStage.finish` wait
+ * for the device. A crash preserves a prefix of the writes that includes everything covered by a
+ * resolved `sync`.
  *
- * Rules every log keeps:
- *  1. Reads see earlier writes at once, synced or not.
- *  2. An entry written at `index` replaces that entry and everything after it.
- *  3. After a failed write or sync every later write and sync fails with `RAFT_FAILED`.
- *     But one that throws for a shortage (`isShortage` of `@ds/storage`) has changed nothing, and
- *     may be tried again.
- *  4. Damage to what a sync covered is `RAFT_CORRUPT`, never a shorter log.
- *  5. The log keeps copies of the bytes that it is given, and gives copies out: the machine may
- *     change the entries that it applies.
+ * An implementation must obey these rules:
+ *  1. Reads see all earlier writes, synced or not.
+ *  2. An entry written at `index` replaces that entry and all later ones.
+ *  3. After a failed write or sync, all later writes and syncs fail with `RAFT_FAILED`. The
+ *     exception is resource exhaustion (`isResourceExhausted` of `@ds/storage`): that call has no
+ *     effect and may be retried.
+ *  4. Corruption of synced data raises `RAFT_CORRUPT` and never shortens the log.
+ *  5. Bytes are copied on write and on read, because the state machine may mutate entries.
  */
 import type { Configuration } from '../members/configuration.ts';
 import type { IndexedConfiguration } from '../members/configuration-history.ts';
 import type { LogEntry } from './entry.ts';
 
-/** What must survive before a vote or an acknowledgement leaves this node (figure 2). */
+/** State that must be durable before this node sends a vote or acknowledgement (figure 2). */
 export interface HardState {
   readonly term: number;
   readonly votedFor: string | undefined;
-  /** Tells this log from any other of its node; drawn by the first node that opens it. */
+  /** Disk id: a random number that distinguishes this log from others with the same node id. */
   readonly disk?: number | undefined;
-  /** What is known of all members' disks; see core/durable-watermarks.ts. */
+  /** The durable watermarks of all members; see core/durable-watermarks.ts. */
   readonly holdings?: readonly DurableWatermark[] | undefined;
 }
 
-/** A point of the log: everything up to it is in the state machine. */
+/** Index and term of a log entry. */
 export interface LogPosition {
   readonly index: number;
   readonly term: number;
 }
 
-/** A committed entry that a member has on its disk, and with it all before. */
+/** A member's disk holds this committed entry and all earlier ones. */
 export interface DurableWatermark extends LogPosition {
   readonly disk: number;
 }
 
-/** A point of the log where it may start, and who takes part there. */
+/** The position before a log's first entry, with the configuration active there. */
 export interface LogBase extends LogPosition {
   readonly configuration: Configuration;
 }
 
-/** Entries of one term that follow one another; `firstIndex` is the first of them. */
+/** Consecutive entries of one term, starting at `firstIndex`. */
 export interface TermRun {
   readonly firstIndex: number;
   readonly term: number;
 }
 
-/** What a log held when it was opened. */
+/** The log's metadata. */
 export interface RecoveredLog {
   readonly hardState: HardState;
   /** The position before the first entry. */
@@ -61,47 +60,47 @@ export interface RecoveredLog {
   /** The terms of the entries after `base`, ascending. */
   readonly terms: readonly TermRun[];
   /**
-   * The configuration at `base` and those of the entries after it, ascending; empty before the
-   * first `reset`, which is how a new log gets its members.
+   * The configuration at `base`, then those of later entries, ascending. Empty until the first
+   * `reset`, which gives a new log its configuration.
    */
   readonly configurations: readonly IndexedConfiguration[];
 }
 
-/** Everything one step of the core wants persisted, applied in the order of the fields. */
+/** One batch of changes to persist, applied in field order. */
 export interface LogWrite {
   readonly hardState?: HardState | undefined;
-  /** Forget all entries; the log goes on after this position, whose snapshot is staged. */
+  /** Discards all entries. The log restarts after this position, whose snapshot is staged. */
   readonly reset?: LogBase | undefined;
-  /** In order, without gaps; the first may replace entries written before. */
+  /** Consecutive entries. The first may replace existing entries. */
   readonly entries: readonly LogEntry[];
-  /** Entries up to this position may be forgotten. */
+  /** Entries up to this position may be discarded. */
   readonly compact?: LogBase | undefined;
 }
 
-/** A snapshot on its way in. */
+/** Sink for an incoming snapshot. */
 export interface SnapshotStage {
   /** How many bytes were written so far. */
   readonly bytes: number;
   append(chunk: Uint8Array): void;
   /**
-   * Resolves when the snapshot is whole and durable, as the log's `stagedSnapshot`; rejects when it
-   * was dropped meanwhile.
+   * Resolves once the snapshot is durable and available as `stagedSnapshot()`. Rejects if it was
+   * aborted meanwhile.
    */
   finish(): Promise<void>;
   /** Drops what was staged. Idempotent; harmless once `finish` has resolved. */
   abort(): void;
 }
 
-/** A whole and durable snapshot that waits to be restored. */
+/** A complete, durable snapshot that awaits its restore. */
 export interface StagedSnapshot extends LogBase {
-  /** Checks every piece: damage is `RAFT_CORRUPT`. */
+  /** Yields the verified chunks. @throws {RaftError} `RAFT_CORRUPT` */
   chunks(): Iterable<Uint8Array>;
 }
 
 export interface RaftLog {
-  /** What was found at opening and has been written since. */
+  /** The current metadata, including writes since the log was opened. */
   recovered(): RecoveredLog;
-  /** What the log takes on its medium, in bytes, as far as compaction could free it. */
+  /** Bytes of storage that compaction could free. */
   readonly bytes: number;
   write(write: LogWrite): void;
   /**
@@ -109,13 +108,13 @@ export interface RaftLog {
    * `maxBytes` as `entryBytes` counts.
    */
   read(firstIndex: number, lastIndex: number, maxBytes: number): LogEntry[];
-  /** Resolves when all that was written before would survive a power cut. */
+  /** Resolves once all earlier writes would survive a power loss. */
   sync(): Promise<void>;
   /** Starts staging a snapshot; an earlier unfinished one is dropped. */
   stageSnapshot(base: LogBase): SnapshotStage;
   stagedSnapshot(): StagedSnapshot | undefined;
-  /** Drops the staged snapshot, since it was restored or is of no use. */
+  /** Deletes the staged snapshot, after its restore or because it is obsolete. */
   discardSnapshot(): void;
-  /** Idempotent. Syncs first; rejects with `RAFT_FAILED` where what was written is not durable. */
+  /** Syncs and closes. Idempotent. Rejects with `RAFT_FAILED` if written data is not durable. */
   close(): Promise<void>;
 }

@@ -1,34 +1,31 @@
 /**
- * A log on disk must keep what it has acknowledged. The decisions on which that depends stand here,
- * one function each. Positions are places in the stream of records, in bytes.
+ * The decisions on which the on-disk log's durability depends, one function each. Positions are
+ * byte offsets in the record stream.
  */
 export interface LogRules {
   /**
-   * Whether the oldest segment may be removed: the next begins at `nextStart`, records from
-   * `neededFrom` on are in use, and everything before `synced` is on the device.
+   * Whether the oldest segment may be deleted. The next segment starts at `nextStart`, records from
+   * `neededFrom` are live, and bytes before `synced` are durable.
    */
   mayRemove(nextStart: number, neededFrom: number, synced: number): boolean;
   /**
-   * Whether a stream that breaks at `position` was damaged, when a record behind the break says
-   * that everything before `synced` was on the device; else a crash has torn it.
+   * Whether an invalid record at `position` is corruption rather than a torn write, given a later
+   * record that reports bytes before `synced` as durable.
    */
   isCorruption(position: number, synced: number): boolean;
-  /**
-   * Recovery writes again what it has read from this position on. `synced` is the last sync that it
-   * knows of.
-   */
+  /** The position from which recovery rewrites the data it has read, given the last known sync. */
   rewriteFrom(synced: number): number;
 }
 
 export const logRules: LogRules = {
-  // What a segment held the next one's header repeats, which must be on the device for that: it may
-  // have been begun while the last sync ran.
+  // The next segment's header replaces this segment's metadata, so it must be durable. It may have
+  // been written during the last sync.
   mayRemove: (nextStart, neededFrom, synced) => nextStart <= neededFrom && nextStart < synced,
 
   isCorruption: (position, synced) => synced > position,
 
-  // After a failed sync the system's cache shows bytes that it will never write by itself, and the
-  // next process cannot tell (Rebello et al., "Can Applications Recover from fsync Failures?",
-  // ATC 2020). What is written anew the next sync covers.
+  // After a failed sync the page cache holds bytes that it will never write back, and the next
+  // process cannot detect that (Rebello et al., "Can Applications Recover from fsync Failures?",
+  // ATC 2020). Rewriting them makes the next sync cover them.
   rewriteFrom: (synced) => synced,
 };

@@ -1,10 +1,10 @@
 /**
- * The bytes of a log segment: its header and its records; docs/format.md draws them.
+ * Binary format of log segments: header and records. See docs/format.md.
  *
- * A log is one stream of records that continues from segment to segment; a place in it is called a
- * position, in bytes. Every record's checksum starts from its position, so that a record found in
- * a wrong place is damage and not an entry. Records begin at multiples of 8, so that the next one
- * can be looked for when one is damaged. Numbers are big-endian.
+ * A log is one record stream that continues across segments; a position is a byte offset in it.
+ * Each record's checksum is seeded with its position, so a misplaced record is invalid. Records are
+ * 8-byte aligned, so recovery can scan for the next one after an invalid record. Numbers are
+ * big-endian.
  */
 import { crc32 } from '@ds/storage';
 import { readU64, writeU64 } from '../big-endian.ts';
@@ -13,10 +13,10 @@ import { decodeConfiguration, encodeConfiguration } from '../members/configurati
 import type { LogEntry } from './entry.ts';
 import type { DurableWatermark, HardState, LogBase, LogPosition } from './raft-log.ts';
 
-/** Every file of a log begins with a header of this size, its checksum last. */
+/** Size of every log file's header, which ends with its checksum. */
 export const HEADER_BYTES = 1024;
 
-/** The least that a record takes. */
+/** Size of a record header, and so the minimum size of a record. */
 export const RECORD_BYTES = 16;
 
 const VERSION = 5;
@@ -51,11 +51,11 @@ const ENTRY_CODE: Readonly<Record<LogEntry['kind'], number>> = {
 export interface Identity {
   readonly clusterId: string;
   readonly self: string;
-  /** Tells this log from every other one, also of the same node. */
+  /** Distinguishes this log from all others, including those of the same node. */
   readonly logId: number;
 }
 
-/** What holds where a segment begins, so that it can be read without the ones before it. */
+/** The log's state at the start of a segment, so that earlier segments can be deleted. */
 export interface SegmentHeader {
   readonly sequence: number;
   /** The position of its first record. */
@@ -70,7 +70,7 @@ export type SegmentRecord =
   | { readonly kind: 'hard-state'; readonly hardState: HardState }
   | { readonly kind: 'reset'; readonly base: LogBase }
   | { readonly kind: 'compact'; readonly base: LogBase }
-  /** Everything before this position of the stream was on the device when this was written. */
+  /** The stream was durable up to this position when the record was written. */
   | { readonly kind: 'synced'; readonly before: number };
 
 /** @throws {RangeError} for an id that does not fit the header. */
@@ -78,7 +78,7 @@ export function checkIdentity({ clusterId, self }: Omit<Identity, 'logId'>): voi
   for (const id of [clusterId, self]) {
     const bytes = TEXT.encode(id).length;
     if (bytes < 1 || bytes > MAX_ID_BYTES) {
-      throw new RangeError(`clusterId and self take 1 to ${MAX_ID_BYTES} bytes, got ${bytes}`);
+      throw new RangeError(`clusterId and self must have 1 to ${MAX_ID_BYTES} bytes, got ${bytes}`);
     }
   }
 }
@@ -98,8 +98,8 @@ export function encodeSegmentHeader(header: SegmentHeader, identity: Identity): 
 }
 
 /**
- * The header at the start of `bytes`, or `undefined` when it is damaged.
- * @throws {RaftError} `RAFT_FORMAT` for a newer version, `RAFT_WRONG_IDENTITY` for another log's.
+ * Decodes the header at the start of `bytes`. Returns `undefined` if it is invalid.
+ * @throws {RaftError} `RAFT_FORMAT` for another version, `RAFT_WRONG_IDENTITY` for another log's.
  */
 export function decodeSegmentHeader(
   bytes: Uint8Array,
@@ -128,7 +128,7 @@ export function encodeSnapshotHeader(position: LogPosition, identity: Identity):
   return endHeader(bytes);
 }
 
-/** As {@link decodeSegmentHeader}, of a staged snapshot. */
+/** Like {@link decodeSegmentHeader}, for a staged snapshot. */
 export function decodeSnapshotHeader(
   bytes: Uint8Array,
   identity: Identity,
@@ -138,14 +138,14 @@ export function decodeSnapshotHeader(
   return { index: readU64(bytes, 16), term: readU64(bytes, 24) };
 }
 
-/** Records on their way to the file, one after the other from `position` on. */
+/** Reusable buffer that encodes consecutive records for one file write. */
 export class RecordWriter {
   #bytes: Uint8Array = new Uint8Array(64 * 1024);
   #view: DataView = new DataView(this.#bytes.buffer);
   #length = 0;
   #position = 0;
 
-  /** Starts over for records that go to `position`. */
+  /** Clears the buffer for records that begin at stream position `position`. */
   start(position: number): void {
     this.#position = position;
     this.#length = 0;
@@ -156,7 +156,7 @@ export class RecordWriter {
     return this.#bytes.subarray(0, this.#length);
   }
 
-  /** Where the next record goes. */
+  /** Stream position of the next record. */
   get position(): number {
     return this.#position + this.#length;
   }
@@ -247,17 +247,17 @@ export class RecordWriter {
   }
 }
 
-/** What the record of a reset or a compaction takes, in bytes. */
+/** Size of a reset or compact record, in bytes. */
 export function baseRecordBytes({ configuration }: LogBase): number {
   return align(RECORD_BYTES + 16 + encodeConfiguration(configuration).length);
 }
 
-/** What the record of a hard state takes at most, in bytes. */
+/** Maximum size of a hard-state record, in bytes. */
 export function hardStateBytes({ holdings = [] }: HardState): number {
   return align(RECORD_BYTES + 24 + 24 * holdings.length + 2 + MAX_ID_BYTES);
 }
 
-/** How far the record at `at` reaches, or 0 when there is no whole and valid one. */
+/** End offset of the record at `at`, or 0 if it is incomplete or fails its checksum. */
 export function recordEnd(bytes: Uint8Array, at: number, position: number): number {
   if (at + RECORD_BYTES > bytes.length) return 0;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -267,22 +267,22 @@ export function recordEnd(bytes: Uint8Array, at: number, position: number): numb
   return crc32(bytes, at + 4, end, seedOf(position)) === view.getUint32(at) ? end : 0;
 }
 
-/** What a valid `synced` record at `at` says, or 0 when there is none; cheap on any bytes. */
+/** The position in a valid `synced` record at `at`, or else 0. Cheap on arbitrary bytes. */
 export function syncedBefore(bytes: Uint8Array, at: number, position: number): number {
   if (bytes[at + 8] !== RECORD_SYNCED || bytes[at + 7] !== RECORD_BYTES + 8) return 0;
   const end = recordEnd(bytes, at, position);
   return end === at + RECORD_BYTES + 8 ? readU64(bytes, at + RECORD_BYTES) : 0;
 }
 
-/** How long the record at `at` claims to be, padding included. */
+/** The unverified length of the record at `at`, including padding. */
 export function claimedBytes(bytes: Uint8Array, at: number): number {
   return align(new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength).getUint32(at + 4));
 }
 
 /**
- * The record at `at`, which `recordEnd` has found valid; `undefined` for one of an unknown kind.
- * An entry's command is a copy.
- * @throws {TypeError} for a configuration that cannot be.
+ * Decodes a record that `recordEnd` has validated. Returns `undefined` for an unknown type. An
+ * entry's command is a copy.
+ * @throws {TypeError} for an invalid configuration.
  */
 export function decodeRecord(bytes: Uint8Array, at: number): SegmentRecord | undefined {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -393,19 +393,17 @@ function checkHeader(
   const [self] = getText(bytes, next);
   if (clusterId !== identity.clusterId || self !== identity.self) {
     const text =
-      `${path} belongs to node '${self}' of cluster '${clusterId}', ` +
-      `not to '${identity.self}' of '${identity.clusterId}'; ` +
-      'open it under those names, or take another directory';
+      `${path} belongs to node '${self}' of cluster '${clusterId}', ` + `not to '${identity.self}' of '${identity.clusterId}'; ` + 'open it under those names, or use another directory';
     throw new RaftError('RAFT_WRONG_IDENTITY', text, { path });
   }
   if (readU64(bytes, LOG_ID_AT) !== identity.logId) {
-    const text = `${path} belongs to another log of node '${self}', and was given this name`;
+    const text = `${path} belongs to another log of node '${self}' and was renamed`;
     throw new RaftError('RAFT_WRONG_IDENTITY', text, { path });
   }
   return true;
 }
 
-/** Whose file it says it is, when its header is whole. */
+/** The identity in a file's header, or `undefined` if the header is invalid. */
 export function identityIn(bytes: Uint8Array): Identity | undefined {
   if (bytes.length < HEADER_BYTES) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);

@@ -1,10 +1,10 @@
 /**
- * A snapshot on its way in, as a file beside the log; docs/format.md draws it.
+ * Stages an incoming snapshot as a file in the log's directory. See docs/format.md.
  *
- * It grows under a name that ends in `-part`. Once whole it is synced and renamed, so that a file
- * of the other name is always whole; what a crash leaves behind is dropped.
+ * The file is written under a `-part` name, then synced and renamed, so a file with the final name
+ * is always complete. A `-part` file left by a crash is deleted at startup.
  *
- * Cost: the largest piece in memory while reading.
+ * Cost: one chunk in memory while reading.
  */
 import { crc32, type File, type FileSystem, StorageError } from '@ds/storage';
 import { RaftError } from '../errors.ts';
@@ -48,7 +48,7 @@ export class SnapshotStaging {
       const header = new Uint8Array(HEADER_BYTES);
       file.read(0, header);
       const position = decodeSnapshotHeader(header, identity, this.#path);
-      if (position === undefined) throw corrupt(this.#path, 0, 'its header is damaged');
+      if (position === undefined) throw corrupt(this.#path, 0, 'its header is invalid');
       this.#staged = { ...position, configuration: readConfiguration(file, this.#path) };
     } finally {
       file.close();
@@ -62,7 +62,7 @@ export class SnapshotStaging {
     const file = fileSystem.open(this.#partPath, { mode: 'create' });
     const publish = async (): Promise<void> => {
       fileSystem.rename(this.#partPath, this.#path);
-      // The one before is replaced; this one does not count before its name is durable.
+      // The rename replaced the previous snapshot, and the new one is valid only after the sync.
       this.#staged = undefined;
       await fileSystem.syncDirectory(directory);
       this.#staged = base;
@@ -89,7 +89,7 @@ export class SnapshotStaging {
     this.#options.fileSystem.remove(this.#path);
   }
 
-  /** Settles when nothing is under way any more. */
+  /** Aborts any staging and waits for its I/O to end. */
   async close(): Promise<void> {
     this.#stage?.abort();
     await this.#stage?.settled;
@@ -103,7 +103,7 @@ class FileStage implements SnapshotStage {
   #at = HEADER_BYTES;
   #chunkCount = 0;
   #state: 'open' | 'finishing' | 'dropped' = 'open';
-  /** Fulfils when `finish`, if it was called, is over. */
+  /** Set by `finish`; resolves when it has settled. */
   settled: Promise<unknown> | undefined;
 
   constructor(file: File, { configuration }: LogBase, publish: () => Promise<void>) {
@@ -129,7 +129,7 @@ class FileStage implements SnapshotStage {
   }
 
   async #finish(): Promise<void> {
-    // An empty piece ends the file.
+    // An empty chunk marks the end of the file.
     this.#write(new Uint8Array(0));
     this.#state = 'finishing';
     try {
@@ -137,8 +137,8 @@ class FileStage implements SnapshotStage {
     } finally {
       this.#file.close();
     }
-    // Its name may be another's by now.
-    if (this.#isDropped) throw new RaftError('RAFT_CLOSED', 'the snapshot was dropped');
+    // After an abort, a newer snapshot may be using the `-part` name.
+    if (this.#isDropped) throw new RaftError('RAFT_CLOSED', 'staging of the snapshot was aborted');
     await this.#publish();
   }
 
@@ -158,7 +158,7 @@ class FileStage implements SnapshotStage {
   }
 }
 
-/** The machine's bytes: all pieces but the first, which is the configuration. */
+/** Yields the state machine's chunks, skipping the first chunk, which is the configuration. */
 function* readChunks(fileSystem: FileSystem, path: string): Generator<Uint8Array> {
   const file = fileSystem.open(path, { mode: 'read' });
   try {
@@ -176,7 +176,7 @@ function readConfiguration(file: File, path: string): Configuration {
     return decodeConfiguration(first ?? new Uint8Array(0));
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
-    throw corrupt(path, HEADER_BYTES, 'its configuration is none');
+    throw corrupt(path, HEADER_BYTES, 'its configuration is invalid');
   }
 }
 
@@ -186,13 +186,13 @@ function* readPieces(file: File, path: string): Generator<Uint8Array> {
   const size = file.size();
   let at = HEADER_BYTES;
   for (let piece = 0; ; piece += 1) {
-    if (file.read(at, head) < head.length) throw corrupt(path, at, 'it ends too early');
+    if (file.read(at, head) < head.length) throw corrupt(path, at, 'it is truncated');
     const length = view.getUint32(0);
-    if (length > size) throw corrupt(path, at, 'a piece is longer than the file');
+    if (length > size) throw corrupt(path, at, 'a chunk is longer than the file');
     const data = new Uint8Array(length);
     const isWhole = file.read(at + CHUNK_HEADER_BYTES, data) === length;
     if (!isWhole || chunkChecksum(data, piece) !== view.getUint32(4)) {
-      throw corrupt(path, at, 'a piece does not match its checksum');
+      throw corrupt(path, at, 'a chunk does not match its checksum');
     }
     if (length === 0) return;
     yield data;
@@ -200,7 +200,7 @@ function* readPieces(file: File, path: string): Generator<Uint8Array> {
   }
 }
 
-/** Covers the piece's place among the others, so that exchanged pieces are noticed. */
+/** Seeded with the chunk's number, so that reordered chunks are detected. */
 function chunkChecksum(data: Uint8Array, piece: number): number {
   return crc32(data, 0, data.length, piece + 1);
 }

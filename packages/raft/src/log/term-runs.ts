@@ -1,8 +1,8 @@
 /**
- * The terms of a log's entries, kept as runs: a million entries of one term cost one record.
+ * Run-length encoded terms of a log's entries: any number of entries in one term costs one record.
  *
  * Invariants: `baseIndex <= lastIndex`; runs ascend in index and term and cover (base, last].
- * Cost: the term of a recent index O(1), of any index O(log terms).
+ * Cost of a term lookup: O(1) in the last run, otherwise O(log terms).
  */
 import type { LogPosition, TermRun } from './raft-log.ts';
 
@@ -39,7 +39,7 @@ export class TermRuns {
     return this.#runs;
   }
 
-  /** The term of the entry at `index`, or `undefined` when it is compacted away or not there. */
+  /** The term of the entry at `index`, or `undefined` if it is compacted or beyond the end. */
   term(index: number): number | undefined {
     if (index > this.#lastIndex || index < this.#baseIndex) return undefined;
     if (index === this.#baseIndex) return this.#baseTerm;
@@ -47,7 +47,7 @@ export class TermRuns {
     return index >= last.firstIndex ? last.term : this.#runs[this.#runAt(index)]!.term;
   }
 
-  /** Adds the entry after the last. */
+  /** Appends one entry of `term`. */
   append(term: number): void {
     this.#lastIndex += 1;
     if (this.#runs.length === 0 || this.#runs[this.#runs.length - 1]!.term !== term) {
@@ -55,7 +55,7 @@ export class TermRuns {
     }
   }
 
-  /** Forgets every entry after `index`. */
+  /** Drops every entry after `index`. */
   truncateAfter(index: number): void {
     this.#lastIndex = Math.min(this.#lastIndex, index);
     while (this.#runs.length > 0 && this.#runs[this.#runs.length - 1]!.firstIndex > index) {
@@ -63,7 +63,7 @@ export class TermRuns {
     }
   }
 
-  /** Forgets every entry up to `index`, which the log holds. */
+  /** Drops every entry up to `index`, which must be in the log. */
   compact(index: number): void {
     const term = this.term(index);
     if (term === undefined || index <= this.#baseIndex) return;
@@ -75,7 +75,7 @@ export class TermRuns {
     this.#baseTerm = term;
   }
 
-  /** Starts over after `position`. */
+  /** Drops all entries; the log restarts after `position`. */
   reset(position: LogPosition): void {
     this.#baseIndex = position.index;
     this.#baseTerm = position.term;
@@ -84,8 +84,8 @@ export class TermRuns {
   }
 
   /**
-   * The last position at or before `index` whose term is at most `term`: where two logs may still
-   * agree, found by skipping whole terms (paper 5.3, the backtracking of conflicting terms).
+   * The last position at or before `index` whose term is at most `term`. Finds where two logs may
+   * still match by skipping entire terms (fast log backtracking, paper 5.3).
    */
   lastPossibleMatch(index: number, term: number): LogPosition {
     let at = Math.min(index, this.#lastIndex);
@@ -97,7 +97,7 @@ export class TermRuns {
     return { index: this.#baseIndex, term: this.#baseTerm };
   }
 
-  /** Which run covers `index`, an entry of the log. */
+  /** Binary search for the run that contains `index`, which must be in the log. */
   #runAt(index: number): number {
     let low = 0;
     let high = this.#runs.length - 1;

@@ -1,15 +1,14 @@
 /**
- * The bytes of a configuration, as they lie in the log, in segment records, in staged snapshots and
- * on the wire:
+ * Binary encoding of a configuration, used in log entries, segment records, staged snapshots and
+ * messages:
  *
- *     auto-leave u8, then for each of voters, outgoing, learners, learnersNext,
- *     votersNext:
+ *     auto-leave u8, then for each of voters, outgoing, learners, learnersNext, votersNext:
  *     count u8, { length u8, id in UTF-8 }...
- *     group u64, the group it goes on for (group u64, index u64, term u64; zeros: none),
- *     then for each member, sorted: disk u64, largest message u64, length u8, address in UTF-8
+ *     group u64, predecessor (group u64, index u64, term u64; zeros if none),
+ *     then for each member, sorted: disk u64, message limit u64, length u8, address in UTF-8
  *
- * Equal configurations have equal bytes. The decoder takes nothing that breaks the invariants of
- * configuration.ts, so that what has been decoded need not be doubted again.
+ * The encoding is canonical. The decoder enforces the invariants in configuration.ts, so decoded
+ * values need no further validation.
  */
 import { checkNodeId, type NodeId } from '@ds/transport';
 import { readU64, writeU64 } from '../big-endian.ts';
@@ -23,10 +22,10 @@ import {
   membersOf,
 } from './configuration.ts';
 
-/** The longest address, in bytes. */
+/** Maximum address length, in bytes. */
 export const MAX_ADDRESS_BYTES = 250;
 
-/** The most bytes a configuration takes: its ids have at most 128 bytes, in at most two lists. */
+/** Maximum encoded size. An id has at most 128 bytes and appears in at most two lists. */
 export const MAX_CONFIGURATION_BYTES: number =
   38 + MAX_MEMBERS * (2 * 129 + 17 + MAX_ADDRESS_BYTES);
 
@@ -37,7 +36,7 @@ export function encodeConfiguration(configuration: Configuration): Uint8Array {
   const { voters, outgoing, learners, learnersNext, votersNext, autoLeave } = configuration;
   const lists = [voters, outgoing, learners, learnersNext, votersNext];
   const members = membersOf(configuration);
-  // An upper bound: a character takes at most three bytes, a member's place 17 and its address.
+  // Upper bound: three bytes per character, and 17 bytes plus the address per member.
   let size = 1 + lists.length + 4 * 8;
   for (const list of lists) for (const id of list) size += 1 + 3 * id.length;
   for (const id of members) size += 17 + 3 * memberInfo(configuration, id).address.length;
@@ -69,27 +68,27 @@ export function encodeConfiguration(configuration: Configuration): Uint8Array {
 }
 
 /**
- * The configuration that `bytes` spell.
- * @throws {TypeError} for anything else.
+ * Decodes and validates a configuration.
+ * @throws {TypeError} for malformed input.
  */
 export function decodeConfiguration(bytes: Uint8Array): Configuration {
   let at = 0;
   const byte = (): number => {
     const value = bytes[at++];
-    if (value === undefined) throw new TypeError('a configuration ends too early');
+    if (value === undefined) throw new TypeError('truncated configuration');
     return value;
   };
   const text = (): string => {
     const length = byte();
-    if (at + length > bytes.length) throw new TypeError('a configuration ends too early');
+    if (at + length > bytes.length) throw new TypeError('truncated configuration');
     at += length;
     return decoder.decode(bytes.subarray(at - length, at));
   };
   const count = (): number => {
-    if (at + 8 > bytes.length) throw new TypeError('a configuration ends too early');
+    if (at + 8 > bytes.length) throw new TypeError('truncated configuration');
     at += 8;
     const value = readU64(bytes, at - 8);
-    if (!isCount(value)) throw new TypeError('not a whole number within its limits');
+    if (!isCount(value)) throw new TypeError('integer out of range');
     return value;
   };
   const ids = (): NodeId[] => {
@@ -97,7 +96,7 @@ export function decodeConfiguration(bytes: Uint8Array): Configuration {
     for (let left = byte(); left > 0; left -= 1) {
       const id = text();
       checkNodeId(id);
-      // In the one order there is, so that none is named twice.
+      // Strictly ascending order also rules out duplicates.
       if (list.length > 0 && id <= list[list.length - 1]!) throw new TypeError('ids out of order');
       list.push(id);
     }
@@ -117,23 +116,23 @@ export function decodeConfiguration(bytes: Uint8Array): Configuration {
   };
   const places = memberInfoTable(membersOf(lists), () => {
     const place = { disk: count(), maxMessageBytes: count(), address: text() };
-    if (encoder.encode(place.address).length > MAX_ADDRESS_BYTES) throw new TypeError('too long');
+    if (encoder.encode(place.address).length > MAX_ADDRESS_BYTES) throw new TypeError('address too long');
     return place;
   });
   const configuration: Configuration = { ...lists, places };
-  if (flags > 1 || at !== bytes.length) throw new TypeError('not a configuration');
+  if (flags > 1 || at !== bytes.length) throw new TypeError('malformed configuration');
   checkInvariants(configuration);
   return configuration;
 }
 
 function formerOf(group: number, index: number, term: number): FormerGroup | undefined {
   if (group > 0) return { group, index, term };
-  if (index + term > 0) throw new TypeError('not a group that was given up');
+  if (index + term > 0) throw new TypeError('malformed predecessor cluster');
   return undefined;
 }
 
 /**
- * The rules at the head of configuration.ts; nobody at all is a group that is still to be joined.
+ * Checks the invariants in configuration.ts. An empty configuration is valid: a node yet to join.
  */
 function checkInvariants(configuration: Configuration): void {
   const { voters, outgoing, learners, learnersNext, votersNext, autoLeave } = configuration;
@@ -148,5 +147,5 @@ function checkInvariants(configuration: Configuration): void {
     (voters.length > 0 || roles.size + isOut.size === 0) &&
     (!autoLeave || isOut.size > 0) &&
     roles.size + isOut.size <= 2 * MAX_MEMBERS;
-  if (!isSound) throw new TypeError('a configuration that cannot be');
+  if (!isSound) throw new TypeError('the configuration violates its invariants');
 }

@@ -1,15 +1,15 @@
 /**
- * The configurations that a log holds. A member uses the latest of its log, committed or not, from
- * the moment it appends it (paper section 6), and goes back to the one before when that entry is
- * truncated.
+ * The configurations in a log. A member uses the latest one from the moment it is appended,
+ * committed or not (paper section 6), and reverts to the previous one if that entry is truncated.
  *
- * Invariant: ascending by index; the first is the one in force at the log's base.
- * Cost: O(1) but for truncation and compaction, which look at a few configurations.
+ * Invariant: ascending by index; the first is the one active at the log's base.
+ * Cost: O(1), except that truncation and compaction visit a few configurations.
  */
 import type { Configuration } from './configuration.ts';
 
 /**
- * A configuration and where it begins to count; at the base of a log, that is where it is known.
+ * A configuration and the log index from which it is active. For a compacted entry, the index may
+ * be the log's base instead.
  */
 export interface IndexedConfiguration {
   readonly index: number;
@@ -23,7 +23,7 @@ export class ConfigurationHistory {
     this.#all = [...all];
   }
 
-  /** All of them; the first is in force at the base. */
+  /** Ascending; the first is active at the log's base. */
   get all(): readonly IndexedConfiguration[] {
     return this.#all;
   }
@@ -32,7 +32,7 @@ export class ConfigurationHistory {
     return this.#all[this.#all.length - 1]!;
   }
 
-  /** The configuration in force at `index`. */
+  /** The configuration active at `index`. */
   at(index: number): IndexedConfiguration {
     let at = this.#all.length - 1;
     while (at > 0 && this.#all[at]!.index > index) at -= 1;
@@ -43,12 +43,12 @@ export class ConfigurationHistory {
     this.#all.push(indexed);
   }
 
-  /** Forgets those after `index`. */
+  /** Drops the configurations after `index`. */
   truncateAfter(index: number): void {
     while (this.#all.length > 1 && this.latest.index > index) this.#all.pop();
   }
 
-  /** The log starts after `index` now. */
+  /** Drops the configurations superseded at or before `index`. */
   compact(index: number): void {
     while (this.#all.length > 1 && this.#all[1]!.index <= index) this.#all.shift();
   }

@@ -1,25 +1,23 @@
 /**
- * Who takes part in a group, and how that may change: pure data and the rules of joint consensus.
+ * Cluster membership as immutable data, and the rules of joint consensus for changing it.
  *
- * A change of one voter keeps every majority of the old set in common with every majority of the
- * new one, so it is made in one step. A change of more goes through a joint configuration, in
- * which decisions need a majority of the `outgoing` voters and one of the incoming `voters`;
- * leaving it is a step of its own. Learners receive the log and have no vote. A voter that is to
- * become a learner keeps its outgoing vote until the joint configuration is left: until then it is
- * in `learnersNext`.
+ * If one voter changes, every old majority intersects every new one, so the change takes one step.
+ * A larger change goes through a joint configuration, in which decisions need a majority of both
+ * `outgoing` and `voters`; leaving it is a second step. Learners receive the log but do not vote. A
+ * voter that is being demoted keeps its outgoing vote, and is listed in `learnersNext`, until the
+ * joint configuration is left.
  *
- * Who is to get a vote comes in as a learner, and is in `votersNext` until it has the log: so each
- * later leader knows that it has to finish this.
+ * A future voter joins as a learner and is listed in `votersNext` until it has caught up, so that
+ * any later leader can finish the promotion.
  *
- * Invariants: there is a voter; `voters`, `learners` and `learnersNext` have no member in common;
- * `learnersNext` is part of `outgoing`, and no learner is; `outgoing` is empty unless the
- * configuration is joint, and then `learnersNext` and `autoLeave` may be set, else they are not;
- * `votersNext` is part of `learners`.
- * Each list is sorted, so that equal configurations have equal encodings.
+ * Invariants: there is at least one voter; `voters`, `learners` and `learnersNext` are disjoint;
+ * `learnersNext` is a subset of `outgoing`, and `learners` is disjoint from it; `outgoing`,
+ * `learnersNext` and `autoLeave` are set only in a joint configuration; `votersNext` is a subset of
+ * `learners`. Each list is sorted, so that the encoding is canonical.
  *
- * What a leader appends every member has to be able to take. So the member that takes the least
- * sets the limit for the group's messages, and nobody who takes less comes in: the limit never
- * falls, and everything in the log is within it.
+ * Every member must be able to receive every entry. The cluster's message size limit is therefore
+ * the minimum over its members, and a node with a lower limit cannot join. The limit never
+ * decreases, so all entries in the log fit it.
  *
  * Cost: O(members) per change. Source: section 6 of the extended Raft paper; chapter 4 of Ongaro's
  * dissertation (2014).
@@ -28,61 +26,63 @@ import type { NodeId } from '@ds/transport';
 import { type ChangeRefusal, RaftError } from '../errors.ts';
 import type { VoterSets } from './quorum.ts';
 
-/** What the others know of a member beside its name. */
+/** Metadata that the configuration records for each member. */
 export interface MemberInfo {
-  /** Tells the member's disk from any other that is given its name. 0: not known yet. */
+  /** Disk id, which distinguishes this disk from a replacement. 0 if not known yet. */
   readonly disk: number;
-  /** Where its transport is reached: opaque to Raft, for the transport. Empty: not told. */
+  /** The member's transport address, opaque to Raft. Empty if none was given. */
   readonly address: string;
-  /** The largest message that its transport takes. 0: not known yet. */
+  /** The message size limit of the member's transport. 0 if not known yet. */
   readonly maxMessageBytes: number;
 }
 
-/** A group that was given up, and the last entry of it that went along. */
+/** A cluster replaced by `forceNewCluster`, and the last entry inherited from it. */
 export interface FormerGroup {
   readonly group: number;
   readonly index: number;
   readonly term: number;
 }
 
-/** The most members a group has, those on their way in and out included. */
+/** Maximum cluster size, including members that are joining or leaving. */
 export const MAX_MEMBERS = 64;
 
 export interface Configuration extends VoterSets {
-  /** Those with a vote; while joint, those that will have one. */
+  /** The voters; in a joint configuration, the incoming voters. */
   readonly voters: readonly NodeId[];
-  /** While joint, those that had a vote before; else empty. */
+  /** The old voters in a joint configuration; otherwise empty. */
   readonly outgoing: readonly NodeId[];
-  /** Those that receive the log without a vote. */
+  /** Members that receive the log but do not vote. */
   readonly learners: readonly NodeId[];
   /** Outgoing voters that become learners when the joint configuration is left. */
   readonly learnersNext: readonly NodeId[];
-  /** Learners that get a vote as soon as they have the log. */
+  /** Learners that are promoted to voters once they have caught up. */
   readonly votersNext: readonly NodeId[];
-  /** The leader leaves the joint configuration by itself as soon as it is committed. */
+  /** The leader leaves the joint configuration automatically once it is committed. */
   readonly autoLeave: boolean;
-  /** Tells this group from every other, whatever names they use. 0: not known yet. */
+  /**
+   * Group id: a random number that identifies the cluster regardless of names. 0 if not known yet.
+   */
   readonly group: number;
-  /** The group that this one goes on for, since a person has said so (force-new-cluster.ts). */
+  /** The predecessor, if `forceNewCluster` formed this cluster. */
   readonly former?: FormerGroup | undefined;
-  /** For those of whom something is known; see {@link memberInfo}. */
+  /** Metadata by member id. A member with no known disk or address has no entry. */
   readonly places: Readonly<Record<NodeId, MemberInfo>>;
 }
 
-/** One member's part in a change; of several for one member the last counts. */
+/** A change for one member. If several name the same member, the last wins. */
 export type MemberChange =
   | {
       readonly type: 'voter' | 'learner';
       readonly id: NodeId;
-      /** Where the others reach it. @default what the member itself tells */
+      /** The member's transport address. @default the `address` that the node reports */
       readonly address?: string | undefined;
-      /** Its disk, and the largest message it takes; the leader fills them in. */
+      /** Disk id and message size limit. Set by the leader. */
       readonly disk?: number | undefined;
       readonly maxMessageBytes?: number | undefined;
-      /** A learner that gets a vote as soon as it has the log; the leader fills it in. */
+      /** Marks a learner for promotion once it has caught up. Set by the leader. */
       readonly isVoterNext?: boolean;
     }
-  /** It is reached elsewhere, and keeps its part. */
+  /** Changes a member's address but not its role. */
   | {
       readonly type: 'moved';
       readonly id: NodeId;
@@ -92,7 +92,7 @@ export type MemberChange =
     }
   | { readonly type: 'remove'; readonly id: NodeId };
 
-/** The configuration of a new group. */
+/** The configuration of a new cluster. */
 export function initialConfiguration(
   voters: readonly NodeId[],
   group = 0,
@@ -113,20 +113,20 @@ export function initialConfiguration(
 const UNKNOWN_MEMBER: MemberInfo = { disk: 0, address: '', maxMessageBytes: 0 };
 
 /**
- * Draws what tells a disk, or a group, from every other. It is small on purpose. It stands in each
- * message, and beside a larger number JavaScript engines keep all numbers there, and each index and
- * term that is read from them, as floating-point numbers with memory of their own.
+ * Generates a disk id or group id, deliberately below 2^30. Every message carries these ids, and
+ * one larger number would make V8 store the message's entire array, and each index and term read
+ * from it, as heap-allocated doubles.
  */
 export function randomId(random: () => number): number {
   return 1 + Math.floor(random() * (2 ** 30 - 1));
 }
 
-/** What is known of a member. */
+/** A member's metadata, with zero values for an unknown member. */
 export function memberInfo({ places }: Pick<Configuration, 'places'>, id: NodeId): MemberInfo {
   return Object.hasOwn(places, id) ? places[id]! : UNKNOWN_MEMBER;
 }
 
-/** The places that are known, each once and in the order of their members. */
+/** Builds the metadata table in member order, omitting members with no disk id or address. */
 export function memberInfoTable(
   members: readonly NodeId[],
   of: (id: NodeId) => MemberInfo,
@@ -135,7 +135,7 @@ export function memberInfoTable(
   return Object.fromEntries(all.filter(([, { disk, address }]) => disk > 0 || address !== ''));
 }
 
-/** The largest message that every member takes, as far as is known. */
+/** The smallest known message size limit among the members. */
 export function commonMessageBytes({ places }: Pick<Configuration, 'places'>): number {
   const limits = Object.values(places).map(({ maxMessageBytes }) => maxMessageBytes);
   return Math.min(...limits.map((limit) => limit || Number.POSITIVE_INFINITY));
@@ -145,7 +145,7 @@ export function isJoint({ outgoing }: Configuration): boolean {
   return outgoing.length > 0;
 }
 
-/** Everybody who receives the log, sorted. */
+/** All voters and learners, sorted. */
 export function membersOf(configuration: Configuration): NodeId[] {
   const { voters, outgoing, learners } = configuration;
   return sorted(new Set([...voters, ...outgoing, ...learners]));
@@ -164,20 +164,20 @@ export function changeSimply(
   changes: readonly MemberChange[],
 ): Configuration {
   if (isJoint(configuration)) {
-    throw refused('joint-in-progress', 'a change is under way: wait until it is complete');
+    throw refused('joint-in-progress', 'a membership change is in progress: wait until it is complete');
   }
   const changed = applied(configuration, changes, false);
   if (differing(configuration.voters, changed.voters) > 1) {
     throw refused(
       'too-many-voters',
-      'more than one voter would change in one step: go through a joint configuration',
+      'more than one voter would change in one step: use a joint configuration',
     );
   }
   return changed;
 }
 
 /**
- * The joint configuration on the way to `changes`, however many.
+ * Returns the joint configuration for any number of `changes`.
  * @throws {RaftError} `RAFT_UNSAFE_CHANGE`
  */
 export function enterJoint(
@@ -186,10 +186,10 @@ export function enterJoint(
   { autoLeave }: { readonly autoLeave: boolean },
 ): Configuration {
   if (isJoint(configuration)) {
-    throw refused('already-joint', 'a change is under way: wait until it is complete');
+    throw refused('already-joint', 'a membership change is in progress: wait until it is complete');
   }
   if (configuration.voters.length === 0) {
-    throw refused('no-voters', 'a group without voters cannot decide to change');
+    throw refused('no-voters', 'a cluster without voters cannot change its membership');
   }
   return applied({ ...configuration, outgoing: configuration.voters }, changes, autoLeave);
 }
@@ -199,7 +199,7 @@ export function enterJoint(
  * @throws {RaftError} `RAFT_UNSAFE_CHANGE`
  */
 export function leaveJoint(configuration: Configuration): Configuration {
-  if (!isJoint(configuration)) throw refused('not-joint', 'no change is under way');
+  if (!isJoint(configuration)) throw refused('not-joint', 'no membership change is in progress');
   const { voters, learners, learnersNext, votersNext, group, former } = configuration;
   const left = {
     voters,
@@ -219,8 +219,8 @@ export function leaveJoint(configuration: Configuration): Configuration {
 }
 
 /**
- * The configuration to go to for `changes`: the one wanted when a single step is safe, else the
- * joint one on the way, which is left by itself.
+ * Returns the target configuration if a single step is safe, otherwise a joint configuration with
+ * `autoLeave`.
  * @throws {RaftError} `RAFT_UNSAFE_CHANGE`
  */
 export function nextConfiguration(
@@ -234,7 +234,7 @@ export function nextConfiguration(
   return enterJoint(configuration, changes, { autoLeave: true });
 }
 
-/** Makes `changes` one after another. Changing what is so already changes nothing. */
+/** Applies `changes` in order. Each change is idempotent. */
 function applied(
   configuration: Configuration,
   changes: readonly MemberChange[],
@@ -259,7 +259,7 @@ function applied(
   if (voters.size === 0) throw refused('no-voters-left', 'no voter would be left');
   const members = sorted(new Set([...voters, ...learners, ...outgoing]));
   if (members.length > MAX_MEMBERS) {
-    throw refused('too-many-members', `a group has at most ${MAX_MEMBERS} members`);
+    throw refused('too-many-members', `a cluster must have at most ${MAX_MEMBERS} members`);
   }
   return {
     voters: sorted(voters),
@@ -274,7 +274,7 @@ function applied(
   };
 }
 
-/** Where a member is after `changes`. */
+/** A member's metadata after `changes`. */
 function moved(
   id: NodeId,
   configuration: Configuration,
@@ -284,7 +284,7 @@ function moved(
   for (const change of changes) {
     if (change.id !== id || change.type === 'remove') continue;
     if (change.disk !== undefined && change.disk > 0) {
-      // Another disk does not have what this member has acknowledged: it is another member.
+      // A different disk lacks the entries that this member has acknowledged.
       if (disk > 0 && disk !== change.disk) {
         throw refused(
           'other-disk',
@@ -303,21 +303,20 @@ function moved(
   return { disk, address, maxMessageBytes };
 }
 
-/** Why a node cannot be a member: its transport would refuse what is in the log. */
+/** Explains that a node's message size limit is too small for the cluster's entries. */
 export function limitTooSmallMessage(id: NodeId, takenBytes: number, neededBytes: number): string {
   return (
-    `'${id}' takes messages of up to ${takenBytes} bytes, and the group's have up to ` +
-    `${neededBytes}: raise the maxMessageBytes of its transport`
+    `'${id}' accepts messages of up to ${takenBytes} bytes, but the cluster sends up to ` + `${neededBytes}: raise the maxMessageBytes of its transport`
   );
 }
 
-/** How many are in one of the two and not in the other. */
+/** Size of the symmetric difference. */
 function differing(before: readonly NodeId[], after: readonly NodeId[]): number {
   const removed = before.filter((id) => !after.includes(id)).length;
   return removed + after.filter((id) => !before.includes(id)).length;
 }
 
-/** In the order of their UTF-16 units, which is the same everywhere. */
+/** Sorts by UTF-16 code units, which is independent of locale. */
 function sorted(ids: ReadonlySet<NodeId>): NodeId[] {
   return [...ids].sort();
 }

@@ -1,12 +1,11 @@
 /**
- * Counting votes and acknowledgements over sets of voters: every majority question is asked here.
+ * Quorum arithmetic for votes and acknowledgements.
  *
- * While the members change there are two sets, the old and the new, and whatever is decided needs a
- * majority of each (joint consensus). A set without voters has no say: it has won every vote and
- * committed everything, which is what makes a configuration that is not joint a special case of one
- * that is.
+ * A joint configuration has two voter sets, and a decision needs a majority of each. An empty set
+ * wins every vote and has committed every index, so a simple configuration is a special case of a
+ * joint one.
  *
- * Cost: O(n log n) in the voters at most, for n voters; no allocation to count votes.
+ * Cost: an insertion sort of the voters for an index; no allocation.
  * Source: Ongaro and Ousterhout, section 6 of the extended Raft paper (2014).
  */
 import type { NodeId } from '@ds/transport';
@@ -19,14 +18,14 @@ export interface VoterSets {
 
 export type VoteResult = 'won' | 'lost' | 'pending';
 
-/** How many of `voters` make a majority. */
+/** Size of a majority among `voters` voters. */
 export function majority(voters: number): number {
   return (voters >> 1) + 1;
 }
 
 /** The largest value that a majority has reached: the `majority`-th largest of `values`. */
 export function reachedByMajority(values: number[]): number {
-  // Groups are small: an insertion sort beats the general one and allocates nothing.
+  // Clusters are small, so an insertion sort is faster than `sort` and allocates nothing.
   for (let i = 1; i < values.length; i += 1) {
     const value = values[i]!;
     let at = i;
@@ -36,9 +35,7 @@ export function reachedByMajority(values: number[]): number {
   return values[majority(values.length) - 1] ?? 0;
 }
 
-/**
- * Filled and read within one call: counting is what a leader does most, so it allocates nothing.
- */
+/** Reused by each call, because this is the leader's hottest path. */
 const scratch: number[] = [];
 
 /**
@@ -60,8 +57,8 @@ function majorityIndex(voters: readonly NodeId[], acknowledged: (voter: NodeId) 
 }
 
 /**
- * How an election stands. `vote` gives what a voter said, `undefined` while it has said nothing.
- * Lost in one set is lost; won takes both.
+ * Tallies an election. `vote` returns a voter's response, or `undefined` if it is outstanding. The
+ * election is lost if either set is lost, and won if both are won.
  */
 export function quorumVote(
   { voters, outgoing }: VoterSets,

@@ -1,6 +1,6 @@
 /**
- * A group of members inside one process, over an in-memory network, with logs and stores in memory:
- * the shortest way to try an `apply` function, and to see it survive the loss of a leader.
+ * A cluster in one process, with in-memory network, logs and stores. The quickest way to try an
+ * `apply` function and test it under failover.
  */
 
 import { type Clock, systemClock } from '@ds/clock';
@@ -34,7 +34,7 @@ export interface MemoryClusterOptions {
   readonly members?: readonly string[];
   /** @default systemClock */
   readonly clock?: Clock;
-  /** Settings for every member. */
+  /** Options for every member's `openRaftNode`. */
   readonly node?: Partial<
     Omit<RaftNodeOptions, 'self' | 'members' | 'transport' | 'clock' | 'log' | 'machine'>
   >;
@@ -44,11 +44,11 @@ export interface MemoryCluster extends AsyncDisposable {
   /** Cut and heal links between members here. */
   readonly network: MemoryNetwork;
   readonly nodes: ReadonlyMap<string, RaftNode>;
-  /** What each member has applied. */
+  /** Each member's state machine. */
   readonly machines: ReadonlyMap<string, KvStateMachine>;
-  /** Opens one more node; it takes part once the leader's `changeMembers` has made it a member. */
+  /** Opens another node. It becomes a member once `changeMembers` adds it on the leader. */
   join(id: string): Promise<RaftNode>;
-  /** Resolves with the member that leads, once one does. */
+  /** Resolves with the leader, waiting for an election if necessary. */
   leader(options?: WaitOptions): Promise<RaftNode>;
   /** Idempotent. */
   close(): Promise<void>;
@@ -112,7 +112,7 @@ async function findLeader(
   const { signal: given } = checkOptions('leader', options, WAIT);
   const signal = given === undefined ? closed : AbortSignal.any([given, closed]);
   const current = (): RaftNode | undefined => {
-    // After a partition an old leader may not know yet: the latest term decides.
+    // A partitioned leader may not have stepped down yet, so pick the highest term.
     const leading = nodes.filter((node) => node.status().role === 'leader');
     return leading.sort((a, b) => b.status().term - a.status().term)[0];
   };

@@ -1,4 +1,4 @@
-/** The face of one member: its options, its status, and what can be asked of it. */
+/** Public interface of a Raft node: options, status and methods. */
 import type { Clock } from '@ds/clock';
 import type { NodeId, Transport, TransportStatus, Unsubscribe } from '@ds/transport';
 import type { CoreStatus } from '../core/core-status.ts';
@@ -10,96 +10,97 @@ import type { StateMachine } from '../state-machine/state-machine.ts';
 export interface RaftNodeOptions {
   readonly self: NodeId;
   /**
-   * Who is to take part, this node included; the same on every one of them. Nodes without data
-   * found a group together, once all of them have said that they have none. Where one of them
-   * belongs to a group already, the others ask to join it, and its leader lets those in that its
-   * own list names. A node that `changeMembers` is to add is opened with none. Who has left, or was
-   * added, only the log tells: a node with data keeps to that.
+   * The initial members, including this node. Must be equal on all of them. They bootstrap a
+   * cluster once all have reported empty logs. If one already belongs to a cluster, the others ask
+   * to join, and the leader admits those in its own `members`. Pass `[]` for a node that
+   * `changeMembers` will add. A node with data takes the membership from its log.
    */
   readonly members: readonly NodeId[];
   /**
-   * Where the others reach this node, as their transport spells it, such as `'ws://10.0.0.7:7101'`.
-   * It becomes part of the membership: each member hands the addresses of the others to its
-   * transport (`setPeer`), also when they change. What the transport was given at its opening comes
-   * before what the log remembers, so all may move at once. @default the transport knows by itself
+   * This node's transport address, such as `'ws://10.0.0.7:7101'`. It is stored in the
+   * configuration, and each member passes its peers' addresses to `transport.setPeer`, also when
+   * they change. At startup, addresses given to the transport take precedence over those in the
+   * log, so all nodes can move together.
+   * @default none; the transports must know their peers
    */
   readonly address?: string;
   /**
-   * Found the group without hearing from the others. For one node alone, and only when you know
-   * that none of them has data. @default false
+   * Bootstraps the cluster without waiting for the other initial members. Set it on one node only,
+   * and only if none of the others has data. @default false
    */
   readonly bootstrapAlone?: boolean;
   /** @deprecated Use `bootstrapAlone`. */
   readonly foundAlone?: boolean;
-  /** The cluster's name, the same on every member: with those of another name no group begins. */
+  /** The cluster's name. Must be equal on all members; nodes with another name cannot join. */
   readonly clusterId: string;
   /** Stays open when the node closes. */
   readonly transport: RaftTransport;
   /** @default systemClock */
   readonly clock?: Clock;
-  /** A number in [0, 1). @default Math.random */
+  /** Returns a number in [0, 1). @default Math.random */
   readonly random?: () => number;
-  /** The node closes it. */
+  /** Stable storage for the Raft log. Closed with the node. */
   readonly log: RaftLog;
-  /** The node closes it. */
+  /** The replicated state machine. Closed with the node. */
   readonly machine: StateMachine;
   /**
-   * A follower that hears nothing for this long, or up to twice as long, seeks election; a leader
-   * that hears from no majority for this long steps down. Choose at least ten round trips.
+   * A follower campaigns after one to two times this long without a leader. A leader steps down
+   * after this long without a quorum. Choose at least ten round trips.
    * @default 500
    */
   readonly electionTimeoutMs?: number;
-  /** How often a leader shows itself. At most half the election timeout. @default 50 */
+  /** Interval between heartbeats. Must be at most half of `electionTimeoutMs`. @default 50 */
   readonly heartbeatIntervalMs?: number;
   /**
-   * From 0 to 1: a member waits up to two election timeouts longer before it seeks election, the
-   * lower this is, so that members of higher priority lead while there are any. @default 1
+   * From 0 to 1. A lower priority delays campaigning by up to two election timeouts, so that
+   * members with a higher priority are usually elected. @default 1
    */
   readonly electionPriority?: number;
   /**
-   * Whether the leader serves reads without asking anybody for as long as clocks promise that
-   * nobody else can lead. The same on every member. A member that restarts then votes for nobody
-   * for an election timeout. @default false: every read is confirmed by a round of heartbeats
+   * Lets the leader serve reads from a lease, without a heartbeat round. Must be equal on all
+   * members. A restarted member then withholds its vote for one election timeout. @default false
    */
   readonly leaseReads?: boolean;
   /**
-   * With `leaseReads`: how much faster or slower than right any member's monotonic clock may run,
-   * as a fraction. Beyond it reads can be stale. @default 0.01
+   * With `leaseReads`: the maximum rate error of any member's monotonic clock, as a fraction.
+   * Larger drift can cause stale reads. @default 0.01
    */
   readonly maxClockDrift?: number;
-  /** The most entry bytes in one message, unless one entry alone is larger. @default 128 KiB */
+  /**
+   * Maximum entry bytes per append message. A single larger entry is sent alone. @default 128 KiB
+   */
   readonly maxBatchBytes?: number;
-  /** Appends under way to one follower, in messages. @default 64 */
+  /** Maximum unacknowledged append messages per follower. @default 64 */
   readonly maxInFlightMessages?: number;
-  /** Appends under way to one follower, in bytes. @default 2 MiB */
+  /** Maximum unacknowledged entry bytes per follower. @default 2 MiB */
   readonly maxInFlightBytes?: number;
-  /** Proposals accepted but not yet applied here, in bytes. @default 16 MiB */
+  /** Maximum bytes proposed but not yet applied; then `RAFT_OVERLOADED`. @default 16 MiB */
   readonly maxUncommittedBytes?: number;
-  /** Reads waiting at one time. @default 65536 */
+  /** Maximum pending reads; then `RAFT_OVERLOADED`. @default 65536 */
   readonly maxPendingReads?: number;
-  /** Entries kept in memory for followers that are behind, in bytes. @default 16 MiB */
+  /** Size of the in-memory entry cache for lagging followers. @default 16 MiB */
   readonly maxCacheBytes?: number;
   /** Compact when the log holds this many bytes. @default 64 MiB */
   readonly snapshotEveryBytes?: number;
-  /** Compact when the log holds this many entries. @default 100000 */
+  /** Compact when the log holds this many applied entries beyond the tail. @default 100000 */
   readonly snapshotEveryEntries?: number;
   /** Entries kept at a compaction, so that slow followers need no snapshot. @default 10000 */
   readonly compactionTailEntries?: number;
-  /** The size of one piece of a snapshot on its way. @default 64 KiB */
+  /** Maximum size of one snapshot chunk on the wire. @default 64 KiB */
   readonly snapshotChunkBytes?: number;
-  /** Pieces of a snapshot under way to one follower. @default 8 */
+  /** Maximum unacknowledged snapshot chunks per follower. @default 8 */
   readonly snapshotWindowChunks?: number;
-  /** The channel on the transport. @default 'raft' */
+  /** Name of the transport channel. @default 'raft' */
   readonly channelName?: string;
   /**
-   * Told, once each, what a person has to mend: a node of another group, a disk that was emptied,
-   * why the node has stopped. Should it throw, the problem goes to the console.
-   * @default one line on the console
+   * Called once for each condition that needs an operator, such as a node of another cluster, a
+   * wiped disk or a node failure. If it throws, the alert goes to the console.
+   * @default console.warn
    */
   readonly onProblem?: (problem: string) => void;
 }
 
-/** A transport, and perhaps a way to tell it where peers are, and to hear where it believes them. */
+/** A transport that may accept peer addresses (`setPeer`) and report them (`status().links`). */
 export interface RaftTransport extends Transport {
   setPeer?(id: NodeId, address: string): void;
   status(): TransportStatus & {
@@ -110,24 +111,27 @@ export interface RaftTransport extends Transport {
 export type { PeerStatus } from '../core/core-status.ts';
 export type { RaftRole } from '../core/raft-state.ts';
 
-/** A plain snapshot for people and tests. */
+/** A point-in-time status as plain data. */
 export interface RaftStatus extends CoreStatus {
   readonly state: 'open' | 'failed' | 'closed';
   readonly pendingProposals: number;
-  /** The latest of what a person has to mend; see `onProblem`. */
+  /** The latest open operator alert; see `onProblem`. */
   readonly problem?: string | undefined;
-  /** Nodes without data that ask to join, while this node leads; add them with `changeMembers`. */
+  /**
+   * On the leader: empty nodes that have asked to join. Add them with `changeMembers`. A node
+   * always sets this field; it is optional so that existing test doubles compile.
+   */
   readonly joinRequests?: readonly NodeId[];
   /** @deprecated Use `joinRequests`. */
   readonly applicants: readonly NodeId[];
-  /** Why the node stopped taking part, when `state` is `'failed'`. */
+  /** Why the node stopped, if `state` is `'failed'`. */
   readonly failure?: string | undefined;
 }
 
 export interface ProposeOptions {
-  /** Makes the command apply once, however often it is proposed. */
+  /** Session tag, which makes retries of the command apply exactly once. */
   readonly tag?: SessionTag | undefined;
-  /** Stops waiting; whether the command is applied is then unknown. */
+  /** Aborts the wait. The command may still be applied. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -137,54 +141,55 @@ export interface WaitOptions {
 
 export interface ReadOptions extends WaitOptions {
   /**
-   * Be content with what was newest at most this long ago: answered at once where another read was
-   * confirmed in that time, by this node's clock alone. @default 0
+   * Allows a read to be this stale. It resolves immediately if another read began within that time,
+   * by this node's clock, and has been confirmed. @default 0
    */
   readonly maxStalenessMs?: number | undefined;
 }
 
 export interface CloseOptions {
-  /** Hand leadership over first, waiting at most one election timeout. @default true */
+  /** Transfer leadership first, waiting at most one election timeout. @default true */
   readonly transfer?: boolean | undefined;
 }
 
-/** One member of a group. */
+/** One member of a Raft cluster. */
 export interface RaftNode extends AsyncDisposable {
   readonly self: NodeId;
   status(): RaftStatus;
   /**
-   * Replicates a copy of `command` and resolves with the machine's result once it is applied here.
-   * @throws {RaftError} `RAFT_NOT_LEADER` and `RAFT_OVERLOADED` (not appended, safe to retry),
-   * `RAFT_REFUSED` (it changed nothing, and never will), `RAFT_UNCERTAIN` (may or may not be
-   * applied), `RAFT_SESSION_EXPIRED`, `RAFT_SESSION_STALE`, `RAFT_FAILED`, `RAFT_CLOSED`.
+   * Replicates a copy of `command` and resolves with its result once this node has applied it.
+   * @throws {RaftError} `RAFT_NOT_LEADER` and `RAFT_OVERLOADED` (not applied, safe to retry),
+   *   `RAFT_REFUSED` (rejected by the state machine, no effect), `RAFT_UNCERTAIN` (may or may not
+   *   be applied), `RAFT_SESSION_EXPIRED`, `RAFT_SESSION_STALE`, `RAFT_FAILED`, `RAFT_CLOSED`.
    */
   propose(command: Uint8Array, options?: ProposeOptions): Promise<Uint8Array>;
-  /** Opens a client session and resolves with its id. Errors as `propose`. */
+  /** Registers a client session and resolves with its id. Throws like `propose`. */
   registerSession(options?: WaitOptions): Promise<number>;
   /**
-   * Resolves with an index once this node's machine has applied all that a linearizable read begun
-   * now must see; on leader and follower alike. Waits as long as there is no leader: pass a signal.
-   * @throws {RaftError} `RAFT_OVERLOADED`, `RAFT_FAILED`, `RAFT_CLOSED`.
+   * Resolves with the read index once the local state machine has applied it, so that a local read
+   * is then linearizable. Works on leaders and followers. Waits while there is no leader, so pass a
+   * signal.
+   * @throws {RaftError} `RAFT_OVERLOADED`, `RAFT_FAILED`, `RAFT_CLOSED`; `RAFT_CORRUPT` if the
+   *   members have diverged.
    */
   readIndex(options?: ReadOptions): Promise<number>;
   /**
-   * Makes another member lead: `to`, or the one that is furthest.
-   * @throws {RaftError} `RAFT_NOT_LEADER`, or `RAFT_TRANSFER_FAILED`: nobody took over within an
-   * election timeout, or another one than `to` did.
+   * Transfers leadership to `to`, or to the most up-to-date follower.
+   * @throws {RaftError} `RAFT_NOT_LEADER`; `RAFT_TRANSFER_FAILED` if no member took over within an
+   *   election timeout, or a member other than `to` did.
    */
   transferLeadership(to?: NodeId, options?: WaitOptions): Promise<void>;
   /**
-   * Adds, promotes, demotes and removes members, as many as you like in one safe change, and
-   * resolves with the configuration once it is committed and complete. A new voter receives the log
-   * as a learner first, for as long as it takes: pass a signal. A leader that removes itself leads
-   * until the change is committed. Asking for what is so already changes nothing, so a change whose
-   * outcome is not known can be asked for again.
-   * @throws {RaftError} `RAFT_UNSAFE_CHANGE` when the members may not change like this, or not now;
-   * `RAFT_NOT_LEADER`, `RAFT_UNCERTAIN`, `RAFT_FAILED`, `RAFT_CLOSED`.
+   * Adds, promotes, demotes and removes any number of members in one safe change, and resolves with
+   * the final committed configuration. A new voter first catches up as a learner, with no timeout,
+   * so pass a signal. A leader that removes itself leads until the change is committed. Changes are
+   * idempotent, so one with an unknown outcome can be retried.
+   * @throws {RaftError} `RAFT_UNSAFE_CHANGE` if the change is invalid or currently unsafe;
+   *   `RAFT_NOT_LEADER`, `RAFT_UNCERTAIN`, `RAFT_FAILED`, `RAFT_CLOSED`.
    */
   changeMembers(changes: readonly MemberChange[], options?: WaitOptions): Promise<Configuration>;
   /** Calls `listener` whenever role, term or leader changed. */
   onChange(listener: (status: RaftStatus) => void): Unsubscribe;
-  /** Stops taking part, then closes log and machine. Idempotent. */
+  /** Stops the node, then closes its log and state machine. Idempotent. */
   close(options?: CloseOptions): Promise<void>;
 }

@@ -1,6 +1,4 @@
-/**
- * One open member as its user sees it: every call is checked here, and handed to the driver.
- */
+/** The public node handle: validates each call and delegates to the driver. */
 import { argument, callable, checkOptions, offAbort, onAbort } from '@ds/internal';
 import type { NodeId, Unsubscribe } from '@ds/transport';
 import type { RaftCore } from '../core/core.ts';
@@ -29,14 +27,14 @@ const NOTHING = new Uint8Array(0);
 const NO_OPTIONS = {};
 
 /**
- * Opens a member: finishes a snapshot that was being installed, then takes part.
- * @throws {RaftError} `RAFT_CORRUPT` when log and machine do not belong together.
+ * Opens a node, first completing any interrupted snapshot installation.
+ * @throws {RaftError} `RAFT_CORRUPT` if the log and the state machine are inconsistent.
  */
 export function openRaftNode(options: RaftNodeOptions): Promise<RaftNode> {
   return openWithRules(options, raftRules);
 }
 
-/** As {@link openRaftNode}, with the protocol's decisions given: for tests that replace one. */
+/** Like {@link openRaftNode}, with safety rules replaced for mutation tests. */
 export async function openWithRules(
   options: RaftNodeOptions,
   rules: Rules,
@@ -51,7 +49,7 @@ export async function openWithRules(
 
 export class RaftNodeHandle implements RaftNode {
   readonly self: NodeId;
-  /** For tests, which look at it from outside. */
+  /** Exposed for tests that check invariants. */
   readonly core: RaftCore;
   readonly #options: ResolvedOptions;
   readonly #driver: RaftDriver;
@@ -62,7 +60,7 @@ export class RaftNodeHandle implements RaftNode {
     this.#options = options;
     this.#driver = new RaftDriver(options, rules);
     this.core = this.#driver.core;
-    // So that `{ execute: node.propose }` works as it reads.
+    // Bound, so that callers can pass `{ execute: node.propose }`.
     this.propose = this.propose.bind(this);
   }
 
@@ -101,7 +99,7 @@ export class RaftNodeHandle implements RaftNode {
   }
 
   readIndex(options?: ReadOptions): Promise<number> {
-    // The shortest way for those who read most: there is nothing to check.
+    // Fast path: there are no options to validate.
     if (options === undefined && this.#closing === undefined) return this.#driver.read(NO_OPTIONS);
     return this.#checkedRead(options);
   }
@@ -149,10 +147,10 @@ export class RaftNodeHandle implements RaftNode {
     this.#driver.step({ kind: 'transfer', to });
     const { transferringTo } = this.core;
     if (transferringTo === undefined) {
-      throw new RaftError('RAFT_TRANSFER_FAILED', 'no other member is fit to lead');
+      throw new RaftError('RAFT_TRANSFER_FAILED', 'no eligible voter can take over leadership');
     }
     if (to !== undefined && to !== transferringTo) {
-      const text = `leadership is being handed to '${transferringTo}' already`;
+      const text = `a leadership transfer to '${transferringTo}' is already in progress`;
       throw new RaftError('RAFT_TRANSFER_FAILED', text);
     }
     await this.#awaitNewLeader(signal);
@@ -187,7 +185,7 @@ export class RaftNodeHandle implements RaftNode {
 
   async #close({ transfer = true }: CloseOptions): Promise<void> {
     if (transfer && this.#driver.status().state === 'open' && this.core.role === 'leader') {
-      // Best effort: without a fit successor the others elect one by themselves.
+      // Best effort: if the transfer fails, the others hold a normal election.
       await this.#transfer(undefined, undefined).catch(() => {});
     }
     await this.#driver.close();
@@ -197,7 +195,7 @@ export class RaftNodeHandle implements RaftNode {
     return this.core.configuration.group;
   }
 
-  /** What every member takes. */
+  /** The largest command that every member can receive. */
   get #maxCommandBytes(): number {
     const { maxCommandBytes } = this.#options;
     return Math.min(maxCommandBytes, this.core.maxPayloadBytes - ENTRY_OVERHEAD_BYTES);

@@ -1,4 +1,4 @@
-/** The settings of one member, with their defaults, checked once. */
+/** Validates a node's options and fills in the defaults. */
 
 import { systemClock } from '@ds/clock';
 import {
@@ -26,7 +26,7 @@ import type { RaftNodeOptions } from './node.ts';
 type CurrentOptions = Omit<RaftNodeOptions, 'foundAlone'>;
 
 export interface ResolvedOptions extends Required<CurrentOptions> {
-  /** The largest message that this node takes. */
+  /** The message size limit of this node's transport. */
   readonly maxMessageBytes: number;
   /** The largest command that still fits one message. */
   readonly maxCommandBytes: number;
@@ -103,9 +103,9 @@ export function resolveOptions(passed: RaftNodeOptions): ResolvedOptions {
   };
   const { heartbeatIntervalMs, electionTimeoutMs, maxBatchBytes, snapshotChunkBytes } = resolved;
   if (heartbeatIntervalMs * 2 > electionTimeoutMs) {
-    throw new RangeError('heartbeatIntervalMs must be at most half of electionTimeoutMs');
+    throw new RangeError(`heartbeatIntervalMs must be at most half of electionTimeoutMs (${electionTimeoutMs}), got ${heartbeatIntervalMs}`);
   }
-  // A piece of a snapshot travels with the configuration.
+  // Each snapshot chunk is sent together with the configuration.
   if (Math.max(maxBatchBytes, snapshotChunkBytes + MAX_CONFIGURATION_BYTES) > room) {
     throw new RangeError(`maxBatchBytes and snapshotChunkBytes must fit a message: ${room} bytes`);
   }
@@ -120,12 +120,12 @@ function given(options: RaftNodeOptions): RaftNodeOptions {
 }
 
 function checkMembers({ self, members, transport }: RaftNodeOptions): void {
-  if (new Set(members).size !== members.length) throw new TypeError('a member is named twice');
+  if (new Set(members).size !== members.length) throw new TypeError(`members must not name a node twice, got ${members.join(', ')}`);
   if (members.length > MAX_MEMBERS) {
-    throw new RangeError(`a group has at most ${MAX_MEMBERS} members, got ${members.length}`);
+    throw new RangeError(`a cluster must have at most ${MAX_MEMBERS} members, got ${members.length}`);
   }
   if (members.length > 0 && !members.includes(self)) {
-    throw new TypeError(`'${self}' is not among the members; to join a group, name none`);
+    throw new TypeError(`'${self}' is not among the members; to join an existing cluster, pass members: []`);
   }
   if (transport.self !== self) {
     throw new TypeError(`the transport belongs to '${transport.self}', not to '${self}'`);

@@ -1,17 +1,17 @@
 /**
- * What a client's session is called outside of its group.
+ * Maps between public session ids and log indexes, scoping sessions to one cluster.
  *
- * In the log a session is the index of its registration. Another group gives the same indexes to
- * other clients: one that went on alone without the latest entries, or one that was made anew and
- * filled from a backup. A client that did not notice would be answered with what somebody else has
- * asked, and its writes would be lost. So clients get the index counted from a place of the group's
- * own, drawn with its identity: a session of another group is one that nobody knows.
+ * In the log, a session's id is the index of its registration. A cluster formed by
+ * `forceNewCluster` or restored from a backup can assign the same index to another client. A client
+ * of the old cluster would then get that client's cached results and lose its own writes. So public
+ * ids are offset by a value derived from the group id, and another cluster's session is unknown
+ * here.
  */
 import { MAX_COUNT } from '../log/entry.ts';
 
 /**
- * Drawn identities are below this bound. `@ds/migrate` gives a converted group one at or above it:
- * its clients hold session ids of release 78e7923, which are plain log indexes.
+ * Random group ids are below this bound. `@ds/migrate` gives a converted cluster an id at or above
+ * it, because its clients hold session ids of release 78e7923, which are plain log indexes.
  */
 const FIRST_CONVERTED_GROUP: number = 2 ** 30;
 const PER_GROUP: number = MAX_COUNT / FIRST_CONVERTED_GROUP;
@@ -21,7 +21,7 @@ export function sessionNumber(index: number, group: number): number {
   return 1 + ((index + group * PER_GROUP) % MAX_COUNT);
 }
 
-/** The index that {@link sessionNumber} was given. */
+/** Inverse of {@link sessionNumber}. */
 export function sessionIndex(session: number, group: number): number {
   if (group >= FIRST_CONVERTED_GROUP) return session;
   return (session - 1 - group * PER_GROUP + 2 * MAX_COUNT) % MAX_COUNT;

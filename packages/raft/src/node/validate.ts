@@ -1,6 +1,6 @@
 /**
- * Checks and copies what callers hand over, before anything is appended. Every member has to take
- * what one member appends. And a caller may change its bytes afterwards without changing a log.
+ * Validates and copies arguments before they are appended. Every member must be able to decode the
+ * entry, and a caller that later mutates its buffer must not change the log.
  */
 import {
   argument,
@@ -29,11 +29,11 @@ const CHANGE = {
   id: required(nodeId),
   address,
 };
-const changesKind = arrayOf(validator('a change of a member', (item) => typeof item === 'object'));
+const changesKind = arrayOf(validator('a membership change', (item) => typeof item === 'object'));
 
 /**
- * A copy of the command. Checked by hand, since this is the hottest path of all. `copyPlain` puts
- * small copies into one shared buffer: a buffer for each command would double the cost of a commit.
+ * Validates and copies a command, by hand because this is the hottest path. `copyPlain` puts small
+ * copies into one shared buffer; a buffer per command would double the cost of a commit.
  */
 export function checkedCommand(command: Uint8Array, maxBytes: number): Uint8Array {
   if (!(command instanceof Uint8Array)) {
@@ -46,7 +46,7 @@ export function checkedCommand(command: Uint8Array, maxBytes: number): Uint8Arra
   return copyPlain(command);
 }
 
-/** The options of `propose`, with a tag of their own. */
+/** Validates the options of `propose` and copies the tag. */
 export function checkedProposeOptions(options: ProposeOptions | undefined): ProposeOptions {
   if (options === undefined) return NO_OPTIONS;
   if (options === null || typeof options !== 'object' || unknownKey(options, PROPOSE)) {

@@ -1,9 +1,9 @@
 /**
- * When the log may shrink: the machine is asked to sync once the log has grown enough, and the core
- * is told how far the machine would survive without the log.
+ * Triggers log compaction. Once the log is large enough, it syncs the state machine and reports the
+ * durably applied index to the core.
  *
- * Invariants: one sync of the machine at a time is under way for this; the log holds at most about
- * one and a half times `snapshotEveryBytes`, unless more is still needed.
+ * Invariants: at most one such sync is in flight; the log holds at most about 1.5 times
+ * `snapshotEveryBytes`, unless more entries are still needed.
  */
 import { isShortage } from '@ds/storage';
 import type { RaftCore } from '../core/core.ts';
@@ -22,26 +22,26 @@ export interface CompactionOptions {
 export class Compaction {
   readonly #context: CompactionOptions;
   #busy = false;
-  /** Applied since the log was last compacted, in bytes. */
+  /** Entry bytes applied since the last compaction. */
   #newBytes = 0;
 
   constructor(context: CompactionOptions) {
     this.#context = context;
   }
 
-  /** Compacts when there is reason to. Cheap when there is none. */
+  /** Starts a compaction if a threshold is reached. Cheap otherwise. */
   afterApply(entries: readonly LogEntry[]): void {
     for (const entry of entries) this.#newBytes += entryBytes(entry);
     const { core, step, options } = this.#context;
     const { log, machine, snapshotEveryBytes, snapshotEveryEntries } = options;
     const held = core.appliedIndex - core.baseIndex;
-    // What could not be freed last time must not be asked for again at every entry.
+    // Require new bytes, or a log that could not shrink would trigger a sync on every entry.
     const isLarge = log.bytes >= snapshotEveryBytes && this.#newBytes * 4 >= snapshotEveryBytes;
     const isLong = held >= snapshotEveryEntries + options.compactionTailEntries;
     if (this.#busy || held <= 1 || !(isLarge || isLong)) return;
     this.#busy = true;
     this.#newBytes = 0;
-    // Large entries can fill the log before the tail is reached: then keep half of them.
+    // With large entries the log may hold fewer than the tail. Keep half of them in that case.
     const tailEntries = Math.min(options.compactionTailEntries, held >> 1);
     machine.sync().then((durable) => {
       this.#busy = false;
@@ -53,7 +53,7 @@ export class Compaction {
     }, this.#unlessShortage);
   }
 
-  /** Drops a staged snapshot that came too late, unless a restart would need it. */
+  /** Deletes an obsolete staged snapshot, unless a restart would need it. */
   discardStaged(): void {
     const { core, options } = this.#context;
     const { log, machine } = options;
@@ -67,7 +67,7 @@ export class Compaction {
       .catch(this.#unlessShortage);
   }
 
-  /** Without room the machine syncs another time. */
+  /** A full disk is not fatal: a later compaction syncs again. */
   readonly #unlessShortage = (error: unknown): void => {
     this.#busy = false;
     if (!isShortage(error)) this.#context.fail(error);

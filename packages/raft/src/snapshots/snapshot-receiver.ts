@@ -1,9 +1,9 @@
 /**
- * Takes a snapshot in, piece by piece, into the log's stage (paper section 7, figure 13).
+ * Receives a snapshot chunk by chunk into the log's staging area (paper section 7, figure 13).
  *
- * Pieces are taken in order only; each is answered with how many bytes are here, which tells the
- * leader what to send. A transfer of another leader, term or id starts over; so does one for which
- * there was no room, when the leader asks again.
+ * Chunks are accepted only in order. Each response carries the number of bytes received, from which
+ * the leader continues. A chunk with another leader, term or transfer id restarts the transfer, as
+ * does the leader's retry after a disk-full error.
  */
 import { isShortage } from '@ds/storage';
 import type { NodeId } from '@ds/transport';
@@ -14,10 +14,10 @@ export interface SnapshotReceiverOptions {
   readonly log: RaftLog;
   readonly send: (to: NodeId, message: RaftMessage) => boolean;
   readonly term: () => number;
-  /** Whether a snapshot of this position would still be of use. */
+  /** Whether a snapshot at this position is still ahead of this node. */
   readonly isWanted: (position: LogPosition) => boolean;
   readonly staged: (base: LogBase) => void;
-  /** There was no room for a piece. */
+  /** Called when the disk is full. */
   readonly full: (error: Error) => void;
   readonly fail: (error: unknown) => void;
 }
@@ -36,7 +36,7 @@ export class SnapshotReceiver {
     this.#context = context;
   }
 
-  /** A piece without room gets no answer: the leader sends it again. */
+  /** A chunk that hits a full disk gets no response, so the leader resends it. */
   receive(from: NodeId, message: SnapshotMessage): void {
     try {
       this.#take(from, message);
@@ -51,7 +51,7 @@ export class SnapshotReceiver {
     const name = JSON.stringify([from, term, id, index, indexTerm]);
     if (this.#incoming?.finishing) return;
     if (this.#incoming?.name !== name) {
-      // The middle of something unknown: the leader is told to start over.
+      // A middle chunk of an unknown transfer: ask the leader to restart from offset 0.
       if (offset > 0) {
         this.#answer(from, id, 0);
         return;
@@ -94,7 +94,7 @@ export class SnapshotReceiver {
       },
       (error) => {
         if (!isShortage(error)) return this.#context.fail(error);
-        // The next piece has the leader start over.
+        // Drop the transfer. The response to the next chunk makes the leader restart it.
         this.#context.full(error);
         incoming.stage.abort();
         if (this.#incoming === incoming) this.#incoming = undefined;

@@ -1,16 +1,15 @@
 /**
- * Streams the machine's snapshot to followers that need one (paper section 7), in pieces, with a
- * window, over the same channel as everything else.
+ * Streams state machine snapshots to followers (paper section 7), in chunks with a sliding window,
+ * over the normal Raft channel.
  *
- * A transfer belongs to a leader's term and has an id of its own there; the follower answers with
- * how many bytes it holds. What it lacks goes out again from there: from the window when it is
- * still at hand; when the follower has lost everything, by reading the same snapshot again. So a
- * transfer survives lost messages, broken connections and a restart of the follower. For one that
- * stays away a newer snapshot takes its place now and then: the old one would be of little use, and
- * keeps the store from forgetting what has been overwritten since.
+ * A transfer has an id within the leader's term, and the follower acknowledges a byte offset.
+ * Missing chunks are resent from the window, or by rereading the snapshot if the follower has lost
+ * everything. So a transfer survives message loss, reconnects and a follower restart. For an
+ * unresponsive follower the snapshot is periodically replaced by a newer one, because an old
+ * snapshot is of little use and pins overwritten data in the store.
  *
- * Invariants: one transfer per follower; at most `snapshotWindowChunks` pieces are unacknowledged;
- * every snapshot taken is released. Cost: a window of pieces in memory per transfer.
+ * Invariants: one transfer per follower; at most `snapshotWindowChunks` unacknowledged chunks;
+ * every snapshot is released. Cost: one window of chunks in memory per transfer.
  */
 import type { Timer } from '@ds/clock';
 import type { NodeId } from '@ds/transport';
@@ -33,19 +32,19 @@ interface Transfer {
   readonly snapshot: MachineSnapshot;
   readonly configuration: Configuration;
   pieces: Iterator<Chunk>;
-  /** Cut off the snapshot and not yet acknowledged, in order. */
+  /** Unacknowledged chunks, in order. */
   window: Chunk[];
-  /** How many of the window have been sent. */
+  /** Number of chunks in the window that have been sent. */
   sent: number;
-  /** The whole snapshot has been cut. */
+  /** All chunks have been read from the snapshot. */
   ended: boolean;
   acknowledged: number;
-  /** When the follower answered last, or the transfer began. */
+  /** Time of the follower's last response, or of the transfer's start. */
   heardMs: number;
   timer: Timer | undefined;
 }
 
-/** How long a snapshot is kept for a follower that does not answer. */
+/** How long a snapshot is kept for an unresponsive follower. */
 const IDLE_TIMEOUT_MS = 60_000;
 
 export interface SnapshotSenderOptions {
@@ -53,7 +52,7 @@ export interface SnapshotSenderOptions {
   readonly send: (to: NodeId, message: RaftMessage) => boolean;
   readonly step: (event: RaftEvent) => void;
   readonly term: () => number;
-  /** What a piece and its configuration may take, so that every member accepts the message. */
+  /** Maximum size of a chunk plus its configuration that every member accepts. */
   readonly maxPayloadBytes: () => number;
   readonly configurationAt: (index: number) => Configuration;
   /** Whether `peer` still needs a snapshot. */
@@ -69,7 +68,7 @@ export class SnapshotSender {
     this.#context = context;
   }
 
-  /** Begins a transfer to `peer`, in place of any under way. */
+  /** Starts a transfer to `peer`, replacing any in progress. */
   start(peer: NodeId): void {
     this.#end(peer);
     const { options, step, term, configurationAt } = this.#context;
@@ -92,7 +91,7 @@ export class SnapshotSender {
     this.#fill(peer, transfer);
   }
 
-  /** The follower holds `offset` bytes of transfer `id`. */
+  /** Handles an acknowledgement of `offset` bytes of transfer `id`. */
   receive({ from, id, offset }: { from: NodeId; id: number; offset: number }): void {
     const transfer = this.#transfers.get(from);
     if (transfer === undefined || transfer.id !== id) return;
@@ -101,7 +100,7 @@ export class SnapshotSender {
       this.#end(from);
       return;
     }
-    // Less than before is an answer that was overtaken; nothing at all, a follower that restarted.
+    // A lower offset is a reordered response, except that 0 means the follower restarted.
     if (offset < transfer.acknowledged && offset > 0) return;
     if (offset < transfer.acknowledged) this.#rewind(transfer);
     transfer.acknowledged = offset;
@@ -116,7 +115,7 @@ export class SnapshotSender {
     this.#fill(from, transfer);
   }
 
-  /** Ends all transfers: this node does not lead any more. */
+  /** Ends all transfers, when this node stops leading. */
   stop(): void {
     if (this.#transfers.size === 0) return;
     for (const peer of [...this.#transfers.keys()]) this.#end(peer);
@@ -139,7 +138,7 @@ export class SnapshotSender {
     this.#setTimer(peer, transfer);
   }
 
-  /** Nothing came back for a while: one piece goes out again, to learn what the follower has. */
+  /** Retransmission timer: resends one chunk to learn the follower's offset. */
   #setTimer(peer: NodeId, transfer: Transfer): void {
     const { options, isNeeded, step } = this.#context;
     transfer.timer?.cancel();
@@ -154,7 +153,7 @@ export class SnapshotSender {
     });
   }
 
-  /** The follower has lost what it had: cut the same snapshot again from its start. */
+  /** Restarts the same snapshot from offset 0, after the follower has lost its data. */
   #rewind(transfer: Transfer): void {
     transfer.pieces = this.#splitIntoChunks(transfer.snapshot);
     transfer.window = [];
@@ -181,14 +180,14 @@ function end(piece: Chunk): number {
   return piece.offset + piece.data.length;
 }
 
-/** Cuts chunks of any size into pieces of at most `maxBytes`; the last one says so. */
+/** Splits buffers of any size into chunks of at most `maxBytes`, and marks the last. */
 function* cut(chunks: Iterable<Uint8Array>, maxBytes: number): Generator<Chunk, undefined> {
   let held: { offset: number; data: Uint8Array } | undefined;
   let offset = 0;
   for (const chunk of chunks) {
     for (let at = 0; at < chunk.length; at += maxBytes) {
       if (held !== undefined) yield { ...held, last: false };
-      // Copied: the machine may reuse its buffer, and the window outlives the iteration.
+      // Copy, because the state machine may reuse its buffer while the chunk is in the window.
       held = { offset, data: chunk.slice(at, at + maxBytes) };
       offset += held.data.length;
     }

@@ -1,30 +1,30 @@
 /**
- * The changed keys in their order, for ranges among them.
+ * Sorted index of a write set's keys, for range reads.
  *
- * Cost: O(log n) to find where a range begins, and a step for each key that it yields; a new key
- * moves those behind it, which takes some microseconds among tens of thousands.
+ * Cost: O(log n) to find the start of a range, plus one step per key. An insertion shifts the later
+ * keys, which takes a few microseconds with tens of thousands of keys.
  */
 import { type Bounds, compareBytes, withinBounds } from '@ds/storage';
 
 export class KeyOrder {
   readonly #keys: Uint8Array[];
 
-  /** @param keys each once */
+  /** @param keys must be distinct */
   constructor(keys: Iterable<Uint8Array>) {
     this.#keys = [...keys].sort(compareBytes);
   }
 
-  /** Adds a key that is not there yet. */
+  /** Adds a key, which must be absent. */
   add(key: Uint8Array): void {
     this.#keys.splice(this.#firstFrom(key), 0, key);
   }
 
-  /** Removes a key that is there. */
+  /** Removes a key, which must be present. */
   remove(key: Uint8Array): void {
     this.#keys.splice(this.#firstFrom(key), 1);
   }
 
-  /** The keys within `bounds`, in their order, or in the other one if `bounds` say so. */
+  /** The keys within `bounds`, ascending unless `bounds.reverse` is set. */
   within(bounds: Bounds): Uint8Array[] {
     const { gt, gte, prefix, reverse } = bounds;
     const starts = [gt, gte, prefix].flatMap((start) => start ?? []);
@@ -38,7 +38,7 @@ export class KeyOrder {
     return reverse ? found.reverse() : found;
   }
 
-  /** Where the first key stands that is not below `key`. */
+  /** Index of the first key that is not less than `key`. */
   #firstFrom(key: Uint8Array): number {
     let [low, high] = [0, this.#keys.length];
     while (low < high) {

@@ -1,25 +1,24 @@
 /**
- * A durable state machine over any key-value store: the user writes one function, this adds what a
- * replicated machine needs around it (applied index, sessions, snapshots).
+ * A durable state machine over any key-value store. The user supplies `apply`; this adds the
+ * applied index, client sessions and snapshots.
  *
- * Everything that a group of entries changes goes to the store in one batch together with the
- * applied index, so a crash leaves the machine at an entry, never between two. Applying is not
- * synced: the log is the durability.
+ * The changes of a batch of entries are written atomically with the applied index, so a crash never
+ * leaves an entry half applied. Writes are not synced, because the Raft log provides durability.
  *
- * No command stops the machine, since it would stop every member, and again at every opening. Where
- * the user's function throws, the command has changed nothing and is answered with a refusal. Only
- * what the store itself throws ends the member: its disk has failed, and the others go on.
+ * No command can stop the state machine, since it would stop every member, again at each restart.
+ * If `apply` throws, the command is rolled back and rejected. Only an error from the store stops
+ * the node.
  *
- * The store's keys begin with a byte that says whose they are:
+ * The first byte of a store key gives the record type:
  *
  *     00                                    position: format, applied index, applied term
  *     01 <user's key>                       the user's value
  *     02 <session u64>                      session: last used u64, acknowledged u64
- *     03 <session u64> <sequence u64>       an answer
- *     04 <session u64> <sequence u64>       nothing: the command was refused
+ *     03 <session u64> <sequence u64>       a cached result
+ *     04 <session u64> <sequence u64>       empty: the command was rejected
  *
- * Restoring first makes durable that the store is incomplete; an incomplete store opens as empty.
- * Cost per command: one map entry per key touched; sessions add two small records.
+ * A restore first durably marks the store as incomplete; an incomplete store opens as empty.
+ * Cost per command: one map entry per key written, plus two small records with a session.
  */
 import {
   argument,
@@ -51,60 +50,63 @@ import { decodePosition, encodePosition, POSITION_KEY, SPACE, storeKey } from '.
 import { ownCopy, type RecordLimits, userBounds, WriteSet } from './write-set.ts';
 
 export interface KvStateMachineOptions {
-  /** Holds the user's keys, the sessions and the applied index; nobody else writes to it. */
+  /** Holds the user's keys, the sessions and the applied index. Must have no other writer. */
   readonly store: KeyValueStore;
   /**
-   * Deterministic: depends on `transaction` and `entry` alone, also in whether it throws. A throw
-   * takes back what the command has changed, and its proposer gets `RAFT_REFUSED`.
+   * Must be deterministic: its effects, result and exceptions may depend only on its arguments. If
+   * it throws, the command is rolled back and the proposer gets `RAFT_REFUSED`.
    */
   readonly apply: (
     transaction: Transaction,
     command: Uint8Array,
     entry: CommittedEntry,
   ) => Uint8Array;
-  /** The same on every member: beyond it the session used longest ago expires. @default 10000 */
+  /**
+   * Beyond this many sessions, the least recently used one expires. Must be equal on all members.
+   * @default 10000
+   */
   readonly maxSessions?: number;
   /**
-   * The same on every member: for the answers that sessions keep; beyond it the session used
-   * longest ago expires. @default 64 MiB
+   * Total size of the results that sessions cache. Beyond it, the least recently used session
+   * expires. Must be equal on all members. @default 64 MiB
    */
   readonly maxAnswerBytes?: number;
-  /** The same on every member: `apply` can write no longer key. @default 1024 */
+  /** Maximum key length in `apply`. Must be equal on all members. @default 1024 */
   readonly maxKeyBytes?: number;
-  /** The same on every member: `apply` can write no longer value. @default 16 MiB */
+  /** Maximum length of a value or result. Must be equal on all members. @default 16 MiB */
   readonly maxValueBytes?: number;
 }
 
 /**
- * A durable machine over any store; `get` and `range` read the user's keys as of now, and throw
+ * A durable state machine over any store. `get` and `range` read the local state, and throw
  * `RAFT_RESTORING` while a snapshot is being restored.
  */
 export interface KvStateMachine extends StateMachine, Reader {
-  /** Sessions that are open. */
+  /** Number of open sessions. */
   readonly sessions: number;
-  /** Whether a snapshot takes the place of everything just now. */
+  /** Whether a snapshot is being restored. */
   readonly isRestoring: boolean;
-  /** Calls `listener` whenever reads may show something new. */
+  /** Calls `listener` after each applied batch and each restore. */
   onApplied(listener: () => void): Unsubscribe;
   snapshot(): KvStateMachineSnapshot;
 }
 
-/** Also read by `get` and `range`: the user's keys as they were after `index`, until released. */
+/** `get` and `range` read the user's keys as of `index`, until the snapshot is released. */
 export interface KvStateMachineSnapshot extends MachineSnapshot, Reader {}
 
 const NOTHING = new Uint8Array(0);
 const MIB = 2 ** 20;
 
-/** All that the machine keeps, but for the position. */
+/** Key range of all records except the position. */
 const RECORDS = { gte: Uint8Array.of(SPACE.user), lt: Uint8Array.of(SPACE.refusal + 1) } as const;
 
-/** Operations written at once while restoring or wiping. */
+/** Approximate size of one write batch during a restore or wipe. */
 const RESTORE_BATCH_BYTES = 2 ** 18;
 
 /**
- * Opens the machine that `store` holds, or an empty one. The store stays open when it closes.
- * @throws {RaftError} `RAFT_FORMAT` for a store of a newer version, `RAFT_WRONG_IDENTITY` for one
- * that holds anybody else's data.
+ * Opens the state machine in `store`, or an empty one. Closing it leaves the store open.
+ * @throws {RaftError} `RAFT_FORMAT` for another format version, `RAFT_WRONG_IDENTITY` if the store
+ *   holds foreign data.
  */
 export async function openKvStateMachine(options: KvStateMachineOptions): Promise<KvStateMachine> {
   checkOptions('openKvStateMachine', options, FIELDS);
@@ -122,7 +124,7 @@ const FIELDS: Fields<KvStateMachineOptions> = {
   maxValueBytes: integer(0),
 };
 
-/** What a group of entries came to. */
+/** Results and store operations of a batch that has run but is not yet written. */
 interface Unwritten {
   readonly results: readonly ApplyResult[];
   readonly operations: readonly Operation[];
@@ -137,7 +139,7 @@ export class KeyValueMachine implements KvStateMachine {
   readonly #limits: RecordLimits;
   readonly #listeners = new Listeners<[]>();
   #unwritten: Unwritten | undefined;
-  /** Whether the sessions in memory are those of the store, and of what is still to be written. */
+  /** Whether the in-memory session table matches the store plus the unwritten batch. */
   #isTableValid = true;
   #restoring = false;
   #closed = false;
@@ -164,7 +166,7 @@ export class KeyValueMachine implements KvStateMachine {
     return this.#listeners.add(argument('onApplied: the listener', listener, callable));
   }
 
-  /** Takes over what the store holds. */
+  /** Loads the applied position and the sessions from the store. */
   async recover(): Promise<void> {
     const position = decodePosition(this.#store.get(POSITION_KEY));
     if (!this.#restoring) checkUnshared(this.#store, position === undefined);
@@ -193,7 +195,7 @@ export class KeyValueMachine implements KvStateMachine {
   }
 
   async apply(entries: readonly CommittedEntry[], areOwn = false): Promise<readonly ApplyResult[]> {
-    // After a shortage the commands have run already: only their changes are still to be written.
+    // On a retry after a full disk, the commands have already run and only the write is repeated.
     this.#unwritten ??= this.#run(areOwn ? entries : entries.map(copied));
     const { results, operations } = this.#unwritten;
     await this.#store.write(operations);
@@ -218,7 +220,7 @@ export class KeyValueMachine implements KvStateMachine {
     return { results, operations };
   }
 
-  /** What was computed and is not written does not count: it will be computed again, or never. */
+  /** Discards the unwritten batch, and invalidates the in-memory state derived from it. */
   protected startOver(): void {
     this.#unwritten = undefined;
     this.#isTableValid = false;
@@ -237,7 +239,7 @@ export class KeyValueMachine implements KvStateMachine {
       if (position === 'incomplete') throw restoring();
       return snapshot;
     };
-    // An empty machine has no position yet; an incomplete one takes no snapshots.
+    // An empty store has no position yet, and an incomplete one cannot be read.
     const { index, term } =
       position === 'incomplete' || !position ? { index: 0, term: 0 } : position;
     return {
@@ -307,7 +309,7 @@ export class KeyValueMachine implements KvStateMachine {
     return result;
   }
 
-  /** Has a command do its work, whole or not at all. */
+  /** Runs a command atomically: an exception rolls back its changes. */
   #perform(entry: CommittedEntry, changes: WriteSet): ApplyResult {
     changes.begin();
     try {
@@ -318,12 +320,12 @@ export class KeyValueMachine implements KvStateMachine {
     }
   }
 
-  /** What a command does, and its result: bytes that nobody else has. A throw takes all back. */
+  /** Executes a command and returns its result in an unshared buffer. */
   protected perform(entry: CommittedEntry, changes: WriteSet): Uint8Array {
     return this.callApply(entry, changes);
   }
 
-  /** Has the user's function do its work, and trusts it with nothing. */
+  /** Calls the user's `apply`, then validates and copies its result. */
   protected callApply(
     { index, term, kind, tag, command }: CommittedEntry,
     transaction: Transaction,
@@ -332,13 +334,13 @@ export class KeyValueMachine implements KvStateMachine {
     const result: unknown = this.#apply(transaction, command, entry);
     const { maxValueBytes } = this.#limits;
     if (argument('apply: the result', result, bytes).length > maxValueBytes) {
-      throw new RangeError(`an answer exceeds the limit of ${maxValueBytes} bytes`);
+      throw new RangeError(`apply: the result exceeds the limit of ${maxValueBytes} bytes`);
     }
-    // The bytes of the command are nobody else's already.
+    // The command's buffer is already unshared.
     return result === command ? command : ownCopy(result as Uint8Array);
   }
 
-  /** What a snapshot holds: all but the position, which travels beside it. */
+  /** A snapshot holds all records except the position, which is sent separately. */
   protected *snapshotRecords(source: Reader): Iterable<SnapshotRecord> {
     yield* source.range({ ...RECORDS, views: true });
   }
@@ -352,7 +354,10 @@ export class KeyValueMachine implements KvStateMachine {
     this.appliedTerm = term;
   }
 
-  /** Deletes everything; the position goes last, so that a crash finds the store incomplete. */
+  /**
+   * Deletes all records but keeps the position, so that after a crash the store is still
+   * incomplete.
+   */
   async #wipe(): Promise<void> {
     this.table.clear();
     let operations: Operation[] = [];
@@ -370,8 +375,8 @@ export class KeyValueMachine implements KvStateMachine {
 }
 
 /**
- * The machine replaces all that its store holds when a snapshot arrives, so nobody else's data may
- * be there. What others add later is not touched, and is noticed at the next opening.
+ * Rejects a store with foreign keys, because a restore replaces the store's contents. Keys that are
+ * added later outside the state machine's range are left alone and detected at the next start.
  */
 function checkUnshared(store: Reader, isNew: boolean): void {
   const others: readonly Bounds[] = isNew
@@ -379,13 +384,13 @@ function checkUnshared(store: Reader, isNew: boolean): void {
     : [{ gt: POSITION_KEY, lt: RECORDS.gte }, { gte: RECORDS.lt }];
   for (const bounds of others) {
     for (const { key } of store.range({ ...bounds, limit: 1 })) {
-      const text = `the store holds data that is not the machine's, such as the key ${key}: give the machine a store of its own`;
+      const text = `the store holds foreign data, such as the key ${key}: give the state machine a store of its own`;
       throw new RaftError('RAFT_WRONG_IDENTITY', text);
     }
   }
 }
 
-/** The entry with bytes that a command may change. */
+/** Copies an entry, so that `apply` may mutate its command. */
 function copied(entry: CommittedEntry): CommittedEntry {
   const { index, term, kind, tag, command } = entry;
   return { index, term, kind, tag, command: ownCopy(command) };
@@ -393,23 +398,21 @@ function copied(entry: CommittedEntry): CommittedEntry {
 
 const REFUSED = { ok: false, code: 'RAFT_REFUSED' } as const;
 
-/** Every member has to take what one member takes, whatever its store. */
+/** The store must accept every record that the limits allow, or members could diverge. */
 function checkStoreLimits(
   store: KeyValueStore,
   { maxKeyBytes, maxValueBytes }: RecordLimits,
 ): void {
-  // A key of ours begins with a byte that says whose it is; a session's answer has 17.
+  // Keys have a one-byte prefix; a cached result's key has 17 bytes and the position has 18.
   const [keys, values] = [Math.max(maxKeyBytes + 1, 17), Math.max(maxValueBytes, 18)];
   if (store.maxKeyBytes >= keys && store.maxValueBytes >= values) return;
   throw new RangeError(
-    `the store takes keys of ${store.maxKeyBytes} and values of ${store.maxValueBytes} bytes, ` +
-      `and the machine needs ${keys} and ${values}: set maxKeyBytes and maxValueBytes, ` +
-      'the same on every member',
+    `the store accepts keys of ${store.maxKeyBytes} and values of ${store.maxValueBytes} bytes, ` + `but the state machine needs ${keys} and ${values}: set maxKeyBytes and maxValueBytes, ` + 'to the same values on every member',
   );
 }
 
 function restoring(): RaftError {
-  const text = 'a snapshot is being restored: the machine is incomplete';
+  const text = 'the state machine is unreadable while a snapshot is being restored; retry shortly';
   return new RaftError('RAFT_RESTORING', text);
 }
 
@@ -461,6 +464,6 @@ function loadSessions(store: Reader): Map<number, Session> {
 function corruptSessionError(key: Uint8Array): RaftError {
   return new RaftError(
     'RAFT_CORRUPT',
-    `the store holds a session record that cannot be: key ${key}`,
+    `the store holds a corrupt session record: key ${key}`,
   );
 }

@@ -1,13 +1,13 @@
 /**
- * The bytes of a store machine's snapshot: all its records in key order, checked as a whole.
+ * Snapshot format of the key-value state machine: all records in key order, with one checksum.
  *
  *     "DSRAFTMS"  version u32
  *     { keyLength u32, valueLength u32, key, value }...
  *     0 u32  count u64  crc u32
  *
- * Numbers are big-endian; no key is empty, so a key length of 0 ends the records. The CRC-32 covers
- * everything before it. A reader that finds damage throws before it reports the end; what it has
- * yielded by then must not be used.
+ * Numbers are big-endian. No key is empty, so a key length of 0 ends the records. The CRC-32 covers
+ * all preceding bytes. On corruption the reader throws before it finishes, and the records yielded
+ * so far must be discarded.
  */
 import { crc32 } from '@ds/storage';
 import { readU64, writeU64 } from '../big-endian.ts';
@@ -23,7 +23,7 @@ const VERSION = 2;
 const HEADER_BYTES = 12;
 const CHUNK_BYTES = 2 ** 16;
 
-/** The snapshot of `records` in pieces of about 64 KiB, or as large as one record. */
+/** Encodes `records` in chunks of about 64 KiB, or larger if one record is. */
 export function* writeSnapshot(records: Iterable<SnapshotRecord>): Generator<Uint8Array> {
   const header = new Uint8Array(HEADER_BYTES);
   header.set(MAGIC);
@@ -67,8 +67,8 @@ export function* writeSnapshot(records: Iterable<SnapshotRecord>): Generator<Uin
 }
 
 /**
- * The records of a snapshot that arrives in pieces of any size.
- * @throws {RaftError} `RAFT_FORMAT` for another format, `RAFT_CORRUPT` for damage.
+ * Decodes a snapshot from chunks of any size.
+ * @throws {RaftError} `RAFT_FORMAT` for another format, `RAFT_CORRUPT` for corruption.
  */
 export async function* readSnapshot(
   chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
@@ -77,7 +77,7 @@ export async function* readSnapshot(
   const header = await source.take(HEADER_BYTES);
   const isOurs = MAGIC.every((byte, i) => header[i] === byte);
   if (!isOurs || u32(header, 8) !== VERSION) {
-    throw new RaftError('RAFT_FORMAT', 'not a snapshot of a store machine that this version reads');
+    throw new RaftError('RAFT_FORMAT', `not a key-value state machine snapshot of format version ${VERSION}`);
   }
   let count = 0;
   for (;;) {
@@ -97,7 +97,7 @@ export async function* readSnapshot(
   }
 }
 
-/** Bytes on demand from pieces of any size, with a running checksum of what was taken. */
+/** Reads exact byte counts from chunks of any size, and keeps a running checksum. */
 class Buffered {
   readonly #chunks: AsyncIterator<Uint8Array> | Iterator<Uint8Array>;
   #current: Uint8Array = new Uint8Array(0);
@@ -113,7 +113,7 @@ class Buffered {
     const parts: Uint8Array[] = [];
     for (let missing = bytes; missing > 0; ) {
       if (this.#at === this.#current.length && !(await this.#next())) {
-        throw new RaftError('RAFT_CORRUPT', 'the snapshot ends too early');
+        throw new RaftError('RAFT_CORRUPT', 'the snapshot is truncated');
       }
       const part = this.#current.subarray(this.#at, this.#at + missing);
       this.#at += part.length;

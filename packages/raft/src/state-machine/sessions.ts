@@ -1,35 +1,34 @@
 /**
- * Client sessions: what makes a retried command apply once (thesis section 6.3).
+ * Client sessions, which deduplicate retried commands (thesis section 6.3).
  *
- * A session's id is the log index of its registration. Per session the table keeps the answers to
- * commands that the client has not acknowledged; a command whose answer is kept is answered again
- * and not applied. A forgotten session's commands are refused, never applied twice.
+ * A session's id is the log index of its registration. The table caches the result of each
+ * unacknowledged command, and a duplicate gets that result without being applied. Commands of an
+ * expired session are rejected, never applied twice.
  *
- * What a client does not acknowledge must not fill the members' memory. So a command also stands
- * for the acknowledgement of all that lie `MAX_UNACKNOWLEDGED` before it, and a session whose
- * answers take an eighth of all room loses the older half of them, so that one client cannot push
- * the others out. When there are too many sessions, or their answers take too much, the session
- * used longest ago, by log index, is forgotten: every member forgets the same one at the same
- * entry.
+ * Memory is bounded even if clients never acknowledge. A command implicitly acknowledges sequences
+ * at least `MAX_UNACKNOWLEDGED` below its own. A session that exceeds an eighth of `maxAnswerBytes`
+ * loses the older half of its results, so that one client cannot evict the others. Beyond
+ * `maxSessions` or `maxAnswerBytes`, the least recently used session expires. Recency is measured
+ * by log index, so all members expire the same session at the same entry.
  *
- * The table lives in memory and, record by record, in the store: in the same batch as what the
- * commands changed. Invariant: sessions are in the order of their last use.
- * Cost: O(1) per command, plus one record in the store per answer kept.
+ * The table is kept in memory and in the store, written atomically with the commands' changes.
+ * Invariant: sessions are ordered by last use. Cost: O(1) per command, and one store record per
+ * cached result.
  */
 import type { SessionTag } from '../log/entry.ts';
 
-/** What the machine said; or that it refused the command, which then changed nothing. */
+/** A cached result, or `'refused'` if the state machine rejected the command. */
 export type Answer = Uint8Array | 'refused';
 
 export interface Session {
   lastUsed: number;
   acknowledged: number;
   readonly answers: Map<number, Answer>;
-  /** What these take; the table counts it. */
+  /** Total size of `answers`, maintained by the table. */
   answerBytes: number;
 }
 
-/** Where the table's records go. */
+/** Persists the table's changes. */
 export interface SessionRecords {
   putSession(id: number, session: Session): void;
   deleteSession(id: number): void;
@@ -37,7 +36,7 @@ export interface SessionRecords {
   deleteAnswer(id: number, sequence: number, answer: Answer): void;
 }
 
-/** What is to be done with a command that carries a tag. */
+/** How to handle a tagged command. */
 export type Admission =
   | { readonly kind: 'apply' }
   | { readonly kind: 'answered'; readonly answer: Answer }
@@ -46,17 +45,17 @@ export type Admission =
 
 export interface SessionLimits {
   readonly maxSessions: number;
-  /** For the answers of all sessions together. */
+  /** Limit on the cached results of all sessions together. */
   readonly maxAnswerBytes: number;
 }
 
-/** Answers kept for one session, at most. */
+/** Maximum cached results per session. */
 export const MAX_UNACKNOWLEDGED = 8_192;
 
-/** The part of `maxAnswerBytes` that one session may take. */
+/** Fraction of `maxAnswerBytes` that one session may use. */
 const SHARE = 1 / 8;
 
-/** What an answer costs in memory beside its bytes, in this table and in a store; about. */
+/** Approximate memory overhead of one cached result, in this table and in the store. */
 const ANSWER_OVERHEAD_BYTES = 512;
 
 const APPLY: Admission = { kind: 'apply' };
@@ -103,7 +102,9 @@ export class SessionTable {
     this.#enforceLimits(records);
   }
 
-  /** Decides about a command at `index` and notes that its session is in use. */
+  /**
+   * Classifies the command at `index`, processes its acknowledgement and marks the session as used.
+   */
   admit(index: number, tag: SessionTag, records: SessionRecords): Admission {
     const session = this.#sessions.get(tag.session);
     if (session === undefined) return { kind: 'expired' };
@@ -120,7 +121,7 @@ export class SessionTable {
     return answer === undefined ? APPLY : { kind: 'answered', answer };
   }
 
-  /** Keeps the answer to a command that was admitted and applied. */
+  /** Caches the result of a command that was admitted and applied. */
   answer(tag: SessionTag, answer: Answer, records: SessionRecords): void {
     const session = this.#sessions.get(tag.session)!;
     session.answers.set(tag.sequence, answer);
@@ -131,11 +132,11 @@ export class SessionTable {
     this.#enforceLimits(records);
   }
 
-  /** Forgets the older half of a session's answers when they take more than its share. */
+  /** Discards the older half of a session's results if they exceed its share. */
   #enforceShare(id: number, session: Session, records: SessionRecords): void {
     const share = this.#limits.maxAnswerBytes * SHARE;
     if (session.answerBytes <= share || session.answers.size === 1) return;
-    // By their sequences: a member that has restarted finds them in another order.
+    // Sort by sequence for determinism: insertion order differs on a member that has restarted.
     const sequences = [...session.answers.keys()].sort((a, b) => a - b);
     sequences.pop();
     let left = session.answerBytes;
@@ -149,7 +150,7 @@ export class SessionTable {
     records.putSession(id, session);
   }
 
-  /** Forgets the answers up to `acknowledged`. There are at most `MAX_UNACKNOWLEDGED`. */
+  /** Discards the results up to `acknowledged`, of which there are at most `MAX_UNACKNOWLEDGED`. */
   #acknowledge(id: number, session: Session, acknowledged: number, records: SessionRecords): void {
     const { answers } = session;
     const news = acknowledged - session.acknowledged;

@@ -1,8 +1,8 @@
-/** How the store machine spells its keys and small records; kv-state-machine.ts draws the table. */
+/** Encodes the key-value state machine's keys and small records; see kv-state-machine.ts. */
 import { readU64, writeU64 } from '../big-endian.ts';
 import { RaftError } from '../errors.ts';
 
-/** The first byte of a key: whose it is. */
+/** The first byte of a key, by record type. */
 export const SPACE = { position: 0, user: 1, session: 2, answer: 3, refusal: 4 } as const;
 
 export const POSITION_KEY: Uint8Array = Uint8Array.of(SPACE.position);
@@ -18,7 +18,7 @@ export function storeKey(space: number, key: Uint8Array): Uint8Array {
   return full;
 }
 
-/** A key of numbers, in their order. */
+/** A key of one or two u64 values, which sorts numerically. */
 export function u64Key(space: number, first: number, second?: number): Uint8Array {
   const key = new Uint8Array(second === undefined ? 9 : 17);
   key[0] = space;
@@ -47,7 +47,7 @@ export function encodePosition(position: Position | 'incomplete'): Uint8Array {
   return bytes;
 }
 
-/** @throws {RaftError} `RAFT_FORMAT` for what this version did not write. */
+/** @throws {RaftError} `RAFT_FORMAT` for another format version. */
 export function decodePosition(bytes: Uint8Array | undefined): Position | 'incomplete' | undefined {
   if (bytes === undefined) return undefined;
   if (bytes.length === 18 && bytes[0] === 1) {
@@ -58,8 +58,7 @@ export function decodePosition(bytes: Uint8Array | undefined): Position | 'incom
   }
   if (bytes.length !== 18 || bytes[0] !== FORMAT || bytes[1]! > STATE_INCOMPLETE) {
     const text =
-      'the store was written by another version of the machine: open it with that version, and ' +
-      'carry over what it holds by a backup';
+      'the store was written by another version of the state machine: open it with that version, and ' + 'transfer its contents with a backup';
     throw new RaftError('RAFT_FORMAT', text);
   }
   if (bytes[1] === STATE_INCOMPLETE) return 'incomplete';

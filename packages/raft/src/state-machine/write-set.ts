@@ -1,13 +1,13 @@
 /**
- * What a group of entries has changed so far: later entries of the group see it, and the store gets
- * it in one batch.
+ * Buffers the changes of a batch of entries. Later entries in the batch read them, and the store
+ * receives them as one atomic write.
  *
- * A command counts whole or not at all: what it changed before its function threw is taken back.
- * Whatever a command does wrong throws here, by rules that are the same on every member, and never
- * in the store. So what the store throws is the store's own failure, and that ends the member.
+ * Each command is atomic: its changes are rolled back if it throws. Invalid operations throw here,
+ * by limits that are equal on all members, and never reach the store. An error from the store is
+ * therefore a local failure and stops the node.
  *
- * Cost: one map entry per key touched. The first range sorts the keys changed so far; from then on
- * a range costs what it yields, however much the group has changed.
+ * Cost: one map entry per key written. The first range read sorts the changed keys; later ones cost
+ * only the entries they yield, regardless of the batch size.
  */
 import { argument, bytes } from '@ds/internal';
 import {
@@ -25,7 +25,7 @@ import { KeyOrder } from './key-order.ts';
 import type { Answer, Session, SessionRecords } from './sessions.ts';
 import { SPACE, storeKey, u64Key, u64Pair } from './store-keys.ts';
 
-/** The same on every member. */
+/** Must be equal on all members. */
 export interface RecordLimits {
   readonly maxKeyBytes: number;
   readonly maxValueBytes: number;
@@ -39,19 +39,19 @@ interface Change {
 type Before = readonly [key: string, change: Change | undefined];
 
 const NOTHING = new Uint8Array(0);
-/** Never added to: of a group that changes nothing, a map of its own would be most of the cost. */
+/** Shared and never mutated. Allocating a map would dominate the cost of a batch without writes. */
 const UNCHANGED = new Map<string, Change>();
 const UNTOUCHED: Before[] = [];
 
 export class WriteSet implements Transaction, SessionRecords {
-  /** What the store threw, if it did: then no result that was computed counts. */
+  /** The store's error, if it threw. All results of the batch are then invalid. */
   failure: { readonly cause: unknown } | undefined;
   readonly #store: KeyValueStore;
   readonly #limits: RecordLimits;
   #changed: Map<string, Change> = UNCHANGED;
-  /** The keys of `#changed`; from the first range on, since most groups have none. */
+  /** Sorted keys of `#changed`. Built on the first range read, since most batches have none. */
   #order: KeyOrder | undefined;
-  /** How the keys were before the command that is at work. */
+  /** Undo log of the current command. */
   #before: Before[] = UNTOUCHED;
   #open = true;
 
@@ -60,12 +60,12 @@ export class WriteSet implements Transaction, SessionRecords {
     this.#limits = limits;
   }
 
-  /** Another command begins. */
+  /** Starts a new command with an empty undo log. */
   begin(): void {
     this.#before = UNTOUCHED;
   }
 
-  /** Takes back what was changed since the last `begin`. */
+  /** Rolls back the changes since the last `begin`. */
   takeBack(): void {
     for (const [key, change] of this.#before.reverse()) {
       if (change === undefined) {
@@ -92,7 +92,7 @@ export class WriteSet implements Transaction, SessionRecords {
     this.give(key, ownCopy(argument('put: the value', value, bytes)));
   }
 
-  /** As `put`, for a value that nobody else has: it is not copied. */
+  /** Like `put`, but takes ownership of `value` instead of copying it. */
   give(key: Uint8Array, value: Uint8Array): void {
     const full = this.#userKey(key);
     const { maxValueBytes } = this.#limits;
@@ -120,7 +120,7 @@ export class WriteSet implements Transaction, SessionRecords {
     }
   }
 
-  /** What the store has and what has changed, in one order. */
+  /** Merges the stored entries with the buffered changes, in key order. */
   *#merged(bounds: Bounds): Iterable<Entry> {
     const order = bounds.reverse ? -1 : 1;
     const changed = this.#changedWithin(bounds);
@@ -131,7 +131,7 @@ export class WriteSet implements Transaction, SessionRecords {
         if (order * compareBytes(key, entry.key) >= 0) break;
         if (value !== undefined) yield { key: ownCopy(key), value: ownCopy(value) };
       }
-      // A changed one comes in its own turn.
+      // A changed key is yielded from `changed` instead.
       if (this.#changeOf(entry.key) === undefined) yield entry;
     }
     for (const { key, value } of changed.slice(at)) {
@@ -180,7 +180,7 @@ export class WriteSet implements Transaction, SessionRecords {
     this.#changed.set(text, { key, value });
   }
 
-  /** The user's function has returned: what it kept is of no use any more. */
+  /** Ends the batch, so that a transaction retained by the user's function throws when used. */
   close(): void {
     this.#open = false;
   }
@@ -212,30 +212,30 @@ function answerKey(id: number, sequence: number, answer: Answer): Uint8Array {
 }
 
 /**
- * What goes in and out of the user's function is copied. Members group entries differently, and
- * bytes that are changed afterwards would show only in the rest of the same group: members would
- * differ.
+ * Copies bytes that pass into or out of the user's function. Members batch entries differently, so
+ * a later mutation of a shared buffer would be visible on only some of them, and they would
+ * diverge.
  */
 export function ownCopy(bytes: Uint8Array): Uint8Array {
   return bytes.length === 0 ? NOTHING : copyPlain(bytes);
 }
 
-/** One character per byte: a map's key with the same equality. */
+/** Encodes bytes as a string, one character per byte, for use as a map key. */
 export function textOf(key: Uint8Array): string {
   let text = '';
   for (let at = 0; at < key.length; at += 4096) {
     const part = key.length <= 4096 ? key : key.subarray(at, at + 4096);
-    // A spread would go through an iterator, for five times the cost.
+    // A spread would use an iterator and be five times slower.
     text += String.fromCharCode.apply(null, part as unknown as number[]);
   }
   return text;
 }
 
-/** The user's bounds in the space of the user's keys. */
+/** Translates the user's range bounds into bounds on prefixed store keys. */
 export function userBounds({ gt, gte, lt, lte, prefix, ...rest }: Bounds): Bounds {
   const bound = (key: Uint8Array): Uint8Array => storeKey(SPACE.user, key);
   const start = gt ? { gt: bound(gt) } : { gte: bound(gte ?? NOTHING) };
-  // Without an upper bound: everything before the next space.
+  // Without an upper bound, stop before the next record type.
   const end = lte ? { lte: bound(lte) } : { lt: lt ? bound(lt) : Uint8Array.of(SPACE.user + 1) };
   if (prefix === undefined) return { ...rest, ...start, ...end };
   // A store written for release 78e7923 would ignore `prefix`.
@@ -244,5 +244,5 @@ export function userBounds({ gt, gte, lt, lte, prefix, ...rest }: Bounds): Bound
 }
 
 function ended(): TypeError {
-  return new TypeError('a transaction ends when apply returns');
+  return new TypeError('a transaction must not be used after apply has returned');
 }

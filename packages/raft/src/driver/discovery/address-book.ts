@@ -1,10 +1,10 @@
 /**
- * Where the others are reached: tells the transport, where it lets itself be told.
+ * Passes peer addresses from the configuration to the transport, if it supports `setPeer`.
  *
- * The transport may have been given addresses when it was opened, and the log remembers those of
- * its last life. Either may be out of date: all nodes have moved at once, or the given list is as
- * old as the group. So the given one counts at first, and while it leads nowhere the two take
- * turns. An address that arrives later, with a newer configuration, counts alone.
+ * At startup there are two sources: the addresses given to the transport and those stored in the
+ * log. Either may be stale, because all nodes may have moved together or the given list may be old.
+ * The given address is tried first, and the two alternate until one connects. An address from a
+ * newer configuration replaces both.
  */
 import type { NodeId } from '@ds/transport';
 import { type Configuration, memberInfo } from '../../members/configuration.ts';
@@ -13,12 +13,12 @@ import type { RaftTransport } from '../../node/node.ts';
 export interface AddressBookOptions {
   readonly self: NodeId;
   readonly transport: RaftTransport;
-  /** The one that the log held at opening. */
+  /** The configuration found in the log at startup. */
   readonly remembered: Configuration;
   readonly refused: (id: NodeId, error: Error) => void;
 }
 
-/** Looks without a connection until the other address is tried. */
+/** Checks without a connection before switching to the other address. */
 const MAX_FAILED_CHECKS = 3;
 
 interface AddressCandidates {
@@ -29,7 +29,7 @@ interface AddressCandidates {
 
 export class AddressBook {
   readonly #options: AddressBookOptions;
-  /** As the latest configuration has them. */
+  /** Addresses in the latest configuration. */
   readonly #known = new Map<NodeId, string>();
   readonly #candidates = new Map<NodeId, AddressCandidates>();
 
@@ -45,7 +45,7 @@ export class AddressBook {
     }
   }
 
-  /** A configuration has arrived. */
+  /** Applies the addresses that changed in a new configuration. */
   follow({ places }: Configuration): void {
     for (const [id, { address }] of Object.entries(places)) {
       if (id === this.#options.self || address === '' || this.#known.get(id) === address) continue;
@@ -55,7 +55,7 @@ export class AddressBook {
     }
   }
 
-  /** Called now and then: whoever is not reached may be at the other address. */
+  /** Called periodically. Switches unreachable peers to their other candidate address. */
   checkConnections(): void {
     if (this.#candidates.size === 0) return;
     const connected = new Set(this.#options.transport.peers());

@@ -2,7 +2,7 @@
  * Bootstrap and join handshake. Nodes without data exchange hello messages:
  *
  *  1. Once every initial member has reported an empty log, each computes the same first
- *     configuration. The cluster id is the smallest of their disk ids.
+ *     configuration. The group id is the smallest of their disk ids.
  *  2. If one of them already belongs to a cluster, the others ask its leader to join. A leader may
  *     crash after adding them as learners; the next leader then finishes the promotion.
  *  3. A member whose address has changed also sends a hello, and the leader writes the new address
@@ -38,9 +38,9 @@ export interface BootstrapOptions {
   readonly alerts: OperatorAlerts;
   readonly sendHello: (to: NodeId, hello: Hello) => void;
   readonly step: (event: RaftEvent) => void;
-  /** This member takes no more part. */
+  /** Stops this node with the given error. */
   readonly end: (why: RaftError) => void;
-  /** Carries a change of members out, from beginning to end. */
+  /** Runs a membership change to completion. */
   readonly change: (changes: readonly MemberChange[]) => Promise<unknown>;
 }
 
@@ -52,12 +52,12 @@ export class Bootstrap {
   readonly #identity: PeerIdentity;
   #seen: Configuration | undefined;
   #wasLeader = false;
-  /** Nodes without data that are to found the group with this one. */
+  /** Initial members that have reported an empty log. */
   readonly #initialMembers = new Map<NodeId, MemberInfo>();
   readonly #joinRequests = new Map<NodeId, MemberInfo>();
-  /** Changes under way that this node has begun by itself. */
+  /** Membership changes in progress that this node started automatically. */
   readonly #changing = new Set<string>();
-  /** Strangers that were answered in this interval: once each. */
+  /** Rejected nodes and non-members already answered in the current retry interval. */
   readonly #repliedTo = new Set<NodeId>();
   #timer: Timer | undefined;
 
@@ -68,21 +68,21 @@ export class Bootstrap {
       ...context.options,
       remembered: context.core.configuration,
       refused: (id, { message }) => {
-        const problem = `the transport refuses the address of '${id}': ${message}`;
+        const problem = `the transport rejected the address of '${id}': ${message}`;
         context.alerts.raise(`address of ${id}`, problem);
       },
     });
   }
 
-  /** Nodes without data that would join. */
+  /** Empty nodes that have asked to join; reported only on the leader. */
   get joinRequests(): NodeId[] {
     return this.#context.core.role === 'leader' ? [...this.#joinRequests.keys()] : [];
   }
 
-  /** What is known of a node that has greeted: its disk and its address. */
+  /** Completes a change with the disk id, address and message limit from the node's hello. */
   withMemberInfo(change: MemberChange): MemberChange {
     if (change.type === 'remove') return change;
-    // Who adds a member whose disk was lost has to hear that it must be removed first.
+    // Pass the new disk id, so that re-adding a wiped member fails with 'other-disk'.
     const otherDisk = this.#identity.replacedDisks.get(change.id);
     if (otherDisk !== undefined) return { ...change, disk: otherDisk };
     const reported = this.#joinRequests.get(change.id);
@@ -90,7 +90,7 @@ export class Bootstrap {
     return { ...change, ...reported, address: change.address ?? reported.address };
   }
 
-  /** Looks whether the configuration has changed, and whether anything is to be told. */
+  /** Reacts to a change of configuration or leadership. Called after every flush. */
   update(): void {
     const { core } = this.#context;
     const { configuration } = core;
@@ -108,14 +108,14 @@ export class Bootstrap {
   }
 
   /**
-   * A node has connected. If it belongs to the group that this one replaces, it has to learn that.
+   * After `forceNewCluster`, sends each new peer a hello, in case it belongs to the old cluster.
    */
   onPeerConnected(id: NodeId): void {
     if (this.#context.core.configuration.former !== undefined) this.#sendHello(id, false);
     this.announce();
   }
 
-  /** Greets everybody who may want to know this node, and again after a while. */
+  /** Sends a hello to all known nodes if the configuration misdescribes this one, and repeats. */
   announce(): void {
     const { core, options } = this.#context;
     if (this.#needsAnnouncement()) {
@@ -123,7 +123,7 @@ export class Bootstrap {
         this.#handleHelloAsLeader(options.self, this.#ownInfo, this.#hello(false));
       }
       const known = [...options.members, ...options.transport.peers(), ...core.status().members];
-      // The very same for all, so that it is encoded once.
+      // Share one object, so that it is encoded once.
       const hello = this.#hello(true);
       for (const id of new Set(known)) if (id !== options.self) this.#context.sendHello(id, hello);
     }
@@ -140,7 +140,7 @@ export class Bootstrap {
     }
     const { former } = configuration;
     const isSuccessor = former !== undefined && former.group === identity.group;
-    // With nothing in its log this node is free to join: it has only heard of its former group.
+    // This node's log is empty, so it can abandon the old cluster and join the successor.
     if (isSuccessor && core.end.index === 0) this.#reset();
     else if (isSuccessor) {
       const why = supersededError(from, former, core);
@@ -156,7 +156,7 @@ export class Bootstrap {
     if (isCompatible && core.role === 'leader') this.#handleHelloAsLeader(from, reported, hello);
     else if (isCompatible && core.configuration.voters.length === 0) {
       this.addresses.follow(configuration);
-      // One that has begun alone, and has nothing in its log yet, leads a group of its own.
+      // A node that used `bootstrapAlone` has voters even while its log is still empty.
       const { voters } = configuration;
       const isFree = voters.length === 0 || isSameSet(voters, members);
       const isInitialMember = isEmpty && isFree && isSameSet(members, options.members);
@@ -165,7 +165,7 @@ export class Bootstrap {
       if (isEmpty && members.length > 0 && options.members.length > 0 && !isInitialMember) {
         this.#identity.warn(
           from,
-          `'${from}' was told of other members: give all nodes the same list`,
+          `'${from}' was started with different members: give all nodes the same members list`,
         );
       }
       this.#tryBootstrap();
@@ -184,14 +184,14 @@ export class Bootstrap {
     this.#timer?.cancel();
   }
 
-  /** Forgets a group that never came to be. */
+  /** Abandons a bootstrapped configuration under which this node has stored no entries. */
   #reset(): void {
     this.#identity.clearAdoptedGroup();
     this.#initialMembers.clear();
     this.#context.step({ kind: 'bootstrap', configuration: initialConfiguration([]) });
   }
 
-  /** Founds the group when all of its nodes are known to be new. */
+  /** Bootstraps the cluster once all initial members have reported empty logs. */
   #tryBootstrap(): void {
     const { core, options, step } = this.#context;
     const { members, self } = options;
@@ -203,7 +203,7 @@ export class Bootstrap {
     step({ kind: 'bootstrap', configuration });
   }
 
-  /** The leader has heard who `from` is: a newcomer, or a member that has moved. */
+  /** Handles a join request, or a member's new address or message limit. */
   #handleHelloAsLeader(from: NodeId, reported: MemberInfo, { isEmpty }: Hello): void {
     const { core, options } = this.#context;
     const { configuration } = core;
@@ -221,7 +221,7 @@ export class Bootstrap {
     this.#change({ type: 'moved', id: from, ...reported, address });
   }
 
-  /** Gives their vote to those whose addition was cut short, as by a crash of the leader before. */
+  /** Resumes learner promotions that were interrupted, for example by a leader crash. */
   #finishPromotions(): void {
     const { core } = this.#context;
     if (core.role !== 'leader') return;
@@ -231,9 +231,9 @@ export class Bootstrap {
     if (votersNext.length > 0) this.#scheduleRetry();
   }
 
-  /** Asks for the change. If it is refused, the node will ask again. */
+  /** Starts a change. A failure is not fatal, because the node repeats its hello. */
   #change(change: MemberChange): void {
-    // By kind as well: who is to get a vote may have to move first, to be reached at all.
+    // Keyed by type too: a learner may need an address change before its promotion can finish.
     const about = `${change.type} ${change.id}`;
     if (this.#changing.has(about)) return;
     this.#changing.add(about);
@@ -245,7 +245,7 @@ export class Bootstrap {
       .finally(() => this.#changing.delete(about));
   }
 
-  /** Whether the others do not know this node as it is. */
+  /** Whether this node has no cluster yet, or its configuration entry is out of date. */
   #needsAnnouncement(): boolean {
     const { core, options } = this.#context;
     const { configuration } = core;

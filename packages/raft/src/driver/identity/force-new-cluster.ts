@@ -1,12 +1,11 @@
 /**
- * The way back when a majority of a group is lost for good: one member that is left goes on alone,
- * with all that its log holds, as the first of a new group.
+ * Disaster recovery after permanent loss of quorum: one surviving member becomes the only voter of
+ * a new cluster, keeping its entire log.
  *
- * Nothing can tell for certain whether the lost members had acknowledged more. So a person decides,
- * once, for a node that is not running. The new group has an identity of its own, refuses members
- * of the old one, and remembers which group it goes on for, and from where. A member of the old one
- * that meets it stops, unless it has entries that the new group lacks: then a person has to see to
- * it (superseded-cluster.ts).
+ * The lost members may have committed further entries, so this can lose data. An operator must run
+ * it, once, on a stopped node. The new cluster has a new group id, rejects members of the old one,
+ * and records the old group id and its last inherited entry. An old member that contacts it stops,
+ * unless it has entries that the new cluster lacks (superseded-cluster.ts).
  */
 import { callable, checkOptions, type Fields, object, required } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
@@ -18,21 +17,21 @@ import { encodeConfiguration } from '../../members/configuration-codec.ts';
 import { count, nodeId } from '../../validators.ts';
 
 export interface ForceNewClusterOptions {
-  /** Of the member that goes on. No node has it open. */
+  /** The surviving member's log. No node may be using it. */
   readonly log: RaftLog;
   readonly self: NodeId;
-  /** That of the member's machine: so it can tell more exactly what is kept. @default not known */
+  /** The state machine's applied index, which can raise the reported `keptIndex`. @default 0 */
   readonly appliedIndex?: number;
-  /** A number in [0, 1). @default Math.random */
+  /** Returns a number in [0, 1). @default Math.random */
   readonly random?: () => number;
 }
 
 export interface ForceNewClusterResult {
-  /** Everything that was acknowledged up to this entry is kept, for certain. */
+  /** All committed entries up to this index are guaranteed to be kept. */
   readonly keptIndex: number;
   /**
-   * Acknowledged entries that are lost now, as far as this member had heard: where it is not 0,
-   * another member that is left may have them.
+   * Number of committed entries that this member knows it lacks. If it is not 0, another surviving
+   * member may have them.
    */
   readonly lostEntries: number;
 }
@@ -45,11 +44,10 @@ const FIELDS: Fields<ForceNewClusterOptions> = {
 };
 
 /**
- * Makes `self` the only member of a new group that begins with this log, durably. Open the node
- * with the log afterwards, then add new members, with new or emptied disks. Make sure before that
- * the lost members cannot start again: a majority of them that does not reach the new group would
- * be a second group of these names.
- * @throws {RaftError} `RAFT_UNSAFE_CHANGE` when the log does not belong to a member with a vote.
+ * Durably makes `self` the only member of a new cluster that inherits this log. Then open the node
+ * with the log, and add members with empty directories. First make sure that the lost members
+ * cannot restart: a majority of them, out of reach of the new cluster, would cause a split brain.
+ * @throws {RaftError} `RAFT_UNSAFE_CHANGE` if `self` is not a voter in this log.
  */
 export async function forceNewCluster(
   options: ForceNewClusterOptions,
@@ -59,7 +57,7 @@ export async function forceNewCluster(
   const { hardState, lastIndex, configurations } = log.recovered();
   const before = configurations.at(-1)?.configuration;
   if (before === undefined || ![...before.voters, ...before.outgoing].includes(self)) {
-    const text = `'${self}' has no vote in the group of this log: nothing can go on from here`;
+    const text = `'${self}' has no vote in this log's configuration: run forceNewCluster on a voter`;
     throw new RaftError('RAFT_UNSAFE_CHANGE', text, { refusal: 'no-such-member' });
   }
   const group = randomId(random);
@@ -73,19 +71,19 @@ export async function forceNewCluster(
   const command = encodeConfiguration(configuration);
   const term = hardState.term + 1;
   log.write({
-    // What the others had counts no more.
+    // The old members' watermarks no longer apply.
     hardState: { ...hardState, term, votedFor: undefined, holdings: undefined },
     entries: [{ index: lastIndex + 1, term, kind: 'configuration', command }],
   });
   await log.sync();
   const { holdings = [] } = hardState;
-  // A committed entry that is here has all before it here, too.
+  // By log matching, a matching watermark also covers all entries before it.
   const isKept = ({ index, term }: DurableWatermark): boolean => end.term(index) === term;
   const kept = holdings.filter(isKept).map(({ index }) => index);
   const lost = holdings.filter((holding) => !isKept(holding) && holding.index > end.baseIndex);
   return {
     keptIndex: Math.max(end.baseIndex, Math.min(appliedIndex, lastIndex), ...kept),
-    // Where there is another entry in its place, nobody knows how many before it are lost, too.
+    // If a different entry has that index, at least one entry is lost; the exact count is unknown.
     lostEntries: Math.max(0, ...lost.map(({ index }) => Math.max(1, index - lastIndex))),
   };
 }

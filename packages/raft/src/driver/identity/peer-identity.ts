@@ -39,7 +39,7 @@ export class PeerIdentity implements SenderIdentity {
   readonly #context: PeerIdentityOptions;
   /** Nodes with an open alert that a configuration change may resolve. */
   readonly #warned = new Set<NodeId>();
-  /** The first sender's cluster id, used until a configuration arrives. */
+  /** The first sender's group id, used until a configuration arrives. */
   #adoptedGroup = 0;
   #rejectedMessages = 0;
 
@@ -161,17 +161,13 @@ function matchesDisk(configuration: Configuration, id: NodeId, disk: number): bo
 }
 
 const foreignGroupMessage = (id: NodeId): string =>
-  `'${id}' belongs to another group: its messages are refused; check its address and its directory`;
+  `'${id}' belongs to another cluster: its messages are rejected; check its address and its data directory`;
 
 const clusterNameMessage = (id: NodeId, name: string, own: string): string =>
-  `'${id}' belongs to cluster '${name}', this node to '${own}': check its address, or give both ` +
-  'the same name';
+  `'${id}' belongs to cluster '${name}', this node to '${own}': check its address, or give both ` + 'the same clusterId';
 
 const peerDiskMessage = (id: NodeId): string =>
-  `'${id}' has another disk than the group remembers: its messages are refused; remove it from ` +
-  'the group, then add it again';
+  `'${id}' has another disk than the cluster has recorded: its messages are rejected; remove it ` + 'from the cluster, then add it again';
 
 const ownDiskMessage = (id: NodeId): string =>
-  `the group knows '${id}' with another disk: this one is new, was emptied or is an older copy; ` +
-  `remove '${id}' from the group, then add it again, or bring the old disk back; where no majority ` +
-  'has its old disk, one member that has must continue alone first';
+  `the cluster has recorded another disk for '${id}': this data directory is new, wiped or an older ` + `copy. Remove '${id}' from the cluster and add it again, or reattach the original disk. If no ` + 'majority has its original disk, first run forceNewCluster on a member that does';

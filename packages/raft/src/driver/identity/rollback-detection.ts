@@ -1,13 +1,13 @@
 /**
- * A member whose directory was replaced by an older copy has forgotten votes and entries that it
- * had acknowledged, and bears its right name and the right identity of its disk.
+ * Detects a data directory that was restored from an older copy. Such a member has lost votes and
+ * acknowledged entries, yet has the correct name and disk id.
  *
- * Detection: heartbeats and election messages carry the last committed entry known to be on each
- * disk (core/durable-watermarks.ts). A log that ends before its own watermark was rolled back. The
+ * Heartbeats and election messages carry the last committed entry known to be on each disk
+ * (core/durable-watermarks.ts). A log that ends before its own watermark was rolled back. The
  * member then durably gives its disk a new id and stops, so the cluster treats the disk as wiped.
  *
- * What nobody can see: a copy that is newer than all that the members it meets have ever heard of
- * its disk. Whoever knows more notices the contradiction later.
+ * Limit: a copy that is newer than every watermark known to the reachable members is not detected.
+ * A member with later entries reports the divergence when it returns.
  */
 import type { RaftCore } from '../../core/core.ts';
 import type { RaftMessage } from '../../core/message.ts';
@@ -26,8 +26,8 @@ export interface LocalLog {
 }
 
 /**
- * Looks whether `message` shows that this log is an older copy. If so, the disk becomes another
- * one, durably, and the result is why the member has to stop.
+ * If `message` proves that this log was rolled back, persists a new disk id and returns the error
+ * with which the node must stop.
  */
 export function detectRollback(message: RaftMessage, own: LocalLog): RaftError | undefined {
   const { self, core, log, disk, rules, random } = own;
@@ -36,12 +36,10 @@ export function detectRollback(message: RaftMessage, own: LocalLog): RaftError |
   const { term, votedFor } = core.status();
   const other = randomId(random);
   log.write({ hardState: { term, votedFor, disk: other }, entries: [] });
-  // Should it fail, the next opening finds out again.
+  // If the sync fails, the rollback is detected again after the next start.
   log.sync().catch(() => {});
   const text =
-    `the log ends at entry ${core.end.index}, and this member has acknowledged entry ` +
-    `${held.index}: its directory was replaced by an older copy; remove '${self}' ` +
-    'from the group, then add it again';
+    `the log ends at entry ${core.end.index}, but this member has acknowledged entry ` + `${held.index}: its data directory was replaced by an older copy; remove '${self}' ` + 'from the cluster, then add it again';
   return new RaftError('RAFT_CORRUPT', text);
 }
 

@@ -1,34 +1,33 @@
 /**
- * Two groups of the same names: one member went on alone when the others were lost, and the others
- * have come back (force-new-cluster.ts).
+ * Handles members of an old cluster that return after `forceNewCluster` has replaced it
+ * (force-new-cluster.ts).
  *
- * A person has decided which group counts. So a member of the former one that meets the new one
- * stops, before it can help to elect a leader there. But not when it has entries that the new group
- * lacks: they may have been acknowledged, and to stop would hide them. Then both sides say so.
+ * An old member that contacts the new cluster stops, so that it cannot help elect a leader in the
+ * old one. The exception is a member with entries that the new cluster lacks. They may be committed
+ * and stopping would hide them, so both sides raise a split-brain alert instead.
  */
 import type { RaftCore } from '../../core/core.ts';
 import { raftRules } from '../../core/safety-rules.ts';
 import { RaftError } from '../../errors.ts';
 import type { FormerGroup } from '../../members/configuration.ts';
 
-/** Why a member of the `former` group has to stop, now that it has met `successor`. */
+/**
+ * The error that stops a member of the `former` cluster, or `undefined` if it has newer entries.
+ */
 export function supersededError(
   successor: string,
   former: FormerGroup,
   { end }: Pick<RaftCore, 'end'>,
 ): RaftError | undefined {
-  // As in an election: then all that can be committed here went along.
+  // The election rule: if the inherited log is up to date, it has every entry committed here.
   if (!raftRules.isUpToDate(former, end)) return undefined;
   const text =
-    `this member's group has ended: '${successor}' went on without it, with all that is here; ` +
-    'empty its directory, then add it to the new group';
+    `this member's cluster was superseded: '${successor}' formed a new cluster with forceNewCluster ` + 'and has all of its entries; empty the data directory, then add this node to the new cluster';
   return new RaftError('RAFT_WRONG_IDENTITY', text);
 }
 
 export const splitBrainMessage = (successor: string): string =>
-  `'${successor}' went on alone, and this group goes on too: each has data that the other lacks; ` +
-  'see which one counts, stop the other, and add its members again with empty directories';
+  `split brain: '${successor}' formed a new cluster with forceNewCluster while this cluster is ` + 'still running, and each has entries that the other lacks. Choose the cluster to keep, stop the ' + 'other, and re-add its members with empty data directories';
 
 export const formerClusterMessage = (id: string): string =>
-  `'${id}' is still of the group that this one goes on for: stop it, empty its directory, then add ` +
-  'it here; if clients have written there, look at its data first';
+  `'${id}' still belongs to the cluster that this one replaced: stop it, empty its data directory, ` + 'then add it here; if clients have written to it, inspect its data first';

@@ -1,9 +1,9 @@
 /**
- * What a person has to mend: each problem is told once, and the latest that is left is part of the
- * status.
+ * Deduplicated operator alerts. Each is reported once to `onProblem`, and the latest open one
+ * appears in `status().problem`.
  *
- * Invariant: nothing that the user's function does ends the member. Where it throws, the problem
- * goes to the console, with what was thrown.
+ * Invariant: a failing `onProblem` never stops the node. The alert and the thrown error then go to
+ * the console.
  */
 import { messageOf } from '../../errors.ts';
 
@@ -14,7 +14,7 @@ export interface OperatorAlertsOptions {
 
 export class OperatorAlerts {
   readonly #options: OperatorAlertsOptions;
-  /** By what they are about, the latest last. */
+  /** Open alerts by subject, oldest first. */
   readonly #open = new Map<string, string>();
 
   constructor(options: OperatorAlertsOptions) {
@@ -25,7 +25,7 @@ export class OperatorAlerts {
     return [...this.#open.values()].at(-1);
   }
 
-  /** Of several problems about one thing the last counts. */
+  /** Opens an alert, replacing any earlier one with the same subject. */
   raise(about: string, problem: string): void {
     const isNew = this.#open.get(about) !== problem;
     this.#open.delete(about);
@@ -36,14 +36,14 @@ export class OperatorAlerts {
       console.warn(`@ds/raft: ${self}: ${problem} (onProblem threw: ${messageOf(thrown)})`);
     try {
       const result = onProblem(problem);
-      // An asynchronous `onProblem` can fail too, as when it cannot reach its server.
+      // An async `onProblem` can reject, for example if its log server is unreachable.
       if (result instanceof Promise) result.catch(logFailure);
     } catch (thrown) {
       logFailure(thrown);
     }
   }
 
-  /** If the problem comes back, it is told again. */
+  /** Closes an alert, so that a recurrence is reported again. */
   clear(about: string): void {
     this.#open.delete(about);
   }

@@ -1,4 +1,6 @@
-/** Tells listeners, and diagnostics channels, when role, term, leader or members have changed. */
+/**
+ * Publishes changes of role, term, leader and configuration to listeners and diagnostics channels.
+ */
 import { Listeners, type Unsubscribe } from '@ds/transport';
 import type { RaftCore } from '../../core/core.ts';
 import type { Configuration } from '../../members/configuration.ts';
@@ -27,7 +29,7 @@ export class ChangeEmitter {
     return this.#listeners.add(listener);
   }
 
-  /** Looks whether anything has changed. Cheap when nothing has. */
+  /** Emits any change since the last call. Cheap if there is none. */
   update({ role, term, leader, configuration, configurationIndex }: RaftCore): void {
     const node = this.#node;
     if (configuration !== this.#configuration) {

@@ -1,13 +1,13 @@
 /**
- * What happens to members, on diagnostics channels named `ds:raft:<event>`: free when nobody
- * listens, and absent where there are none, as in browsers. A bundle holds nothing of it, since
- * the module is asked for by name at run time.
+ * Diagnostics channels named `ds:raft:<event>`. They cost nothing without subscribers, and are
+ * no-ops where `node:diagnostics_channel` is missing, as in browsers. The module is looked up at
+ * run time, so bundlers do not include it.
  */
 import type { NodeId } from '@ds/transport';
 import type { Configuration } from '../../members/configuration.ts';
 import type { RaftRole } from '../../node/node.ts';
 
-/** The messages by event; each names the member it is about. */
+/** Message type of each channel. `node` is the publishing member. */
 export interface RaftDiagnostics {
   /** Role, term or leader has changed. */
   readonly change: {
@@ -16,25 +16,25 @@ export interface RaftDiagnostics {
     readonly term: number;
     readonly leader: NodeId | undefined;
   };
-  /** Another configuration is in force, committed or not. */
+  /** The active configuration has changed. It may not be committed yet. */
   readonly members: {
     readonly node: NodeId;
     readonly configuration: Configuration;
     readonly index: number;
   };
-  /** The machine has applied these entries. */
+  /** The state machine has applied these entries. */
   readonly apply: {
     readonly node: NodeId;
     readonly firstIndex: number;
     readonly lastIndex: number;
   };
-  /** The disk has synced the log, for all writes that had come together. */
+  /** One log sync has completed, covering a batch of writes. */
   readonly sync: { readonly node: NodeId; readonly elapsedMs: number };
-  /** The log starts after `index` now. */
+  /** The log was compacted up to `index`. */
   readonly compact: { readonly node: NodeId; readonly index: number };
-  /** The machine was replaced by a leader's snapshot. */
+  /** The state machine was restored from a leader's snapshot. */
   readonly restore: { readonly node: NodeId; readonly index: number };
-  /** The member has stopped taking part. */
+  /** The node has failed and stopped. */
   readonly failure: { readonly node: NodeId; readonly error: unknown };
 }
 
@@ -57,7 +57,7 @@ function channel<E extends keyof RaftDiagnostics>(event: E): Channel<RaftDiagnos
   return module?.channel(`ds:raft:${event}`) ?? SILENT;
 }
 
-/** Publish only where `hasSubscribers`, so that no message is made for nobody. */
+/** Check `hasSubscribers` before publishing, to avoid allocating unused messages. */
 export const diagnostics: {
   readonly [E in keyof RaftDiagnostics]: Channel<RaftDiagnostics[E]>;
 } = {

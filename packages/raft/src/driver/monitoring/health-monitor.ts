@@ -1,8 +1,9 @@
 /**
- * Looks now and then whether a member waits for something that a person may have to mend, and says
- * so: callers wait without a word, for as long as they like.
+ * Health monitor. Periodically checks whether this member is blocked on a condition that may need
+ * an operator, and reports it. Without it such a stall would be silent, because callers have no
+ * timeout by default. Conditions that clear within the grace period are not reported.
  *
- * Cost: one timer. What lasts shorter than the patience is nobody's business.
+ * Cost: one timer.
  */
 import type { Clock, Timer } from '@ds/clock';
 import type { RaftCore } from '../../core/core.ts';
@@ -18,20 +19,19 @@ export interface HealthMonitorOptions {
   readonly clock: Clock;
   readonly core: RaftCore;
   readonly alerts: OperatorAlerts;
-  /** The sync of the log that is under way. */
+  /** The log sync in flight, if any. */
   readonly syncing: () => Promise<void> | undefined;
   readonly identity: PeerIdentity;
   readonly addresses: AddressBook;
-  /** Whether there is no room to write. */
   readonly isDiskFull: () => boolean;
-  /** Has somebody else lead, if there is anybody. */
+  /** Transfers leadership, if another voter is available. */
   readonly transferLeadership: () => void;
-  /** The disk takes nothing in, so those who wait for it are told. */
+  /** Rejects pending proposals as uncertain, because the disk accepts no writes. */
   readonly abandonProposals: () => void;
 }
 
 const CHECK_INTERVAL_MS = 1_000;
-/** Longer than an election or a sync takes where all is well. */
+/** Grace period: longer than an election or a sync in a healthy cluster. */
 const ALERT_AFTER_MS = 10_000;
 const ALERT_AFTER_TEXT = `${ALERT_AFTER_MS / 1_000} seconds`;
 
@@ -39,10 +39,10 @@ export class HealthMonitor {
   readonly #context: HealthMonitorOptions;
   #timer: Timer | undefined;
   #lastCheckMs: number;
-  /** When a leader was known last, or the node opened. */
+  /** When a leader was last known, or else when the node opened. */
   #lastLeaderMs: number;
   #sync: { readonly sync: Promise<void> | undefined; readonly sinceMs: number };
-  /** Learners that nobody has met yet. */
+  /** Learners that have never made contact. */
   #unseenLearners = { names: '', sinceMs: 0 };
 
   constructor(context: HealthMonitorOptions) {
@@ -69,13 +69,13 @@ export class HealthMonitor {
     const { clock, core, alerts, syncing, isDiskFull, transferLeadership, abandonProposals } =
       this.#context;
     const nowMs = clock.monotonic();
-    // Nobody is to blame for the time in which this process stood still.
+    // The process was paused. Do not count that time against the disk or the peers.
     if (nowMs - this.#lastCheckMs >= ALERT_AFTER_MS / 2) this.#resetTimers(nowMs);
     this.#lastCheckMs = nowMs;
     const sync = syncing();
     if (sync === undefined || sync !== this.#sync.sync) this.#sync = { sync, sinceMs: nowMs };
     if (nowMs - this.#sync.sinceMs >= ALERT_AFTER_MS) {
-      alerts.raise(' disk', `the disk of the log has not answered for ${ALERT_AFTER_TEXT}`);
+      alerts.raise(' disk', `the log's disk has not responded for ${ALERT_AFTER_TEXT}`);
       abandonProposals();
     } else alerts.clear(' disk');
     if (isDiskFull()) {
@@ -97,7 +97,9 @@ export class HealthMonitor {
     this.#unseenLearners = { ...this.#unseenLearners, sinceMs: nowMs };
   }
 
-  /** Whoever adds a member waits for it without a word, also under a name that nobody has. */
+  /**
+   * Reports added learners that never make contact. A mistyped id would otherwise hang silently.
+   */
   #checkLearners(nowMs: number): void {
     const { core, alerts } = this.#context;
     const { configuration } = core;
@@ -108,8 +110,8 @@ export class HealthMonitor {
       alerts.clear(' learners');
       return;
     }
-    const text = `no word for ${ALERT_AFTER_TEXT} from whom the group has added: ${names}`;
-    alerts.raise(' learners', `${text}; start it under that name, or remove it`);
+    const text = `no contact for ${ALERT_AFTER_TEXT} with added member ${names}`;
+    alerts.raise(' learners', `${text}; start it under that id, or remove it`);
   }
 
   #noLeaderMessage(): string {
@@ -118,37 +120,31 @@ export class HealthMonitor {
     const { voters } = core.configuration;
     const connected = [...transport.peers()].sort().join(', ') || 'nobody';
     if (voters.length > 0 && !core.status().members.includes(self)) {
-      return `'${self}' is no member of its group any more: it can be stopped`;
+      return `'${self}' is no longer a member of its cluster: it can be stopped`;
     }
     if (identity.removedBy.size > 0) {
       const who = [...identity.removedBy].sort().join(', ');
-      return `'${self}' was removed while it was away, as is known to ${who}: it can be stopped`;
+      return `'${self}' was removed while it was offline, according to ${who}: it can be stopped`;
     }
     const lost = voters.filter((id) => identity.replacedDisks.has(id));
     if (lost.length > 0 && lost.length * 2 >= voters.length) {
       return (
-        `no leader for ${ALERT_AFTER_TEXT}, and none to come: ${lost.join(', ')} came back with other ` +
-        `disks, and the rest is no majority of ${voters.join(', ')}; bring the old disks back; ` +
-        `or, if they are lost for good, stop '${self}', have it continue alone, and start it ` +
-        'again as before: then those join it'
+        `no leader for ${ALERT_AFTER_TEXT} and quorum is lost: ${lost.join(', ')} came back with other ` + `disks, and the rest is no majority of ${voters.join(', ')}. Reattach the original disks. ` + `If they are permanently lost, stop '${self}', run forceNewCluster on it, and restart it ` + 'with the same options; the others will then join it'
       );
     }
     if (voters.length > 0) {
       const { missing } = core;
-      const lacks = `; this one cannot lead, since it lacks entry ${missing?.index}, acknowledged`;
+      const lacks = `; this node cannot lead, because it lacks committed entry ${missing?.index}`;
       return (
-        `no leader for ${ALERT_AFTER_TEXT}, so writes and reads wait: a majority of ${voters.join(', ')} ` +
-        `has to be up and connected; connected now: ${connected}${missing ? lacks : ''}`
+        `no leader for ${ALERT_AFTER_TEXT}, so writes and reads wait: a majority of ${voters.join(', ')} ` + `must be up and connected; connected now: ${connected}${missing ? lacks : ''}`
       );
     }
     if (members.length === 0) {
-      const wanted = `waits until a leader adds '${self}' with changeMembers`;
+      const wanted = `waiting for a leader to add '${self}' with changeMembers`;
       return `no data yet: ${wanted}; connected now: ${connected}`;
     }
     return (
-      `no data yet: a new group begins when all of ${members.join(', ')} are up and have none; ` +
-      `where one has data, have it add '${self}', or start it again with this list; ` +
-      `connected now: ${connected}`
+      `no data yet: a new cluster bootstraps once all of ${members.join(', ')} are up and empty; ` + `if one has data, add '${self}' there, or restart that one with this members list; ` + `connected now: ${connected}`
     );
   }
 }

@@ -1,14 +1,14 @@
 /**
- * Notices that this machine was suspended. Its monotonic clock may have stood still meanwhile, and
- * the wall clock did not, or was set right since: so the two have moved apart.
+ * Detects a host suspend from a change in the offset between the wall clock and the monotonic
+ * clock. The monotonic clock may stop during a suspend; the wall clock runs on or is corrected.
  *
- * A wall clock that is set looks the same, and costs a leader one round of heartbeats; also one
- * that is set back, since that could hide how long the machine slept. A virtual machine that was
- * frozen is not noticed before its wall clock is set right.
+ * A wall-clock step looks the same and costs the leader one heartbeat round. Backward steps count
+ * too, because they could mask a suspend. A frozen virtual machine is not detected until its wall
+ * clock is corrected.
  */
 import type { Clock } from '@ds/clock';
 
-/** Far below what a lease allows for, and above what two readings differ by. */
+/** Far below a lease's drift margin, and above the jitter between two clock readings. */
 const TOLERANCE_MS = 3;
 
 export class SuspendDetector {
@@ -20,7 +20,7 @@ export class SuspendDetector {
     this.#offsetMs = clock.now() - clock.monotonic();
   }
 
-  /** Whether more time may have passed since the last call than the monotonic clock tells. */
+  /** Whether more time may have passed since the last call than the monotonic clock shows. */
   wasSuspended(): boolean {
     const offsetMs = this.#clock.now() - this.#clock.monotonic();
     if (Math.abs(offsetMs - this.#offsetMs) <= TOLERANCE_MS) return false;

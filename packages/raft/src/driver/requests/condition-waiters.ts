@@ -1,6 +1,6 @@
 /**
- * Waiting for something to become true of the core: asked again after every flush, so that nothing
- * polls and nothing is missed. Cost: nothing while nobody waits.
+ * Waits for predicates on the core's state. They are re-evaluated after every flush, so there is no
+ * polling and no missed change. Cost: none without waiters.
  */
 import { offAbort, onAbort } from '@ds/internal';
 
@@ -12,14 +12,14 @@ interface Condition {
 
 export class ConditionWaiters {
   readonly #waiting = new Set<Condition>();
-  /** Why nothing will become true any more. */
+  /** Set once the node has stopped. */
   #ended: { readonly reason: unknown } | undefined;
 
   get size(): number {
     return this.#waiting.size;
   }
 
-  /** Resolves once `holds` says so; rejects with what it throws, or when `signal` aborts. */
+  /** Resolves once `holds` returns true. Rejects if it throws or `signal` aborts. */
   wait(holds: () => boolean, signal: AbortSignal | undefined): Promise<void> {
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();
@@ -51,7 +51,7 @@ export class ConditionWaiters {
     }
   }
 
-  /** Also those who come later: a caller of several steps may be between two of them. */
+  /** Also rejects future waits, because a multi-step caller may be between two of them. */
   rejectAll(reason: unknown): void {
     this.#ended = { reason };
     for (const { reject } of this.#waiting) reject(reason);

@@ -1,12 +1,10 @@
 /**
- * A change of members from beginning to end, as its leader carries it out (thesis 4.2.1): whoever
- * is to get a vote receives the log as a learner first, until it keeps up, since a voter that
- * lags holds up every commit; then the change itself, and the wait until it is complete. A change
- * that would leave a group without a majority that answers is refused: it could not be committed,
- * nor taken back.
+ * Runs a membership change on the leader (thesis 4.2.1). New voters first catch up as learners,
+ * because a lagging voter delays commits. Then the change is proposed and awaited. A change that
+ * would leave no responsive majority is rejected, because it could be neither committed nor undone.
  *
- * What is in the log stays there when the caller gives up or leadership is lost: whoever leads then
- * gives the learner its vote as soon as it has the log, and leaves a joint configuration.
+ * Appended steps remain if the caller aborts or leadership is lost. The current leader then
+ * promotes the learners once they have caught up, and leaves any joint configuration.
  */
 import type { Clock } from '@ds/clock';
 import type { NodeId } from '@ds/transport';
@@ -28,7 +26,7 @@ export interface MemberChangeContext {
   readonly clock: Clock;
   readonly conditions: ConditionWaiters;
   readonly electionTimeoutMs: number;
-  /** Whom calls of this function are giving a vote: nobody else has to finish that. */
+  /** Learners that running calls are promoting, so that `Bootstrap` does not promote them too. */
   readonly promoting: Set<readonly NodeId[]>;
   /** Resolves when the change has been committed and applied here. */
   readonly propose: (changes: readonly MemberChange[], signal?: AbortSignal) => Promise<unknown>;
@@ -63,7 +61,7 @@ export async function changeMembers(
     };
     await proposeWhenIdle(context, checked, signal);
   } catch (error) {
-    // What is refused must not happen later by itself.
+    // Clear `votersNext`, or the rejected promotion would later happen automatically.
     if (isNew && error instanceof RaftError && error.refusal === 'no-majority') {
       await proposeWhenIdle(context, staying, signal);
     }
@@ -81,32 +79,29 @@ function isExpected({ voters, votersNext }: Configuration, id: NodeId): boolean 
   return voters.includes(id) || votersNext.includes(id);
 }
 
-/**
- * Somebody may have removed a member while it was being added, or made it a learner: then it does
- * not come back, and gets no vote.
- */
+/** Throws if a concurrent change removed `id` or made it a plain learner during its promotion. */
 function checkExpected({ configuration }: RaftCore, id: NodeId): void {
   if (isExpected(configuration, id)) return;
   const isLearner = membersOf(configuration).includes(id);
   throw isLearner
-    ? refused('stays-learner', `'${id}' was made a learner while it was to get a vote`)
+    ? refused('stays-learner', `'${id}' was made a learner while it was being promoted to voter`)
     : refused('no-such-member', `'${id}' was removed while it was being added`);
 }
 
-/** Enough of those who would vote have to answer now. */
+/** Throws unless a majority of the resulting voters is responsive now. */
 function checkMajority(core: RaftCore, changes: readonly MemberChange[]): void {
   const { voters } = nextConfiguration(core.configuration, changes);
   if (String(voters) === String(core.configuration.voters)) return;
   const { self, peers } = core.status();
   const silent = voters.filter((id) => id !== self && !peers[id]?.active);
   if (silent.length * 2 < voters.length) return;
-  const text = `of the voters ${voters.join(', ')} these do not answer: ${silent.join(', ')}`;
-  throw refused('no-majority', `${text}; no majority would be left`);
+  const text = `of the voters ${voters.join(', ')} these do not respond: ${silent.join(', ')}`;
+  throw refused('no-majority', `${text}; no majority would be left. Start them, or remove them first`);
 }
 
 /**
- * Another change may be under way, as when a member has moved: this one waits for its turn. Only
- * then does `decide` say what to change, or throw when it must not be done any more.
+ * Waits until no other change is in progress, then proposes the result of `decide`, which throws if
+ * the change is no longer valid.
  */
 async function proposeWhenIdle(
   { core, conditions, propose }: MemberChangeContext,
@@ -135,15 +130,15 @@ const CHANGE_IN_PROGRESS: ReadonlySet<string | undefined> = new Set([
   'joint-in-progress',
 ]);
 
-/** Of several changes for one member the last counts. */
+/** Members that `changes` make voters. The last change for a member wins. */
 function newVoters(changes: readonly MemberChange[]): NodeId[] {
   const last = new Map(changes.map((change) => [change.id, change.type]));
   return [...last].flatMap(([id, type]) => (type === 'voter' ? [id] : []));
 }
 
 /**
- * Waits in rounds: in each the learner is to reach what the log held when the round began. One that
- * takes no longer than an election timeout shows that it keeps up.
+ * Waits in rounds, each until the learner has the entries that existed at the round's start. The
+ * learner has caught up once a round takes at most one election timeout.
  */
 async function caughtUp(
   { core, clock, conditions, electionTimeoutMs }: MemberChangeContext,
@@ -157,7 +152,7 @@ async function caughtUp(
       if (core.role !== 'leader') throw notLeader(core);
       checkExpected(core, id);
       const matchIndex = core.matchIndex(id) ?? 0;
-      // Nobody gets a vote whose disk is not known: it could come back with another one.
+      // The disk id must be recorded before promotion, or a later wipe would go undetected.
       return matchIndex >= target && memberInfo(core.configuration, id).disk > 0;
     };
     await conditions.wait(hasReached, signal);

@@ -1,10 +1,10 @@
 /**
- * Proposals whose callers wait: first gathered for the next flush, then in the log by index, until
- * they are applied here or leadership is lost.
+ * Proposals whose callers await a result. They are batched until the next flush, then tracked by
+ * log index until they are applied or leadership is lost.
  *
- * A proposal is its index and its term together: when leadership is lost, one message of the next
- * leader can put another entry in its place and commit that. Invariant: indexes in the log ascend.
- * A caller that gave up keeps its place. Cost: O(1) per proposal.
+ * A proposal is identified by index and term, because a single message from the next leader can
+ * replace its entry and commit the replacement. Invariant: appended proposals ascend by index, and
+ * an aborted one keeps its slot. Cost: O(1) per proposal.
  */
 
 import { offAbort, onAbort } from '@ds/internal';
@@ -16,7 +16,7 @@ import type { ApplyResult } from '../../state-machine/state-machine.ts';
 export interface PendingProposal extends Proposal {
   resolve(result: Uint8Array): void;
   reject(reason: unknown): void;
-  /** Known once appended, as is the term. */
+  /** Set, together with `term`, when the proposal is appended. */
   index: number;
   term: number;
 }
@@ -37,12 +37,12 @@ export class PendingProposals {
     return this.#gathered.length + this.#appended.length - this.#head;
   }
 
-  /** The term that the last appended ones are of. */
+  /** Term of the most recently appended proposals. */
   get term(): number {
     return this.#term;
   }
 
-  /** Keeps a proposal for the next flush; `signal` only ends the waiting. */
+  /** Queues a proposal for the next flush. `signal` aborts only the wait. */
   gather(pending: PendingProposal, signal: AbortSignal | undefined): void {
     this.#gathered.push(signal === undefined ? pending : abortable(pending, signal));
   }
@@ -53,7 +53,7 @@ export class PendingProposals {
     return gathered;
   }
 
-  /** Keeps those that are in the log, and rejects the rest. */
+  /** Tracks the proposals that were appended and rejects the rest. */
   proposed(
     { proposals, accepted, firstIndex, term, refusal }: Proposed,
     refusals: ProposalErrors,
@@ -76,12 +76,12 @@ export class PendingProposals {
       pending.term = term;
       index += 1;
     }
-    // Usually all earlier ones are answered: one copy is cheaper than growing the list.
+    // Usually the list is empty, and one copy is cheaper than repeated pushes.
     if (this.#appended.length === 0) this.#appended = [...proposals];
     else for (const pending of proposals) this.#appended.push(pending);
   }
 
-  /** Answers those among `entries`. */
+  /** Settles the proposals among the applied `entries`. */
   applied(entries: readonly LogEntry[], results: readonly ApplyResult[]): void {
     const offset = entries[0]!.index;
     const last = offset + entries.length - 1;
@@ -96,7 +96,7 @@ export class PendingProposals {
     this.#dropDead();
   }
 
-  /** A snapshot has brought the machine to `index`: what came of those before is not known. */
+  /** Rejects proposals up to `index` as uncertain: a snapshot has replaced their entries. */
   restored(index: number): void {
     const text = 'a snapshot was installed over the command before its result was known';
     for (; this.#appended[this.#head] !== undefined; this.#head += 1) {
@@ -107,7 +107,7 @@ export class PendingProposals {
     this.#dropDead();
   }
 
-  /** Rejects those after `index`: whether they will be committed is up to the next leader. */
+  /** Rejects the proposals after `index`, whose fate the next leader decides. */
   abandonAfter(index: number, reason: () => RaftError): void {
     if (this.#head === this.#appended.length) return;
     while (this.#appended.length > this.#head && this.#appended.at(-1)!.index > index) {
@@ -116,7 +116,7 @@ export class PendingProposals {
     this.#dropDead();
   }
 
-  /** This member takes no more part. What is in the log the others may still commit. */
+  /** The node has stopped. Appended proposals are uncertain, since others may still commit them. */
   rejectAll(reason: RaftError): void {
     for (const pending of this.#gathered) pending.reject(reason);
     const text = `the command was appended, and may or may not be applied: ${reason.message}`;
@@ -141,9 +141,9 @@ function settle(pending: PendingProposal, result: ApplyResult): void {
     return;
   }
   const text = {
-    RAFT_SESSION_EXPIRED: 'the session is not known: it expired, or was never registered',
-    RAFT_SESSION_STALE: 'the sequence was acknowledged already; its result is gone',
-    RAFT_REFUSED: 'the machine refused the command, which changed nothing',
+    RAFT_SESSION_EXPIRED: 'unknown session: it expired or was never registered',
+    RAFT_SESSION_STALE: 'the sequence was already acknowledged, and its result has been discarded',
+    RAFT_REFUSED: 'the state machine refused the command, which changed nothing',
   }[result.code];
   const cause = 'cause' in result ? result.cause : undefined;
   const why = cause instanceof Error ? `: ${cause.message}` : '';
@@ -151,11 +151,11 @@ function settle(pending: PendingProposal, result: ApplyResult): void {
 }
 
 function replaced(): RaftError {
-  const text = 'leadership was lost, and an entry of another leader took the place of the command';
+  const text = "leadership was lost, and another leader's entry replaced the command";
   return new RaftError('RAFT_NOT_LEADER', text);
 }
 
-/** Ends the waiting when `signal` aborts; what is in the log stays there. */
+/** Rejects the caller when `signal` aborts. An appended entry stays in the log. */
 export function abortable(pending: PendingProposal, signal: AbortSignal): PendingProposal {
   const { resolve, reject } = pending;
   const abort = (): void => reject(signal.reason);

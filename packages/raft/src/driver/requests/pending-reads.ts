@@ -1,9 +1,9 @@
 /**
- * Reads whose callers wait. All that arrive before one flush are one read to the core: they share
- * an id, a round and an answer.
+ * Reads whose callers await a read index. All reads of one flush become one read in the core, with
+ * one id, one heartbeat round and one result.
  *
- * The core keeps a read until it is answered, though its callers may have given up long ago. So it
- * gets at most `MAX_IN_FLIGHT`; later reads queue here, where an aborted read is removed.
+ * The core cannot cancel a read, even if all its callers have aborted. So it gets at most
+ * `MAX_IN_FLIGHT`; later reads queue here, where an aborted read is removed.
  */
 import { offAbort, onAbort } from '@ds/internal';
 import type { RaftError } from '../../errors.ts';
@@ -13,7 +13,7 @@ interface Waiter {
   reject(reason: unknown): void;
 }
 
-/** Far more than there are while a leader answers. */
+/** Reached only while no leader responds. */
 const MAX_IN_FLIGHT = 1_024;
 
 export class PendingReads {
@@ -30,7 +30,7 @@ export class PendingReads {
     return this.#size;
   }
 
-  /** The machine shows at least what was newest at this time, by the clock of `takeGathered`. */
+  /** Start time of the latest completed read. The state machine is at least that fresh. */
   get confirmedMs(): number {
     return this.#confirmedMs;
   }
@@ -39,7 +39,7 @@ export class PendingReads {
     this.#confirmedMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** Whether there are reads that the core may have now. */
+  /** Whether queued reads can be passed to the core now. */
   get hasGathered(): boolean {
     return this.#gathered.size > 0 && this.#inFlight.size < MAX_IN_FLIGHT;
   }
@@ -70,7 +70,7 @@ export class PendingReads {
     group.add(waiter);
   }
 
-  /** The id under which those gathered so far will be answered. */
+  /** Moves the queued reads in flight and returns their shared id. */
   takeGathered(nowMs: number): number {
     this.#id += 1;
     this.#inFlight.set(this.#id, { waiters: this.#gathered, askedMs: nowMs });

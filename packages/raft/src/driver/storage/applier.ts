@@ -1,9 +1,10 @@
 /**
- * Feeds the machine: committed entries in order, snapshots in place of them, one call at a time.
+ * The apply loop: passes committed entries and snapshots to the state machine, in order and one
+ * call at a time.
  *
- * A machine that found no room gets the same entries again, read from the log: it may have changed
- * the bytes that it was given first. While it waits, a snapshot can take the place of all that the
- * log holds. Then the machine is not asked again, but restored.
+ * After a disk-full error the same entries are retried, reread from the log because the state
+ * machine may have mutated the first copy. If a snapshot has replaced those entries meanwhile, the
+ * retry is dropped and the restore runs instead.
  */
 import { sleep } from '@ds/clock';
 import type { Apply, RaftEvent } from '../../core/events.ts';
@@ -17,7 +18,7 @@ import { recoverMachine } from './recovery.ts';
 
 export interface ApplierOptions {
   readonly options: Pick<ResolvedOptions, 'self' | 'log' | 'machine' | 'clock'>;
-  /** How far the log has been forgotten, or replaced by a snapshot. */
+  /** Last index that was compacted or replaced by a snapshot. */
   readonly baseIndex: () => number;
   readonly applied: (entries: readonly LogEntry[], results: readonly ApplyResult[]) => void;
   readonly restored: (position: LogPosition) => void;
@@ -26,7 +27,7 @@ export interface ApplierOptions {
   readonly fail: (error: unknown) => void;
 }
 
-/** The most entry bytes read from the log at once. */
+/** Maximum entry bytes per read from the log. */
 const READ_BYTES = 2 ** 20;
 const DONE = Promise.resolve();
 
@@ -38,7 +39,7 @@ export class Applier {
     this.#context = context;
   }
 
-  /** Settles when the machine is not busy. */
+  /** Settles when the state machine is idle. */
   get settled(): Promise<void> {
     return this.#busy;
   }
@@ -55,12 +56,12 @@ export class Applier {
     };
     const again = async (): Promise<void> => {
       const isReplaced = this.#context.baseIndex() >= last;
-      // Says that the machine is free, and no further than before.
+      // Report no progress, which marks the state machine as idle.
       if (isReplaced) step({ kind: 'applied', index: firstIndex - 1 });
       else done(await machine.apply(log.read(firstIndex, last, Number.POSITIVE_INFINITY), true));
     };
     const retry = (error: unknown): Promise<void> => diskFull.retry(error, again).catch(fail);
-    // A moment later: what was written to the log just now is on its way to the disk before that.
+    // Deferred by a microtask, so that the sync of the latest log write starts first.
     this.#busy = DONE.then(() => machine.apply(entries, areOwn)).then(done, retry);
   }
 
@@ -68,7 +69,7 @@ export class Applier {
     const { options, restored, diskFull, fail } = this.#context;
     const { self: node, log, machine, clock } = options;
     const restore = async (): Promise<void> => {
-      // Reads that were served a moment ago must be able to look before the machine changes.
+      // Yield, so that callers of just-resolved reads can read before the restore begins.
       await sleep(clock, 0);
       const recover = (): Promise<void> => recoverMachine(log, machine);
       await recover().catch((error) => diskFull.retry(error, recover));
@@ -77,7 +78,7 @@ export class Applier {
         diagnostics.restore.publish({ node, index: position.index });
       }
     };
-    // An apply may still be under way: the machine does one thing at a time.
+    // Queue behind any apply in progress.
     this.#busy = this.#busy.then(restore).catch(fail);
   }
 }

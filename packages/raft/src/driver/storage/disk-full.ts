@@ -1,9 +1,8 @@
 /**
- * Waits while the disk is full: what found no room is tried again until there is some. Meanwhile
- * the member stays in the group. It acknowledges only what it has written, so the others see a
- * member with a slow disk. Proposals to it are refused.
+ * Retries writes while the disk is full. The node stays in the cluster and rejects proposals. It
+ * acknowledges only written entries, so its peers see a member with a slow disk.
  *
- * Invariant: only what has changed nothing is tried again.
+ * Invariant: only operations that failed without any effect are retried.
  */
 import { type Clock, sleep } from '@ds/clock';
 import { isShortage } from '@ds/storage';
@@ -25,14 +24,14 @@ export class DiskFullRetry {
     this.#options = options;
   }
 
-  /** Whether something waits for room. */
+  /** Whether an operation is waiting for disk space. */
   get isDiskFull(): boolean {
     return this.#waiting > 0;
   }
 
   /**
-   * After `error`, which `attempt` has met: does it again until there is room. Rejects with
-   * whatever is no shortage, and after `stop`.
+   * Retries `attempt`, which has failed with `error`, until it succeeds. Rejects on any error other
+   * than resource exhaustion, and after `stop`.
    */
   async retry<T>(error: unknown, attempt: () => T | Promise<T>): Promise<T> {
     const { clock, alerts } = this.#options;
@@ -41,7 +40,8 @@ export class DiskFullRetry {
     try {
       for (let lastError = error; ; ) {
         if (!isShortage(lastError)) throw lastError;
-        // Each try may name a new file, and the log of these lines may be on the disk that is full.
+        // Alert once per error code: each attempt may name a new file, and the alerts may be logged
+        // to the full disk.
         if (reportedCode !== lastError.code) alerts.raise(' room', diskFullMessage(lastError));
         reportedCode = lastError.code;
         await sleep(clock, RETRY_INTERVAL_MS, this.#stopped.signal);
@@ -57,12 +57,12 @@ export class DiskFullRetry {
     }
   }
 
-  /** Nothing is tried any more. */
+  /** Aborts all retries. */
   stop(): void {
     this.#stopped.abort();
   }
 }
 
 export function diskFullMessage({ message }: Error): string {
-  return `there is no room to write, which is tried again until there is: ${message}`;
+  return `disk full or resources exhausted; the write is retried until it succeeds: ${message}`;
 }

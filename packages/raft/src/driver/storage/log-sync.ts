@@ -1,9 +1,9 @@
 /**
- * Writes the log, with one sync at a time: what is written while it runs shares the next (group
- * commit). A write that finds no room on the disk waits, and all later ones wait behind it.
+ * Group commit for the log: one sync is in flight at a time, and writes made meanwhile share the
+ * next. A write that fails on a full disk is retried, and later writes queue behind it.
  *
- * Invariants: writes reach the log in their order; what is reported is covered by a sync that began
- * after it was written.
+ * Invariants: writes reach the log in order; a write is reported as persisted only after a sync
+ * that started after it.
  */
 import type { Clock } from '@ds/clock';
 import { isShortage } from '@ds/storage';
@@ -17,7 +17,7 @@ export interface LogSyncOptions {
   readonly clock: Clock;
   readonly log: RaftLog;
   readonly diskFull: DiskFullRetry;
-  /** Takes the `persisted` event in. Returns whether to go on. */
+  /** Delivers the `persisted` event. Returns false if the node has stopped. */
   readonly step: (event: RaftEvent) => boolean;
   readonly fail: (error: unknown) => void;
 }
@@ -25,20 +25,20 @@ export interface LogSyncOptions {
 export class LogSync {
   readonly #options: LogSyncOptions;
   #running: Promise<void> | undefined;
-  /** The latest write that no sync was started for. */
+  /** The latest write that no sync covers yet. */
   #unsynced: SequencedWrite | undefined;
-  /** The latest write that the sync under way covers. */
+  /** The latest write covered by the sync in flight. */
   #covered: SequencedWrite | undefined;
-  /** Writes that found no room, in order. */
+  /** Writes waiting for disk space, in order. */
   readonly #held: SequencedWrite[] = [];
-  /** Only while somebody wants to know how long a sync takes. */
+  /** Set only while the `sync` diagnostics channel has subscribers. */
   #startedMs: number | undefined;
 
   constructor(options: LogSyncOptions) {
     this.#options = options;
   }
 
-  /** Settles when no sync is under way. */
+  /** The sync in flight, if any. */
   get settled(): Promise<void> | undefined {
     return this.#running;
   }
@@ -76,7 +76,7 @@ export class LogSync {
     this.#running = this.#options.log.sync().then(this.#synced, this.#failed);
   }
 
-  // Made once, since every commit takes a sync on every member.
+  // Allocated once, because every commit takes a sync on every member.
   readonly #synced = (): void => {
     const { sequence, term, index } = this.#covered!;
     this.#running = undefined;

@@ -1,17 +1,17 @@
 /**
- * Bringing log and machine together, at opening and when a snapshot has been installed: whatever a
- * crash left half done is finished here, from what is on disk alone.
+ * Reconciles the log and the state machine at startup and after a snapshot is staged. Uses only the
+ * state on disk, so it also completes an installation that a crash interrupted.
  *
- * | on disk                                        | then                                        |
- * |------------------------------------------------|---------------------------------------------|
- * | a staged snapshot the machine has moved past   | drop it                                     |
- * | ... that ends inside the log                   | drop it: the log leads from machine to it   |
- * | ... that the log does not reach                | reset the log to it, restore, drop it       |
- * | ... that the log starts after                  | restore the machine, drop it                |
- * | a machine between the log's base and its end   | nothing to do                               |
- * | anything else                                  | `RAFT_CORRUPT`                              |
+ * | State on disk                                    | Action                                 |
+ * |--------------------------------------------------|----------------------------------------|
+ * | staged snapshot behind the state machine         | delete it                              |
+ * | staged snapshot that ends inside the log         | delete it; replaying the log suffices  |
+ * | staged snapshot beyond the log                   | reset the log, restore, delete it      |
+ * | staged snapshot at the log's base                | restore, delete it                     |
+ * | applied index between the log's base and its end | none                                   |
+ * | anything else                                    | `RAFT_CORRUPT`                         |
  *
- * A staged snapshot is dropped only once the machine's own disk reaches the start of the log.
+ * A staged snapshot is deleted only once the state machine is durable up to the log's base.
  */
 import { LogView } from '../../core/log-view.ts';
 import { RaftError } from '../../errors.ts';
@@ -26,10 +26,10 @@ import type { ResolvedOptions } from '../../node/options.ts';
 import type { StateMachine } from '../../state-machine/state-machine.ts';
 
 /**
- * Gives a new log its identity, durably, since other members will remember it, and the members of
- * its group if there is nobody to ask. A log that has members keeps them: from then on only changes
- * that go through the log count.
- * @throws {RangeError} when the node's transport would refuse what its group has in the log.
+ * Gives a new log its disk id, durably because other members will record it. A single member or
+ * `bootstrapAlone` also gets its initial configuration. An existing configuration is kept: it
+ * changes only through log entries.
+ * @throws {RangeError} if the transport's message limit is below the cluster's.
  */
 export async function initializeLog({
   self,
@@ -58,7 +58,7 @@ export async function initializeLog({
   await log.sync();
 }
 
-/** Leaves a machine that continues where `log` starts or later. */
+/** Ensures that the state machine's applied index lies within the log. */
 export async function recoverMachine(log: RaftLog, machine: StateMachine): Promise<void> {
   const staged = log.stagedSnapshot();
   if (staged !== undefined) {
@@ -72,7 +72,7 @@ export async function recoverMachine(log: RaftLog, machine: StateMachine): Promi
       }
       await machine.restore({ index, term }, staged.chunks());
     }
-    // A machine that lives in memory alone needs it again at the next opening.
+    // An in-memory state machine needs the snapshot again at the next start.
     if ((await machine.sync()) >= log.recovered().base.index) log.discardSnapshot();
   }
   checkConsistent(log, machine);
@@ -82,16 +82,16 @@ function checkConsistent(log: RaftLog, machine: StateMachine): void {
   const { appliedIndex, appliedTerm } = machine;
   const { base, lastIndex, terms } = log.recovered();
   if (appliedIndex < base.index) {
-    const text = `the machine ends at entry ${appliedIndex}, but the log starts after ${base.index}`;
+    const text = `the state machine ends at entry ${appliedIndex}, but the log starts after ${base.index}`;
     throw new RaftError('RAFT_CORRUPT', text);
   }
   if (appliedIndex > lastIndex) {
-    const text = `the machine has applied entry ${appliedIndex}, but the log ends at ${lastIndex}`;
+    const text = `the state machine has applied entry ${appliedIndex}, but the log ends at ${lastIndex}`;
     throw new RaftError('RAFT_CORRUPT', text);
   }
   const term = new LogView({ base, lastIndex, terms }).term(appliedIndex);
   if (term !== appliedTerm) {
-    const text = `the machine has applied entry ${appliedIndex} of term ${appliedTerm}, the log has term ${term}`;
+    const text = `the state machine has applied entry ${appliedIndex} of term ${appliedTerm}, but the log has term ${term}`;
     throw new RaftError('RAFT_CORRUPT', text);
   }
 }
