@@ -76,12 +76,14 @@ interface Leadership {
 
 export function notLeader(core: Leadership): RaftError {
   const leaderHint = core.transferringTo ?? core.leader;
-  const text = leaderHint === undefined ? 'no leader is known' : `'${leaderHint}' leads`;
+  const text = leaderHint === undefined ? 'no leader is known' : `the leader is '${leaderHint}'`;
   return new RaftError('RAFT_NOT_LEADER', `this node is not the leader: ${text}`, { leaderHint });
 }
 
 export function overloaded(what: string, retryAfterMs: number): RaftError {
-  return new RaftError('RAFT_OVERLOADED', `too many ${what} are pending; retry later`, { retryAfterMs });
+  return new RaftError('RAFT_OVERLOADED', `too many ${what} are pending; retry later`, {
+    retryAfterMs,
+  });
 }
 
 /** For an appended command that other members may commit but this node cannot apply. */
@@ -98,7 +100,9 @@ export function diskFullError(): RaftError {
 /** This node's committed entries conflict with the leader's log. */
 export function contradicted(leader: string): RaftError {
   const text =
-    `the members have diverged: leader '${leader}' lacks entries that are committed here. A data ` + 'directory was restored from an older copy, or the cluster was split. Stop the members, choose ' + 'the data to keep, then remove and re-add the members whose data differs';
+    `the members have diverged: leader '${leader}' lacks entries that are committed here. A data ` +
+    'directory was restored from an older copy, or the cluster was split. Stop the members, choose ' +
+    'the data to keep, then remove and re-add the members whose data differs';
   return new RaftError('RAFT_CORRUPT', text);
 }
 

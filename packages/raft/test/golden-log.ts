@@ -1,6 +1,4 @@
-/**
- * Writes the log that the files in golden/ hold: run it when version 5 of the format may change.
- */
+/** Writes the log stored in golden/, to check that format version 5 has not changed. */
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { openRaftLog } from '../src/index.ts';
 import { initialConfiguration } from '../src/members/configuration.ts';
@@ -9,7 +7,7 @@ import { encodeConfiguration } from '../src/members/configuration-codec.ts';
 const NOTHING = new Uint8Array(0);
 const encoder = new TextEncoder();
 
-/** The names of the files, and their bytes without the zeros that end a segment. */
+/** Returns each file's bytes by name, without a segment's trailing zeros. */
 export async function writeGoldenLog(): Promise<Map<string, Uint8Array>> {
   const fileSystem = new MemoryFileSystem();
   const where = { fileSystem, directory: 'log', self: 'a', clusterId: 'test' };

@@ -1,7 +1,7 @@
 /**
- * Raft with one mistake each: the search through schedules, which sees the group from outside, has
- * to notice, and to show it in few steps; in the log on disk the sweep over its faults has to.
- * `npm run planted -- raft` prints the table.
+ * Planted Raft bugs (mutants). The schedule search must catch each from outside and shrink it to a
+ * short schedule; the fault sweep must catch those in the on-disk log. `npm run planted -- raft`
+ * prints the results.
  */
 
 import type { KeyValueStore } from '@ds/storage';
@@ -20,8 +20,8 @@ export interface PlantedBug extends Planted {
   readonly name: string;
 }
 
-/** Applies every command, whoever sent it before. */
-class ForgetfulMachine extends KeyValueMachine {
+/** Does not deduplicate retried commands. */
+class NoDeduplicationMachine extends KeyValueMachine {
   protected override applyEntry(
     entry: Parameters<KeyValueMachine['apply']>[0][number],
     changes: WriteSet,
@@ -30,8 +30,8 @@ class ForgetfulMachine extends KeyValueMachine {
   }
 }
 
-/** Leaves the answers of sessions out of its snapshots. */
-class AmnesicMachine extends KeyValueMachine {
+/** Omits cached session results from its snapshots. */
+class LossySnapshotMachine extends KeyValueMachine {
   protected override *snapshotRecords(
     source: Parameters<KeyValueMachine['snapshotRecords']>[0],
   ): ReturnType<KeyValueMachine['snapshotRecords']> {
@@ -39,8 +39,8 @@ class AmnesicMachine extends KeyValueMachine {
   }
 }
 
-/** Finds its sessions in the order in which they were registered when it opens, not of their use. */
-class DisorderedMachine extends KeyValueMachine {
+/** Loads its sessions in registration order instead of order of last use. */
+class SessionOrderMachine extends KeyValueMachine {
   readonly #store: KeyValueStore;
 
   constructor(options: KvStateMachineOptions) {
@@ -91,8 +91,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'a new leader serves reads before it has committed',
     rules: { knowsCommitIndex: () => true },
   },
-  { name: 'a retried write is applied twice', Machine: ForgetfulMachine },
-  { name: 'session answers are lost on snapshot', Machine: AmnesicMachine },
+  { name: 'a retried write is applied twice', Machine: NoDeduplicationMachine },
+  { name: 'session results are lost on snapshot', Machine: LossySnapshotMachine },
   {
     name: 'a stale append truncates the log',
     rules: {
@@ -144,7 +144,7 @@ export const plantedBugs: readonly PlantedBug[] = [
         history.findLast(({ index }) => index <= commitIndex) ?? history[0]!,
     },
   },
-  { name: 'members change while a change is under way', rules: { mayChangeMembers: () => true } },
+  { name: 'members change during another change', rules: { mayChangeMembers: () => true } },
   {
     name: 'a joint configuration is left before it is committed',
     rules: { mayLeaveJoint: () => true },
@@ -154,26 +154,26 @@ export const plantedBugs: readonly PlantedBug[] = [
     rules: { leaseHolds: (elapsed, timeout, _, over) => !over && elapsed < timeout },
   },
   {
-    name: 'a lease outlives a hand-over of leadership',
+    name: 'a lease outlives a leadership transfer',
     rules: {
       leaseHolds: (elapsed, timeout, drift) => raftRules.leaseHolds(elapsed, timeout, drift, false),
     },
   },
   {
-    name: 'a lease counts from the answer, not from the question',
+    name: 'a lease counts from the response, not from the request',
     rules: { leaseStart: (_, answeredMs) => answeredMs },
   },
-  { name: 'a lease outlives a suspension of its machine', sleepsUnnoticed: true },
+  { name: 'a lease outlives a host suspend', sleepsUnnoticed: true },
   {
     name: 'a vote of the same term is not held back',
     rules: { holdsBack: (voteTerm, ownTerm) => voteTerm > ownTerm },
   },
   {
-    name: 'a member that restarts forgets sessions in another order',
-    Machine: DisorderedMachine,
+    name: 'a restarted member expires sessions in another order',
+    Machine: SessionOrderMachine,
   },
   {
-    name: 'a member that restarts forgets whom it heard from',
+    name: 'a restarted member forgets the lease it granted',
     rules: { mayHavePromised: () => false },
   },
 ];
@@ -181,7 +181,7 @@ export const plantedBugs: readonly PlantedBug[] = [
 export interface PlantedOptions {
   readonly firstSeed: number;
   readonly seeds: number;
-  /** A schedule of so many events need not become smaller. @default 0 */
+  /** Stop shrinking at this many events. @default 0 */
   readonly enough?: number;
   readonly signal: AbortSignal;
   progress(text: string): void;
@@ -196,17 +196,17 @@ export interface Caught {
   readonly shrunk?: ScheduleRun | undefined;
 }
 
-/** A schedule that shows a bug is to be read by people. */
+/** Maximum length of a shrunk schedule, so that it stays readable. */
 export const MAX_EVENTS = 50;
 
-/** Schedules to make small, should the first ones stay long. */
+/** Maximum failing schedules to shrink, if the first ones stay too long. */
 const MAX_SHRUNK = 5;
 
 /**
- * Runs seed after seed until one notices the bug, and makes that schedule small; should it stay
- * long, so does what further seeds find.
+ * Runs seeds until one catches the bug, then shrinks its schedule. If that stays too long,
+ * continues with further seeds.
  */
-export async function hunt(bug: PlantedBug, options: PlantedOptions): Promise<Caught> {
+export async function findBug(bug: PlantedBug, options: PlantedOptions): Promise<Caught> {
   const { name, ...planted } = bug;
   const found: { readonly seeds: number; readonly shrunk: ScheduleRun }[] = [];
   for (let seeds = 1; seeds <= options.seeds; seeds += 1) {
@@ -228,8 +228,8 @@ export async function hunt(bug: PlantedBug, options: PlantedOptions): Promise<Ca
   return { name, caught: true, seeds: first.seeds, events: shrunk!.actions.length, shrunk };
 }
 
-/** Runs the sweep over a log's faults, seed after seed, until it notices the bug. */
-export async function huntInLog(bug: PlantedLogBug, options: PlantedOptions): Promise<Caught> {
+/** Runs the log fault sweep, seed by seed, until it catches the bug. */
+export async function findLogBug(bug: PlantedLogBug, options: PlantedOptions): Promise<Caught> {
   const { name, ...planted } = bug;
   for (let seeds = 1; seeds <= options.seeds; seeds += 1) {
     options.signal.throwIfAborted();
@@ -246,9 +246,9 @@ export async function huntInLog(bug: PlantedLogBug, options: PlantedOptions): Pr
 export async function run(options: PlantedOptions): Promise<{ bugs: Omit<Caught, 'shrunk'>[] }> {
   const bugs: Omit<Caught, 'shrunk'>[] = [];
   for (const bug of plantedBugs) {
-    const { shrunk: _, ...caught } = await hunt(bug, options);
+    const { shrunk: _, ...caught } = await findBug(bug, options);
     bugs.push(caught);
   }
-  for (const bug of plantedLogs) bugs.push(await huntInLog(bug, options));
+  for (const bug of plantedLogs) bugs.push(await findLogBug(bug, options));
   return { bugs };
 }

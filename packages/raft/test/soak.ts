@@ -1,6 +1,6 @@
 /**
- * The long simulations: `npm run soak -- raft`. Each seed is a whole group, a schedule, and a share
- * of the faults that a log's disk can meet.
+ * Soak test: `npm run soak -- raft`. Each seed runs a full cluster simulation, a schedule, and a
+ * share of the log's disk faults.
  */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { sweepLog } from './log/log-sweep.ts';

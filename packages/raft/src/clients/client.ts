@@ -138,7 +138,8 @@ export class RaftClient {
     const { servers, transport, clock = systemClock, random } = options;
     const { channelName: name = CLIENT_CHANNEL, backoff, member, proxy } = options;
     const [first] = servers;
-    if (first === undefined) throw new RangeError('RaftClient: servers must name at least one server');
+    if (first === undefined)
+      throw new RangeError('RaftClient: servers must name at least one server');
     if (proxy && !member)
       throw new TypeError("RaftClient: proxy requires member; pass this process's node as member");
     // Validate the options now; otherwise a mistake would surface only at the first retry.
@@ -207,7 +208,8 @@ export class RaftClient {
     const maxStalenessMs = Math.min(Math.floor(givenMs), MAX_COUNT);
     const request: ClientRequest = { kind: 'query', query, maxStalenessMs };
     const { response } = await this.#retryUntilFinal(() => request, signal);
-    if (response.kind !== 'result') throw new TypeError(`unexpected response to a query: ${response.kind}`);
+    if (response.kind !== 'result')
+      throw new TypeError(`unexpected response to a query: ${response.kind}`);
     return response.result;
   }
 
@@ -221,7 +223,8 @@ export class RaftClient {
   /** Shared by all calls that need a session, so no single caller's signal aborts it. */
   async #register(): Promise<ClientSession> {
     const { response } = await this.#retryUntilFinal(() => ({ kind: 'register' }), undefined);
-    if (response.kind !== 'session') throw new TypeError(`unexpected response to a session registration: ${response.kind}`);
+    if (response.kind !== 'session')
+      throw new TypeError(`unexpected response to a session registration: ${response.kind}`);
     return new ClientSession(response.session);
   }
 
@@ -277,7 +280,8 @@ export class RaftClient {
     const why = this.#failure === undefined ? 'no leader' : messageOf(this.#failure);
     this.#alerts.raise(
       'servers',
-      `calls have waited for ${ALERT_AFTER_MS / 1_000} seconds: a majority of the cluster must be ` + `up${toServe} (last error: ${why})`,
+      `calls have waited for ${ALERT_AFTER_MS / 1_000} seconds: a majority of the cluster must be ` +
+        `up${toServe} (last error: ${why})`,
     );
   }
 
@@ -336,7 +340,8 @@ function refuseQuery(): never {
 /** Two clusters use the same node names, and an operator must choose one. */
 function otherGroup(server: NodeId): RaftError {
   const text =
-    `'${server}' belongs to another cluster than the one this client has used: forceNewCluster was ` + 'run, or an address is wrong. Choose the cluster to keep, stop the other, and create a new client';
+    `'${server}' belongs to another cluster than the one this client has used: forceNewCluster was ` +
+    'run, or an address is wrong. Choose the cluster to keep, stop the other, and create a new client';
   return new RaftError('RAFT_WRONG_IDENTITY', text);
 }
 

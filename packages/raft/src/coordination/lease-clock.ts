@@ -80,22 +80,22 @@ export class LeaseClock {
     const { clock, leases, node } = this.#options;
     const elapsedMs = Math.floor(clock.monotonic() - this.#lastAdvanceMs);
     const timer = this.#timer;
-    const over = (isSaid: boolean): void => {
+    const finish = (isCounted: boolean): void => {
       // The node lost leadership during the proposal, and may have regained it since.
       if (this.#timer !== timer) return;
-      if (isSaid) this.#lastAdvanceMs += elapsedMs;
+      if (isCounted) this.#lastAdvanceMs += elapsedMs;
       this.#wait();
     };
-    const say = async (): Promise<void> => {
+    const advance = async (): Promise<void> => {
       // Inside the async function, because `leases()` throws while a snapshot is being restored.
       if (leases() > 0) await node.propose(encodeCommand({ kind: 'advance', elapsedMs }));
     };
-    say().then(
-      () => over(true),
+    advance().then(
+      () => finish(true),
       (error: unknown) => {
         const code = error instanceof RaftError ? error.code : undefined;
         // An uncertain `advance` may have been applied. Counting it twice could end a lease early.
-        over(code === 'RAFT_UNCERTAIN');
+        finish(code === 'RAFT_UNCERTAIN');
         if (code === 'RAFT_FAILED') this.tuning?.onError?.(error);
       },
     );

@@ -183,21 +183,21 @@ interface LockState {
 
 class Lock implements HeldLock {
   readonly token: number;
-  readonly #holding: LockState;
+  readonly #state: LockState;
   readonly #lost = new AbortController();
   #releasing: Promise<void> | undefined;
 
-  constructor(holding: LockState) {
-    this.#holding = holding;
-    this.token = holding.token;
-    const { lost } = holding.lease;
+  constructor(state: LockState) {
+    this.#state = state;
+    this.token = state.token;
+    const { lost } = state.lease;
     if (lost.aborted) this.#lose();
     else onAbort(lost, this.#lose);
   }
 
   get lost(): AbortSignal {
     // The lease's getter checks the clock, since timers do not fire while the host is suspended.
-    if (this.#holding.lease.lost.aborted) this.#lose();
+    if (this.#state.lease.lost.aborted) this.#lose();
     return this.#lost.signal;
   }
 
@@ -211,13 +211,13 @@ class Lock implements HeldLock {
   }
 
   readonly #lose = (): void => {
-    offAbort(this.#holding.lease.lost, this.#lose);
+    offAbort(this.#state.lease.lost, this.#lose);
     this.#lost.abort(new RaftError('RAFT_UNCERTAIN', 'the lock may be held by another owner'));
   };
 
   async #release(): Promise<void> {
     this.#lose();
-    const { execute, clock, random, key, token, lease, isOwn } = this.#holding;
+    const { execute, clock, random, key, token, lease, isOwn } = this.#state;
     if (isOwn) return lease.release();
     const remove = { kind: 'delete', key, ifVersion: token } as const;
     // Retry while the lease lasts: it keeps the lock held until the delete succeeds.

@@ -68,12 +68,12 @@ export class CoordinationMap {
     index: number,
     command: Exclude<DecodedCommand, { kind: 'apply' }> | undefined,
   ): CoordinationResult {
-    const told = this.#events.length;
+    const eventCount = this.#events.length;
     this.#seen = undefined;
     try {
       return command === undefined ? MALFORMED : this.#take(changes, index, command);
     } catch (error) {
-      this.#events.length = told;
+      this.#events.length = eventCount;
       this.#leases.forget();
       throw error;
     }
@@ -163,7 +163,7 @@ export class CoordinationMap {
       if (lease !== undefined) this.#leases.attach(changes, lease, key);
     }
     this.#seen = undefined;
-    changes.give(recordKey(key), encodeRecord(record));
+    changes.putOwned(recordKey(key), encodeRecord(record));
     const grownBytes = this.#growth(key, former, record);
     this.#events.push({ type: 'put', key, record, grownBytes });
   }

@@ -78,7 +78,9 @@ export function decodeResult(bytes: Uint8Array): CoordinationResult {
   try {
     return readResult(bytes);
   } catch (cause) {
-    throw new TypeError('decodeResult: the bytes are not a result of a coordination machine', { cause });
+    throw new TypeError('decodeResult: the bytes are not a result of a coordination machine', {
+      cause,
+    });
   }
 }
 

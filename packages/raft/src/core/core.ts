@@ -270,7 +270,11 @@ export class RaftCore {
     if (raft.reads.waiting.length + raft.reads.rounds.length + raft.reads.confirmed.length > 0) {
       advanceReads(raft);
     }
-    invariant(raft.commitIndex <= raft.log.lastIndex, 3, 'the commit index is beyond the end of the log');
+    invariant(
+      raft.commitIndex <= raft.log.lastIndex,
+      3,
+      'the commit index is beyond the end of the log',
+    );
     const write = takeWrite(raft);
     const apply = takeApply(raft);
     const effects = raft.effects;

@@ -25,47 +25,47 @@ import type { RaftState } from './raft-state.ts';
 /** Leader only: derives the watermarks from the match indexes and the commit index. */
 export function recordWatermarks(raft: RaftState): void {
   const { self, log, commitIndex, durableIndex, progress } = raft;
-  const noted: DurableWatermark[] = [];
+  const recorded: DurableWatermark[] = [];
   for (const id of raft.members) {
     const { disk } = memberInfo(raft.configuration, id);
     const onDisk = id === self ? durableIndex : (progress.get(id)?.matchIndex ?? 0);
     const index = Math.min(commitIndex, onDisk);
     const term = log.term(index);
-    if (disk > 0 && index > 0 && term !== undefined) noted.push({ disk, index, term });
+    if (disk > 0 && index > 0 && term !== undefined) recorded.push({ disk, index, term });
   }
-  mergeWatermarks(raft, noted);
+  mergeWatermarks(raft, recorded);
 }
 
 /** Merges received watermarks, ignoring disks that are not in this node's configuration. */
 export function mergeWatermarks(raft: RaftState, received: readonly DurableWatermark[]): void {
-  const places = Object.values(raft.configuration.places);
+  const members = Object.values(raft.configuration.places);
   let hasChanged = false;
-  const holdings = new Map(raft.holdings.map((holding) => [holding.disk, holding]));
-  for (const holding of received) {
-    const known = holdings.get(holding.disk);
-    if (known !== undefined && raft.rules.isUpToDate(known, holding)) continue;
-    if (!places.some(({ disk }) => disk === holding.disk)) continue;
-    holdings.set(holding.disk, holding);
+  const byDisk = new Map(raft.watermarks.map((watermark) => [watermark.disk, watermark]));
+  for (const watermark of received) {
+    const known = byDisk.get(watermark.disk);
+    if (known !== undefined && raft.rules.isUpToDate(known, watermark)) continue;
+    if (!members.some(({ disk }) => disk === watermark.disk)) continue;
+    byDisk.set(watermark.disk, watermark);
     hasChanged = true;
   }
   if (!hasChanged) return;
-  raft.holdings = [...holdings.values()].filter((holding) =>
-    places.some(({ disk }) => disk === holding.disk),
+  raft.watermarks = [...byDisk.values()].filter((watermark) =>
+    members.some(({ disk }) => disk === watermark.disk),
   );
   raft.watermarksDirty = true;
 }
 
 /** Returns a known committed entry that a log ending at `end` lacks. */
 export function missingCommittedEntry(
-  { holdings, rules }: RaftState,
+  { watermarks, rules }: RaftState,
   end: LogPosition,
 ): DurableWatermark | undefined {
-  return holdings.find((holding) => rules.hasLostEntries(holding, end));
+  return watermarks.find((watermark) => rules.hasLostEntries(watermark, end));
 }
 
 /** Whether the log of `member`, which ends at `end`, is behind that member's own watermark. */
 export function hasRolledBack(raft: RaftState, member: NodeId, end: LogPosition): boolean {
   const { disk } = memberInfo(raft.configuration, member);
-  const holding = raft.holdings.find((each) => each.disk === disk);
-  return holding !== undefined && raft.rules.hasLostEntries(holding, end);
+  const watermark = raft.watermarks.find((each) => each.disk === disk);
+  return watermark !== undefined && raft.rules.hasLostEntries(watermark, end);
 }

@@ -58,7 +58,7 @@ export function receivePreVoteResponse(
 ): void {
   if (raft.role !== 'pre-candidate') return;
   if (message.granted && message.term !== raft.term + 1) return;
-  takeVote(raft, from, message);
+  recordVote(raft, from, message);
   if (isElected(raft)) becomeCandidate(raft);
 }
 
@@ -94,7 +94,7 @@ export function receiveVoteResponse(
   message: Message<'vote-response'>,
 ): void {
   if (raft.role !== 'candidate') return;
-  takeVote(raft, from, message);
+  recordVote(raft, from, message);
   electIfWon(raft);
 }
 
@@ -131,8 +131,8 @@ function becomePreCandidate(raft: RaftState): void {
     becomeCandidate(raft);
     return;
   }
-  const question = { kind: 'pre-vote', term: raft.term + 1, ...voteMetadata(raft) } as const;
-  for (const peer of raft.peers) raft.send(peer, question);
+  const request = { kind: 'pre-vote', term: raft.term + 1, ...voteMetadata(raft) } as const;
+  for (const peer of raft.peers) raft.send(peer, request);
 }
 
 function becomeCandidate(raft: RaftState): void {
@@ -144,10 +144,10 @@ function becomeCandidate(raft: RaftState): void {
   raft.votes.clear();
   raft.resetElectionTimer();
   const { term, transferElection: transfer } = raft;
-  const question = { kind: 'vote', term, transfer, ...voteMetadata(raft) } as const;
+  const request = { kind: 'vote', term, transfer, ...voteMetadata(raft) } as const;
   // Deferred until the candidate's own vote is durable. That write follows all earlier entry
   // writes, so the advertised log is durable too.
-  for (const peer of raft.peers) raft.sendWhenSettled(peer, question);
+  for (const peer of raft.peers) raft.sendWhenSettled(peer, request);
 }
 
 /**
@@ -188,26 +188,26 @@ function rejectOldTerm(
 }
 
 /** The log position and watermarks that every election message carries. */
-function voteMetadata({ end, holdings }: RaftState): VoteMetadata {
-  return { lastIndex: end.index, lastTerm: end.term, holdings };
+function voteMetadata({ end, watermarks }: RaftState): VoteMetadata {
+  return { lastIndex: end.index, lastTerm: end.term, watermarks };
 }
 
 /** Whether the candidate's log is as up to date as this one and has all known committed entries. */
 function isCandidateUpToDate(
   raft: RaftState,
-  { lastIndex, lastTerm, holdings }: VoteMetadata,
+  { lastIndex, lastTerm, watermarks }: VoteMetadata,
 ): boolean {
-  mergeWatermarks(raft, holdings);
+  mergeWatermarks(raft, watermarks);
   const end: LogPosition = { index: lastIndex, term: lastTerm };
   return raft.rules.isUpToDate(end, raft.end) && missingCommittedEntry(raft, end) === undefined;
 }
 
-function takeVote(
+function recordVote(
   raft: RaftState,
   from: NodeId,
-  { granted, lastIndex, lastTerm, holdings }: VoteMetadata & { readonly granted: boolean },
+  { granted, lastIndex, lastTerm, watermarks }: VoteMetadata & { readonly granted: boolean },
 ): void {
-  mergeWatermarks(raft, holdings);
+  mergeWatermarks(raft, watermarks);
   raft.votes.set(from, { granted, end: { index: lastIndex, term: lastTerm } });
 }
 

@@ -70,7 +70,7 @@ export function receiveHeartbeat(
   message: Extract<RaftMessage, { kind: 'heartbeat' }>,
 ): void {
   if (!heardFromLeader(raft, from)) return;
-  mergeWatermarks(raft, message.holdings);
+  mergeWatermarks(raft, message.watermarks);
   followCommit(raft, message.commitIndex);
   raft.sendWhenSettled(from, {
     kind: 'heartbeat-response',

@@ -11,7 +11,7 @@ const NONE: readonly DurableWatermark[] = [];
 /** Sends each follower the commit index, the current read round and the last index sent to it. */
 export function broadcastHeartbeat(
   raft: RaftState,
-  holdings: readonly DurableWatermark[] = NONE,
+  watermarks: readonly DurableWatermark[] = NONE,
 ): void {
   if (raft.options.leaseReads) {
     raft.reads.round += 1;
@@ -25,7 +25,7 @@ export function broadcastHeartbeat(
       commitIndex: Math.min(raft.commitIndex, progress.matchIndex),
       round: raft.reads.round,
       sentIndex: progress.nextIndex - 1,
-      holdings,
+      watermarks,
     });
   }
 }
@@ -38,5 +38,5 @@ export function periodicHeartbeat(raft: RaftState): void {
   raft.heartbeatDueMs = raft.nowMs + raft.options.heartbeatIntervalMs;
   for (const progress of raft.progress.values()) progress.probeSent = false;
   recordWatermarks(raft);
-  broadcastHeartbeat(raft, raft.holdings);
+  broadcastHeartbeat(raft, raft.watermarks);
 }

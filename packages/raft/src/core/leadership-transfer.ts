@@ -35,7 +35,7 @@ export function sendTimeoutNow(raft: RaftState): void {
   if (transfer === undefined || transfer.sent) return;
   if (raft.progress.get(transfer.to)?.matchIndex !== raft.log.lastIndex) return;
   transfer.sent = true;
-  raft.lease.handOver();
+  raft.lease.revokeForTransfer();
   raft.send(transfer.to, { kind: 'timeout-now', term: raft.term });
 }
 
@@ -51,8 +51,8 @@ export function detectSlowDisk(raft: RaftState): void {
   }
   if (commitIndex <= durableIndex) return;
   raft.overtaken ??= { index: commitIndex, sinceMs: nowMs };
-  const patienceMs = Math.max(options.electionTimeoutMs / 4, 2 * options.heartbeatIntervalMs);
-  if (nowMs - raft.overtaken.sinceMs < patienceMs) return;
+  const thresholdMs = Math.max(options.electionTimeoutMs / 4, 2 * options.heartbeatIntervalMs);
+  if (nowMs - raft.overtaken.sinceMs < thresholdMs) return;
   // If the transfer fails, accept proposals for one election timeout before trying again.
   raft.overtaken = { index: commitIndex, sinceMs: nowMs + 2 * options.electionTimeoutMs };
   transfer(raft, undefined);
@@ -66,12 +66,12 @@ export function detectSlowDisk(raft: RaftState): void {
 function detectStalledApply(raft: RaftState): void {
   const { appliedIndex, nowMs, options } = raft;
   const isBusy = raft.applying !== undefined || raft.restoring !== undefined;
-  const patienceMs = 2 * options.electionTimeoutMs;
+  const thresholdMs = 2 * options.electionTimeoutMs;
   if (!isBusy || raft.stalled?.index !== appliedIndex) {
     raft.stalled = { index: appliedIndex, sinceMs: nowMs };
-  } else if (nowMs - raft.stalled.sinceMs >= patienceMs) {
+  } else if (nowMs - raft.stalled.sinceMs >= thresholdMs) {
     // If the transfer fails, wait the same time again before the next attempt.
-    raft.stalled = { index: appliedIndex, sinceMs: nowMs + patienceMs };
+    raft.stalled = { index: appliedIndex, sinceMs: nowMs + thresholdMs };
     transfer(raft, undefined);
   }
 }

@@ -32,7 +32,7 @@ export class Lease {
   }
 
   /** Whether `timeout-now` was sent in this term. */
-  get handedOver(): boolean {
+  get isTransferring(): boolean {
     return this.#handedOver;
   }
 
@@ -51,7 +51,7 @@ export class Lease {
     if (count > 0) this.#sent.splice(0, count);
   }
 
-  handOver(): void {
+  revokeForTransfer(): void {
     this.#handedOver = true;
   }
 
@@ -62,7 +62,7 @@ export class Lease {
   }
 
   /** Resets all state when leadership begins or ends. */
-  startOver(): void {
+  reset(): void {
     this.suspend();
     this.#handedOver = false;
   }

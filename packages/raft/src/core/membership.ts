@@ -35,7 +35,10 @@ export function changeMembers(
     if (!rules.mayChangeMembers(configurationIndex, commitIndex, knows)) {
       throw knows
         ? refused('uncommitted', 'a membership change is in progress: wait until it is complete')
-        : refused('new-leader', 'the leader has not committed an entry in its term yet: retry shortly');
+        : refused(
+            'new-leader',
+            'the leader has not committed an entry in its term yet: retry shortly',
+          );
     }
     const command = encodeConfiguration(nextConfiguration(configuration, changes));
     // Validate with the decoder, because every follower must be able to decode the entry.

@@ -26,7 +26,7 @@ import { decodeConfiguration, encodeConfiguration } from '../members/configurati
 export interface VoteMetadata {
   readonly lastIndex: number;
   readonly lastTerm: number;
-  readonly holdings: readonly DurableWatermark[];
+  readonly watermarks: readonly DurableWatermark[];
 }
 
 /** A follower's last entry that is durable and matches the leader's log. */
@@ -70,7 +70,7 @@ export type RaftMessage =
       /** The last entry sent to this follower so far. */
       readonly sentIndex: number;
       /** Durable watermarks; empty in heartbeats triggered by reads. */
-      readonly holdings: readonly DurableWatermark[];
+      readonly watermarks: readonly DurableWatermark[];
     }
   | (Match & {
       readonly kind: 'heartbeat-response';
@@ -193,15 +193,15 @@ export function encodeMessage(
     case 'append-rejected':
       return [code, term, message.rejectedIndex, message.hintIndex, message.hintTerm, group, disk];
     case 'heartbeat': {
-      const { commitIndex, round, sentIndex, holdings } = message;
-      if (holdings.length === 0) return [code, term, commitIndex, round, sentIndex, group, disk];
+      const { commitIndex, round, sentIndex, watermarks } = message;
+      if (watermarks.length === 0) return [code, term, commitIndex, round, sentIndex, group, disk];
       return [
         code,
         term,
         commitIndex,
         round,
         sentIndex,
-        ...encodeWatermarks(holdings),
+        ...encodeWatermarks(watermarks),
         group,
         disk,
       ];
@@ -275,7 +275,7 @@ function decodeBody(kind: RaftMessage['kind'], term: number, f: Fields): RaftMes
         commitIndex: f.index(),
         round: f.index(),
         sentIndex: f.index(),
-        holdings: decodeWatermarks(f),
+        watermarks: decodeWatermarks(f),
       };
     case 'heartbeat-response':
       return {
@@ -310,26 +310,26 @@ function decodeBody(kind: RaftMessage['kind'], term: number, f: Fields): RaftMes
   }
 }
 
-function encodeVoteMetadata({ lastIndex, lastTerm, holdings }: VoteMetadata): number[] {
-  return [lastIndex, lastTerm, ...encodeWatermarks(holdings)];
+function encodeVoteMetadata({ lastIndex, lastTerm, watermarks }: VoteMetadata): number[] {
+  return [lastIndex, lastTerm, ...encodeWatermarks(watermarks)];
 }
 
-function encodeWatermarks(holdings: readonly DurableWatermark[]): number[] {
-  return holdings.flatMap(({ disk, index, term }) => [disk, index, term]);
+function encodeWatermarks(watermarks: readonly DurableWatermark[]): number[] {
+  return watermarks.flatMap(({ disk, index, term }) => [disk, index, term]);
 }
 
 function decodeVoteMetadata(f: Fields): VoteMetadata {
-  return { lastIndex: f.index(), lastTerm: f.integer(MAX_TERM), holdings: decodeWatermarks(f) };
+  return { lastIndex: f.index(), lastTerm: f.integer(MAX_TERM), watermarks: decodeWatermarks(f) };
 }
 
 /** Consumes all remaining fields. */
 function decodeWatermarks(f: Fields): readonly DurableWatermark[] {
   if (f.done) return NO_WATERMARKS;
-  const holdings: DurableWatermark[] = [];
+  const watermarks: DurableWatermark[] = [];
   while (!f.done) {
-    holdings.push({ disk: f.index(), index: f.index(), term: f.integer(MAX_TERM) });
+    watermarks.push({ disk: f.index(), index: f.index(), term: f.integer(MAX_TERM) });
   }
-  return holdings;
+  return watermarks;
 }
 
 function encodeAppend(message: AppendMessage, group: number, disk: number): WireMessage {

@@ -136,7 +136,7 @@ export class RaftState {
   snapshotsInstalled = 0;
   messagesRefused = 0;
   /** Durable watermarks: the last committed entry known to be on each member's disk. */
-  holdings: readonly DurableWatermark[];
+  watermarks: readonly DurableWatermark[];
   /** A leader that lacked entries committed here, or was a second leader in one term. */
   contradictedBy: NodeId | undefined;
 
@@ -185,7 +185,7 @@ export class RaftState {
     this.reads = new ReadQueue(options.incarnation);
     this.term = recovered.hardState.term;
     this.votedFor = recovered.hardState.votedFor;
-    this.holdings = recovered.hardState.holdings ?? [];
+    this.watermarks = recovered.hardState.holdings ?? [];
     this.nowMs = options.nowMs;
     this.random = options.random;
     if (rules.mayHavePromised(options.leaseReads, this.term)) this.leaderContactMs = this.nowMs;
@@ -215,7 +215,7 @@ export class RaftState {
 
   get hardState(): HardState {
     const { disk } = this.options.recovered.hardState;
-    const { term, votedFor, holdings } = this;
+    const { term, votedFor, watermarks: holdings } = this;
     return { term, votedFor, ...(disk && { disk }), ...(holdings.length > 0 && { holdings }) };
   }
 

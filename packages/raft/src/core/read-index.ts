@@ -113,7 +113,7 @@ function leaseHolds(raft: RaftState): boolean {
   lease.confirmed(confirmedRound(raft), (sentMs) => rules.leaseStart(sentMs, nowMs));
   const elapsedMs = nowMs - lease.sinceMs;
   const { electionTimeoutMs, maxClockDrift } = options;
-  return rules.leaseHolds(elapsedMs, electionTimeoutMs, maxClockDrift, lease.handedOver);
+  return rules.leaseHolds(elapsedMs, electionTimeoutMs, maxClockDrift, lease.isTransferring);
 }
 
 function answer(raft: RaftState, index: number, reads: readonly Read[]): void {

@@ -54,7 +54,7 @@ export class ReadQueue {
   /**
    * After a role change: requeues local reads and drops followers' reads, which they will retry.
    */
-  startOver(): void {
+  requeue(): void {
     const local: Read[] = [];
     for (const round of this.rounds) local.push(...round.reads.filter(isLocal));
     local.push(...this.waiting.filter(isLocal));

@@ -44,6 +44,6 @@ export function setRole(raft: RaftState, role: RaftRole): void {
   raft.transfer = undefined;
   raft.overtaken = undefined;
   raft.stalled = undefined;
-  raft.reads.startOver();
-  raft.lease.startOver();
+  raft.reads.requeue();
+  raft.lease.reset();
 }

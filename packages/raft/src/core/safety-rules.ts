@@ -70,7 +70,7 @@ export interface Rules {
     elapsedMs: number,
     electionTimeoutMs: number,
     maxClockDrift: number,
-    handedOver: boolean,
+    isTransferring: boolean,
   ): boolean;
   /**
    * Whether a log ending at `end` lacks the entry `committed`. Such a node cannot lead, and if its
@@ -154,8 +154,8 @@ export const raftRules: Rules = {
   leaseStart: (sentMs) => sentMs,
 
   // Thesis 6.4.1, with drift in both directions: this clock may be slow while a voter's is fast.
-  leaseHolds: (elapsedMs, electionTimeoutMs, maxClockDrift, handedOver) =>
-    !handedOver && elapsedMs * (1 + maxClockDrift) < electionTimeoutMs * (1 - maxClockDrift),
+  leaseHolds: (elapsedMs, electionTimeoutMs, maxClockDrift, isTransferring) =>
+    !isTransferring && elapsedMs * (1 + maxClockDrift) < electionTimeoutMs * (1 - maxClockDrift),
 
   // Paper 5.4: a committed entry is never truncated, and later entries have no lower term.
   hasLostEntries: (committed, end) => !raftRules.isUpToDate(end, committed),

@@ -90,7 +90,11 @@ export function receiveRestored(raft: RaftState, position: LogPosition): void {
 /** Compacts the durably applied entries, except for a tail and those a snapshot recipient needs. */
 export function compact(raft: RaftState, durablyApplied: number, tailEntries: number): void {
   const { log } = raft;
-  invariant(durablyApplied <= raft.appliedIndex, 5, 'the state machine reports a durable index beyond the applied index');
+  invariant(
+    durablyApplied <= raft.appliedIndex,
+    5,
+    'the state machine reports a durable index beyond the applied index',
+  );
   let index = Math.min(durablyApplied, raft.durableIndex) - tailEntries;
   const timeoutMs = raft.options.electionTimeoutMs;
   for (const progress of raft.progress.values()) {

@@ -71,11 +71,18 @@ export function decodeEnvelope(plain: unknown): Envelope {
   return { group, disk, body };
 }
 
-function decodeHello([, wantsReply, isEmpty, most, bytes, ...texts]: readonly unknown[]): Hello {
+function decodeHello([
+  ,
+  wantsReply,
+  isEmpty,
+  maxBytes,
+  bytes,
+  ...texts
+]: readonly unknown[]): Hello {
   const isValid =
     typeof wantsReply === 'boolean' &&
     typeof isEmpty === 'boolean' &&
-    isCount(most) &&
+    isCount(maxBytes) &&
     bytes instanceof Uint8Array &&
     texts.length > 1 &&
     texts.every((text) => typeof text === 'string');
@@ -89,7 +96,7 @@ function decodeHello([, wantsReply, isEmpty, most, bytes, ...texts]: readonly un
     configuration,
     address,
     clusterId,
-    maxMessageBytes: most,
+    maxMessageBytes: maxBytes,
     members,
   };
 }

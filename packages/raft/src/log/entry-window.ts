@@ -18,30 +18,30 @@ export class EntryWindow {
   #from = 0;
 
   /** Reads the entry at a stream position. @throws {RaftError} `RAFT_CORRUPT` */
-  read(segment: Segment, place: number): LogEntry {
-    let end = this.#segment === segment ? this.#recordEnd(place) : 0;
+  read(segment: Segment, position: number): LogEntry {
+    let end = this.#segment === segment ? this.#recordEnd(position) : 0;
     if (end === 0) {
-      this.#load(segment, place, READ_BYTES);
+      this.#load(segment, position, READ_BYTES);
       const claimed = claimedBytes(this.#bytes, 0);
-      const rest = segment.end - place;
-      if (claimed > this.#bytes.length && claimed <= rest) this.#load(segment, place, claimed);
-      end = this.#recordEnd(place);
+      const rest = segment.end - position;
+      if (claimed > this.#bytes.length && claimed <= rest) this.#load(segment, position, claimed);
+      end = this.#recordEnd(position);
     }
-    const at = HEADER_BYTES + place - segment.start;
-    const record = end === 0 ? undefined : decodeRecord(this.#bytes, place - this.#from);
+    const at = HEADER_BYTES + position - segment.start;
+    const record = end === 0 ? undefined : decodeRecord(this.#bytes, position - this.#from);
     if (record?.kind !== 'entry') throw corrupt(segment.path, at, 'an entry is invalid');
     return record.entry;
   }
 
-  #recordEnd(place: number): number {
-    return place < this.#from ? 0 : recordEnd(this.#bytes, place - this.#from, place);
+  #recordEnd(position: number): number {
+    return position < this.#from ? 0 : recordEnd(this.#bytes, position - this.#from, position);
   }
 
-  #load(segment: Segment, place: number, bytes: number): void {
-    const wanted = new Uint8Array(Math.max(RECORD_BYTES, Math.min(bytes, segment.end - place)));
-    const read = segment.file.read(HEADER_BYTES + place - segment.start, wanted);
+  #load(segment: Segment, position: number, bytes: number): void {
+    const wanted = new Uint8Array(Math.max(RECORD_BYTES, Math.min(bytes, segment.end - position)));
+    const read = segment.file.read(HEADER_BYTES + position - segment.start, wanted);
     this.#segment = segment;
     this.#bytes = wanted.subarray(0, read);
-    this.#from = place;
+    this.#from = position;
   }
 }

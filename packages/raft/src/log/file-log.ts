@@ -17,7 +17,8 @@
  * Cost: one file write per `write`, one datasync per batch, 8 bytes of memory per entry.
  */
 import type { Timer } from '@ds/clock';
-import { type File, type FileSystem, inTakenRoom, isShortage, type Lock } from '@ds/storage';
+import { type File, type FileSystem, isResourceExhausted, type Lock } from '@ds/storage';
+import { inPreallocatedSpace } from '@ds/storage/engine';
 import { RaftError } from '../errors.ts';
 import { entryBytes, type LogEntry } from './entry.ts';
 import { EntryWindow } from './entry-window.ts';
@@ -77,7 +78,7 @@ export class FileRaftLog implements RaftLog {
    * End of the last record that made older entries obsolete. Segments may be removed once it is
    * synced.
    */
-  #forgottenAt = 0;
+  #obsoletedAt = 0;
   #removing: Promise<void> | undefined;
   #failure: RaftError | undefined;
   #closing: Promise<void> | undefined;
@@ -108,7 +109,7 @@ export class FileRaftLog implements RaftLog {
     } catch (error) {
       // Only a new segment needs space, and nothing is modified before it exists, so a retry is
       // safe.
-      throw isShortage(error) ? error : this.#fail(error);
+      throw isResourceExhausted(error) ? error : this.#fail(error);
     }
   }
 
@@ -117,11 +118,11 @@ export class FileRaftLog implements RaftLog {
     const buffer = new EntryWindow();
     let bytes = 0;
     for (let index = firstIndex; index <= lastIndex; index += 1) {
-      const place = this.#index.place(index);
-      if (place === undefined) throw new RangeError(`the log holds no entry ${index}`);
-      const entry = buffer.read(this.#segmentOf(place), place);
+      const position = this.#index.position(index);
+      if (position === undefined) throw new RangeError(`the log holds no entry ${index}`);
+      const entry = buffer.read(this.#segmentOf(position), position);
       if (entry.index !== index)
-        throw corrupt(this.#segmentOf(place).path, undefined, 'an entry has the wrong index');
+        throw corrupt(this.#segmentOf(position).path, undefined, 'an entry has the wrong index');
       bytes += entryBytes(entry);
       if (bytes > maxBytes && entries.length > 0) break;
       entries.push(entry);
@@ -198,7 +199,7 @@ export class FileRaftLog implements RaftLog {
     this.#put();
     this.#announced = this.#synced;
     this.#needsSyncUpTo = this.#end;
-    if (compact !== undefined || reset !== undefined || replaces) this.#forgottenAt = this.#end;
+    if (compact !== undefined || reset !== undefined || replaces) this.#obsoletedAt = this.#end;
   }
 
   /** Writes the buffered records to the current segment. */
@@ -207,7 +208,7 @@ export class FileRaftLog implements RaftLog {
     const { bytes } = this.#writer;
     this.#unsynced.add(current.file);
     const at = HEADER_BYTES + current.end - current.start;
-    inTakenRoom(current.path, () => current.file.write(at, bytes));
+    inPreallocatedSpace(current.path, () => current.file.write(at, bytes));
     current.end += bytes.length;
   }
 
@@ -215,7 +216,7 @@ export class FileRaftLog implements RaftLog {
     try {
       this.#beginSegment(bytes, needed);
     } catch (error) {
-      if (!isShortage(error)) throw error;
+      if (!isResourceExhausted(error)) throw error;
       const current = this.#current;
       const size = HEADER_BYTES + current.end - current.start + needed;
       current.file.preallocate(size);
@@ -238,11 +239,11 @@ export class FileRaftLog implements RaftLog {
       file.preallocate(size);
     } catch (error) {
       file.close();
-      if (isShortage(error)) fileSystem.remove(path);
+      if (isResourceExhausted(error)) fileSystem.remove(path);
       throw error;
     }
     const header = encodeSegmentHeader({ sequence, start, base, last, hardState }, identity);
-    inTakenRoom(path, () => file.write(0, header));
+    inPreallocatedSpace(path, () => file.write(0, header));
     this.#unsynced.add(file);
     this.#directoryUnsynced = true;
     this.#segments.push({ path, sequence, file, start, end: start, size });
@@ -257,7 +258,7 @@ export class FileRaftLog implements RaftLog {
   async #syncOnce(): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     const end = this.#end;
-    const worthy = this.#needsSyncUpTo;
+    const needed = this.#needsSyncUpTo;
     const syncs = Array.from(this.#unsynced, (file) => file.datasync());
     this.#unsynced.clear();
     if (this.#directoryUnsynced) {
@@ -268,7 +269,7 @@ export class FileRaftLog implements RaftLog {
       await (syncs.length === 1 ? syncs[0] : Promise.all(syncs));
       this.#synced = end;
       // If more writes are pending, the next one carries the `synced` record.
-      if (this.#needsSyncUpTo === worthy) this.#announceSoon();
+      if (this.#needsSyncUpTo === needed) this.#announceSoon();
       if (this.#removing === undefined && this.#hasRemovable) this.#startRemoving();
     } catch (error) {
       throw this.#fail(error);
@@ -334,14 +335,14 @@ export class FileRaftLog implements RaftLog {
 
   get #hasRemovable(): boolean {
     const next = this.#segments[1];
-    if (next === undefined || this.#forgottenAt > this.#synced) return false;
+    if (next === undefined || this.#obsoletedAt > this.#synced) return false;
     const needed = this.#index.firstPosition ?? this.#end;
     return this.#settings.rules.mayRemove(next.start, needed, this.#synced);
   }
 
-  #segmentOf(place: number): Segment {
+  #segmentOf(position: number): Segment {
     let at = this.#segments.length - 1;
-    while (this.#segments[at]!.start > place) at -= 1;
+    while (this.#segments[at]!.start > position) at -= 1;
     return this.#segments[at]!;
   }
 

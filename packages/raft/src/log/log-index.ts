@@ -22,7 +22,7 @@ export class LogIndex {
   /** `undefined` until the log has its first configuration. */
   #configurations: ConfigurationHistory | undefined;
   /** Stream positions of the entries after the base of `#terms`. */
-  #places: number[] = [];
+  #positions: number[] = [];
   /** Number of compacted slots at the start of the positions array. */
   #head = 0;
 
@@ -38,8 +38,8 @@ export class LogIndex {
 
   /** The base with its configuration, once that is known. */
   get knownBase(): LogBase | undefined {
-    const placed = this.#configurations?.all[0];
-    return placed && { ...this.#base, configuration: placed.configuration };
+    const indexed = this.#configurations?.all[0];
+    return indexed && { ...this.#base, configuration: indexed.configuration };
   }
 
   get last(): LogPosition {
@@ -48,7 +48,7 @@ export class LogIndex {
 
   /** Position of the first entry after the base, or `undefined` if there is none. */
   get firstPosition(): number | undefined {
-    return this.place(this.#base.index + 1);
+    return this.position(this.#base.index + 1);
   }
 
   /** Whether the position of every entry after the base is known. */
@@ -56,16 +56,16 @@ export class LogIndex {
     return this.#terms.baseIndex <= this.#base.index;
   }
 
-  place(index: number): number | undefined {
+  position(index: number): number | undefined {
     const at = index - this.#terms.baseIndex - 1;
-    return at < 0 ? undefined : this.#places[this.#head + at];
+    return at < 0 ? undefined : this.#positions[this.#head + at];
   }
 
   /** Indexes a record. Returns false if it is inconsistent with the earlier records. */
-  replay(record: SegmentRecord, place: number): boolean {
+  replay(record: SegmentRecord, position: number): boolean {
     switch (record.kind) {
       case 'entry':
-        return this.append(record.entry, place);
+        return this.append(record.entry, position);
       case 'hard-state':
         this.hardState = record.hardState;
         return true;
@@ -80,18 +80,18 @@ export class LogIndex {
     }
   }
 
-  append(entry: LogEntry, place: number): boolean {
+  append(entry: LogEntry, position: number): boolean {
     const { index, term } = entry;
     if (index > this.#terms.lastIndex + 1 || index <= this.#base.index) return false;
     if (index <= this.#terms.baseIndex) {
       // This replaces entries in deleted segments. Of their terms only the base's is known.
       const known = index - 1 === this.#base.index ? this.#base.term : 0;
       this.#terms.reset({ index: index - 1, term: known });
-      this.#places = [];
+      this.#positions = [];
       this.#head = 0;
     } else if (index <= this.#terms.lastIndex) {
       this.#terms.truncateAfter(index - 1);
-      this.#places.length = this.#head + index - this.#terms.baseIndex - 1;
+      this.#positions.length = this.#head + index - this.#terms.baseIndex - 1;
     }
     this.#configurations?.truncateAfter(index - 1);
     if (entry.kind === 'configuration') {
@@ -99,7 +99,7 @@ export class LogIndex {
       this.#configurations?.append({ index, configuration });
     }
     this.#terms.append(term);
-    this.#places.push(place);
+    this.#positions.push(position);
     return true;
   }
 
@@ -109,7 +109,7 @@ export class LogIndex {
    */
   compact({ index, term, configuration }: LogBase): void {
     if (index < this.#base.index) return;
-    const later = this.#configurations?.all.filter((placed) => placed.index > index) ?? [];
+    const later = this.#configurations?.all.filter((indexed) => indexed.index > index) ?? [];
     this.#configurations = new ConfigurationHistory([{ index, configuration }, ...later]);
     if (index === this.#base.index) return;
     this.#base = { index, term };
@@ -117,8 +117,8 @@ export class LogIndex {
     if (drop <= 0) return;
     this.#terms.compact(index);
     this.#head += drop;
-    if (this.#head * 2 < this.#places.length) return;
-    this.#places = this.#places.slice(this.#head);
+    if (this.#head * 2 < this.#positions.length) return;
+    this.#positions = this.#positions.slice(this.#head);
     this.#head = 0;
   }
 
@@ -126,7 +126,7 @@ export class LogIndex {
     this.#base = { index, term };
     this.#configurations = new ConfigurationHistory([{ index, configuration }]);
     this.#terms.reset(this.#base);
-    this.#places = [];
+    this.#positions = [];
     this.#head = 0;
   }
 

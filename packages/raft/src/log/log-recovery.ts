@@ -87,7 +87,7 @@ export function readLog(options: ReadLogOptions): ReadLog | undefined {
   if (first === undefined) return undefined;
   if (first.header === undefined) throw corrupt(first.path, 0, 'its header is invalid');
   const index = new LogIndex(first.header);
-  const places: SegmentLocation[] = [];
+  const locations: SegmentLocation[] = [];
   let synced = first.header.start;
   let position = synced;
   let torn = false;
@@ -102,7 +102,7 @@ export function readLog(options: ReadLogOptions): ReadLog | undefined {
       // A later segment counts only if it has its first record, which holds the configuration.
       const isBegun = i === 0 || position > header.start;
       const place = { path, sequence, start: header.start, end: position, size: bytes.length };
-      if (isBegun) places.push(place);
+      if (isBegun) locations.push(place);
       const at = HEADER_BYTES + position - header.start;
       if (isBegun && (limit === undefined ? isBlank(bytes, at) : position === limit)) continue;
       torn = true;
@@ -112,8 +112,8 @@ export function readLog(options: ReadLogOptions): ReadLog | undefined {
     break;
   }
   if (!index.isComplete) throw corrupt(directory, undefined, 'segments are missing');
-  const leftovers = found.slice(places.length).map(({ path }) => path);
-  return { segments: openSegments(fileSystem, places), index, synced, torn, leftovers };
+  const leftovers = found.slice(locations.length).map(({ path }) => path);
+  return { segments: openSegments(fileSystem, locations), index, synced, torn, leftovers };
 }
 
 /** Start position of the segment after `found[i]`, if it exists and has a valid header. */
@@ -122,10 +122,10 @@ function startOfNext(found: readonly FoundSegment[], i: number): number | undefi
   return next?.sequence === found[i]!.sequence + 1 ? next.header?.start : undefined;
 }
 
-function openSegments(fileSystem: FileSystem, places: readonly SegmentLocation[]): Segment[] {
+function openSegments(fileSystem: FileSystem, locations: readonly SegmentLocation[]): Segment[] {
   const segments: Segment[] = [];
   try {
-    for (const place of places) {
+    for (const place of locations) {
       segments.push({ ...place, file: fileSystem.open(place.path, { mode: 'write' }) });
     }
     return segments;
@@ -216,7 +216,11 @@ function classifyBreak(
       const synced = syncedBefore(bytes, at, start + at - HEADER_BYTES);
       if (synced === 0 || !rules.isCorruption(position, synced)) continue;
       if (isBroken) throw corrupt(path, broken, 'synced data is invalid');
-      throw corrupt(rest[0]!.path, undefined, 'this segment or an earlier one is invalid or missing');
+      throw corrupt(
+        rest[0]!.path,
+        undefined,
+        'this segment or an earlier one is invalid or missing',
+      );
     }
   }
 }

@@ -2,10 +2,10 @@
 import { checkOptions, type Fields, integer, name, required } from '@ds/internal';
 import { type BasicFileSystem, type FileSystem, openDirectory } from '@ds/storage';
 import {
-  checkUnoccupied,
+  assertNoForeignFiles,
   completeFileSystem,
-  readBesideWriter,
   readStart,
+  readWhileWriterActive,
   takeLock,
 } from '@ds/storage/engine';
 import { RaftError } from '../errors.ts';
@@ -68,7 +68,7 @@ export async function openLogWithRules(
   checkIdentity({ clusterId, self });
   const directory = await openDirectory(fileSystem, options.directory);
   // Check before locking, to leave no lock files in a foreign directory, and again under the lock.
-  readBesideWriter(directory, () => findLogId(fileSystem, directory));
+  readWhileWriterActive(directory, () => findLogId(fileSystem, directory));
   const lock = takeLock(fileSystem, `${directory}/${LOCK_NAME}`);
   try {
     const identity = { clusterId, self, logId: findLogId(fileSystem, directory) ?? lock.id };
@@ -97,7 +97,7 @@ function findLogId(fileSystem: FileSystem, directory: string): number | undefine
   if (logId === undefined) {
     rejectVersion1(fileSystem, directory);
     const isOwn = (name: string): boolean => isLogName(name) || isDraftName(name);
-    checkUnoccupied(fileSystem, directory, 'STORAGE_FORMAT', isOwn);
+    assertNoForeignFiles(fileSystem, directory, 'STORAGE_FORMAT', isOwn);
   }
   return logId;
 }

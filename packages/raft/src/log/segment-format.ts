@@ -170,7 +170,11 @@ export class RecordWriter {
         const { term, votedFor, disk = 0, holdings = [] } = record.hardState;
         const at = this.#open(RECORD_HARD_STATE, 0, hardStateBytes(record.hardState));
         let to = at + RECORD_BYTES;
-        const all = holdings.flatMap((holding) => [holding.disk, holding.index, holding.term]);
+        const all = holdings.flatMap((watermark) => [
+          watermark.disk,
+          watermark.index,
+          watermark.term,
+        ]);
         for (const value of [term, disk, holdings.length, ...all]) {
           this.#u64(to, value);
           to += 8;
@@ -393,7 +397,9 @@ function checkHeader(
   const [self] = getText(bytes, next);
   if (clusterId !== identity.clusterId || self !== identity.self) {
     const text =
-      `${path} belongs to node '${self}' of cluster '${clusterId}', ` + `not to '${identity.self}' of '${identity.clusterId}'; ` + 'open it under those names, or use another directory';
+      `${path} belongs to node '${self}' of cluster '${clusterId}', ` +
+      `not to '${identity.self}' of '${identity.clusterId}'; ` +
+      'open it under those names, or use another directory';
     throw new RaftError('RAFT_WRONG_IDENTITY', text, { path });
   }
   if (readU64(bytes, LOG_ID_AT) !== identity.logId) {

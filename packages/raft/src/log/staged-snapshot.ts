@@ -162,16 +162,16 @@ class FileStage implements SnapshotStage {
 function* readChunks(fileSystem: FileSystem, path: string): Generator<Uint8Array> {
   const file = fileSystem.open(path, { mode: 'read' });
   try {
-    const pieces = readPieces(file, path);
-    pieces.next();
-    yield* pieces;
+    const chunks = readAllChunks(file, path);
+    chunks.next();
+    yield* chunks;
   } finally {
     file.close();
   }
 }
 
 function readConfiguration(file: File, path: string): Configuration {
-  const [first] = readPieces(file, path);
+  const [first] = readAllChunks(file, path);
   try {
     return decodeConfiguration(first ?? new Uint8Array(0));
   } catch (error) {
@@ -180,7 +180,7 @@ function readConfiguration(file: File, path: string): Configuration {
   }
 }
 
-function* readPieces(file: File, path: string): Generator<Uint8Array> {
+function* readAllChunks(file: File, path: string): Generator<Uint8Array> {
   const head = new Uint8Array(CHUNK_HEADER_BYTES);
   const view = new DataView(head.buffer);
   const size = file.size();

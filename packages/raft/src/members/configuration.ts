@@ -164,7 +164,10 @@ export function changeSimply(
   changes: readonly MemberChange[],
 ): Configuration {
   if (isJoint(configuration)) {
-    throw refused('joint-in-progress', 'a membership change is in progress: wait until it is complete');
+    throw refused(
+      'joint-in-progress',
+      'a membership change is in progress: wait until it is complete',
+    );
   }
   const changed = applied(configuration, changes, false);
   if (differing(configuration.voters, changed.voters) > 1) {
@@ -306,7 +309,8 @@ function moved(
 /** Explains that a node's message size limit is too small for the cluster's entries. */
 export function limitTooSmallMessage(id: NodeId, takenBytes: number, neededBytes: number): string {
   return (
-    `'${id}' accepts messages of up to ${takenBytes} bytes, but the cluster sends up to ` + `${neededBytes}: raise the maxMessageBytes of its transport`
+    `'${id}' accepts messages of up to ${takenBytes} bytes, but the cluster sends up to ` +
+    `${neededBytes}: raise the maxMessageBytes of its transport`
   );
 }
 

@@ -103,7 +103,9 @@ export function resolveOptions(passed: RaftNodeOptions): ResolvedOptions {
   };
   const { heartbeatIntervalMs, electionTimeoutMs, maxBatchBytes, snapshotChunkBytes } = resolved;
   if (heartbeatIntervalMs * 2 > electionTimeoutMs) {
-    throw new RangeError(`heartbeatIntervalMs must be at most half of electionTimeoutMs (${electionTimeoutMs}), got ${heartbeatIntervalMs}`);
+    throw new RangeError(
+      `heartbeatIntervalMs must be at most half of electionTimeoutMs (${electionTimeoutMs}), got ${heartbeatIntervalMs}`,
+    );
   }
   // Each snapshot chunk is sent together with the configuration.
   if (Math.max(maxBatchBytes, snapshotChunkBytes + MAX_CONFIGURATION_BYTES) > room) {
@@ -120,12 +122,17 @@ function given(options: RaftNodeOptions): RaftNodeOptions {
 }
 
 function checkMembers({ self, members, transport }: RaftNodeOptions): void {
-  if (new Set(members).size !== members.length) throw new TypeError(`members must not name a node twice, got ${members.join(', ')}`);
+  if (new Set(members).size !== members.length)
+    throw new TypeError(`members must not name a node twice, got ${members.join(', ')}`);
   if (members.length > MAX_MEMBERS) {
-    throw new RangeError(`a cluster must have at most ${MAX_MEMBERS} members, got ${members.length}`);
+    throw new RangeError(
+      `a cluster must have at most ${MAX_MEMBERS} members, got ${members.length}`,
+    );
   }
   if (members.length > 0 && !members.includes(self)) {
-    throw new TypeError(`'${self}' is not among the members; to join an existing cluster, pass members: []`);
+    throw new TypeError(
+      `'${self}' is not among the members; to join an existing cluster, pass members: []`,
+    );
   }
   if (transport.self !== self) {
     throw new TypeError(`the transport belongs to '${transport.self}', not to '${self}'`);

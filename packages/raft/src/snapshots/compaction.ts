@@ -5,7 +5,7 @@
  * Invariants: at most one such sync is in flight; the log holds at most about 1.5 times
  * `snapshotEveryBytes`, unless more entries are still needed.
  */
-import { isShortage } from '@ds/storage';
+import { isResourceExhausted } from '@ds/storage';
 import type { RaftCore } from '../core/core.ts';
 import type { RaftEvent } from '../core/events.ts';
 import { diagnostics } from '../driver/monitoring/diagnostics.ts';
@@ -50,7 +50,7 @@ export class Compaction {
       if (diagnostics.compact.hasSubscribers && core.baseIndex > before) {
         diagnostics.compact.publish({ node: options.self, index: core.baseIndex });
       }
-    }, this.#unlessShortage);
+    }, this.#failUnlessExhausted);
   }
 
   /** Deletes an obsolete staged snapshot, unless a restart would need it. */
@@ -64,12 +64,12 @@ export class Compaction {
         if (core.restoring || log.stagedSnapshot()?.index !== staged) return;
         if (durable >= core.baseIndex) log.discardSnapshot();
       })
-      .catch(this.#unlessShortage);
+      .catch(this.#failUnlessExhausted);
   }
 
   /** A full disk is not fatal: a later compaction syncs again. */
-  readonly #unlessShortage = (error: unknown): void => {
+  readonly #failUnlessExhausted = (error: unknown): void => {
     this.#busy = false;
-    if (!isShortage(error)) this.#context.fail(error);
+    if (!isResourceExhausted(error)) this.#context.fail(error);
   };
 }

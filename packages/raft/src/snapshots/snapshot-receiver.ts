@@ -5,7 +5,7 @@
  * the leader continues. A chunk with another leader, term or transfer id restarts the transfer, as
  * does the leader's retry after a disk-full error.
  */
-import { isShortage } from '@ds/storage';
+import { isResourceExhausted } from '@ds/storage';
 import type { NodeId } from '@ds/transport';
 import type { RaftMessage, SnapshotMessage } from '../core/message.ts';
 import type { LogBase, LogPosition, RaftLog, SnapshotStage } from '../log/raft-log.ts';
@@ -41,7 +41,7 @@ export class SnapshotReceiver {
     try {
       this.#take(from, message);
     } catch (error) {
-      if (!isShortage(error)) throw error;
+      if (!isResourceExhausted(error)) throw error;
       this.#context.full(error);
     }
   }
@@ -93,7 +93,7 @@ export class SnapshotReceiver {
         this.#context.staged(base);
       },
       (error) => {
-        if (!isShortage(error)) return this.#context.fail(error);
+        if (!isResourceExhausted(error)) return this.#context.fail(error);
         // Drop the transfer. The response to the next chunk makes the leader restart it.
         this.#context.full(error);
         incoming.stage.abort();

@@ -31,7 +31,7 @@ interface Transfer {
   readonly term: number;
   readonly snapshot: MachineSnapshot;
   readonly configuration: Configuration;
-  pieces: Iterator<Chunk>;
+  chunks: Iterator<Chunk>;
   /** Unacknowledged chunks, in order. */
   window: Chunk[];
   /** Number of chunks in the window that have been sent. */
@@ -40,7 +40,7 @@ interface Transfer {
   ended: boolean;
   acknowledged: number;
   /** Time of the follower's last response, or of the transfer's start. */
-  heardMs: number;
+  lastContactMs: number;
   timer: Timer | undefined;
 }
 
@@ -78,12 +78,12 @@ export class SnapshotSender {
       term: term(),
       snapshot,
       configuration: configurationAt(snapshot.index),
-      pieces: this.#splitIntoChunks(snapshot),
+      chunks: this.#splitIntoChunks(snapshot),
       window: [],
       sent: 0,
       ended: false,
       acknowledged: 0,
-      heardMs: options.clock.monotonic(),
+      lastContactMs: options.clock.monotonic(),
       timer: undefined,
     };
     this.#transfers.set(peer, transfer);
@@ -95,7 +95,7 @@ export class SnapshotSender {
   receive({ from, id, offset }: { from: NodeId; id: number; offset: number }): void {
     const transfer = this.#transfers.get(from);
     if (transfer === undefined || transfer.id !== id) return;
-    transfer.heardMs = this.#context.options.clock.monotonic();
+    transfer.lastContactMs = this.#context.options.clock.monotonic();
     if (!this.#context.isNeeded(from)) {
       this.#end(from);
       return;
@@ -124,7 +124,7 @@ export class SnapshotSender {
   #fill(peer: NodeId, transfer: Transfer, maxSent: number = Number.POSITIVE_INFINITY): void {
     const { options, send } = this.#context;
     while (transfer.window.length < options.snapshotWindowChunks && !transfer.ended) {
-      const next = transfer.pieces.next();
+      const next = transfer.chunks.next();
       if (next.done) transfer.ended = true;
       else transfer.window.push(next.value);
     }
@@ -144,7 +144,7 @@ export class SnapshotSender {
     transfer.timer?.cancel();
     transfer.timer = options.clock.setTimer(options.electionTimeoutMs / 2, () => {
       if (!isNeeded(peer)) return this.#end(peer);
-      if (options.clock.monotonic() - transfer.heardMs >= IDLE_TIMEOUT_MS) {
+      if (options.clock.monotonic() - transfer.lastContactMs >= IDLE_TIMEOUT_MS) {
         this.#end(peer);
         return step({ kind: 'snapshot-ended', peer });
       }
@@ -155,7 +155,7 @@ export class SnapshotSender {
 
   /** Restarts the same snapshot from offset 0, after the follower has lost its data. */
   #rewind(transfer: Transfer): void {
-    transfer.pieces = this.#splitIntoChunks(transfer.snapshot);
+    transfer.chunks = this.#splitIntoChunks(transfer.snapshot);
     transfer.window = [];
     transfer.sent = 0;
     transfer.ended = false;
@@ -163,8 +163,11 @@ export class SnapshotSender {
 
   #splitIntoChunks(snapshot: MachineSnapshot): Iterator<Chunk> {
     const { options, maxPayloadBytes } = this.#context;
-    const most = Math.min(options.snapshotChunkBytes, maxPayloadBytes() - MAX_CONFIGURATION_BYTES);
-    return cut(snapshot.chunks(), most);
+    const maxBytes = Math.min(
+      options.snapshotChunkBytes,
+      maxPayloadBytes() - MAX_CONFIGURATION_BYTES,
+    );
+    return cut(snapshot.chunks(), maxBytes);
   }
 
   #end(peer: NodeId): void {
@@ -176,8 +179,8 @@ export class SnapshotSender {
   }
 }
 
-function end(piece: Chunk): number {
-  return piece.offset + piece.data.length;
+function end(chunk: Chunk): number {
+  return chunk.offset + chunk.data.length;
 }
 
 /** Splits buffers of any size into chunks of at most `maxBytes`, and marks the last. */

@@ -315,7 +315,7 @@ export class KeyValueMachine implements KvStateMachine {
     try {
       return { ok: true, result: this.perform(entry, changes) };
     } catch (cause) {
-      changes.takeBack();
+      changes.rollBack();
       return { ...REFUSED, cause };
     }
   }
@@ -407,7 +407,9 @@ function checkStoreLimits(
   const [keys, values] = [Math.max(maxKeyBytes + 1, 17), Math.max(maxValueBytes, 18)];
   if (store.maxKeyBytes >= keys && store.maxValueBytes >= values) return;
   throw new RangeError(
-    `the store accepts keys of ${store.maxKeyBytes} and values of ${store.maxValueBytes} bytes, ` + `but the state machine needs ${keys} and ${values}: set maxKeyBytes and maxValueBytes, ` + 'to the same values on every member',
+    `the store accepts keys of ${store.maxKeyBytes} and values of ${store.maxValueBytes} bytes, ` +
+      `but the state machine needs ${keys} and ${values}: set maxKeyBytes and maxValueBytes, ` +
+      'to the same values on every member',
   );
 }
 
@@ -462,8 +464,5 @@ function loadSessions(store: Reader): Map<number, Session> {
 }
 
 function corruptSessionError(key: Uint8Array): RaftError {
-  return new RaftError(
-    'RAFT_CORRUPT',
-    `the store holds a corrupt session record: key ${key}`,
-  );
+  return new RaftError('RAFT_CORRUPT', `the store holds a corrupt session record: key ${key}`);
 }

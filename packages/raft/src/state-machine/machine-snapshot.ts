@@ -77,7 +77,10 @@ export async function* readSnapshot(
   const header = await source.take(HEADER_BYTES);
   const isOurs = MAGIC.every((byte, i) => header[i] === byte);
   if (!isOurs || u32(header, 8) !== VERSION) {
-    throw new RaftError('RAFT_FORMAT', `not a key-value state machine snapshot of format version ${VERSION}`);
+    throw new RaftError(
+      'RAFT_FORMAT',
+      `not a key-value state machine snapshot of format version ${VERSION}`,
+    );
   }
   let count = 0;
   for (;;) {

@@ -153,10 +153,12 @@ export class SessionTable {
   /** Discards the results up to `acknowledged`, of which there are at most `MAX_UNACKNOWLEDGED`. */
   #acknowledge(id: number, session: Session, acknowledged: number, records: SessionRecords): void {
     const { answers } = session;
-    const news = acknowledged - session.acknowledged;
+    const newlyAcknowledged = acknowledged - session.acknowledged;
     const first = session.acknowledged + 1;
     const settled =
-      news < answers.size ? Array.from({ length: news }, (_, i) => first + i) : answers.keys();
+      newlyAcknowledged < answers.size
+        ? Array.from({ length: newlyAcknowledged }, (_, i) => first + i)
+        : answers.keys();
     session.acknowledged = acknowledged;
     for (const sequence of settled) {
       const answer = sequence <= acknowledged ? answers.get(sequence) : undefined;

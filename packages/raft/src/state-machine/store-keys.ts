@@ -58,7 +58,8 @@ export function decodePosition(bytes: Uint8Array | undefined): Position | 'incom
   }
   if (bytes.length !== 18 || bytes[0] !== FORMAT || bytes[1]! > STATE_INCOMPLETE) {
     const text =
-      'the store was written by another version of the state machine: open it with that version, and ' + 'transfer its contents with a backup';
+      'the store was written by another version of the state machine: open it with that version, and ' +
+      'transfer its contents with a backup';
     throw new RaftError('RAFT_FORMAT', text);
   }
   if (bytes[1] === STATE_INCOMPLETE) return 'incomplete';

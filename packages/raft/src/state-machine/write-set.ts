@@ -66,7 +66,7 @@ export class WriteSet implements Transaction, SessionRecords {
   }
 
   /** Rolls back the changes since the last `begin`. */
-  takeBack(): void {
+  rollBack(): void {
     for (const [key, change] of this.#before.reverse()) {
       if (change === undefined) {
         this.#order?.remove(this.#changed.get(key)!.key);
@@ -89,11 +89,11 @@ export class WriteSet implements Transaction, SessionRecords {
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
-    this.give(key, ownCopy(argument('put: the value', value, bytes)));
+    this.putOwned(key, ownCopy(argument('put: the value', value, bytes)));
   }
 
   /** Like `put`, but takes ownership of `value` instead of copying it. */
-  give(key: Uint8Array, value: Uint8Array): void {
+  putOwned(key: Uint8Array, value: Uint8Array): void {
     const full = this.#userKey(key);
     const { maxValueBytes } = this.#limits;
     if (value.length > maxValueBytes) {

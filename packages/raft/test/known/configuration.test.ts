@@ -1,4 +1,4 @@
-/** Joint consensus as etcd's raft does it, script by script: the same configurations, refusals. */
+/** Runs etcd/raft's joint consensus scripts and expects the same configurations and rejections. */
 import { describe, expect, it } from 'vitest';
 import { type ChangeRefusal, RaftError } from '../../src/errors.ts';
 import {
@@ -21,7 +21,7 @@ const REFUSALS: Partial<Record<ChangeRefusal, string>> = {
   'too-many-voters': 'more than one voter changed without entering joint config',
 };
 
-/** `v1 l2 r3 u4`; a change of node 0 or of a node's data says nothing about who takes part. */
+/** Parses `v1 l2 r3 u4`. Node 0 and updates of a node's metadata do not affect membership. */
 function changesOf({ body }: Command): MemberChange[] {
   const types = { v: 'voter', l: 'learner', r: 'remove' } as const;
   return body
@@ -40,7 +40,7 @@ function changed(configuration: Configuration, command: Command): Configuration 
 
 const list = (ids: readonly string[]) => `(${[...ids].sort((a, b) => +a - +b).join(' ')})`;
 
-/** A configuration with the progress of its members, in the words of the scripts. */
+/** Prints a configuration and its members' progress in the scripts' format. */
 function printed(configuration: Configuration, nextIndexes: ReadonlyMap<string, number>): string {
   const { voters, outgoing, learners, learnersNext, autoLeave } = configuration;
   const words = [`voters=${list(voters)}${outgoing.length > 0 ? `&&${list(outgoing)}` : ''}`];
@@ -55,7 +55,7 @@ function printed(configuration: Configuration, nextIndexes: ReadonlyMap<string, 
   return [words.join(' '), ...progress].join('\n');
 }
 
-/** Runs a script, in which the log grows by one entry a command. */
+/** Runs a script. Each command appends one log entry. */
 function run(file: string): void {
   let configuration = initialConfiguration([]);
   let nextIndexes = new Map<string, number>();
@@ -64,7 +64,7 @@ function run(file: string): void {
     try {
       configuration = changed(configuration, command);
       const lastIndex = Math.max(at, 1);
-      // A member that stays keeps what is known of it, whatever it becomes.
+      // A remaining member keeps its progress, even if its role changes.
       const next = (id: string) => nextIndexes.get(id) ?? lastIndex;
       nextIndexes = new Map(membersOf(configuration).map((id) => [id, next(id)]));
       answer = printed(configuration, nextIndexes);
@@ -76,7 +76,7 @@ function run(file: string): void {
   }
 }
 
-describe.skipIf(!present && !process.env.CI)('changes of members agree with etcd-raft', () => {
+describe.skipIf(!present && !process.env.CI)('membership changes agree with etcd-raft', () => {
   it('has its 58 commands', () => {
     expect(scriptsIn('confchange').flatMap(readScript)).toHaveLength(58);
   });

@@ -1,4 +1,4 @@
-/** The majorities of etcd's raft, script by script: the same commit index, the same vote. */
+/** Runs etcd/raft's quorum scripts and expects the same commit indexes and vote results. */
 import { describe, expect, it } from 'vitest';
 import { quorumIndex, quorumVote, type VoterSets } from '../../src/members/quorum.ts';
 import { type Command, present, readScript, scriptsIn, trimmed } from './scripts.ts';
@@ -8,7 +8,7 @@ function voterSets({ options }: Command): VoterSets {
   return { voters: set('cfg'), outgoing: set('cfgj') };
 }
 
-/** The voters of both sets as they come first, each with its value from `option`. */
+/** The voters of both sets in order of first appearance, each with its value from `option`. */
 function given(command: Command, option: string): Map<string, string> {
   const { voters, outgoing } = voterSets(command);
   const ids = [...new Set([...voters, ...outgoing])];
@@ -34,7 +34,7 @@ function committed(command: Command): string {
   return trimmed([...drawing(ids, known), String(index)]);
 }
 
-/** One line a voter, in the order of their numbers; as many crosses as there are voters that have reached less. */
+/** One line per voter, by id, with one cross for each voter that has a lower index. */
 function drawing(ids: readonly string[], known: ReadonlyMap<string, number>): string[] {
   const reached = (id: string) => known.get(id) ?? 0;
   const lines = ids.map((id) => {

@@ -1,11 +1,11 @@
-/** Reads the scripts of etcd-raft/ in the folder of known answers: commands and what they print. */
+/** Parses the etcd-raft/ scripts in the known-answers folder into commands and expected output. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../../../../', import.meta.url));
 const folder = `${process.env.DS_DATA ?? `${root}../shared/data`}/etcd-raft`;
 
-/** Whether the folder is there. Where CI=true it has to be. */
+/** Whether the folder exists. It is required when CI=true. */
 export const present: boolean = existsSync(`${folder}/quorum`);
 
 export interface Command {

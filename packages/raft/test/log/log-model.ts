@@ -1,18 +1,18 @@
 /**
- * What a log may hold after a power cut: one of the states between what a finished sync covered and
- * what was written last. A write that brings several records may survive in part, in their order.
+ * Model of the log's legal states after a power loss: any state from the last completed sync to the
+ * last write. A write of several records may survive as a prefix.
  */
 import type { LogWrite, RaftLog } from '../../src/index.ts';
 import { MemoryRaftLog } from '../../src/memory.ts';
 
-/** A log broke a promise. */
+/** The log violated its contract. */
 export class LogViolation extends Error {
   override readonly name = 'LogViolation';
 }
 
 const decoder = new TextDecoder();
 
-/** All that a log shows of itself, as text. */
+/** A log's entire observable state, as text. */
 export function describeLog(log: RaftLog): string {
   const recovered = log.recovered();
   const { base, lastIndex } = recovered;
@@ -27,13 +27,13 @@ export function describeLog(log: RaftLog): string {
 }
 
 export class LogModel {
-  /** The log as it is when nothing is lost. */
+  /** The log's state if no write is lost. */
   log: MemoryRaftLog = new MemoryRaftLog();
-  /** Its states, from the one that surely survives to the one with everything. */
+  /** The legal states, from the last durable one to the latest. */
   #states: string[] = [describeLog(this.log)];
-  /** The number of `#states[0]` among all there ever were. */
+  /** Sequence number of `#states[0]`. */
   #first = 0;
-  /** The snapshots that may be found staged, in the order in which they came. */
+  /** The snapshots that recovery may find staged, oldest first. */
   #staged: (string | undefined)[] = [undefined];
 
   /** The number of the latest state. */
@@ -48,33 +48,33 @@ export class LogModel {
     if (compact !== undefined) this.#take({ compact, entries: [] });
   }
 
-  /** A sync has finished that began in the state of this number. */
+  /** Records the completion of a sync that started in state number `state`. */
   synced(state: number): void {
     if (state <= this.#first) return;
     this.#states = this.#states.slice(state - this.#first);
     this.#first = state;
   }
 
-  /** A snapshot may now be the staged one, or none if there is no name. */
+  /** Allows this snapshot (or none, for `undefined`) as the staged one. */
   mayStage(name: string | undefined): void {
     this.#staged.push(name);
   }
 
-  /** A snapshot is staged for good, unless a later one has taken its place already. */
+  /** Marks a snapshot as durably staged, unless a later one has replaced it. */
   hasStaged(name: string): void {
     this.#staged = this.#staged.slice(Math.max(0, this.#staged.indexOf(name)));
   }
 
   /**
-   * A log has been opened: what it shows is on the device from now on.
-   * @throws {LogViolation} when it cannot be what was written.
+   * Checks a reopened log, and treats its state as durable from now on.
+   * @throws {LogViolation} if that state is not legal.
    */
   recovered(log: RaftLog): void {
     const found = describeLog(log);
     if (!this.#states.includes(found)) {
       throw new LogViolation(`found ${found}, not one of ${this.#states.join('\n')}`);
     }
-    // Syncs of the life before count no more.
+    // Ignore syncs that began before the restart.
     this.#first = this.issued + 1;
     this.#states = [found];
     const staged = log.stagedSnapshot();
@@ -91,7 +91,7 @@ export class LogModel {
     this.#states.push(describeLog(this.log));
   }
 
-  /** Goes on from what was found. */
+  /** Resets the model to the recovered state. */
   #become(log: RaftLog): void {
     const { base, lastIndex, hardState, configurations } = log.recovered();
     const [first] = configurations;

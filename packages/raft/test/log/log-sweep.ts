@@ -1,6 +1,6 @@
 /**
- * Every fault at every call that a workload's log makes to its disk, in recovery too, and flipped
- * bits in what it has left; dealt out to seeds: so many consecutive ones share one workload.
+ * Injects every fault at every disk call of a log workload, including recovery, and flips bits in
+ * the resulting files. The injection points of one workload are spread over consecutive seeds.
  */
 import { type DiskFault, type DiskOperation, seededRandom } from '@ds/sim';
 import { StorageError } from '@ds/storage';
@@ -10,33 +10,33 @@ import { openLogWithRules } from '../../src/log/open-log.ts';
 import { describeLog, LogViolation } from './log-model.ts';
 import { DIRECTORY, IDENTITY, LogMachine, type PlantedLog } from './log-workload.ts';
 
-/** So many consecutive seeds take all calls of one workload. */
+/** Number of consecutive seeds that together cover one workload. */
 export const SEEDS_PER_WORKLOAD = 40;
 
-/** Before and after the log has been closed and opened again. */
+/** Actions before and after a clean reopen. */
 const ACTIONS = 18;
 
-/** After the fault and two power cuts. */
+/** Actions after the fault and two power losses. */
 const ACTIONS_AFTER = 9;
 
-/** What a log lives through at one point of a sweep. */
+/** Total actions per injection point. */
 export const WORKLOAD_ACTIONS: number = 2 * ACTIONS + ACTIONS_AFTER;
 
 const ROTTEN_BITS_PER_SEED = 6;
 
 const FAULTS: readonly DiskFault[] = ['crash', 'fail', 'short', 'full'];
 
-/** How often each fault was met by each kind of call. */
+/** Injection counts by disk operation and fault. */
 export type SweepCoverage = Record<string, number>;
 
 interface Point {
   readonly at: number;
   readonly fault: DiskFault;
-  /** What becomes of a machine whose process has met a failure. */
+  /** How the run ends after the injected fault. */
   readonly fate: 'power cut' | 'process ends';
 }
 
-/** Goes through the points of `seed`. @throws {Error} naming the first at which a promise broke. */
+/** Runs the injection points of `seed`. @throws {Error} naming the first point with a violation. */
 export async function sweepLog(
   seed: number,
   planted: PlantedLog = {},
@@ -59,11 +59,11 @@ export async function sweepLog(
       }
     }
   }
-  await sweepDamage(seed, workload, planted);
+  await sweepCorruption(seed, workload, planted);
   return coverage;
 }
 
-/** The calls to the disk of a workload in which nothing goes wrong; without a planted mistake. */
+/** The disk calls of a workload without faults or planted bugs. */
 async function callsOf(workload: number): Promise<DiskOperation[]> {
   const machine = new LogMachine(workload);
   const operations: DiskOperation[] = [];
@@ -91,7 +91,7 @@ async function meet(workload: number, { at, fault, fate }: Point, planted: Plant
   disk.clearFaults();
   if (fault === 'crash' || fate === 'power cut') disk.crash();
   else disk.crash('process');
-  // The recovery meets a power cut of its own, at a call that differs from point to point.
+  // Crash again during recovery, at a call that varies with the injection point.
   disk.failAt(disk.calls + (at % 31), 'crash');
   await machine.open().catch((error) => expectFailure(error));
   disk.clearFaults();
@@ -103,15 +103,15 @@ async function meet(workload: number, { at, fault, fate }: Point, planted: Plant
   await machine.open();
 }
 
-/** Only what says that the disk failed is expected: a mere crash is never damage. */
+/** Accepts only disk failures: a crash must never be reported as corruption. */
 function expectFailure(error: unknown): void {
   if (error instanceof RaftError && error.code === 'RAFT_FAILED') return;
   if (error instanceof StorageError) return;
   throw error;
 }
 
-/** A flipped bit is reported, or has changed nothing that the log shows. */
-async function sweepDamage(seed: number, workload: number, planted: PlantedLog): Promise<void> {
+/** A flipped bit must be reported, or leave the log's observable state unchanged. */
+async function sweepCorruption(seed: number, workload: number, planted: PlantedLog): Promise<void> {
   const machine = new LogMachine(workload, planted);
   await live(machine);
   await machine.close();
@@ -149,7 +149,7 @@ async function expectReported(
 ): Promise<void> {
   try {
     const log = await openLogWithRules({ fileSystem, directory: DIRECTORY, ...IDENTITY }, rules);
-    if (describeLog(log) !== whole) throw new LogViolation(`damage went unnoticed: ${place}`);
+    if (describeLog(log) !== whole) throw new LogViolation(`corruption went undetected: ${place}`);
     await log.close();
   } catch (error) {
     if (!(error instanceof RaftError && error.code === 'RAFT_CORRUPT')) throw error;

@@ -1,7 +1,6 @@
 /**
- * What a member does to its log, drawn from a seed: entries, conflicts, votes, compactions, resets,
- * snapshots, and syncs that are under way while all that goes on. The device finishes what it was
- * asked for in an order of its own.
+ * A seeded random log workload: appends, conflicts, votes, compactions, resets and snapshots,
+ * concurrent with syncs. The simulated device completes syncs in random order.
  */
 import { type Random, SimDisk, seededRandom } from '@ds/sim';
 import {
@@ -22,18 +21,18 @@ export const DIRECTORY = 'raft';
 export const IDENTITY = { self: 'a', clusterId: 'sweep' };
 const SEGMENT_BYTES = 4096;
 
-/** Turns of the microtask queue in which everything that can go on has gone on. */
-const TURNS = 12;
+/** Enough microtask ticks for all ready promises to settle. */
+const SETTLE_TICKS = 12;
 
 const encoder = new TextEncoder();
 
-/** A replaced decision of the log, or of the file system under it. */
+/** A planted bug in the log's safety rules or in the file system under it. */
 export interface PlantedLog {
   readonly rules?: Partial<LogRules>;
   readonly fileSystem?: (inner: ReturnType<SimDisk['fileSystem']>) => typeof inner;
 }
 
-/** A disk whose syncs finish when told to, and one log on it after another. */
+/** Runs successive logs on one disk whose syncs complete on demand. */
 export class LogMachine {
   readonly disk: SimDisk;
   readonly model: LogModel = new LogModel();
@@ -44,7 +43,7 @@ export class LogMachine {
   #stage:
     | { readonly stage: SnapshotStage; readonly base: LogBase; chunks: Uint8Array[] }
     | undefined;
-  /** What went wrong first, in calls that nobody waits for. */
+  /** The first error of a background call. */
   #error: unknown;
   #term = 1;
 
@@ -58,7 +57,7 @@ export class LogMachine {
     });
   }
 
-  /** Opens the log, and checks what it found. */
+  /** Opens the log and checks the recovered state against the model. */
   async open(): Promise<void> {
     this.#waiting = [];
     this.#error = undefined;
@@ -73,7 +72,7 @@ export class LogMachine {
     this.#term = Math.max(this.#term, log.recovered().hardState.term) + 1;
   }
 
-  /** Some actions, each drawn for the state that the log is in. */
+  /** Runs random actions that are valid in the log's current state. */
   async work(actions: number): Promise<void> {
     if (this.model.log.recovered().configurations.length === 0) {
       this.#write({ reset: { ...this.#base(0), index: 0, term: 0 }, entries: [] });
@@ -112,7 +111,7 @@ export class LogMachine {
     this.#write({ entries, hardState });
   }
 
-  /** Another leader's entries take the place of some at the end. */
+  /** Replaces the log's tail with another leader's entries. */
   #conflict(): void {
     const { base, lastIndex } = this.model.log.recovered();
     if (lastIndex === base.index) return;
@@ -153,7 +152,7 @@ export class LogMachine {
     return { index, term: this.#term, kind, command, tag: undefined };
   }
 
-  /** Few sizes, so that new records come to lie exactly where old ones did. */
+  /** Uses few distinct sizes, so that new records often align exactly with old ones. */
   #drawSize(maxBytes: number): number {
     return Math.ceil(this.#random() * 3) * (maxBytes / 4);
   }
@@ -167,7 +166,7 @@ export class LogMachine {
   }
 
   #write(write: LogWrite): void {
-    // The model first: a write that fails may have happened all the same.
+    // Update the model first, because a failed write may still take effect.
     this.model.write(write);
     this.#log!.write(write);
   }
@@ -177,7 +176,7 @@ export class LogMachine {
     this.#log!.sync().then(() => this.model.synced(issued), this.#failing());
   }
 
-  /** A snapshot begins, grows, is given up, is whole, or is dropped. */
+  /** Starts, extends, aborts, finishes or discards a snapshot. */
   #handleSnapshot(): void {
     const log = this.#log!;
     const draw = this.#random();
@@ -185,7 +184,7 @@ export class LogMachine {
       this.model.mayStage(undefined);
       log.discardSnapshot();
     } else if (this.#stage === undefined || draw < 0.25) {
-      // An unfinished one before it is dropped.
+      // This drops any unfinished snapshot.
       const base = this.#base(this.model.log.recovered().lastIndex + 1);
       this.#stage = { stage: log.stageSnapshot(base), base, chunks: [] };
     } else if (draw < 0.6) {
@@ -209,7 +208,7 @@ export class LogMachine {
     );
   }
 
-  /** For calls that nobody waits for: the first error ends the work, unless of an earlier life. */
+  /** Error handler for background calls. Ignores errors from before the last reopen. */
   #failing(): (error: unknown) => void {
     const log = this.#log;
     return (error) => {
@@ -217,7 +216,7 @@ export class LogMachine {
     };
   }
 
-  /** The device finishes some of what it was asked for. */
+  /** Completes `count` pending device operations. */
   #fire(count: number): void {
     for (let left = count; left > 0 && this.#waiting.length > 0; left -= 1) {
       const at = Math.floor(this.#random() * this.#waiting.length);
@@ -226,10 +225,10 @@ export class LogMachine {
   }
 
   async #turns(): Promise<void> {
-    for (let left = TURNS; left > 0; left -= 1) await Promise.resolve();
+    for (let left = SETTLE_TICKS; left > 0; left -= 1) await Promise.resolve();
   }
 
-  /** Waits for `promise` while the device does all it is asked for. */
+  /** Awaits `promise` while completing all device operations. */
   async #settled<T>(promise: Promise<T>): Promise<T> {
     let isOver = false;
     const over = (): void => {
@@ -238,7 +237,7 @@ export class LogMachine {
     promise.then(over, over);
     for (let idle = 0; !isOver; idle += 1) {
       if (this.#waiting.length > 0) idle = 0;
-      if (idle > 20) throw new LogViolation('it waits for ever');
+      if (idle > 20) throw new LogViolation('the operation hangs');
       this.#fire(Number.POSITIVE_INFINITY);
       await this.#turns();
     }

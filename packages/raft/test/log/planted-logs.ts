@@ -1,6 +1,6 @@
 /**
- * Logs with one mistake each, which the sweep over faults has to notice. A mistake is a decision
- * that is replaced, or a file system that leaves out what the log asked it for.
+ * Planted log bugs (mutants) that the fault sweep must catch. Each replaces a safety rule, or makes
+ * the file system skip an operation.
  */
 import { alteredFileSystem, alteredFiles } from '@ds/sim/engines';
 import type { PlantedLog } from './log-workload.ts';
@@ -11,23 +11,23 @@ export interface PlantedLogBug extends PlantedLog {
 
 export const plantedLogs: readonly PlantedLogBug[] = [
   {
-    name: 'a segment of the log goes before the one that takes over is on the device',
+    name: 'a segment is deleted before its successor is durable',
     rules: { mayRemove: (nextStart, neededFrom) => nextStart <= neededFrom },
   },
   {
-    name: 'a segment of the log goes while its entries are in use',
+    name: 'a segment is deleted while its entries are in use',
     rules: { mayRemove: (nextStart, _neededFrom, synced) => nextStart < synced },
   },
   {
-    name: 'a damaged log is cut like a torn one',
+    name: 'a corrupt log is truncated like a torn one',
     rules: { isCorruption: () => false },
   },
   {
-    name: 'a torn log is taken for a damaged one',
+    name: 'a torn log is reported as corrupt',
     rules: { isCorruption: () => true },
   },
   {
-    name: 'what a failed sync left in the cache is trusted',
+    name: 'the page cache is trusted after a failed sync',
     rules: { rewriteFrom: () => Number.POSITIVE_INFINITY },
   },
   {
@@ -35,11 +35,11 @@ export const plantedLogs: readonly PlantedLogBug[] = [
     fileSystem: (inner) => alteredFileSystem(inner, { syncDirectory: async () => {} }),
   },
   {
-    name: 'a torn tail is left under what is written next',
+    name: 'a torn tail is not zeroed before the next write',
     fileSystem: (inner) => alteredFiles(inner, () => ({ truncate: () => {} })),
   },
   {
-    name: 'a sync of the log is reported before it is over',
+    name: 'a log sync is reported before it completes',
     fileSystem: (inner) =>
       alteredFiles(inner, (file) => ({
         datasync: async () => {

@@ -1,6 +1,6 @@
 /**
- * What a leader appends every member has to take, over the wire and from the disk. The two sides
- * are tried against each other: whatever the border lets in, the decoders have to give back.
+ * Every member must be able to decode a leader's entries, from the wire and from disk. So any input
+ * that passes argument validation must round-trip through the decoders.
  */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
@@ -31,7 +31,7 @@ const command = fc.oneof(
   odd,
 );
 
-/** The entry that a member would append, or nothing when it refuses. */
+/** The entry that a member would append, or `undefined` if it rejects the arguments. */
 function admitted(given: unknown, options: unknown): LogEntry | undefined {
   try {
     const bytes = checkedCommand(given as Uint8Array, 8);
@@ -43,7 +43,7 @@ function admitted(given: unknown, options: unknown): LogEntry | undefined {
   }
 }
 
-it('what a member takes from a caller every member takes from it, and finds on its disk', () => {
+it('an accepted proposal round-trips through the wire and disk formats', () => {
   let taken = 0;
   fc.assert(
     fc.property(command, fc.oneof(fc.record({ tag }), odd), (given, options) => {
@@ -64,7 +64,7 @@ it('what a member takes from a caller every member takes from it, and finds on i
   expect(taken).toBeGreaterThan(100);
 });
 
-it('what a caller changes afterwards changes nothing in the log', () => {
+it('mutating arguments after propose does not change the log', () => {
   const [bytes, tag] = [Uint8Array.of(1), { session: 1, sequence: 1, acknowledged: 0 }];
   const entry = admitted(bytes, { tag })!;
   bytes[0] = 2;
@@ -72,7 +72,7 @@ it('what a caller changes afterwards changes nothing in the log', () => {
   expect([entry.command[0], entry.tag?.sequence]).toEqual([1, 1]);
 });
 
-it('no change of members, however odd, stops a leader or reaches a follower that refuses it', () => {
+it('no membership change stops a leader or produces an entry that a follower rejects', () => {
   const id = fc.oneof(fc.constantFrom('a', 'b', 'c', 'd', '', '\ud800', 'é'.repeat(65)), odd);
   const type = fc.oneof(fc.constantFrom('voter', 'learner', 'remove', 'promote'), odd);
   fc.assert(

@@ -1,4 +1,4 @@
-/** Commands and answers of the coordination machine as bytes. */
+/** Encoding of coordination commands and results. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
@@ -63,8 +63,8 @@ const answer: fc.Arbitrary<CoordinationResult> = fc.oneof(
   }),
 );
 
-describe('commands and answers as bytes', () => {
-  it('come back as they were', () => {
+describe('encoded commands and results', () => {
+  it('round-trip', () => {
     fc.assert(
       fc.property(command, (it) => {
         expect(decodeCommand(encodeCommand(it))).toEqual(it);
@@ -77,7 +77,7 @@ describe('commands and answers as bytes', () => {
     );
   });
 
-  it('have one encoding, and nothing that is not one is taken for a command', () => {
+  it('have a canonical encoding, and no other bytes decode', () => {
     const mutated = fc.tuple(command, fc.nat(), fc.nat(255)).map(([it, at, byte]) => {
       const bytes = encodeCommand(it);
       bytes[at % bytes.length] = byte;
@@ -92,8 +92,8 @@ describe('commands and answers as bytes', () => {
     );
   });
 
-  it('are refused when cut short or continued, at every place', () => {
-    // What `apply` carries has no end of its own.
+  it('are rejected when truncated at any offset or extended', () => {
+    // An `apply` command's payload has no length prefix.
     const ended = command.filter(({ kind }) => kind !== 'apply');
     fc.assert(
       fc.property(ended, fc.nat(), (it, at) => {
@@ -104,7 +104,7 @@ describe('commands and answers as bytes', () => {
     );
   });
 
-  it('never claim more than they are long: a huge length is refused, not allocated', () => {
+  it('reject a length beyond the input without allocating it', () => {
     const huge = [0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x0f];
     expect(decodeCommand(Uint8Array.of(0x21, 0, 1, 1, ...huge, 65))).toBeUndefined();
     expect(decodeCommand(Uint8Array.of(0x21, 0, ...huge))).toBeUndefined();

@@ -1,4 +1,4 @@
-/** The coordination machine and the store machine's ranges, against models a page long. */
+/** Checks the coordination machine and transaction range reads against simple models. */
 import { MemoryStore } from '@ds/storage/memory';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
@@ -24,7 +24,7 @@ interface ModelRecord {
 const MAX_LEASES = 3;
 const MAX_LEASED_KEYS = 2;
 
-/** Plain maps, and a list of leases that is looked through. */
+/** Reference model: plain maps and a linearly scanned list of leases. */
 class Model {
   readonly keys = new Map<number, ModelRecord>();
   readonly leases = new Map<number, { readonly ttl: number; ends: number }>();
@@ -126,7 +126,7 @@ const command: fc.Arbitrary<DecodedCommand> = fc.oneof(
   fc.record({ kind: fc.constant('advance' as const), elapsedMs: fc.nat(1_500) }),
 );
 
-it('the coordination machine answers as its model, however its entries are grouped', async () => {
+it('the coordination machine matches its model, however entries are batched', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(fc.array(command, { maxLength: 5 }), { maxLength: 12 }),
@@ -139,8 +139,8 @@ it('the coordination machine answers as its model, however its entries are group
           countsBytes,
         });
         const model = new Model();
-        const told = new Told();
-        machine.watch((event) => told.take(event));
+        const watched = new WatchedState();
+        machine.watch((event) => watched.take(event));
         let index = 0;
         for (const commands of groups.filter(({ length }) => length > 0)) {
           const entries = commands.map((each) => {
@@ -158,10 +158,10 @@ it('the coordination machine answers as its model, however its entries are group
             return [k[0], { ...record, value: record.value[0] }];
           });
           expect(plain).toEqual([...model.keys].sort(([a], [b]) => a - b));
-          expect(told.versions).toEqual(
+          expect(watched.versions).toEqual(
             new Map([...model.keys].map(([k, { version }]) => [k, version])),
           );
-          if (countsBytes) expect(told.bytes).toBe(2 * model.keys.size);
+          if (countsBytes) expect(watched.bytes).toBe(2 * model.keys.size);
         }
       },
     ),
@@ -169,8 +169,8 @@ it('the coordination machine answers as its model, however its entries are group
   );
 });
 
-/** What somebody knows who has only heard of the changes. */
-class Told {
+/** The state reconstructed from watch events alone. */
+class WatchedState {
   readonly versions = new Map<number, number>();
   bytes = 0;
 
@@ -182,7 +182,7 @@ class Told {
   }
 }
 
-it('a range within apply shows the store and what the group has changed, in order', async () => {
+it("a range read in apply merges the store with the batch's changes, in order", async () => {
   const operation = fc.record({ key: fc.nat(9), value: maybe(fc.nat(5)) });
   const bounds = fc.record({
     from: fc.nat(9),

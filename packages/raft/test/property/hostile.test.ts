@@ -12,7 +12,7 @@ const field = fc.oneof(
   fc.constantFrom<unknown>(null, -1, 0.5, Number.NaN, 2 ** 53, 'x', undefined, [], {}),
 );
 
-it('the decoder gives a message that means the same again, or throws a TypeError', () => {
+it('a decoded message round-trips, and other input throws a TypeError', () => {
   fc.assert(
     fc.property(fc.tuple(kind, fc.array(field, { maxLength: 10 })), ([code, fields]) => {
       let message: RaftMessage;
@@ -28,7 +28,7 @@ it('the decoder gives a message that means the same again, or throws a TypeError
   );
 });
 
-/** Well formed, of any term and index: what a broken or hostile member might say. */
+/** Well-formed messages with arbitrary terms and indexes, as from a faulty or hostile member. */
 const message: fc.Arbitrary<RaftMessage> = fc
   .tuple(kind, fc.array(fc.oneof(index, index, fc.boolean(), fc.uint8Array({ maxLength: 2 }))))
   .map(([code, fields]) => {
@@ -39,7 +39,7 @@ const message: fc.Arbitrary<RaftMessage> = fc
     }
   });
 
-it('no message throws, loses what is committed, or keeps the others from going on', () => {
+it('no message throws, loses committed entries, or blocks the other members', () => {
   fc.assert(
     fc.property(
       fc.array(fc.tuple(fc.constantFrom('a', 'b'), fc.constantFrom('c', 'stranger'), message), {
@@ -59,7 +59,7 @@ it('no message throws, loses what is committed, or keeps the others from going o
           expect(group.member(id).terms.slice(0, before.length)).toEqual(before);
           expect(group.core(id).term).toBeLessThanOrEqual(31 * 2 ** 32);
         }
-        // The liar falls silent, and the other two make a majority.
+        // Partition the faulty member; the other two form a majority.
         group.cut('c');
         for (let i = 0; i < 20 && group.core('a').role !== 'leader'; i += 1) {
           group.timeout('a');

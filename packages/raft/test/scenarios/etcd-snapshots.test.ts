@@ -1,4 +1,4 @@
-/** The interaction scripts of etcd-io/raft that are about snapshots, in our own terms. */
+/** Ports of etcd-io/raft's snapshot interaction scripts. */
 import { expect, it } from 'vitest';
 import { generateSettings } from '../schedules/generate-schedule.ts';
 import { ScheduleWorld } from '../schedules/schedule-world.ts';
@@ -47,7 +47,7 @@ async function leaveBehind(world: ScheduleWorld): Promise<void> {
   await world.take({ do: 'compact', node: 'a' });
 }
 
-it('slow_follower_after_compaction: gets a snapshot and then goes on as before', async () => {
+it('slow_follower_after_compaction: gets a snapshot, then resumes replication', async () => {
   const world = await group();
   await leaveBehind(world);
   await world.take({ do: 'join', node: 'c' });
@@ -72,7 +72,7 @@ it('snapshot_succeed_via_app_resp_behind: entries committed meanwhile follow the
   const world = await group();
   await leaveBehind(world);
   await world.take({ do: 'join', node: 'c' });
-  // The probe goes out, its rejection comes back, and the snapshot is on its way.
+  // The probe is sent and rejected, and the snapshot transfer starts.
   await world.take({ do: 'wake', node: 'a', random: 0 });
   while (follower(world, 'c').state !== 'snapshot') {
     for (const [from, to] of world.busyLinks()) await world.take({ do: 'deliver', from, to });
@@ -84,7 +84,7 @@ it('snapshot_succeed_via_app_resp_behind: entries committed meanwhile follow the
   expect(follower(world, 'c')).toMatchObject({ matchIndex: 11, state: 'replicate' });
 });
 
-it('a joiner that needs a snapshot learns from it who takes part', async () => {
+it('a joining node learns the configuration from its snapshot', async () => {
   const world = await group(['d']);
   await world.take({ do: 'compact', node: 'a' });
   await world.take({ do: 'change', node: 'a', changes: [{ type: 'learner', id: 'd' }] });

@@ -1,4 +1,4 @@
-/** The interaction scripts of etcd-io/raft, in our own terms; README.md lists those without one. */
+/** Ports of etcd-io/raft's interaction scripts. README.md lists those not ported. */
 import { describe, expect, it } from 'vitest';
 import { isJoint } from '../../src/members/configuration.ts';
 import { Group } from '../unit/group.ts';
@@ -42,7 +42,7 @@ describe('elections', () => {
     group.change('a', 'voter b');
     group.drop();
     expect(group.core('b').configuration.learners).toEqual(['b']);
-    // The leader finds no majority and steps down; then it stands again.
+    // The leader loses its quorum, steps down and campaigns again.
     for (let i = 0; i < 12; i += 1) group.tick('a', 10);
     expect(group.core('a').role).toBe('follower');
     group.drop();
@@ -52,7 +52,7 @@ describe('elections', () => {
     expect(group.core('b').configuration.voters).toEqual(['a', 'b']);
   });
 
-  it('prevote: a candidate whose log is behind raises nobody to its term', () => {
+  it("prevote: a candidate with a stale log raises no member's term", () => {
     const group = new Group(three);
     group.elect('a');
     group.cut('c');
@@ -60,7 +60,7 @@ describe('elections', () => {
     group.settle();
     group.heal();
     group.cut('a');
-    // Long enough that b does not believe in its leader any more.
+    // Long enough for b to consider its leader dead.
     group.timeout('c');
     group.settle();
     expect(group.core('c').role).toBe('pre-candidate');
@@ -69,13 +69,19 @@ describe('elections', () => {
     expect(group.core('c').term).toBe(2);
   });
 
-  it('prevote_checkquorum: nobody votes against a leader it hears, a quorum of doubters may', () => {
+  it('prevote_checkquorum: members with a live leader withhold votes, but a timed-out quorum elects', () => {
     const group = new Group(three);
     group.elect('a');
     beat(group, 'a');
     group.tick('c', 0);
-    group.receive('b', 'c', { kind: 'pre-vote', term: 2, lastIndex: 9, lastTerm: 1, holdings: [] });
-    expect(group.parcels).toEqual([]);
+    group.receive('b', 'c', {
+      kind: 'pre-vote',
+      term: 2,
+      lastIndex: 9,
+      lastTerm: 1,
+      watermarks: [],
+    });
+    expect(group.inFlight).toEqual([]);
     // Two that both have timed out are a quorum, though the leader is alive.
     group.timeout('c');
     group.drop();
@@ -115,7 +121,7 @@ describe('replication', () => {
     for (const id of ['a', 'b', 'c']) expect(group.member(id).applied).toEqual([1, 2, 3]);
   });
 
-  it('async_storage_writes_append_aba_race: an old write does not vouch for a newer entry', () => {
+  it('async_storage_writes_append_aba_race: an old write does not make a newer entry durable', () => {
     const group = new Group({ ...three, d: {}, e: {} });
     group.elect('a');
     beat(group, 'a');
@@ -124,7 +130,7 @@ describe('replication', () => {
     group.deliver(({ to }) => to === 'c');
     group.drop();
     group.cut('a');
-    // Another leader puts its entry in that place; then the first is back with a third.
+    // Another leader overwrites that index; then the first returns with a third entry.
     group.elect('b');
     group.heal();
     group.persist('c', 1);
@@ -152,7 +158,7 @@ describe('replication', () => {
     }
   });
 
-  it('replicate_pause: a full window waits, and a lost one is found out by heartbeats', () => {
+  it('replicate_pause: a full window pauses replication, and heartbeats detect its loss', () => {
     const window = { settings: { maxInFlightMessages: 3 } };
     const group = new Group({ a: window, b: window, c: window });
     group.elect('a');
@@ -161,8 +167,8 @@ describe('replication', () => {
     group.drop(({ to }) => to === 'c');
     group.settle();
     for (let i = 0; i < 3; i += 1) group.propose('a');
-    expect(group.parcels.filter(({ to }) => to === 'c')).toEqual([]);
-    expect(group.parcels.filter(({ to }) => to === 'b').length).toBe(3);
+    expect(group.inFlight.filter(({ to }) => to === 'c')).toEqual([]);
+    expect(group.inFlight.filter(({ to }) => to === 'b').length).toBe(3);
     beat(group, 'a');
     expect(group.member('c').terms.length).toBe(7);
     expect(followers(group, 'a').c).toMatchObject({ state: 'replicate', inFlight: 0 });
@@ -185,7 +191,7 @@ describe('replication', () => {
     expect(group.core('c').commitIndex).toBe(3);
   });
 
-  it('heartbeat_resp_recovers_from_probing: an answer brings a follower back to replicating', () => {
+  it('heartbeat_resp_recovers_from_probing: a response returns a follower to replicating', () => {
     const group = new Group(three);
     group.elect('a');
     beat(group, 'a');
@@ -197,7 +203,7 @@ describe('replication', () => {
 });
 
 describe('members', () => {
-  it('confchange_v1_add_single: a group of one becomes a group of two', () => {
+  it('confchange_v1_add_single: a cluster grows from one member to two', () => {
     const group = new Group({ a: {}, b: joiner });
     group.elect('a');
     group.change('a', 'voter b');
@@ -215,7 +221,7 @@ describe('members', () => {
   });
 
   it.each(['confchange_v2_add_double_auto', 'confchange_v2_add_double_implicit'])(
-    '%s: two voters go through a joint configuration that ends by itself',
+    '%s: adding two voters uses a joint configuration that is left automatically',
     () => {
       const group = new Group({ a: {}, b: joiner, c: joiner });
       group.elect('a');
@@ -236,14 +242,14 @@ describe('members', () => {
     group.change('a', 'remove a');
     group.propose('a');
     group.propose('a');
-    const toB = group.parcels.filter(({ to }) => to === 'b');
-    const toC = group.parcels.filter(({ to }) => to === 'c');
-    group.parcels = toB;
+    const toB = group.inFlight.filter(({ to }) => to === 'b');
+    const toC = group.inFlight.filter(({ to }) => to === 'c');
+    group.inFlight = toB;
     group.settle();
     expect(group.core('a').commitIndex).toBe(1);
-    group.parcels = toC;
+    group.inFlight = toC;
     group.settle();
-    // The change is committed, so it follows; what comes after is up to the next leader.
+    // The change is committed, so it steps down; later entries are up to the next leader.
     expect(group.core('a')).toMatchObject({ role: 'follower', commitIndex: 2 });
     beat(group, 'b');
     expect(group.core('b')).toMatchObject({ role: 'leader', commitIndex: 5 });

@@ -1,7 +1,7 @@
 /**
- * A group as the Raft lab of MIT 6.5840 has it: servers that can be connected, crashed and
- * restarted, a network that can be made unreliable, and commands that are agreed upon. Servers are
- * whole members with logs on simulated disks; time is virtual, chance comes from the seed.
+ * A cluster harness like that of the MIT 6.5840 Raft lab: servers can be disconnected, crashed and
+ * restarted, and the network can be made unreliable. Servers are full nodes on simulated disks,
+ * with virtual time and seeded randomness.
  */
 import { type NodeEnvironment, seededRandom, World } from '@ds/sim';
 import type { Channel, Transport } from '@ds/transport';
@@ -15,7 +15,7 @@ import { Invariants } from '../simulation/invariants.ts';
 export interface LabOptions {
   readonly servers?: number;
   readonly unreliable?: boolean;
-  /** Compacts every so many entries. */
+  /** Compaction interval, in entries. */
   readonly snapshotEvery?: number;
 }
 
@@ -30,7 +30,7 @@ const HISTORY = new TextEncoder().encode('history');
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** What the machine keeps: all commands, one a line. */
+/** Stores all commands, one per line. */
 function apply(transaction: Transaction, command: Uint8Array): Uint8Array {
   const before = decoder.decode(transaction.get(HISTORY) ?? new Uint8Array(0));
   transaction.put(HISTORY, encoder.encode(`${before}${decoder.decode(command).slice(0, 40)}\n`));
@@ -72,7 +72,7 @@ export class Lab {
     return this.ids[this.random(this.ids.length)]!;
   }
 
-  /** Lost and late messages, or none. */
+  /** Turns message loss and delay on or off. */
   setUnreliable(unreliable: boolean): void {
     const delay = unreliable
       ? { minMs: 0.2, meanMs: 5, maxMs: 27 }
@@ -114,11 +114,11 @@ export class Lab {
     return this.until(() => this.world.now >= untilMs);
   }
 
-  /** Lets time pass until something holds, and checks what must always hold. */
+  /** Advances time until `holds` is true, checking the invariants meanwhile. */
   async until(holds: () => boolean, timeouts = 600): Promise<void> {
     const deadlineMs = this.world.now + timeouts * ELECTION_MS;
     let over = false;
-    // An event of its own, so that the world comes this far even when nothing happens.
+    // Schedule an event, so that time reaches the deadline even if the cluster is idle.
     this.world.after(timeouts * ELECTION_MS, () => (over = true));
     await this.world.runUntil(
       () => {
@@ -127,7 +127,7 @@ export class Lab {
       },
       { withinMs: timeouts * ELECTION_MS + 1 },
     );
-    if (!holds()) throw new Error('it did not come to pass');
+    if (!holds()) throw new Error('timed out waiting for the condition');
   }
 
   /** The one leader among those connected, once there is one. */
@@ -152,7 +152,7 @@ export class Lab {
     return proposed;
   }
 
-  /** Has a command agreed upon, trying again until it is, and applied by `servers` of them. */
+  /** Retries a command until it is committed and applied by `servers` servers. */
   async one(command: string | Uint8Array, servers: number = this.#connected.size): Promise<void> {
     for (;;) {
       const leader = await this.leader();

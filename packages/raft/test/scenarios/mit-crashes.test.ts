@@ -1,21 +1,21 @@
-/** As mit.test.ts: the tests of persistence, unreliable networks and snapshots. */
+/** The MIT 6.5840 tests of persistence, unreliable networks and snapshots; see mit.test.ts. */
 import { describe, expect } from 'vitest';
 import type { Lab, LabOptions } from './lab.ts';
-import { agreeInTheEnd, story } from './story.ts';
+import { expectConvergence, labTest } from './lab-test.ts';
 
-/** As {@link story}, and everybody agrees in the end. */
-function storyOfAgreement(
+/** Like {@link labTest}, and also checks that all servers converge. */
+function convergenceTest(
   name: string,
   options: LabOptions,
-  tell: (lab: Lab) => Promise<void>,
+  body: (lab: Lab) => Promise<void>,
 ): void {
-  story(name, options, async (lab) => {
-    await tell(lab);
-    await agreeInTheEnd(lab);
+  labTest(name, options, async (lab) => {
+    await body(lab);
+    await expectConvergence(lab);
   });
 }
 
-/** Clients propose all the time, whether they are heard or not; gives what was answered. */
+/** Proposes continuously, and records the commands that were acknowledged. */
 function busy(lab: Lab): { readonly answered: Set<string>; stop(): void } {
   const answered = new Set<string>();
   let stopped = false;
@@ -44,7 +44,7 @@ function busy(lab: Lab): { readonly answered: Set<string>; stop(): void } {
 }
 
 describe('persistence', () => {
-  storyOfAgreement('Persist1', {}, async (lab) => {
+  convergenceTest('Persist1', {}, async (lab) => {
     await lab.one('11');
     lab.crash(...lab.ids);
     lab.restart(...lab.ids);
@@ -58,7 +58,7 @@ describe('persistence', () => {
     }
   });
 
-  storyOfAgreement('Persist2', { servers: 5 }, async (lab) => {
+  convergenceTest('Persist2', { servers: 5 }, async (lab) => {
     for (let i = 0; i < 3; i += 1) {
       await lab.one(`${i}a`);
       const leader = await lab.leader();
@@ -76,7 +76,7 @@ describe('persistence', () => {
     }
   });
 
-  storyOfAgreement('Persist3', {}, async (lab) => {
+  convergenceTest('Persist3', {}, async (lab) => {
     await lab.one('101');
     const leader = await lab.leader();
     const [one, other] = lab.ids.filter((id) => id !== leader);
@@ -90,7 +90,7 @@ describe('persistence', () => {
     await lab.one('104', 3);
   });
 
-  storyOfAgreement('Figure8', { servers: 5 }, async (lab) => {
+  convergenceTest('Figure8', { servers: 5 }, async (lab) => {
     await lab.one('begin', 1);
     for (let i = 0; i < 100; i += 1) {
       for (const id of lab.ids) {
@@ -107,7 +107,7 @@ describe('persistence', () => {
 });
 
 describe('an unreliable network', () => {
-  storyOfAgreement('UnreliableAgree', { servers: 5, unreliable: true }, async (lab) => {
+  convergenceTest('UnreliableAgree', { servers: 5, unreliable: true }, async (lab) => {
     for (let i = 0; i < 20; i += 1) {
       const leader = await lab.leader();
       for (let j = 0; j < 4; j += 1) void lab.start(leader, `${i}.${j}`);
@@ -115,7 +115,7 @@ describe('an unreliable network', () => {
     }
   });
 
-  storyOfAgreement('Figure8Unreliable', { servers: 5, unreliable: true }, async (lab) => {
+  convergenceTest('Figure8Unreliable', { servers: 5, unreliable: true }, async (lab) => {
     await lab.one('begin', 1);
     for (let i = 0; i < 200; i += 1) {
       const leader = lab.ids.find((id) => lab.server(id).node.core.role === 'leader');
@@ -148,14 +148,14 @@ describe('an unreliable network', () => {
     for (const command of clients.answered) expect(history.has(command)).toBe(true);
   }
 
-  storyOfAgreement('ReliableChurn', { servers: 5 }, churn);
-  storyOfAgreement('UnreliableChurn', { servers: 5, unreliable: true }, churn);
+  convergenceTest('ReliableChurn', { servers: 5 }, churn);
+  convergenceTest('UnreliableChurn', { servers: 5, unreliable: true }, churn);
 });
 
 describe('snapshots', () => {
   const snapshotEvery = 10;
 
-  /** One server misses what is then compacted away, again and again. */
+  /** Repeatedly makes one server miss entries that are then compacted. */
   async function install(lab: Lab, how: 'disconnect' | 'crash'): Promise<void> {
     await lab.one('begin');
     for (let i = 0; i < 8; i += 1) {
@@ -172,7 +172,7 @@ describe('snapshots', () => {
     expect(Math.min(...bases)).toBeGreaterThan(snapshotEvery);
   }
 
-  storyOfAgreement('SnapshotBasic', { snapshotEvery }, async (lab) => {
+  convergenceTest('SnapshotBasic', { snapshotEvery }, async (lab) => {
     for (let i = 0; i < 50; i += 1) await lab.one(`${i}`);
     for (const id of lab.ids) {
       const { firstIndex, lastIndex } = lab.server(id).node.status();
@@ -181,16 +181,16 @@ describe('snapshots', () => {
     }
   });
 
-  storyOfAgreement('SnapshotInstall', { snapshotEvery }, (lab) => install(lab, 'disconnect'));
-  storyOfAgreement('InstallUnreliable', { snapshotEvery, unreliable: true }, (lab) =>
+  convergenceTest('SnapshotInstall', { snapshotEvery }, (lab) => install(lab, 'disconnect'));
+  convergenceTest('InstallUnreliable', { snapshotEvery, unreliable: true }, (lab) =>
     install(lab, 'disconnect'),
   );
-  storyOfAgreement('InstallCrash', { snapshotEvery }, (lab) => install(lab, 'crash'));
-  storyOfAgreement('InstallUnCrash', { snapshotEvery, unreliable: true }, (lab) =>
+  convergenceTest('InstallCrash', { snapshotEvery }, (lab) => install(lab, 'crash'));
+  convergenceTest('InstallUnCrash', { snapshotEvery, unreliable: true }, (lab) =>
     install(lab, 'crash'),
   );
 
-  storyOfAgreement('SnapshotAllCrash', { snapshotEvery }, async (lab) => {
+  convergenceTest('SnapshotAllCrash', { snapshotEvery }, async (lab) => {
     await lab.one('begin');
     for (let i = 0; i < 5; i += 1) {
       for (let j = 0; j < snapshotEvery + lab.random(5); j += 1) await lab.one(`${i}.${j}`);
@@ -203,12 +203,12 @@ describe('snapshots', () => {
     }
   });
 
-  storyOfAgreement('SnapshotInit', { snapshotEvery }, async (lab) => {
+  convergenceTest('SnapshotInit', { snapshotEvery }, async (lab) => {
     for (let i = 0; i < snapshotEvery + 1; i += 1) await lab.one(`${i}`);
     lab.crash(...lab.ids);
     lab.restart(...lab.ids);
     await lab.until(() => lab.ids.every((id) => lab.isUp(id)));
-    // A single entry, so that the snapshot is all there is but for it; and again.
+    // Repeat with a single entry after the snapshot.
     await lab.one('one');
     lab.crash(...lab.ids);
     lab.restart(...lab.ids);

@@ -1,9 +1,9 @@
 /** The tests of the Raft lab of MIT 6.5840, by their names, as simulations. */
 import { describe, expect } from 'vitest';
-import { agreeInTheEnd, story } from './story.ts';
+import { expectConvergence, labTest } from './lab-test.ts';
 
 describe('elections', () => {
-  story('InitialElection', {}, async (lab) => {
+  labTest('InitialElection', {}, async (lab) => {
     const leader = await lab.leader();
     await lab.run(1);
     const [term, ...others] = lab.terms();
@@ -13,7 +13,7 @@ describe('elections', () => {
     expect(lab.terms()[0]).toBe(term);
   });
 
-  story('ReElection', {}, async (lab) => {
+  labTest('ReElection', {}, async (lab) => {
     const first = await lab.leader();
     lab.disconnect(first);
     const second = await lab.leader();
@@ -32,7 +32,7 @@ describe('elections', () => {
     await lab.leader();
   });
 
-  story('ManyElections', { servers: 7 }, async (lab) => {
+  labTest('ManyElections', { servers: 7 }, async (lab) => {
     await lab.leader();
     for (let i = 0; i < 10; i += 1) {
       const out = [lab.any(), lab.any(), lab.any()];
@@ -45,12 +45,12 @@ describe('elections', () => {
 });
 
 describe('agreement', () => {
-  story('BasicAgree', {}, async (lab) => {
+  labTest('BasicAgree', {}, async (lab) => {
     for (const command of ['1', '2', '3']) await lab.one(command);
     for (const id of lab.ids) expect(lab.history(id)).toEqual(['1', '2', '3']);
   });
 
-  story('RPCBytes', {}, async (lab) => {
+  labTest('RPCBytes', {}, async (lab) => {
     await lab.one('begin');
     const before = lab.sent.bytes;
     for (let i = 0; i < 10; i += 1) await lab.one(new Uint8Array(5_000).fill(97));
@@ -58,7 +58,7 @@ describe('agreement', () => {
     expect(lab.sent.bytes - before).toBeLessThan(2 * 10 * 5_000 + 50_000);
   });
 
-  story('FollowerFailure', {}, async (lab) => {
+  labTest('FollowerFailure', {}, async (lab) => {
     await lab.one('1');
     const leader = await lab.leader();
     const [one, other] = lab.ids.filter((id) => id !== leader);
@@ -71,7 +71,7 @@ describe('agreement', () => {
     expect(lab.countApplied(commitIndex + 1)).toBe(0);
   });
 
-  story('LeaderFailure', {}, async (lab) => {
+  labTest('LeaderFailure', {}, async (lab) => {
     await lab.one('1');
     lab.disconnect(await lab.leader());
     await lab.one('2', 2);
@@ -83,7 +83,7 @@ describe('agreement', () => {
     expect(lab.countApplied(commitIndex + 1)).toBe(0);
   });
 
-  story('FailAgree', {}, async (lab) => {
+  labTest('FailAgree', {}, async (lab) => {
     await lab.one('1');
     const leader = await lab.leader();
     const follower = lab.ids.find((id) => id !== leader)!;
@@ -94,7 +94,7 @@ describe('agreement', () => {
     expect(lab.history(follower)).toEqual(['1', '2', '3', '4', '5']);
   });
 
-  story('FailNoAgree', { servers: 5 }, async (lab) => {
+  labTest('FailNoAgree', { servers: 5 }, async (lab) => {
     await lab.one('1');
     const leader = await lab.leader();
     const others = lab.ids.filter((id) => id !== leader);
@@ -104,10 +104,10 @@ describe('agreement', () => {
     await lab.run(10);
     expect(lab.countApplied(commitIndex + 1)).toBe(0);
     lab.connect(...lab.ids);
-    await agreeInTheEnd(lab);
+    await expectConvergence(lab);
   });
 
-  story('ConcurrentStarts', {}, async (lab) => {
+  labTest('ConcurrentStarts', {}, async (lab) => {
     const leader = await lab.leader();
     const commands = ['1', '2', '3', '4', '5'];
     const all = Promise.all(commands.map((command) => lab.start(leader, command)));
@@ -117,7 +117,7 @@ describe('agreement', () => {
     expect(lab.history(leader)).toEqual(commands);
   });
 
-  story('Rejoin', {}, async (lab) => {
+  labTest('Rejoin', {}, async (lab) => {
     await lab.one('101');
     const first = await lab.leader();
     lab.disconnect(first);
@@ -132,7 +132,7 @@ describe('agreement', () => {
     expect(lab.history(first)).toEqual(['101', '103', '104', '105']);
   });
 
-  story('Backup', { servers: 5 }, async (lab) => {
+  labTest('Backup', { servers: 5 }, async (lab) => {
     await lab.one('0');
     for (let round = 0; round < 2; round += 1) {
       const leader = await lab.leader();
@@ -151,7 +151,7 @@ describe('agreement', () => {
     expect(history.some((command) => command.startsWith('lost'))).toBe(false);
   });
 
-  story('Count', {}, async (lab) => {
+  labTest('Count', {}, async (lab) => {
     await lab.leader();
     await lab.run(1);
     const idle = lab.sent.messages;

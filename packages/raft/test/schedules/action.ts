@@ -1,30 +1,30 @@
 /**
- * What can befall a group, as plain data: a schedule is a list of these, and any part of a schedule
- * is one as well, since an action that makes no sense in its moment does nothing.
+ * Schedule actions as plain data. An action that does not apply is a no-op, so every subsequence of
+ * a schedule is a valid schedule.
  */
 import type { MemberChange } from '../../src/members/configuration.ts';
 
 export type Action =
   /** Time passes until this node's timer is due: a leader's heartbeat, or an election. */
   | { readonly do: 'wake'; readonly node: string; readonly random: number }
-  /** What befalls the oldest message on its way from one node to another. */
+  /** Acts on the oldest message in flight from one node to another. */
   | {
       readonly do: 'deliver' | 'drop' | 'double' | 'delay';
       readonly from: string;
       readonly to: string;
     }
-  /** The oldest writes of a slow disk are on it now. */
+  /** Completes the oldest writes on a slow disk. */
   | { readonly do: 'persist'; readonly node: string; readonly writes: number }
-  /** A snapshot that has arrived on a slow disk is whole and durable now. */
+  /** Makes a snapshot received on a slow disk durable. */
   | { readonly do: 'stage'; readonly node: string }
-  /** Power is gone and back at once; of the unsynced writes the first `kept` are on the disk. */
+  /** Power loss and immediate restart. The first `kept` unsynced writes survive. */
   | { readonly do: 'crash'; readonly node: string; readonly kept: number }
-  /** A node loses its network, and with it all that is on its way from and to it. */
+  /** Disconnects a node, dropping its messages in flight, or reconnects it. */
   | { readonly do: 'cut' | 'join'; readonly node: string }
-  /** A machine is suspended: it does nothing, and its clock stands still, until it rises. */
+  /** Suspends a host, stopping its clock, or resumes it. */
   | { readonly do: 'sleep' | 'rise'; readonly node: string }
   | { readonly do: 'propose' | 'read' | 'retry' | 'compact' | 'transfer'; readonly node: string }
-  /** Another client registers: when there are too many sessions, one is forgotten. */
+  /** Registers another session, which may expire an existing one. */
   | { readonly do: 'visit'; readonly node: string }
   | { readonly do: 'change'; readonly node: string; readonly changes: readonly MemberChange[] };
 

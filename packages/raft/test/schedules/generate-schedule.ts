@@ -1,14 +1,14 @@
 /**
- * What befalls a group, drawn from a seed: each seed has its own mix, since what brings one mistake
- * out hides another (swarm testing).
+ * Generates schedules from a seed. Each seed has its own mix of actions, because a mix that exposes
+ * one bug hides another (swarm testing).
  */
 import { type Random, seededRandom } from '@ds/sim';
 import type { Action } from './action.ts';
-import { planStory, type Story } from './plan-story.ts';
+import { planScenario, type ScenarioKind } from './plan-scenario.ts';
+import { pickOne, type Step } from './scenario-steps.ts';
 import type { ScheduleWorld, WorldSettings } from './schedule-world.ts';
-import { pickOne, type Step } from './story-steps.ts';
 
-type Kind = Action['do'] | 'beat' | Story;
+type Kind = Action['do'] | 'beat' | ScenarioKind;
 
 const ELECTION_MS = 100;
 const NODES = ['a', 'b', 'c', 'd', 'e'];
@@ -41,14 +41,14 @@ export function generateSettings(random: Random, leaseReads: boolean): WorldSett
   };
 }
 
-/** Draws action after action, each for the moment in which it is taken. */
+/** Generates each action from the cluster's current state. */
 export class ScheduleGenerator {
   readonly #random: Random;
   readonly #world: ScheduleWorld;
   readonly #nodes: readonly string[];
   readonly #weights: readonly (readonly [Kind, number])[];
   readonly #total: number;
-  /** What comes next, each for as long as it gives actions. */
+  /** Pending steps. Each runs until it returns no more actions. */
   #plan: Step[] = [];
 
   constructor(seed: number, world: ScheduleWorld) {
@@ -58,7 +58,7 @@ export class ScheduleGenerator {
     this.#nodes = [...world.nodes.keys()];
     const leases = [...world.nodes.values()].some(({ leaseReads }) => leaseReads) ? 1 : 0;
     const some = (strongest: number): number => (random() < 0.6 ? random() * strongest : 0);
-    // From draws of their own, so that a new kind leaves most seeds as they were.
+    // Use a separate random stream, so that adding a kind leaves most seeds unchanged.
     const later = seededRandom(seed, 'later kinds');
     const rare = (chance: number, strongest: number): number =>
       later() < chance ? later() * strongest : 0;
@@ -133,7 +133,7 @@ export class ScheduleGenerator {
       case 'late-refusal':
       case 'sleeper':
       case 'crowd':
-        this.#plan = planStory(kind, { random, world: this.#world, change: this.#change });
+        this.#plan = planScenario(kind, { random, world: this.#world, change: this.#change });
         return this.next();
       case 'deliver':
       case 'drop':
@@ -173,12 +173,12 @@ export class ScheduleGenerator {
     return { do: kind, from, to };
   }
 
-  /** Leaders are struck more often than chance would have it. */
+  /** Biases faults toward leaders. */
   #target(node: string): string {
     return this.#random() < 0.5 ? (this.#leader() ?? node) : node;
   }
 
-  /** Somebody who leads, or believes so. */
+  /** A node in the leader role, possibly a deposed one. */
   #leader(): string | undefined {
     const leaders = this.#nodes.filter((id) => {
       return this.#world.nodes.get(id)!.core.role === 'leader';

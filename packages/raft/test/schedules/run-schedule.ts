@@ -1,6 +1,6 @@
 /**
- * Explores schedules: runs one drawn from a seed, and makes one that broke something small, by
- * leaving actions out for as long as the same thing breaks (Zeller and Hildebrandt, 2002).
+ * Runs a seeded schedule, and shrinks a failing one by removing actions while the same property
+ * still fails (delta debugging; Zeller and Hildebrandt, 2002).
  */
 import { seededRandom } from '@ds/sim';
 import type { Action } from './action.ts';
@@ -10,10 +10,10 @@ import type { Planted } from './simulated-member.ts';
 
 const MAX_ACTIONS = 500;
 
-/** Tries in vain after which a schedule is small enough. */
-const LUCKY_TRIES = 1_500;
+/** Random removal attempts before shrinking stops. */
+const RANDOM_SHRINK_ATTEMPTS = 1_500;
 
-/** A schedule, and what it broke, if anything. */
+/** A schedule and its failure, if any. */
 export interface ScheduleRun {
   readonly seed: number;
   readonly settings: WorldSettings;
@@ -22,7 +22,7 @@ export interface ScheduleRun {
   readonly coverage: Coverage;
 }
 
-/** What a run met, so that a search can tell whether it met enough. */
+/** Counts of the situations that a run reached, for coverage checks. */
 export interface Coverage {
   readonly leaders: number;
   readonly committed: number;
@@ -47,8 +47,8 @@ export async function runSchedule(seed: number, planted: Planted = {}): Promise<
 }
 
 /**
- * The same schedule with as few actions as it takes to break the same thing, or with `enough`: to
- * go on from there takes most of the time.
+ * Shrinks a schedule to the fewest actions that violate the same property. Stops at `enough`,
+ * because the last reductions take most of the time.
  */
 export async function shrinkSchedule(
   run: ScheduleRun,
@@ -69,23 +69,23 @@ export async function shrinkSchedule(
       actions = fewer;
       broken = same;
     }
-    // One action less may make others superfluous.
+    // Removing one action may make others removable.
     if (size > 1 || actions.length === before) size >>= 1;
   }
-  // What only goes together, such as a message and its loss, single omissions do not find.
+  // Single removals miss actions that can only be removed together, like a send and its drop.
   const random = seededRandom(run.seed, 'shrink');
-  for (let left = LUCKY_TRIES; left > 0 && actions.length > enough; left -= 1) {
+  for (let left = RANDOM_SHRINK_ATTEMPTS; left > 0 && actions.length > enough; left -= 1) {
     const fewer = withoutSome(actions, random);
     const same = fewer.length < actions.length ? await isSame(fewer) : undefined;
     if (same === undefined) continue;
     actions = fewer;
     broken = same;
-    left = LUCKY_TRIES;
+    left = RANDOM_SHRINK_ATTEMPTS;
   }
   return { ...run, actions, broken };
 }
 
-/** Leaves out a few actions that are near to one another. */
+/** Removes a few nearby actions. */
 function withoutSome(actions: readonly Action[], random: () => number): Action[] {
   const from = Math.floor(random() * actions.length);
   const width = 2 + Math.floor(random() * random() * actions.length);
@@ -93,7 +93,7 @@ function withoutSome(actions: readonly Action[], random: () => number): Action[]
   return actions.filter((_, i) => i < from || i >= from + width || random() > share);
 }
 
-/** What a list of actions breaks, if anything. */
+/** Runs a list of actions and reports its failure, if any. */
 export async function replay(
   settings: WorldSettings,
   actions: readonly Action[],
@@ -117,7 +117,7 @@ async function attempt(take: () => Promise<void>): Promise<Error | undefined> {
   }
 }
 
-/** The property that broke, or the error's name. */
+/** The violated property, or else the error's name. */
 function nameOf(error: Error | undefined): string {
   return error === undefined ? '' : error.message.split(/[:\d]/, 1)[0]!;
 }

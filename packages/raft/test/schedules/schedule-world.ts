@@ -1,7 +1,7 @@
 /**
- * A group in which nothing happens by itself: an action says what comes next. Cores and machines
- * are the product's; the network is a queue per pair of nodes, the disk a list of writes, and time
- * runs only as far as a timer needs.
+ * A cluster driven entirely by explicit actions. Cores and state machines are the real ones. The
+ * network is a queue per pair of nodes, the disk is a list of writes, and time advances only to the
+ * next timer.
  */
 import type { KeyValueInput } from '@ds/sim';
 import type { Proposal, RaftEvent, Ready } from '../../src/core/events.ts';
@@ -14,9 +14,9 @@ import { type Planted, type Settings, SimulatedMember } from './simulated-member
 export interface WorldSettings {
   readonly voters: readonly string[];
   readonly joiners: readonly string[];
-  /** Whose disks take their time. */
+  /** Nodes whose writes complete only on a `persist` action. */
   readonly slowDisks: readonly string[];
-  /** How fast each node's clock runs; 1 is right. */
+  /** Clock rate of each node; 1 is exact. */
   readonly rates: Readonly<Record<string, number>>;
   readonly core: Settings;
 }
@@ -25,7 +25,7 @@ interface Snapshot {
   readonly chunks: readonly Uint8Array[];
 }
 
-/** Rounds of effects that one action can have at most, by far. */
+/** Generous bound on the effect rounds of one action. */
 const MAX_ROUNDS = 1_000;
 
 const WHILE_ASLEEP: ReadonlySet<string> = new Set(['rise', 'cut', 'join', 'drop', 'crash']);
@@ -41,18 +41,18 @@ export class ScheduleWorld {
   readonly #links = new Map<string, RaftMessage[]>();
   readonly #snapshots = new Map<string, Snapshot>();
   readonly #cut = new Set<string>();
-  /** Since when a node sleeps, and for how long each has slept, by their own clocks. */
+  /** Start of each current suspend, and each node's total suspended time, on its own clock. */
   readonly #asleep = new Map<string, number>();
   readonly #sleptMs = new Map<string, number>();
   #realMs = 0;
   #commands = 0;
   #snapshotIds = 0;
   #reads = 0;
-  /** Everything answered so far must be seen by reads that begin now. */
+  /** Highest acknowledged index. Reads that start now must observe it. */
   #answered = 0;
   readonly #pendingReads = new Map<string, number>();
   readonly #proposed = new Map<string, { node: string; life: unknown }>();
-  /** A client's session, the last command it sent, and whether it was answered. */
+  /** The client's session, its last sequence number, and whether that command completed. */
   #session = 0;
   #sequence = 0;
   #last: Proposal | undefined;
@@ -79,17 +79,17 @@ export class ScheduleWorld {
     return { leaders, committed, configurations };
   }
 
-  /** Pairs of nodes with something on its way. */
+  /** Pairs of nodes with messages in flight. */
   busyLinks(): (readonly [from: string, to: string])[] {
     return [...this.#links].flatMap(([link, queue]) =>
       queue.length > 0 ? [link.split('>') as [string, string]] : [],
     );
   }
 
-  /** Carries an action out; throws when that breaks what must hold. */
+  /** Executes an action. Throws if an invariant is violated. */
   async take(action: Action): Promise<void> {
     const id = 'to' in action ? action.to : action.node;
-    // What is to befall a node that sleeps waits for it.
+    // A suspended node ignores most actions.
     if (this.#asleep.has(id) && !WHILE_ASLEEP.has(action.do)) return;
     switch (action.do) {
       case 'wake':
@@ -138,7 +138,7 @@ export class ScheduleWorld {
     this.#invariants.check(new Map([...this.nodes].map(([id, { core }]) => [id, core])));
   }
 
-  // --- What befalls the group ------------------------------------------------------------------
+  // --- Actions ---------------------------------------------------------------------------------
 
   async #wake(id: string, random: number): Promise<void> {
     const node = this.#node(id);
@@ -151,7 +151,7 @@ export class ScheduleWorld {
     await this.#settle(id);
   }
 
-  /** A node goes on, by a clock that stood still. */
+  /** Resumes a node whose clock stopped during the suspend. */
   #rise(id: string): void {
     const sinceMs = this.#asleep.get(id);
     if (sinceMs === undefined) return;
@@ -209,13 +209,13 @@ export class ScheduleWorld {
     this.#commands += 1;
     this.#sequence += 1;
     const input: KeyValueInput = { kind: 'append', key: 'history', value: `${this.#commands} ` };
-    // The client never says that it has an answer: every one of them is kept.
+    // The client never acknowledges, so all results stay cached.
     const tag = { session: this.#session, sequence: this.#sequence, acknowledged: 0 };
     this.#last = { kind: 'command', command: encoder.encode(JSON.stringify(input)), tag };
     return this.#last;
   }
 
-  // --- What the members want -------------------------------------------------------------------
+  // --- Effects ---------------------------------------------------------------------------------
 
   async #settle(id: string): Promise<void> {
     const node = this.#node(id);
@@ -223,7 +223,7 @@ export class ScheduleWorld {
     for (let ready = node.ready(); ready !== undefined; ready = node.ready()) {
       await this.#carryOut(id, node, ready);
       rounds += 1;
-      if (rounds > MAX_ROUNDS) throw new Error(`liveness: ${id} never comes to rest`);
+      if (rounds > MAX_ROUNDS) throw new Error(`liveness: ${id} never quiesces`);
     }
   }
 
@@ -266,12 +266,12 @@ export class ScheduleWorld {
     this.#invariants.answered(id, entries, results);
     for (const [i, { index, term, kind }] of entries.entries()) {
       const proposed = this.#proposed.get(`${index} ${term}`);
-      // Whoever proposed it is answered, if that is still the same life.
+      // The proposer gets a result only if its node has not restarted.
       if (proposed?.node !== id || proposed.life !== node.core) continue;
       this.#answered = Math.max(this.#answered, index);
       const result = results[i]!;
       if (!result.ok && result.code === 'RAFT_SESSION_EXPIRED') this.#session = 0;
-      // Those who only visit are never heard of again.
+      // Sessions registered by `visit` are never used again.
       if (kind === 'register-session' && this.#session === 0) {
         this.#session = index;
         this.#sequence = 0;
@@ -337,7 +337,7 @@ export class ScheduleWorld {
     return queue;
   }
 
-  /** Whether a node's disk takes its time. */
+  /** Whether a node's writes complete only on a `persist` action. */
   isSlow(id: string): boolean {
     return this.#settings.slowDisks.includes(id);
   }

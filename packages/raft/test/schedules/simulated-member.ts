@@ -1,6 +1,6 @@
 /**
- * One member without a driver: a core, the writes of its log, and its machine. What its disk holds
- * is a prefix of the writes; a crash keeps at least what was reported to be on disk.
+ * A member without a driver: a core, its log writes and its state machine. Its disk holds a prefix
+ * of the writes, and a crash keeps at least those reported as durable.
  */
 import type { KeyValueStore } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
@@ -15,15 +15,15 @@ import { initialConfiguration } from '../../src/members/configuration.ts';
 import { KeyValueMachine } from '../../src/state-machine/kv-state-machine.ts';
 import { applyCommand } from '../simulation/kv-service.ts';
 
-/** One replaced decision; without any, the product as it is. */
+/** A planted bug. With no field set, the member runs the unmodified code. */
 export interface Planted {
   readonly rules?: Partial<Rules>;
   readonly Machine?: typeof KeyValueMachine;
-  /** What the log makes of a write. */
+  /** Alters each write before it reaches the log. */
   readonly alterWrite?: (write: SequencedWrite) => SequencedWrite;
-  /** Writes are reported to be on disk at once, and are not. */
+  /** Reports writes as durable before they are. */
   readonly syncsTooEarly?: boolean;
-  /** After its machine was suspended it believes that no time has passed. */
+  /** Does not detect a host suspend. */
   readonly sleepsUnnoticed?: boolean;
 }
 
@@ -52,11 +52,11 @@ const MAX_SESSIONS = 3;
 export class SimulatedMember {
   core!: RaftCore;
   machine!: KvStateMachine;
-  /** All that its log would show now, on disk or not. */
+  /** The log including unsynced writes. */
   log!: MemoryRaftLog;
   readonly #options: MemberOptions;
   readonly #store: KeyValueStore = new MemoryStore();
-  /** What is on its disk, and what is on its way there. */
+  /** Durable writes, and writes in flight. */
   readonly #written: LogWrite[];
   #pending: SequencedWrite[] = [];
   #arriving: Staged | undefined;
@@ -69,7 +69,7 @@ export class SimulatedMember {
     this.#written = [{ reset: { index: 0, term: 0, configuration }, entries: [] }];
   }
 
-  /** Whether something is on its way to its disk. */
+  /** Whether a write is in flight. */
   get isWriting(): boolean {
     return this.#pending.length > 0;
   }
@@ -87,7 +87,7 @@ export class SimulatedMember {
     return this.#options.planted.sleepsUnnoticed === true;
   }
 
-  /** Begins a life with what is on the disk. */
+  /** Starts a new incarnation from the disk's contents. */
   async boot(kept = 0): Promise<void> {
     const { id, rules, planted, settings, now } = this.#options;
     this.#written.push(...this.#pending.splice(0, kept));
@@ -114,7 +114,7 @@ export class SimulatedMember {
     }
     this.#staged = undefined;
     const { appliedIndex } = machine;
-    // Room for what a life counts up from there.
+    // Leave space for each incarnation's read contexts.
     const incarnation = this.#lives * 2 ** 20;
     const life = { recovered, appliedIndex, nowMs: now(), random: 0, incarnation };
     this.core = new RaftCore({ ...settings, self: id, ...life }, rules);
@@ -148,7 +148,7 @@ export class SimulatedMember {
     this.step({ kind: 'persisted', sequence, term, index });
   }
 
-  /** A snapshot has arrived, unless another one is on its way to the disk. */
+  /** Starts staging a snapshot, unless another is being staged. */
   stage(base: LogBase, chunks: readonly Uint8Array[]): void {
     if (this.core.isWanted(base)) this.#arriving ??= { base, chunks };
   }

@@ -1,7 +1,7 @@
 /**
- * One seeded run of a group whose machine coordinates: clients read, write on condition of a
- * version and delete, at once and through faults, and what they were told must be linearizable. A
- * client that is not answered does not know what became of its operation, and goes on.
+ * One seeded run of a cluster with a coordination machine. Concurrent clients read, compare-and-set
+ * and delete under faults, and their history must be linearizable. An operation without a response
+ * is recorded as indeterminate.
  */
 import { sleep } from '@ds/clock';
 import {
@@ -44,7 +44,7 @@ export interface CoordinationRun {
 
 export async function runCoordination(seed: number): Promise<CoordinationRun> {
   const faults = drawFaults(seededRandom(seed, 'faults'));
-  // There are no sessions here: a request that came twice would be done twice.
+  // There are no sessions here, so a duplicated request would be applied twice.
   const network = { ...faults.network, duplicate: 0 };
   const world = new World({ seed, network, disk: faults.disk });
   const history: OperationHistory = new History();
@@ -54,7 +54,7 @@ export async function runCoordination(seed: number): Promise<CoordinationRun> {
       world.addNode(id, (environment) => openMember(environment, disks.get(id)!));
     }
     for (const id of ['client1', 'client2', 'client3']) {
-      world.addNode(id, (environment) => void beClient(environment, history));
+      world.addNode(id, (environment) => void runClient(environment, history));
     }
     skewClocks(world, faults.clocks);
     const pace = { crashEveryMs: 300, partitionEveryMs: 400, partitionMs: 200, downMs: 150 };
@@ -64,13 +64,13 @@ export async function runCoordination(seed: number): Promise<CoordinationRun> {
       isOver = true;
     });
     await world.runUntil(() => isOver, { withinMs: 3 * CHAOS_MS });
-    return judge(history, world);
+    return checkHistory(history, world);
   } finally {
     await world.close().catch(() => {});
   }
 }
 
-function judge({ operations }: OperationHistory, world: World): CoordinationRun {
+function checkHistory({ operations }: OperationHistory, world: World): CoordinationRun {
   const result = checkLinearizability(versionedModel, operations, { maxSteps: 5_000_000 });
   if (result.verdict === 'violated') throw new Error(result.violation?.message);
   return {
@@ -138,8 +138,8 @@ function channel({ transport, clock, random }: NodeEnvironment): Channel {
   });
 }
 
-/** One operation after the other, each asked once, of any member. */
-async function beClient(environment: NodeEnvironment, history: OperationHistory): Promise<never> {
+/** Sends operations one at a time, each once, to a random member. */
+async function runClient(environment: NodeEnvironment, history: OperationHistory): Promise<never> {
   const { clock, random, self } = environment;
   const requests = channel(environment);
   const seen = new Map<string, number>();

@@ -3,13 +3,13 @@ import { expect } from 'vitest';
 import { type CoordinationRun, runCoordination } from './coordination-scenario.ts';
 
 simulation(
-  'reads, writes and conditions on versions are linearizable, asked at once and through faults',
-  { seeds: 30, evidence: metEnough },
+  'concurrent reads, writes and compare-and-sets are linearizable under faults',
+  { seeds: 30, evidence: expectCoverage },
   (seed) => runCoordination(seed),
 );
 
-/** A search that met nothing proves nothing. */
-function metEnough(runs: readonly CoordinationRun[]): void {
+/** Asserts that the runs reached the situations under test. */
+function expectCoverage(runs: readonly CoordinationRun[]): void {
   const sum = (count: (run: CoordinationRun) => number): number =>
     runs.reduce((total, run) => total + count(run), 0);
   expect(sum(({ operations }) => operations)).toBeGreaterThan(runs.length * 30);

@@ -1,20 +1,20 @@
 /**
- * A store that outlives its node the way a disk does: after a crash it holds everything up to the
- * last finished sync, and of the batches after it some first part.
+ * A store with a disk's crash behaviour: it keeps all batches up to the last completed sync, and a
+ * prefix of the later ones.
  */
 import type { Clock } from '@ds/clock';
 import type { Batch, KeyValueStore, Operation, StoreStatus, WriteOptions } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 
-/** What is on the disk of one node, from life to life. */
+/** One node's durable store contents, which survive restarts. */
 export class StoreDisk {
   readonly #synced = new MemoryStore();
   #unsynced: Batch[] = [];
-  /** Batches that were ever kept, and lives begun. */
+  /** Counts of durable batches and of incarnations. */
   #kept = 0;
   #lives = 0;
 
-  /** The store as the next life finds it. */
+  /** Opens the store as the next incarnation finds it. */
   async open(clock: Clock, random: () => number): Promise<KeyValueStore> {
     this.#keep(Math.floor(random() * (this.#unsynced.length + 1)));
     this.#unsynced = [];
@@ -24,7 +24,7 @@ export class StoreDisk {
     return new CrashStore(store, this, clock, random);
   }
 
-  /** What a backup of it holds. */
+  /** Takes a backup. */
   copy(): StoreDisk {
     const copy = new StoreDisk();
     const entries = Array.from(
@@ -39,13 +39,13 @@ export class StoreDisk {
     this.#unsynced.push(batch.map(copyOf));
   }
 
-  /** How much a sync that begins now will cover; `finish` says that it has. */
+  /** Starts a sync of the batches so far; `finish` completes it. */
   beginSync(): { finish(): void } {
     const life = this.#lives;
     const upTo = this.#kept + this.#unsynced.length;
     return {
       finish: () => {
-        // Another sync may have covered some of it, and another life has begun anew.
+        // Another sync may have covered some batches, or the node may have restarted.
         if (life === this.#lives) this.#keep(Math.max(0, upTo - this.#kept));
       },
     };
@@ -55,7 +55,7 @@ export class StoreDisk {
     const kept = this.#unsynced.slice(0, count);
     this.#kept += kept.length;
     this.#unsynced = this.#unsynced.slice(count);
-    // Visible when the call returns; an error would be the test's own, and ends the run.
+    // The write is visible synchronously. An error would be a test bug and ends the run.
     for (const batch of kept) void this.#synced.write(batch);
   }
 }

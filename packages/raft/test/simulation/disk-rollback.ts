@@ -1,6 +1,6 @@
 /**
- * One member's disk is replaced by a copy of itself from before, at a moment when every other
- * member has heard that it had more. Then nothing that was acknowledged may be lost, whoever leads.
+ * Rolls one member's disk back to an older copy, once every other member has persisted a later
+ * watermark for it. No acknowledged write may then be lost, under any leader.
  */
 import { raftRules } from '../../src/core/safety-rules.ts';
 import type { LogPosition, LogWrite, RaftLog } from '../../src/log/raft-log.ts';
@@ -19,7 +19,7 @@ export class DiskRollback {
   readonly #write: LogWrite;
   readonly #end: LogPosition;
   readonly #disk: number;
-  /** Who has heard of more, and where its log ended then. */
+  /** Members that have received a later watermark, and their last index at that time. */
   readonly #heard = new Map<string, { readonly boot: number; readonly lastIndex: number }>();
 
   constructor(id: string, { log, node }: BackedUp, store: StoreDisk) {
@@ -33,13 +33,13 @@ export class DiskRollback {
     this.#disk = hardState.disk ?? 0;
   }
 
-  /** Whether `member` would know after a power cut that this copy is old. */
+  /** Whether `id` has durably recorded a watermark beyond this copy. */
   isKnownTo(id: string, { boot, node, log }: BackedUp): boolean {
     const { hardState, lastIndex } = log.recovered();
     const held = hardState.holdings?.find(({ disk }) => disk === this.#disk);
     if (held === undefined || !raftRules.hasLostEntries(held, this.#end)) return false;
     const heard = this.#heard.get(id);
-    // An entry that was written after it is on the disk, and so is what was heard.
+    // Once a later entry is durable, so is the watermark written with it.
     if (heard?.boot === boot) return node.core.status().durableIndex > heard.lastIndex;
     this.#heard.set(id, { boot, lastIndex });
     return false;

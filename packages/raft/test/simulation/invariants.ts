@@ -1,6 +1,6 @@
 /**
- * What must hold over all members at every moment (figure 3 of the paper), checked from outside
- * after each event of the world.
+ * The cluster-wide safety properties (figure 3 of the paper), checked from outside after each
+ * simulation event.
  */
 
 import type { RaftCore } from '../../src/core/core.ts';
@@ -19,22 +19,22 @@ interface Seen {
   role: string;
   term: number;
   commitIndex: number;
-  /** The last two configurations that were compared, and equal. Neither is ever changed. */
+  /** The last pair of configurations found equal. Both are immutable. */
   equal?: readonly [own: Configuration, expected: Configuration];
 }
 
 export class Invariants {
-  /** The leader of each term, across all lives of all members. */
+  /** The leader of each term, across all restarts. */
   readonly #leaders = new Map<number, string>();
-  /** The term of each committed entry, and the term in which it was. */
+  /** The term of each committed entry, and the term in which it was committed. */
   readonly #committed: number[] = [];
   readonly #committedIn: number[] = [];
-  /** What was applied at each index, by anyone. */
+  /** The entry first applied at each index by any member. */
   readonly #applied: string[] = [];
-  /** What was answered at each index, by anyone. */
+  /** The result first returned at each index by any member. */
   readonly #answers: string[] = [];
   readonly #seen = new Map<string, Seen>();
-  /** What has been applied of them, by anyone. */
+  /** Configurations applied by any member. */
   readonly #configurations: IndexedConfiguration[] = [];
   #checks = 0;
 
@@ -46,7 +46,7 @@ export class Invariants {
     return this.#committed.length;
   }
 
-  /** Changes of members that were completed, steps of joint ones counted apart. */
+  /** Number of applied configurations; both steps of a joint change count. */
   get configurations(): number {
     return this.#configurations.length - 1;
   }
@@ -64,7 +64,7 @@ export class Invariants {
     }
   }
 
-  /** All machines come to the same result at an entry. */
+  /** All state machines return the same result for an entry. */
   answered(id: string, entries: readonly CommittedEntry[], results: readonly ApplyResult[]): void {
     for (const [i, { index }] of entries.entries()) {
       const result = results[i]!;
@@ -88,7 +88,7 @@ export class Invariants {
     this.#configurations.push({ index, configuration: next });
   }
 
-  /** Who takes part at an entry is the same for all who have applied it. */
+  /** All members that have applied an entry agree on the configuration at it. */
   #checkConfiguration(id: string, core: RaftCore, seen: Seen): void {
     if (core.restoring || core.appliedIndex === 0) return;
     const { appliedIndex } = core;
@@ -133,7 +133,7 @@ export class Invariants {
     this.#leaders.set(core.term, id);
     for (let index = core.baseIndex + 1; index < this.#committed.length; index += 1) {
       const term = this.#committed[index];
-      // What was committed in a later term this leader, elected late, need not have.
+      // A late-elected leader need not have entries committed in a later term.
       if (term === undefined || this.#committedIn[index]! >= core.term) continue;
       if (core.termAt(index) !== term) {
         throw new Error(

@@ -1,20 +1,19 @@
 /**
- * A small key-value service on top of a member, and clients that retry until they are answered:
- * what a user would build, as short as it can be. Appends make a command that is applied twice, or
- * lost, visible to every later read.
+ * A minimal key-value service on a Raft node, with clients that retry until they get a response.
+ * Its append operation makes a duplicated or lost command visible to every later read.
  */
 import { sleep } from '@ds/clock';
 import type { History, KeyValueInput, KeyValueOutput, NodeEnvironment } from '@ds/sim';
 import { Requests, TransportError } from '@ds/transport';
 import type { KvStateMachine, RaftNode, SessionTag, Transaction } from '../../src/index.ts';
 
-/** ['register'], ['get', key], or ['write', input, tag]; the answer is JSON or a session's id. */
-type Ask = readonly unknown[];
+/** ['register'], ['get', key], or ['write', input, tag]. The response is JSON or a session id. */
+type KvRequest = readonly unknown[];
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** The machine's function: one input in JSON, its output in JSON. */
+/** The `apply` function, with JSON input and output. */
 export function applyCommand(transaction: Transaction, command: Uint8Array): Uint8Array {
   const input = JSON.parse(decoder.decode(command)) as KeyValueInput;
   const key = encoder.encode(input.key);
@@ -29,23 +28,23 @@ export function applyCommand(transaction: Transaction, command: Uint8Array): Uin
     output = { ok: current === input.from };
     if (output.ok) transaction.put(key, encoder.encode(input.to));
   }
-  // What it does with its own bytes must show nowhere else.
+  // Mutating the command must not affect the log or other members.
   command.fill(0);
   return encoder.encode(JSON.stringify(output));
 }
 
-function channel(environment: NodeEnvironment): Requests<Ask, unknown> {
-  return new Requests<Ask, unknown>({
+function channel(environment: NodeEnvironment): Requests<KvRequest, unknown> {
+  return new Requests<KvRequest, unknown>({
     transport: environment.transport,
     clock: environment.clock,
     random: environment.random,
     name: 'kv',
-    decodeRequest: (plain) => plain as Ask,
+    decodeRequest: (plain) => plain as KvRequest,
     decodeResponse: (plain) => plain,
   });
 }
 
-/** Serves clients with one member and its machine. */
+/** Serves clients from one node and its state machine. */
 export function serve(environment: NodeEnvironment, node: RaftNode, machine: KvStateMachine): void {
   channel(environment).serve(async (_from, [kind, what, tag], { signal }) => {
     if (kind === 'register') return node.registerSession({ signal });
@@ -60,11 +59,11 @@ export function serve(environment: NodeEnvironment, node: RaftNode, machine: KvS
   });
 }
 
-/** One client with one operation at a time, which it repeats until it knows the outcome. */
+/** A client that runs one operation at a time and retries it until the outcome is known. */
 export class KvClient {
   completed = 0;
   readonly #environment: NodeEnvironment;
-  readonly #requests: Requests<Ask, unknown>;
+  readonly #requests: Requests<KvRequest, unknown>;
   readonly #replicas: readonly string[];
   readonly #history: History<KeyValueInput, KeyValueOutput>;
   #leader: string | undefined;
@@ -110,7 +109,7 @@ export class KvClient {
     const ask = input.kind === 'get' ? ['get', input.key] : ['write', JSON.stringify(input), tag];
     const answer = await this.#ask(ask);
     if (answer === undefined) {
-      // The session was forgotten: whether the command was applied before that, nobody knows.
+      // The session expired, so the command's outcome is unknown.
       this.#session = 0;
       this.#sequence = 0;
       return;
@@ -122,8 +121,8 @@ export class KvClient {
     this.#session = (await this.#ask(['register'])) as number;
   }
 
-  /** Asks member after member until one answers; `undefined` when the session has expired. */
-  async #ask(ask: Ask): Promise<unknown> {
+  /** Tries members until one responds. Returns `undefined` if the session has expired. */
+  async #ask(ask: KvRequest): Promise<unknown> {
     const { random, clock } = this.#environment;
     for (;;) {
       const anyone = this.#replicas[Math.floor(random() * this.#replicas.length)]!;

@@ -1,6 +1,6 @@
 /**
- * Faults that know Raft: they strike leaders, and members in the middle of elections, where chance
- * alone rarely does. Each seed draws which of them there are and how often they come.
+ * Raft-aware fault injection. It targets leaders and nodes in mid-election, which random faults
+ * rarely hit. Each seed selects the fault kinds and their rate.
  */
 import type { World } from '@ds/sim';
 import type { MemberChange } from '../../src/members/configuration.ts';
@@ -8,40 +8,40 @@ import type { RaftNodeHandle } from '../../src/node/open-node.ts';
 
 export interface NemesisOptions {
   readonly world: World;
-  /** All nodes, members or not at the moment. */
+  /** All nodes, whether currently members or not. */
   readonly members: readonly string[];
   readonly random: () => number;
   readonly electionTimeoutMs: number;
   readonly untilMs: number;
-  /** Nobody joins or leaves. */
+  /** Disables membership changes. */
   readonly keepsMembers: boolean;
   readonly running: () => ReadonlyMap<string, { readonly node: RaftNodeHandle }>;
 }
 
-type Strike = (options: NemesisOptions) => void;
+type Fault = (options: NemesisOptions) => void;
 
-const strikes: readonly Strike[] = [
-  blink,
+const faults: readonly Fault[] = [
+  quickRestart,
   blackout,
   isolateLeader,
   transfer,
   transferAndIsolate,
   changeMembers,
-  changeAndStrike,
+  disruptMemberChange,
   hangDisk,
-  vandalize,
+  proposeInvalid,
   suspend,
 ];
 
-const CHANGES: readonly Strike[] = [changeMembers, changeAndStrike];
+const CHANGES: readonly Fault[] = [changeMembers, disruptMemberChange];
 
 /**
- * Draws its kinds and its pace, and strikes until `untilMs`. The result is to be called after every
- * event: some strikes wait for their moment.
+ * Injects faults until `untilMs`. Call the returned function after every event, because some faults
+ * wait for a particular state.
  */
 export function nemesis(options: NemesisOptions): () => void {
   const { world, random, untilMs, electionTimeoutMs } = options;
-  const drawn = strikes
+  const drawn = faults
     .filter(() => random() < 0.5)
     .filter((strike) => !(options.keepsMembers && CHANGES.includes(strike)));
   const everyMs = electionTimeoutMs * [0.3, 1, 4][Math.floor(random() * 3)]!;
@@ -53,15 +53,15 @@ export function nemesis(options: NemesisOptions): () => void {
     });
   };
   if (drawn.length > 0 && random() < 0.7) next();
-  const ambushes = [ambushVoters, ambushLeaders].filter(() => random() < 0.5);
+  const ambushes = [targetVoters, targetLeaders].filter(() => random() < 0.5);
   const watching = ambushes.map((ambush) => ambush(options));
   return () => {
     if (world.now < untilMs) for (const watch of watching) watch();
   };
 }
 
-/** Strikes members that have just given their vote away. */
-function ambushVoters(options: NemesisOptions): () => void {
+/** Targets members that have just granted a vote. */
+function targetVoters(options: NemesisOptions): () => void {
   const { random, running } = options;
   const seen = new Map<string, string>();
   return () => {
@@ -71,27 +71,27 @@ function ambushVoters(options: NemesisOptions): () => void {
       if (seen.get(id) === vote) continue;
       seen.set(id, vote);
       if (votedFor === undefined || votedFor === id || random() > 0.3) continue;
-      strikeSoon(options, id, random() * random() * 60);
+      disruptSoon(options, id, random() * random() * 60);
     }
   };
 }
 
-/** Strikes leaders soon after their election, when little of their log has reached the others. */
-function ambushLeaders(options: NemesisOptions): () => void {
+/** Targets new leaders before they have replicated much of their log. */
+function targetLeaders(options: NemesisOptions): () => void {
   const { random, running, electionTimeoutMs } = options;
   let term = 0;
   return () => {
     for (const [id, { node }] of running()) {
       if (node.core.role !== 'leader' || node.core.term <= term) continue;
       term = node.core.term;
-      // At once: its first entry is in its own log alone. Later: in the middle of repairing others.
-      strikeSoon(options, id, random() < 0.5 ? 0 : random() * random() * electionTimeoutMs);
+      // Immediately, while its first entry is only local; or later, while it repairs followers.
+      disruptSoon(options, id, random() < 0.5 ? 0 : random() * random() * electionTimeoutMs);
     }
   };
 }
 
-/** Takes a member's power away for a moment, or its network. */
-function strikeSoon(options: NemesisOptions, id: string, delayMs: number): void {
+/** Briefly crashes or partitions a member. */
+function disruptSoon(options: NemesisOptions, id: string, delayMs: number): void {
   const { world, members, random, electionTimeoutMs } = options;
   world.after(delayMs, () => {
     if (random() < 0.5) {
@@ -111,13 +111,13 @@ function turnOffAndOn(world: World, id: string, forMs: number): void {
   });
 }
 
-/** A member loses its power for a moment, so short that what was on its way still finds it. */
-function blink({ world, members, random }: NemesisOptions): void {
+/** Restarts a member so quickly that messages in flight still reach it. */
+function quickRestart({ world, members, random }: NemesisOptions): void {
   const id = members[Math.floor(random() * members.length)]!;
   turnOffAndOn(world, id, random() * 10);
 }
 
-/** All members lose their power at once. */
+/** Crashes all members simultaneously. */
 function blackout({ world, members, random }: NemesisOptions): void {
   for (const id of members) world.crash(id);
   for (const id of members) {
@@ -127,7 +127,7 @@ function blackout({ world, members, random }: NemesisOptions): void {
   }
 }
 
-/** The leader loses the others, and keeps its clients. */
+/** Partitions the leader from its peers but not from its clients. */
 function isolateLeader(options: NemesisOptions): void {
   const { world, members, random, electionTimeoutMs } = options;
   const leader = leaderOf(options);
@@ -148,7 +148,7 @@ function transfer(options: NemesisOptions): void {
     .catch(() => {});
 }
 
-/** Leadership moves, and the old leader does not hear of it. */
+/** Transfers leadership and isolates the old leader before it learns the outcome. */
 function transferAndIsolate(options: NemesisOptions): void {
   const leader = leaderOf(options);
   if (leader === undefined) return;
@@ -160,7 +160,7 @@ function transferAndIsolate(options: NemesisOptions): void {
   });
 }
 
-/** Members come, go, and change their part, one or several at a time. */
+/** Adds, removes, promotes or demotes one or several members. */
 function changeMembers(options: NemesisOptions): void {
   const { random, members } = options;
   const leader = leaderOf(options);
@@ -176,15 +176,15 @@ function changeMembers(options: NemesisOptions): void {
   node.changeMembers(changes).catch(() => {});
 }
 
-/** A leader is cut off, or loses its power, with a change of members in its log. */
-function changeAndStrike(options: NemesisOptions): void {
+/** Partitions or crashes a leader during a membership change. */
+function disruptMemberChange(options: NemesisOptions): void {
   const leader = leaderOf(options);
   if (leader === undefined) return;
   changeMembers(options);
-  strikeSoon(options, leader, options.random() * options.random() * 20);
+  disruptSoon(options, leader, options.random() * options.random() * 20);
 }
 
-/** The leader's disk does not answer for a while. */
+/** Stalls the leader's disk temporarily. */
 function hangDisk(options: NemesisOptions): void {
   const leader = leaderOf(options);
   if (leader === undefined) return;
@@ -195,7 +195,7 @@ function hangDisk(options: NemesisOptions): void {
   world.after(hangMs, () => disk.configure({ sync: { minMs: 0.1, meanMs: 0.5, maxMs: 5 } }));
 }
 
-/** The leader's machine sleeps for so long that another may lead, and wakes up as a leader. */
+/** Suspends the leader's host long enough for another election. */
 function suspend(options: NemesisOptions): void {
   const leader = leaderOf(options);
   if (leader === undefined) return;
@@ -204,8 +204,8 @@ function suspend(options: NemesisOptions): void {
   world.after(10 + electionTimeoutMs * 6 * random(), () => world.resume(leader));
 }
 
-/** A client sends what no decoder takes, and what the machine cannot do. */
-function vandalize(options: NemesisOptions): void {
+/** Proposes malformed input and commands that the state machine rejects. */
+function proposeInvalid(options: NemesisOptions): void {
   const leader = leaderOf(options);
   if (leader === undefined) return;
   const { node } = options.running().get(leader)!;

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { hunt, MAX_EVENTS, plantedBugs } from '../planted.ts';
+import { findBug, MAX_EVENTS, plantedBugs } from '../planted.ts';
 import { describeAction } from '../schedules/action.ts';
 
-/** Seeds that bring a bug out. `npm run planted` searches from 1. */
+/** A seed that exposes each bug. `npm run planted` searches from 1. */
 const KNOWN: Readonly<Record<string, number>> = {
   'a vote is not persisted': 50,
   'a term is not persisted': 3,
@@ -11,7 +11,7 @@ const KNOWN: Readonly<Record<string, number>> = {
   'a deposed leader serves reads': 205,
   'a new leader serves reads before it has committed': 185,
   'a retried write is applied twice': 2,
-  'session answers are lost on snapshot': 1354,
+  'session results are lost on snapshot': 1354,
   'a stale append truncates the log': 67,
   'an append is acknowledged by index (ABA)': 143,
   'a snapshot replaces a newer log': 112,
@@ -21,29 +21,29 @@ const KNOWN: Readonly<Record<string, number>> = {
   'learners count': 922,
   'members change before the leader has committed in its term': 2167,
   'a configuration counts only once it is committed': 29,
-  'members change while a change is under way': 471,
+  'members change during another change': 471,
   'a joint configuration is left before it is committed': 28,
   'a lease does not allow for clocks that drift': 16,
-  'a lease outlives a hand-over of leadership': 1776,
-  'a lease counts from the answer, not from the question': 72,
-  'a lease outlives a suspension of its machine': 499,
+  'a lease outlives a leadership transfer': 1776,
+  'a lease counts from the response, not from the request': 72,
+  'a lease outlives a host suspend': 499,
   'a vote of the same term is not held back': 183,
-  'a member that restarts forgets sessions in another order': 225,
-  'a member that restarts forgets whom it heard from': 169,
+  'a restarted member expires sessions in another order': 225,
+  'a restarted member forgets the lease it granted': 169,
 };
 
-/** How many seeds from there on, should a change to the search have moved the runs. */
+/** Further seeds to try, in case a change to the search has shifted the runs. */
 const BUDGET = 300;
 
-it('a seed is known for each of them', () => {
+it('every planted bug has a known seed', () => {
   expect(plantedBugs.map(({ name }) => name).sort()).toEqual(Object.keys(KNOWN).sort());
 });
 
-describe('the search through schedules notices, and shows in few steps, that', () => {
+describe('the schedule search detects, with a short schedule, that', () => {
   it.each(plantedBugs)(
     '$name',
     async (bug) => {
-      const { caught, events, shrunk } = await hunt(bug, {
+      const { caught, events, shrunk } = await findBug(bug, {
         firstSeed: KNOWN[bug.name]!,
         seeds: BUDGET,
         enough: MAX_EVENTS,

@@ -3,13 +3,13 @@ import { expect, it } from 'vitest';
 import { type RaftRun, runRaft } from './scenario.ts';
 
 simulation(
-  'a group is safe under every fault, linearizable, and live when the faults are over',
-  { seeds: 250, evidence: metEnough },
+  'a cluster is safe and linearizable under every fault, and live once the faults end',
+  { seeds: 250, evidence: expectCoverage },
   (seed) => runRaft(seed),
 );
 
-/** A search that met nothing proves nothing. */
-function metEnough(runs: readonly RaftRun[]): void {
+/** Asserts that the runs reached the situations under test. */
+function expectCoverage(runs: readonly RaftRun[]): void {
   const sum = (count: (run: RaftRun) => number): number =>
     runs.reduce((total, run) => total + count(run), 0);
   expect(sum(({ leaders }) => leaders)).toBeGreaterThan(runs.length * 3);
@@ -35,6 +35,6 @@ it('a member that missed a change of disks learns of it from the new leader', as
   await runRaft(1507857519);
 });
 
-it('a node that began alone, and has nothing in its log yet, founds no second group', async () => {
+it('a node that bootstrapped alone and has an empty log forms no second cluster', async () => {
   await runRaft(5026);
 });

@@ -1,8 +1,7 @@
 /**
- * One seeded run of a whole group, with clients, through chaos and out of it: members on simulated
- * disks, a store that keeps what was synced, sessions, snapshots, transfers. It throws when an
- * invariant breaks, when the clients' history is not linearizable, when the group does not come to
- * rest after the faults, or when its members then differ.
+ * One seeded run of a full cluster with clients, through a fault phase and recovery. Covers
+ * simulated disks, a crash-aware store, sessions, snapshots and leadership transfers. Throws if an
+ * invariant is violated, the history is not linearizable, or the cluster does not converge.
  */
 import {
   chaos,
@@ -40,7 +39,7 @@ export interface RaftRun {
   readonly configurations: number;
   readonly crashes: number;
   readonly partitions: number;
-  /** Disks that were replaced by an older copy, and members that noticed. */
+  /** Disks rolled back to an older copy, and members that detected it. */
   readonly olderCopies: number;
   readonly noticed: number;
 }
@@ -50,11 +49,11 @@ interface Member extends BackedUp {
 }
 
 const CHAOS_MS = 3_000;
-/** What it takes to open a log and to elect, beyond the one sync that takes longest. */
+/** Time to open a log and elect a leader, in addition to the longest sync. */
 const SETTLE_MS = 120_000;
 /**
- * A sync that began when the slowest disk was at its slowest goes on when all is well again: twice
- * the election timeout on average, five times that at most, and a hundred times that meanwhile.
+ * A sync started during the fault phase may outlast it. The slowest disk averages two election
+ * timeouts, peaks at five times that, and a fault slows it another hundredfold.
  */
 const LONGEST_SYNC_IN_ELECTIONS = 2 * 5 * 100;
 
@@ -72,9 +71,9 @@ export async function runRaft(seed: number): Promise<RaftRun> {
 class Scenario {
   readonly #world: World;
   readonly #random: () => number;
-  /** Who begins. */
+  /** The initial members. */
   readonly #voters: readonly string[];
-  /** All nodes: those, and the ones that may join. */
+  /** All nodes, including those that may join later. */
   readonly #members: readonly string[];
   readonly #invariants = new Invariants();
   readonly #history = new History<KeyValueInput, KeyValueOutput>();
@@ -82,7 +81,9 @@ class Scenario {
   #ambush: () => void = () => {};
   readonly #opened = new Map<string, Member>();
   readonly #settings: ReturnType<typeof generateSettings>;
-  /** The first node begins alone, and lets the others in when it is started again with their names. */
+  /**
+   * The first node starts alone, and admits the others after a restart with the full member list.
+   */
   readonly #grows: boolean;
   /** One node loses its disk. */
   readonly #wipes: boolean;
@@ -92,9 +93,9 @@ class Scenario {
   #restored: DiskRollback | undefined;
   #hasNoticed = false;
   #isCalm = false;
-  /** Where those nodes keep their logs that do not do so any more where they began. */
+  /** Current log directory of each node whose disk was replaced. */
   readonly #directories = new Map<string, string>();
-  /** A member believes that others hold other data. */
+  /** Set if a member reports divergence. */
   #contradiction: string | undefined;
 
   constructor(world: World, random: () => number) {
@@ -128,7 +129,7 @@ class Scenario {
       partitionEveryMs: faults.chaos.partitionEveryMs / 3,
       partitionMs: 300,
       nodes: this.#members,
-      // All may be down at once: what was acknowledged is on the disks of a majority.
+      // All nodes may be down together, because acknowledged writes are durable on a majority.
       maxDown: this.#members.length,
       durationMs: CHAOS_MS,
       downMs: 200,
@@ -147,7 +148,7 @@ class Scenario {
     await this.#runFor(CHAOS_MS);
     storm.stop();
     this.#isCalm = true;
-    // Raft is live when a round trip, syncs included, is short beside an election timeout.
+    // Raft is live only if a round trip, including syncs, is much shorter than an election timeout.
     world.configureNetwork({ delay: { minMs: 0.2, meanMs: 0.5, maxMs: 2 } });
     world.configureDisks({ sync: { minMs: 0.1, meanMs: 0.3, maxMs: 1 } });
     if (this.#wiped !== undefined) void this.#readmit(this.#wiped);
@@ -162,8 +163,8 @@ class Scenario {
   }
 
   /**
-   * A member starts anew with an empty disk. The group has begun by then: before, there may be
-   * nobody to let the member in again, and a person has to have another one continue alone.
+   * Restarts a member with an empty disk. Done only after bootstrap: earlier, no leader might be
+   * able to readmit it, and an operator would have to run `forceNewCluster`.
    */
   #wipeOne(): void {
     const [first] = this.#running();
@@ -185,7 +186,7 @@ class Scenario {
     this.#putBack(new DiskRollback(id, backedUp, this.#disks.get(id)!.copy()));
   }
 
-  /** Waits for the moment when all others know more. */
+  /** Restores the copy once all other members have a later watermark. */
   #putBack(copy: DiskRollback): void {
     if (this.#isCalm) return;
     const running = this.#running();
@@ -201,14 +202,14 @@ class Scenario {
     this.#world.restart(copy.id);
   }
 
-  /** What an operator does about a member that has found itself to be an older copy. */
+  /** Acts as the operator for a member that has detected its rollback. */
   #replaceCopy(id: string): void {
     this.#hasNoticed = true;
     this.#wipe(id);
     if (this.#isCalm) void this.#readmit(id);
   }
 
-  /** What an operator does: the member is removed, and added with the disk that it has now. */
+  /** Acts as the operator: removes the member and adds it again with its current disk. */
   async #readmit(id: string): Promise<void> {
     for (const type of ['remove', 'voter'] as const) {
       for (let isDone = false; !isDone; ) {
@@ -224,7 +225,7 @@ class Scenario {
     }
   }
 
-  /** Some members' disks lag: leaders come and go while one sync is under way there. */
+  /** Slows some disks so much that one sync can span several leaders. */
   #slowSomeDisks(): void {
     if (this.#random() < 0.6) return;
     for (const id of this.#members.slice(1)) {
@@ -279,7 +280,7 @@ class Scenario {
     return member;
   }
 
-  /** Not so for what a crash in the middle of an instant has left: its disk answers no more. */
+  /** False for an incarnation that has crashed but is still running within the current instant. */
   #lives({ self, boot }: NodeEnvironment): boolean {
     const node = this.#world.node(self);
     return node.boot === boot && node.state !== 'crashed' && node.state !== 'stopped';
@@ -340,7 +341,7 @@ class Scenario {
     return leaders.sort((a, b) => b.term - a.term)[0];
   }
 
-  /** The running ones among the members of the group as it is in the end. */
+  /** The running members of the final configuration. */
   #taking({ members }: RaftStatus): Member[] {
     return [...this.#running()].flatMap(([id, it]) => (members.includes(id) ? [it] : []));
   }
@@ -369,7 +370,7 @@ class Scenario {
       events,
       operations: operations.length,
       unknownOutcomes: result.unknownOutcomes,
-      // Too many outcomes that nobody knows: the search met its limit.
+      // Too many indeterminate operations exhausted the checker's budget.
       undecided: result.verdict === 'undecided' ? 1 : 0,
       leaders: this.#invariants.leaders,
       committed: this.#invariants.committed,
@@ -404,7 +405,7 @@ function generateSettings(random: () => number) {
       compactionTailEntries: pick(0, 3, 20),
       snapshotChunkBytes: pick(50, 500, 60_000),
       snapshotWindowChunks: pick(1, 4),
-      // Drawn last. Chaos lets clocks drift by a thousandth.
+      // Sampled last. The fault phase lets clocks drift by 0.1%.
       leaseReads: random() < 0.4,
     },
   };

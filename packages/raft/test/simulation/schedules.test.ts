@@ -3,8 +3,8 @@ import { expect, it } from 'vitest';
 import { runSchedule, type ScheduleRun } from '../schedules/run-schedule.ts';
 
 simulation(
-  'no order of deliveries, losses, syncs, crashes and changes of members breaks a safety property',
-  { seeds: 250, evidence: metEnough },
+  'no order of deliveries, losses, syncs, crashes and membership changes violates safety',
+  { seeds: 250, evidence: expectCoverage },
   async (seed) => {
     const run = await runSchedule(seed);
     if (run.broken !== undefined) throw run.broken;
@@ -12,8 +12,8 @@ simulation(
   },
 );
 
-/** A search that met nothing proves nothing. */
-function metEnough(runs: readonly ScheduleRun[]): void {
+/** Asserts that the runs reached the situations under test. */
+function expectCoverage(runs: readonly ScheduleRun[]): void {
   const sum = (count: (run: ScheduleRun) => number): number =>
     runs.reduce((total, run) => total + count(run), 0);
   expect(sum(({ coverage }) => coverage.leaders)).toBeGreaterThan(runs.length * 1.5);

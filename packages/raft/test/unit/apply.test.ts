@@ -1,11 +1,11 @@
-/** What a member hands to its machine, and what it keeps in memory meanwhile. */
+/** Apply batching and the entry cache. */
 import { expect, it } from 'vitest';
 import { Group } from './group.ts';
 
 const three = { a: {}, b: {}, c: {} };
 const MIB = 2 ** 20;
 
-it('a machine gets no more than a megabyte at once, however much is committed', () => {
+it('one apply call gets at most a megabyte, however much is committed', () => {
   const settings = { maxUncommittedBytes: 100 * MIB, maxCacheBytes: 100 * MIB };
   const group = new Group({ a: { settings } });
   group.elect('a');
@@ -19,7 +19,7 @@ it('a machine gets no more than a megabyte at once, however much is committed', 
   expect(sizes).toEqual([1, 1, 2, 2]);
 });
 
-it('for a follower that is away a leader keeps no more in memory than it may', () => {
+it("the leader's cache stays bounded while a follower is offline", () => {
   const readBack = [100_000, 500].map((maxCacheBytes) => {
     const settings = { maxCacheBytes };
     const group = new Group({ a: { settings }, b: { settings }, c: { settings } });
@@ -37,11 +37,11 @@ it('for a follower that is away a leader keeps no more in memory than it may', (
     expect(group.core('c').appliedIndex).toBe(21);
     return group.member('a').loads.at(-1)!.lastIndex;
   });
-  // What was sent, and lost, is not kept; of the rest as much as has room.
+  // Entries already sent are evicted; the rest are cached up to the limit.
   expect(readBack).toEqual([9, 18]);
 });
 
-it('a new leader counts what its machine is still at work on', () => {
+it('a new leader counts the bytes of an apply in progress', () => {
   const group = new Group(three);
   group.elect('a');
   group.slowMachines.add('b');

@@ -5,7 +5,7 @@ it.each([
   ['memory', 16 * 2 ** 20],
   ['the log', 1],
 ])(
-  'a member that was away gets from %s what was proposed, whatever became of the bytes since',
+  'a member that was offline gets the original bytes from %s, despite later mutation',
   async (_, maxCacheBytes) => {
     await using cluster = await openMemoryCluster({
       apply: (transaction, command) => {
@@ -39,7 +39,7 @@ it.each([
   },
 );
 
-it('a member gets what was lost on its way as it was sent, whatever the machine made of it', async () => {
+it('a retransmitted entry has its original bytes, even if apply mutated them', async () => {
   await using cluster = await openMemoryCluster({
     apply: (transaction, command) => {
       transaction.put(Uint8Array.of(0), command);
@@ -51,7 +51,7 @@ it('a member gets what was lost on its way as it was sent, whatever the machine 
   const away = [...cluster.nodes.keys()].find((id) => id !== leader.self)!;
   const { lastIndex } = leader.status();
   const answer = leader.propose(Uint8Array.of(2));
-  // Both followers have been sent it, and it has reached neither.
+  // The entry has been sent to both followers and has reached neither.
   while (leader.status().lastIndex === lastIndex) await Promise.resolve();
   expect(leader.status().peers[away]?.nextIndex).toBe(lastIndex + 2);
   cluster.network.cut(leader.self, away);

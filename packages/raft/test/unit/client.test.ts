@@ -75,13 +75,13 @@ describe('a client', () => {
     await expect(client.propose(bytes('y'))).rejects.toMatchObject({ code: 'RAFT_CLOSED' });
   });
 
-  it('has a command applied once although its answer was lost with the leader', async () => {
+  it('applies a command once when its response is lost with the leader', async () => {
     const service = await Service.open();
     const client = service.client();
     await service.driven(client.propose(bytes('1')));
     const leader = service.leader();
     const proposed = client.propose(bytes('2'));
-    // The command arrives; its answer does not, and the leader is gone for everybody.
+    // The command arrives, its response is lost, and the leader becomes unreachable.
     for (let i = 0; i < 2; i += 1) {
       service.clock.advance(1);
       for (let turn = 0; turn < 10; turn += 1) await Promise.resolve();
@@ -105,7 +105,7 @@ describe('a client', () => {
     expect(applied.length).toBe(20);
   });
 
-  it('opens another session when the group has forgotten its own', async () => {
+  it('registers a new session when its own has expired', async () => {
     const service = await Service.open(1);
     const [one, other] = [service.client('one'), service.client('other')];
     await service.driven(one.propose(bytes('1')));
@@ -114,7 +114,7 @@ describe('a client', () => {
     expect(text(await service.driven(one.query(bytes(''))))).toBe('123');
   });
 
-  it('stops when its caller gives up', async () => {
+  it('stops when its caller aborts', async () => {
     const service = await Service.open();
     const client = service.client();
     for (const id of ['a', 'b', 'c']) service.network.cut('client', id);
@@ -128,7 +128,7 @@ describe('a client', () => {
     expect(text(await service.driven(client.propose(bytes('y'))))).toBe('y');
   });
 
-  it('is told that an answer does not fit a message, and asks no more', async () => {
+  it('does not retry when a result exceeds the message limit', async () => {
     const clock = new ManualClock();
     const network = new MemoryNetwork({ clock, maxMessageBytes: 10_000 });
     const large = new Uint8Array(10_000);
@@ -145,7 +145,7 @@ describe('a client', () => {
     expect(asked).toBe(1);
   });
 
-  it('says what it waits for, to who gives up and to who does not', async () => {
+  it('reports the cause of a wait in abort errors and alerts', async () => {
     const clock = new ManualClock();
     const network = new MemoryNetwork({ clock });
     const { serve } = await alone(network, clock);
@@ -155,16 +155,16 @@ describe('a client', () => {
     const client = new RaftClient({ servers: ['a'], transport, clock, onProblem });
     const abort = new AbortController();
     clock.setTimer(1_000, () => abort.abort(new Error('enough')));
-    const cause = { message: expect.stringContaining('does it serve clients') };
+    const cause = { message: expect.stringContaining('serves clients') };
     const given = driven(clock, client.propose(bytes('x'), { signal: abort.signal }));
     await expect(given).rejects.toMatchObject({ message: 'enough', cause });
     const patient = client.propose(bytes('y'));
     clock.setTimer(12_000, () => serve(() => bytes('')));
     expect(text(await driven(clock, patient))).toBe('y');
-    expect(problems).toEqual([expect.stringContaining('have to call serveClients')]);
+    expect(problems).toEqual([expect.stringContaining('must call serveClients')]);
   });
 
-  it('of a member asks nobody to serve clients: members do', async () => {
+  it('on a member does not suggest serveClients in its alert', async () => {
     const clock = new ManualClock();
     const { node, transport } = await alone(new MemoryNetwork({ clock }), clock);
     const problems: string[] = [];
@@ -176,10 +176,10 @@ describe('a client', () => {
     clock.setTimer(12_000, () => abort.abort(new Error('enough')));
     const given = driven(clock, client.propose(bytes('x'), { signal: abort.signal }));
     await expect(given).rejects.toThrow('enough');
-    expect(problems[0]).toContain('a majority of the group has to be up (last:');
+    expect(problems[0]).toContain('a majority of the cluster must be up (last error:');
   });
 
-  it('reaches the leader through whichever member it knows', async () => {
+  it("reaches the leader through any member's proxy", async () => {
     const clock = new ManualClock();
     const [members, clients] = [new MemoryNetwork({ clock }), new MemoryNetwork({ clock })];
     const nodes: RaftNode[] = [];
@@ -204,7 +204,7 @@ describe('a client', () => {
     }
   });
 
-  it('is not served by two groups of the same names without a word', async () => {
+  it('rejects a second cluster with the same node names', async () => {
     const clock = new ManualClock();
     const network = new MemoryNetwork({ clock });
     for (const self of ['a', 'b'])
@@ -221,7 +221,7 @@ describe('a client', () => {
   });
 });
 
-/** A group of one, that serves clients when it is told to. */
+/** A single-node cluster that serves clients on request. */
 async function alone(
   network: MemoryNetwork,
   clock: ManualClock,

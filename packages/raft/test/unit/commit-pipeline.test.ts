@@ -1,4 +1,4 @@
-/** What a command waits for: two disks at once, and nothing that could come later. */
+/** A commit waits for two parallel disk syncs and for no deferrable work. */
 import { ManualClock } from '@ds/clock/memory';
 import { alteredFiles } from '@ds/sim/engines';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
@@ -56,7 +56,7 @@ async function driven<T>(clock: ManualClock, promise: Promise<T>): Promise<T> {
 }
 
 describe('a command', () => {
-  it('goes to the followers before the leader writes it, and to a disk before any machine works', async () => {
+  it('is sent to followers before the leader writes it, and synced before any apply', async () => {
     const clock = new ManualClock();
     const network = new MemoryNetwork({ clock });
     const done: string[] = [];

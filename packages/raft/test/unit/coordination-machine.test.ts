@@ -50,7 +50,7 @@ const put = (key: string, value: string, more = {}): CoordinationCommand => {
 };
 
 describe('the coordination machine', () => {
-  it('tells of a change once, also when it had to begin again for want of open files', async () => {
+  it('emits a change once, even if the batch is rerun after running out of file descriptors', async () => {
     const store = new MemoryStore();
     const machine = await openCoordinationMachine({ store });
     const events: string[] = [];
@@ -71,7 +71,7 @@ describe('the coordination machine', () => {
     expect(events).toEqual(['put one', 'put two']);
   });
 
-  it('compares versions, which are places in the log, before it sets or deletes', async () => {
+  it('compares versions, which are log indexes, before a put or delete', async () => {
     const { take, machine } = bound(await Applied.open());
     const [first, second, third] = [
       await take(put('k', '1', { ifVersion: 0 })),
@@ -88,7 +88,7 @@ describe('the coordination machine', () => {
     expect(machine.lookup(bytes('k'))).toBe(undefined);
   });
 
-  it('lets keys go with their lease, when nobody keeps it alive, and never early', async () => {
+  it('deletes the keys of a lease that is not renewed, and never early', async () => {
     const { take, machine } = bound(await Applied.open());
     const [granted] = await take({ kind: 'grant', ttlMs: 2_000 });
     const lease = granted!.number;
@@ -109,7 +109,7 @@ describe('the coordination machine', () => {
     expect(late!.status).toBe('no-lease');
   });
 
-  it('ends many leases a thousand at a time, so that no member stands still for them', async () => {
+  it('expires leases a thousand at a time, so that no member stalls', async () => {
     const { take, machine } = bound(await Applied.open(2_500));
     await take(...Array.from({ length: 2_500 }, () => ({ kind: 'grant', ttlMs: 1 }) as const));
     const left: number[] = [];
@@ -120,7 +120,7 @@ describe('the coordination machine', () => {
     expect(left).toEqual([2_500, 1_500, 500, 0, 0]);
   });
 
-  it('takes a key from its lease when it is written without one', async () => {
+  it('detaches a key from its lease when it is written without one', async () => {
     const { take, machine } = bound(await Applied.open());
     const [granted] = await take({ kind: 'grant', ttlMs: 1_000 });
     const lease = granted!.number;
@@ -128,7 +128,7 @@ describe('the coordination machine', () => {
     expect(text(machine.lookup(bytes('k'))?.value)).toBe('2');
   });
 
-  it('refuses leases beyond its limit, unknown leases, and what it cannot read', async () => {
+  it('rejects leases beyond its limit, unknown leases and malformed commands', async () => {
     const { take, machine } = bound(await Applied.open(1));
     const grant = { kind: 'grant', ttlMs: 1 } as const;
     const answers = await take(grant, grant, put('k', '1', { lease: 99 }));
@@ -140,7 +140,7 @@ describe('the coordination machine', () => {
     }
   });
 
-  it('keeps something else beside the keys, which cannot harm them', async () => {
+  it('runs a user apply function that cannot write the coordination keys', async () => {
     const apply = (transaction: Transaction, command: Uint8Array): Uint8Array => {
       transaction.put(command, command);
       return Uint8Array.of(7);
@@ -170,21 +170,21 @@ describe('the coordination machine', () => {
     expect(text(machine.lookup('lock')?.value)).toBe('a');
   });
 
-  it('takes names as people write them, and keeps different ones apart', async () => {
+  it('accepts string keys and keeps distinct strings distinct', async () => {
     const { take, machine } = bound(await Applied.open());
     await take({ kind: 'put', key: 'cron', value: 'é' }, { kind: 'put', key: 'mail', value: 'b' });
     expect(text(machine.lookup('cron')?.value)).toBe('é');
     expect(text(machine.lookup(bytes('mail'))?.value)).toBe('b');
-    // In UTF-8 both halves of a character would be the same.
+    // UTF-8 would encode all lone surrogates identically.
     const half = { kind: 'put', key: '\ud800', value: '' } as const;
-    expect(() => encodeCommand(half)).toThrow(/whole characters/);
-    // It would be a key that stays for ever.
-    expect(() => encodeCommand(put('k', '', { lease: 0 }))).toThrow(/id of a lease/);
+    expect(() => encodeCommand(half)).toThrow(/well-formed Unicode string/);
+    // Lease 0 would create a key that never expires.
+    expect(() => encodeCommand(put('k', '', { lease: 0 }))).toThrow(/must be a lease id/);
     expect(() => encodeCommand({ kind: 'batch', operations: [], lease: 0 })).toThrow(TypeError);
     expect(() => encodeCommand({ ...half, key: 'x'.repeat(1_025) })).toThrow(/1 to 1024 bytes/);
   });
 
-  it('answers a key that no store takes, and goes on, also when it opens again', async () => {
+  it('rejects an oversized key and stays usable, also after reopening', async () => {
     const store = new MemoryStore();
     const machine = await openCoordinationMachine({ store });
     const long = encodeCommand({ kind: 'put', key: 'x'.repeat(1_024), value: '' });
@@ -200,7 +200,7 @@ describe('the coordination machine', () => {
     expect((await openCoordinationMachine({ store })).appliedIndex).toBe(2);
   });
 
-  it('reads nothing for a put without a condition while no key hangs on a lease', async () => {
+  it('reads nothing for an unconditional put while no key has a lease', async () => {
     const store = new MemoryStore();
     const machine = await openCoordinationMachine({ store });
     let reads = 0;
@@ -211,14 +211,14 @@ describe('the coordination machine', () => {
     };
     const { take } = bound(new Applied(machine));
     await take(put('a', '1'));
-    // How many keys hang on leases is asked once.
+    // The lease totals are read once.
     expect(reads).toBe(1);
     await take(put('a', '2'), put('b', '1'), { kind: 'grant', ttlMs: 1_000 });
     await take(put('b', '2'));
     expect(reads).toBe(1);
   });
 
-  it('bounds the keys that hang on leases, and lets those go on that do', async () => {
+  it('limits leased keys, but allows rewriting those already leased', async () => {
     const store = new MemoryStore();
     const machine = await openCoordinationMachine({ store, maxLeasedKeys: 1 });
     const { take } = bound(new Applied(machine));
@@ -242,7 +242,7 @@ describe('the coordination machine', () => {
     expect(answers.map(({ status }) => status)).toEqual(['too-many-leases', 'ok', 'ok']);
   });
 
-  it('takes no longer key than it was told, with a lease or without', async () => {
+  it('enforces maxKeyBytes with or without a lease', async () => {
     const store = new MemoryStore();
     const machine = await openCoordinationMachine({ store, maxKeyBytes: 4 });
     const { take } = bound(new Applied(machine));
@@ -253,7 +253,7 @@ describe('the coordination machine', () => {
     expect(machine.lookup('long!')).toBe(undefined);
   });
 
-  it('reads pages, also of a snapshot while others write', async () => {
+  it('reads pages, also from a snapshot during concurrent writes', async () => {
     const { take, machine } = bound(await Applied.open());
     await take(put('a', '1'), put('b/1', '1'), put('b/2', '1'), put('b/3', '1'), put('c', '1'));
     const snapshot = machine.snapshot();
@@ -267,7 +267,7 @@ describe('the coordination machine', () => {
     snapshot.release();
   });
 
-  it('tells watchers what has changed, in order, once reads show it', async () => {
+  it('notifies watchers in order, once reads reflect the change', async () => {
     const applied = await Applied.open();
     const [granted] = await applied.take({ kind: 'grant', ttlMs: 1_000 });
     const lease = granted!.number;

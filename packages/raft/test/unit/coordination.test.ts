@@ -38,7 +38,7 @@ async function settled<T>(clock: ManualClock, promise: Promise<T>): Promise<T> {
   return promise;
 }
 
-/** A group of one, whose leases age. */
+/** A single-node cluster with a running lease clock. */
 async function group(): Promise<[RaftNode, ManualClock]> {
   const clock = new ManualClock();
   const transport = new MemoryNetwork({ clock }).join('a');
@@ -81,7 +81,7 @@ describe('a lock', () => {
     await node.close();
   });
 
-  it('is lost to its holder before anybody else can have it', async () => {
+  it('is reported lost before another owner can acquire it', async () => {
     const [node, clock] = await group();
     let isCut = false;
     const first = await acquireLock(lock(node, clock, 'one', () => isCut));
@@ -97,7 +97,7 @@ describe('a lock', () => {
     await node.close();
   });
 
-  it('is free again when its holder is gone, also after a hand-over that failed', async () => {
+  it('is freed when its holder dies, also after a failed leadership transfer', async () => {
     const clock = new ManualClock();
     const network = new MemoryNetwork({ clock });
     const machines = new Map<string, CoordinationMachine>();
@@ -133,7 +133,7 @@ describe('a lock', () => {
     await Promise.all(nodes.map((node) => settled(clock, node.close({ transfer: false }))));
   });
 
-  it('may share a lease with others, and is given back alone', async () => {
+  it('can share a lease with other locks and be released separately', async () => {
     const [node, clock] = await group();
     const { execute, ...time } = lock(node, clock, 'one');
     const lease = await openLease({ execute, clock, ttlMs: 3_000 });
@@ -150,7 +150,7 @@ describe('a lock', () => {
     await node.close();
   });
 
-  it('is given back when it comes after its caller has given up, also on a shared lease', async () => {
+  it('is released if granted after its caller aborted, also on a shared lease', async () => {
     const [node, clock] = await group();
     const { execute } = lock(node, clock, 'one');
     const lease = await openLease({ execute, clock, ttlMs: 3_000 });
@@ -172,7 +172,7 @@ describe('a lock', () => {
     await node.close();
   });
 
-  it('takes its lease along when its caller has given up and nobody knows whether it was taken', async () => {
+  it('revokes its lease if its caller aborted and the outcome is unknown', async () => {
     const [node, clock] = await group();
     const lease = await openLease({ execute: node.propose, clock, ttlMs: 3_000 });
     const execute = async (command: Uint8Array): Promise<Uint8Array> => {
@@ -189,7 +189,7 @@ describe('a lock', () => {
     await node.close();
   });
 
-  it('is lost in time also when answers are slow: the lease counts from the question', async () => {
+  it('is reported lost in time despite slow responses: the lease counts from the request', async () => {
     const [node, clock] = await group();
     let isCut = false;
     const slow = async (command: Uint8Array): Promise<Uint8Array> => {
@@ -216,7 +216,7 @@ describe('a lock', () => {
     await node.close();
   });
 
-  it('hangs on a lease that counts from the question also when only the first answer is slow', async () => {
+  it('counts its lease from the request even if only the grant is slow', async () => {
     const [node, clock] = await group();
     let asked = 0;
     const execute = async (command: Uint8Array): Promise<Uint8Array> => {
@@ -234,7 +234,7 @@ describe('a lock', () => {
     await node.close();
   });
 
-  it('is given back once, and not taken from the next holder by a second attempt', async () => {
+  it('is released once, and a retried release does not affect the next holder', async () => {
     const [node, clock] = await group();
     const lease = await openLease({ execute: node.propose, clock, ttlMs: 3_000 });
     let isUnheard = false;
@@ -257,7 +257,7 @@ describe('a lock', () => {
     await node.close();
   });
 
-  it('is whole when the group was long away before it gave the lease', async () => {
+  it('has a full lease even if the grant was delayed by an outage', async () => {
     const [node, clock] = await group();
     let isCut = true;
     const execute = async (command: Uint8Array): Promise<Uint8Array> => {
@@ -273,7 +273,7 @@ describe('a lock', () => {
     await node.close();
   });
 
-  it('is not handed out when its lease ended before the group answered', async () => {
+  it('is not returned if its lease ended before the response', async () => {
     const [node, clock] = await group();
     const lease = await openLease({ execute: node.propose, clock, ttlMs: 3_000 });
     const late = async (command: Uint8Array): Promise<Uint8Array> => {
@@ -286,7 +286,7 @@ describe('a lock', () => {
     await node.close();
   });
 
-  it('tells its holder that the lease has ended when the group says so', async () => {
+  it('is reported lost when the cluster reports its lease as ended', async () => {
     const [node, clock] = await group();
     const lease = await openLease({ execute: node.propose, clock, ttlMs: 3_000 });
     await node.propose(encodeCommand({ kind: 'revoke', lease: lease.id }));
@@ -296,7 +296,7 @@ describe('a lock', () => {
     await node.close();
   });
 
-  it('leaves no rejection behind when it is asked for after its caller has given up', async () => {
+  it('leaves no unhandled rejection when requested with an aborted signal', async () => {
     const unhandled: unknown[] = [];
     const take = (error: unknown) => unhandled.push(error);
     process.on('unhandledRejection', take);
@@ -308,7 +308,7 @@ describe('a lock', () => {
     expect(unhandled).toEqual([]);
   });
 
-  it('that was lost protects nothing any more: writes under its token are refused', async () => {
+  it('fences off writes with the token of a lost lock', async () => {
     const [node, clock] = await group();
     const { execute } = lock(node, clock, 'one');
     const first = await acquireLock({ key: 'cron', execute, clock });
@@ -326,7 +326,7 @@ describe('a lock', () => {
     await node.close();
   });
 
-  it('is had at once by a waiting member that sees its own machine', async () => {
+  it('is acquired immediately by a member that watches its state machine', async () => {
     const clock = new ManualClock();
     const machine = await openCoordinationMachine({ store: new MemoryStore() });
     const identity = { self: 'a', members: ['a'], clusterId: 'test' };
@@ -351,7 +351,7 @@ describe('a lock', () => {
     await node.close();
   });
 
-  it('is refused at once when too many are held', async () => {
+  it('is rejected immediately when too many are held', async () => {
     const machine = await openCoordinationMachine({ store: new MemoryStore(), maxLeasedKeys: 1 });
     const execute = async (command: Uint8Array): Promise<Uint8Array> => {
       const index = machine.appliedIndex + 1;
@@ -366,7 +366,7 @@ describe('a lock', () => {
     await held.release();
   });
 
-  it('writes nothing to the log while nobody has a lease', async () => {
+  it('writes nothing to the log while there are no leases', async () => {
     const [node, clock] = await group();
     const held = await acquireLock(lock(node, clock, 'one'));
     await held.release();
@@ -376,7 +376,7 @@ describe('a lock', () => {
     await node.close();
   });
 
-  it('stops being waited for when its caller gives up, and leaves no lease', async () => {
+  it('stops waiting when its caller aborts, and leaves no lease', async () => {
     const [node, clock] = await group();
     const first = await acquireLock(lock(node, clock, 'one'));
     const abort = new AbortController();
@@ -389,7 +389,7 @@ describe('a lock', () => {
     await node.close();
   });
 
-  it('is given up, and its waiting ended, also while the group cannot be reached', async () => {
+  it('can be released or aborted while the cluster is unreachable', async () => {
     const [node, clock] = await group();
     let isCut = false;
     const first = await acquireLock(lock(node, clock, 'one', () => isCut));

@@ -4,7 +4,7 @@ import { Group } from './group.ts';
 const three = { a: {}, b: {}, c: {} };
 
 describe('elections (paper 5.2, 5.4.1; thesis 9.6)', () => {
-  it('elects one leader, which commits an entry of its own at once', () => {
+  it('elects one leader, which immediately commits an entry of its term', () => {
     const group = new Group(three);
     group.elect('a');
     expect(group.core('a').commitIndex).toBe(1);
@@ -24,7 +24,7 @@ describe('elections (paper 5.2, 5.4.1; thesis 9.6)', () => {
     expect([...group.members.values()].some(({ core }) => core.role === 'leader')).toBe(false);
   });
 
-  it('does not elect a member whose log lacks what may be committed', () => {
+  it('does not elect a member whose log lacks possibly committed entries', () => {
     const group = new Group({ a: { terms: [1] }, b: { terms: [1, 2] }, c: { terms: [1, 2] } });
     group.timeout('a');
     group.settle();
@@ -33,7 +33,7 @@ describe('elections (paper 5.2, 5.4.1; thesis 9.6)', () => {
     expect(group.member('a').terms).toEqual([1, 2, 3]);
   });
 
-  it('is not disturbed by a member that was cut off and comes back', () => {
+  it('is not disrupted by a member that rejoins after a partition', () => {
     const group = new Group(three);
     group.elect('a');
     const pass = (): void => {
@@ -53,7 +53,7 @@ describe('elections (paper 5.2, 5.4.1; thesis 9.6)', () => {
     expect(group.core('c').leader).toBe('a');
   });
 
-  it('lets a leader step down that hears from no majority', () => {
+  it('makes a leader without a quorum step down', () => {
     const group = new Group(three);
     group.elect('a');
     group.cut('a');
@@ -63,23 +63,23 @@ describe('elections (paper 5.2, 5.4.1; thesis 9.6)', () => {
     expect(group.core('a').role).toBe('follower');
   });
 
-  it('lets no vote leave, its own included, before it is on disk', () => {
+  it('neither sends nor counts a vote before it is durable', () => {
     const group = new Group(three);
     for (const id of ['a', 'b', 'c']) group.slowDisks.add(id);
     group.timeout('a');
     group.settle();
     expect(group.core('a').role).toBe('candidate');
-    expect(group.parcels).toEqual([]);
+    expect(group.inFlight).toEqual([]);
     group.persist('a');
     group.deliver();
     expect(group.core('b').status().votedFor).toBe('a');
-    expect(group.parcels).toEqual([]);
+    expect(group.inFlight).toEqual([]);
     group.persist('b');
     group.settle();
     expect(group.core('a').role).toBe('leader');
   });
 
-  it('hands leadership over to a member that holds everything (thesis 3.10)', () => {
+  it('transfers leadership to an up-to-date member (thesis 3.10)', () => {
     const group = new Group(three);
     group.elect('a');
     group.propose('a');
@@ -118,8 +118,8 @@ describe('replication (paper 5.3)', () => {
     const group = new Group({ a: { terms: mine }, b: { terms: other }, c: { terms: mine } });
     group.timeout('a');
     let rejections = 0;
-    while (group.parcels.length > 0) {
-      rejections += group.parcels.filter(
+    while (group.inFlight.length > 0) {
+      rejections += group.inFlight.filter(
         ({ message }) => message.kind === 'append-rejected',
       ).length;
       group.deliver();
@@ -128,18 +128,20 @@ describe('replication (paper 5.3)', () => {
     expect(rejections).toBeLessThan(5);
   });
 
-  it('keeps what a late, doubled append does not contradict', () => {
+  it('does not truncate on a delayed, duplicated append', () => {
     const group = new Group(three);
     group.elect('a');
     group.propose('a');
-    const late = group.parcels.filter(({ to, message }) => to === 'b' && message.kind === 'append');
+    const late = group.inFlight.filter(
+      ({ to, message }) => to === 'b' && message.kind === 'append',
+    );
     group.propose('a');
     group.settle();
     for (const { to, from, message } of late) group.receive(to, from, message);
     expect(group.member('b').terms).toEqual([1, 1, 1]);
   });
 
-  it('sends again what was lost, without waiting for new commands', () => {
+  it('retransmits lost entries without waiting for new commands', () => {
     const group = new Group(three);
     group.elect('a');
     group.propose('a');
@@ -153,16 +155,16 @@ describe('replication (paper 5.3)', () => {
     expect(group.core('a').commitIndex).toBe(3);
   });
 
-  it('has no more on its way to a follower than the window allows', () => {
+  it('keeps appends in flight within the window', () => {
     const group = new Group(three);
     group.elect('a');
     group.cut('b');
     for (let i = 0; i < 20; i += 1) group.propose('a');
-    const appends = group.parcels.filter((p) => p.to === 'b' && p.message.kind === 'append');
+    const appends = group.inFlight.filter((p) => p.to === 'b' && p.message.kind === 'append');
     expect(appends.length).toBe(8);
   });
 
-  it('refuses proposals beyond what may wait, and takes them again later', () => {
+  it('rejects proposals beyond maxUncommittedBytes, and accepts them again later', () => {
     const group = new Group(three);
     group.elect('a');
     group.propose('a', 900);
@@ -187,7 +189,7 @@ describe('commitment (paper 5.4.2)', () => {
     group.timeout('s1');
     for (let i = 0; i < 4; i += 1) group.deliver(({ message }) => message.kind !== 'append');
     expect(group.core('s1').role).toBe('leader');
-    // The entry of term 2 reaches s3, the one of term 4 reaches nobody: figure 8 (c).
+    // The entry of term 2 reaches s3, the one of term 4 reaches no follower: figure 8 (c).
     const previous = { previousIndex: 1, previousTerm: 1, commitIndex: 0 };
     const [entry] = group.member('s1').entries.slice(1, 2);
     group.drop();
@@ -212,14 +214,14 @@ describe('appends and the disk', () => {
     group.slowDisks.add('a');
     group.cut('c');
     group.propose('a');
-    expect(group.parcels.some(({ message }) => message.kind === 'append')).toBe(true);
+    expect(group.inFlight.some(({ message }) => message.kind === 'append')).toBe(true);
     group.settle();
     expect(group.core('a').commitIndex).toBe(1);
     group.persist('a');
     expect(group.core('a').commitIndex).toBe(2);
   });
 
-  it('commits without the leader, and applies there only what is on its own disk', () => {
+  it("commits without the leader's disk, and the leader applies only durable entries", () => {
     const group = new Group(three);
     group.elect('a');
     group.slowDisks.add('a');
@@ -243,7 +245,7 @@ describe('appends and the disk', () => {
     expect(group.core('a').status().peers.b!.matchIndex).toBe(2);
   });
 
-  it('restores a snapshot when the log starts after it on disk, and not before', () => {
+  it('restores a snapshot only after the log reset is durable', () => {
     const group = new Group({ a: {}, b: {}, c: {} });
     group.elect('a');
     const core = group.core('c');
@@ -257,7 +259,7 @@ describe('appends and the disk', () => {
     expect(core.ready()!.restore).toEqual(base);
   });
 
-  it('does not take an entry for durable that was overwritten and came back (ABA)', () => {
+  it('does not treat an overwritten and rewritten entry as durable (ABA)', () => {
     const group = new Group({ a: { terms: [1] }, b: { terms: [1] }, c: { terms: [1] } });
     group.slowDisks.add('a');
     const at = { previousIndex: 1, previousTerm: 1, commitIndex: 0 };
@@ -308,7 +310,7 @@ describe('reads (thesis 6.4)', () => {
     expect(group.member('a').reads).toEqual([7]);
   });
 
-  it('is served by a follower once it has applied what the leader had committed', () => {
+  it("is served by a follower once it has applied the leader's commit index", () => {
     const group = new Group(three);
     group.elect('a');
     group.propose('a');
@@ -319,7 +321,7 @@ describe('reads (thesis 6.4)', () => {
     expect(group.member('c').applied).toEqual([1, 2]);
   });
 
-  it('asks the leader again when the answer was lost', () => {
+  it('is resent to the leader when the response is lost', () => {
     const group = new Group(three);
     group.elect('a');
     group.read('c', 3);
@@ -340,14 +342,14 @@ describe('leases (thesis 6.4.1)', () => {
     return started;
   };
 
-  it('let a leader that was answered read without asking', () => {
+  it('let a leader with an acknowledged heartbeat read locally', () => {
     const leased = group();
     leased.read('a', 1);
-    expect(leased.parcels).toEqual([]);
+    expect(leased.inFlight).toEqual([]);
     expect(leased.member('a').reads).toEqual([1]);
   });
 
-  it('end earlier than the followers may vote, by as much as clocks may drift', () => {
+  it('expire before followers may vote, by the allowed clock drift', () => {
     const leased = group();
     leased.cut('b', 'c');
     leased.nowMs += 81;
@@ -358,7 +360,7 @@ describe('leases (thesis 6.4.1)', () => {
     expect(leased.member('a').reads).toEqual([1]);
   });
 
-  it('begin when the heartbeat was sent, however late its answer', () => {
+  it('begin when the heartbeat was sent, however late its response', () => {
     const leased = group();
     leased.tick('a', 10);
     leased.deliver(({ from }) => from === 'a');
@@ -366,7 +368,7 @@ describe('leases (thesis 6.4.1)', () => {
     leased.deliver(({ to }) => to === 'a');
     leased.cut('a');
     leased.nowMs += 21;
-    // A hundred and one ms after the heartbeat: the others are free.
+    // 101 ms after the heartbeat, the followers may vote again.
     leased.tick('b', 0);
     leased.settle();
     expect(leased.core('b').role).toBe('leader');
@@ -374,9 +376,9 @@ describe('leases (thesis 6.4.1)', () => {
     expect(leased.member('a').reads).toEqual([]);
   });
 
-  it('hold back a vote of the term that a late answer has led a follower to', () => {
+  it('withhold a vote in a term that the follower learned from a delayed response', () => {
     const leased = group();
-    const standing = { lastIndex: 0, lastTerm: 0, holdings: [] };
+    const standing = { lastIndex: 0, lastTerm: 0, watermarks: [] };
     const late = { kind: 'pre-vote-response', term: 2, granted: false, ...standing } as const;
     leased.tick('a', 10);
     leased.settle();
@@ -384,11 +386,11 @@ describe('leases (thesis 6.4.1)', () => {
     expect(leased.core('b').term).toBe(2);
     const lastIndex = leased.core('b').end.index;
     const ask = { kind: 'vote', term: 2, lastIndex, lastTerm: 1, transfer: false } as const;
-    leased.receive('b', 'c', { ...ask, holdings: [] });
+    leased.receive('b', 'c', { ...ask, watermarks: [] });
     expect(leased.core('b').status().votedFor).toBe(undefined);
   });
 
-  it('are given up when leadership is handed over', () => {
+  it('are void after a leadership transfer begins', () => {
     const leased = group();
     leased.core('a').step({ kind: 'transfer', to: 'b' });
     leased.tick('a', 0);
@@ -399,7 +401,7 @@ describe('leases (thesis 6.4.1)', () => {
   it('keep a member that restarts from voting for an election timeout', () => {
     const restarted = { hardState: { term: 1, votedFor: undefined } };
     const reborn = new Group({ a: leases, b: { ...leases, ...restarted }, c: leases });
-    const standing = { lastIndex: 0, lastTerm: 0, holdings: [] };
+    const standing = { lastIndex: 0, lastTerm: 0, watermarks: [] };
     const ask = { kind: 'vote', term: 2, transfer: false, ...standing } as const;
     reborn.receive('b', 'a', ask);
     expect(reborn.core('b').term).toBe(1);
@@ -409,14 +411,14 @@ describe('leases (thesis 6.4.1)', () => {
   });
 });
 
-it('members of low priority leave elections to the others for as long as there are any', () => {
+it('low-priority members campaign only if no other member does', () => {
   const low = { settings: { electionPriority: 0 } };
   const group = new Group({ a: {}, b: low, c: low });
   expect(group.core('a').deadline).toBe(100);
   expect(group.core('b').deadline).toBe(300);
 });
 
-it('a leader whose disk hangs hands over, and one among equally slow ones does not', () => {
+it('a leader with a hung disk transfers leadership, unless all disks are equally slow', () => {
   const group = new Group({ a: {}, b: {}, c: {} });
   group.elect('a');
   group.slowDisks.add('a');

@@ -1,4 +1,4 @@
-/** Programs written for release 78e7923 keep working. */
+/** Programs written for earlier releases keep working. */
 import { ManualClock } from '@ds/clock/memory';
 import { alteredFileSystem } from '@ds/sim/engines';
 import type { BasicFileSystem, Bounds } from '@ds/storage';
@@ -33,7 +33,7 @@ async function pass(clock: ManualClock, ms: number): Promise<void> {
   }
 }
 
-/** How long a lease of 3 s lasts. A wrapped machine is not told that its node has opened. */
+/** Measures the lifetime of a 3 s lease. A wrapped state machine does not receive `opened`. */
 async function lifetimeMs(intervalMs: number, isWrapped = false): Promise<number> {
   const clock = new ManualClock();
   const machine = await openCoordinationMachine({ store: new MemoryStore() });

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { OperatorAlerts } from '../../src/driver/monitoring/alerts.ts';
 import { DiskFullRetry } from '../../src/driver/storage/disk-full.ts';
 
-it('a full disk is told once, however often and into whichever file it is tried again', async () => {
+it('a full disk raises one alert, regardless of retries and file names', async () => {
   const clock = new ManualClock();
   const told: string[] = [];
   const alerts = new OperatorAlerts({ self: 'a', onProblem: (problem) => told.push(problem) });

@@ -11,7 +11,7 @@ import { initialConfiguration } from '../../src/members/configuration.ts';
 import { encodeConfiguration } from '../../src/members/configuration-codec.ts';
 import { writeGoldenLog } from '../golden-log.ts';
 
-/** Who takes part matters to none of these tests. */
+/** The membership is irrelevant to these tests. */
 const configuration = initialConfiguration(['a', 'b']);
 const identity = { self: 'a', clusterId: 'test' };
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -40,7 +40,7 @@ function segments(fileSystem: MemoryFileSystem): string[] {
 }
 
 /** Changes one byte of a file. */
-function damage(fileSystem: MemoryFileSystem, path: string, at: number): void {
+function corruptByte(fileSystem: MemoryFileSystem, path: string, at: number): void {
   const file = fileSystem.open(path, { mode: 'write' });
   const byte = new Uint8Array(1);
   file.read(at, byte);
@@ -48,7 +48,7 @@ function damage(fileSystem: MemoryFileSystem, path: string, at: number): void {
   file.close();
 }
 
-/** What a power cut leaves when everything has reached the device but what `change` undoes. */
+/** The files after a power loss in which only the effects undone by `change` were lost. */
 function afterPowerCut(
   fileSystem: MemoryFileSystem,
   change: (name: string, bytes: Uint8Array) => Uint8Array | undefined,
@@ -67,7 +67,7 @@ function afterPowerCut(
 }
 
 describe('the log on disk', () => {
-  it('goes on in the segment it has where there can be no other for a while', async () => {
+  it('grows the current segment while it cannot create another', async () => {
     for (const code of ['STORAGE_TOO_MANY_FILES', 'STORAGE_FULL'] as const) {
       const inner = new MemoryFileSystem();
       let isDiskFull = false;
@@ -94,7 +94,7 @@ describe('the log on disk', () => {
     }
   });
 
-  it('gives back after reopening what was written: hard state, entries, tags', async () => {
+  it('recovers hard state, entries and tags after reopening', async () => {
     const fileSystem = new MemoryFileSystem();
     const log = await open(fileSystem);
     const tag = { session: 7, sequence: 2 ** 40, acknowledged: 1 };
@@ -121,7 +121,7 @@ describe('the log on disk', () => {
     await again.close();
   });
 
-  it('takes no member for another whose name has one more character that nobody sees', async () => {
+  it('distinguishes node ids that differ by an invisible character', async () => {
     const fileSystem = new MemoryFileSystem();
     const log = await open(fileSystem);
     const configuration = initialConfiguration(['a', '\ufeffa']);
@@ -166,7 +166,7 @@ describe('the log on disk', () => {
     await again.close();
   });
 
-  it('removes no segment before the one that takes over is on the device', async () => {
+  it('deletes no segment before its successor is durable', async () => {
     for (let seed = 1; seed <= 50; seed += 1) {
       const disk = new SimDisk({ random: seededRandom(seed) });
       const place = { directory: 'log', ...identity };
@@ -178,7 +178,7 @@ describe('the log on disk', () => {
       await append(log, entry(1, 1), entry(2, 1));
       log.write({ entries: [], compact: { index: 2, term: 1, configuration } });
       const synced = log.sync();
-      // The sync is under way when the second segment begins.
+      // The sync is in flight when the second segment is created.
       await Promise.resolve();
       log.write({ entries: [entry(3, 1, 'x'.repeat(3000))] });
       await synced;
@@ -189,7 +189,7 @@ describe('the log on disk', () => {
     }
   });
 
-  it('keeps what was synced when the name of a later segment is lost, and one after it is not', async () => {
+  it("keeps synced data when a crash loses one segment's directory entry but not a later one", async () => {
     const fileSystem = new MemoryFileSystem();
     const log = await open(fileSystem, { segmentBytes: 4096 });
     await append(log, entry(1, 1), entry(2, 1));
@@ -205,7 +205,7 @@ describe('the log on disk', () => {
     await log.close();
   });
 
-  it('knows who takes part after the first record of a new segment was torn', async () => {
+  it("keeps the configuration when a new segment's first record is torn", async () => {
     const fileSystem = new MemoryFileSystem();
     const log = await open(fileSystem, { segmentBytes: 4096 });
     log.write({ entries: [], reset: { index: 0, term: 0, configuration } });
@@ -226,7 +226,7 @@ describe('the log on disk', () => {
     await log.close();
   });
 
-  it('gives no snapshot the name of one that was dropped while it went to the disk', async () => {
+  it('does not publish a snapshot that was aborted during its sync', async () => {
     const log = await open(new MemoryFileSystem());
     const dropped = log.stageSnapshot({ index: 9, term: 2, configuration }).finish();
     const stage = log.stageSnapshot({ index: 10, term: 2, configuration });
@@ -255,7 +255,7 @@ describe('the log on disk', () => {
     await again.close();
   });
 
-  it('stages a snapshot whole or not at all', async () => {
+  it('stages a snapshot atomically', async () => {
     const fileSystem = new MemoryFileSystem();
     const log = await open(fileSystem);
     const unfinished = log.stageSnapshot({ index: 9, term: 2, configuration });
@@ -274,14 +274,14 @@ describe('the log on disk', () => {
       'first',
       'second',
     ]);
-    damage(fileSystem, 'log/raft-snapshot-1', 1024 + 8);
+    corruptByte(fileSystem, 'log/raft-snapshot-1', 1024 + 8);
     expect(() => [...staged.chunks()]).toThrow(expect.objectContaining({ code: 'RAFT_CORRUPT' }));
     again.discardSnapshot();
     expect(again.stagedSnapshot()).toBe(undefined);
     await again.close();
   });
 
-  it('refuses the directory of another node, another cluster, or a newer version', async () => {
+  it('rejects the directory of another node, another cluster, or a newer version', async () => {
     const fileSystem = new MemoryFileSystem();
     await (await open(fileSystem)).close();
     const wrong = expect.objectContaining({ code: 'RAFT_WRONG_IDENTITY' });
@@ -292,7 +292,7 @@ describe('the log on disk', () => {
     await log.close();
   });
 
-  it('reports every changed byte of what was synced, and never opens a shorter log', async () => {
+  it('reports every corrupted byte of synced data, and never opens a shorter log', async () => {
     const pristine = new MemoryFileSystem();
     const log = await open(pristine, { segmentBytes: 4096 });
     log.write({ hardState: { term: 1, votedFor: 'a' }, entries: [entry(1, 1)] });
@@ -302,17 +302,17 @@ describe('the log on disk', () => {
     await log.close();
     // The record after the last sync is the only one whose loss is harmless: it is 24 bytes long.
     for (let at = 0; at < end - 24; at += 1) {
-      damage(pristine, `log/${segments(pristine)[0]}`, at);
+      corruptByte(pristine, `log/${segments(pristine)[0]}`, at);
       const opened = await open(pristine).catch((error) => error.code as string);
       expect([at, opened]).toEqual([at, 'RAFT_CORRUPT']);
-      damage(pristine, `log/${segments(pristine)[0]}`, at);
+      corruptByte(pristine, `log/${segments(pristine)[0]}`, at);
     }
     const again = await open(pristine);
     expect(terms(again)).toEqual([1, 1, 1]);
     await again.close();
   });
 
-  it('says what is on the device with the next write, or soon when there is none', async () => {
+  it('writes a synced record with the next write, or after a delay if there is none', async () => {
     const clock = new ManualClock();
     const inner = new MemoryFileSystem();
     let writes = 0;
@@ -335,21 +335,21 @@ describe('the log on disk', () => {
     const end = 1024 + log.bytes;
     await log.close();
     expect([writes, clock.pendingTimers]).toEqual([13, 0]);
-    // So damage to the last entry is told as that.
-    damage(inner, `log/${segments(inner)[0]}`, end - 8);
+    // Corruption of the last entry is therefore detected.
+    corruptByte(inner, `log/${segments(inner)[0]}`, end - 8);
     await expect(open(inner)).rejects.toMatchObject({ code: 'RAFT_CORRUPT' });
   });
 
-  it('notices damage while reading, too', async () => {
+  it('detects corruption on read', async () => {
     const fileSystem = new MemoryFileSystem();
     const log = await open(fileSystem);
     await append(log, entry(1, 1), entry(2, 1));
-    damage(fileSystem, `log/${segments(fileSystem)[0]}`, 1024 + 40);
+    corruptByte(fileSystem, `log/${segments(fileSystem)[0]}`, 1024 + 40);
     expect(() => log.read(1, 2, 1e9)).toThrow(expect.objectContaining({ code: 'RAFT_CORRUPT' }));
     await log.close();
   });
 
-  it('refuses to go on when a segment that is needed is missing', async () => {
+  it('fails to open when a required segment is missing', async () => {
     const fileSystem = new MemoryFileSystem();
     const log = await open(fileSystem, { segmentBytes: 4096 });
     for (let index = 1; index <= 60; index += 1) await append(log, entry(index, 1, 'x'.repeat(90)));
@@ -358,7 +358,7 @@ describe('the log on disk', () => {
     await expect(open(fileSystem)).rejects.toMatchObject({ code: 'RAFT_CORRUPT' });
   });
 
-  it('keeps who takes part, from entries, resets, compactions and snapshots', async () => {
+  it('keeps the configurations of entries, resets, compactions and snapshots', async () => {
     const fileSystem = new MemoryFileSystem();
     const log = await open(fileSystem, { segmentBytes: 4096 });
     const of = (...ids: string[]) => initialConfiguration(ids);
@@ -424,7 +424,7 @@ describe('the log on disk', () => {
   });
 });
 
-it('inspection tells what a log holds, and where it is damaged', async () => {
+it("inspect prints a log's contents and locates corruption", async () => {
   const fileSystem = new MemoryFileSystem();
   const log = await open(fileSystem, { segmentBytes: 4096 });
   log.write({ entries: [], reset: { index: 0, term: 0, configuration } });
@@ -437,8 +437,8 @@ it('inspection tells what a log holds, and where it is damaged', async () => {
   expect(text).toContain('entry 2 of term 3: command, 3 bytes');
   expect(text).not.toContain('no record');
   const [name] = segments(fileSystem);
-  damage(fileSystem, `log/${name}`, 1024 + 60);
+  corruptByte(fileSystem, `log/${name}`, 1024 + 60);
   expect([...inspect(where)].join('\n')).toContain('a torn write, or damage');
-  damage(fileSystem, `log/${name}`, 100);
+  corruptByte(fileSystem, `log/${name}`, 100);
   expect([...inspect(where)].join('\n')).toContain('its header is damaged');
 });

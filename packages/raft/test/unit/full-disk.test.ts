@@ -1,4 +1,4 @@
-/** A full disk is sat out: nothing that was acknowledged is lost, and the member goes on. */
+/** A member survives a full disk without losing acknowledged writes. */
 import { ManualClock } from '@ds/clock/memory';
 import { type KeyValueStore, StorageError } from '@ds/storage';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
@@ -41,7 +41,7 @@ class Members {
     return openRaftNode({ ...identity, members: this.#all, ...ports, onProblem });
   }
 
-  /** Takes all the room there is; the result gives it back. */
+  /** Fills the disk. The returned function frees the space. */
   fill(id: string): () => void {
     const disk = this.disks.get(id)!;
     const file = disk.open('ballast', { mode: 'create' });
@@ -58,7 +58,7 @@ class Members {
 
   async until(holds: () => boolean): Promise<void> {
     for (let ms = 0; !holds(); ms += 10) {
-      if (ms > 30_000) throw new Error('it never happens');
+      if (ms > 30_000) throw new Error('timed out waiting for the condition');
       this.clock.advance(10);
       for (let turn = 0; turn < 30; turn += 1) await Promise.resolve();
     }
@@ -75,7 +75,7 @@ class Members {
   }
 }
 
-it('a member alone refuses what has no room, and takes it when there is some', async () => {
+it('a single member rejects proposals on a full disk, and accepts them once space is freed', async () => {
   const members = new Members('a');
   const node = await members.open('a');
   await members.done(node.readIndex());
@@ -91,7 +91,10 @@ it('a member alone refuses what has no room, and takes it when there is some', a
   await expect(fill()).rejects.toMatchObject({ code: 'RAFT_UNCERTAIN' });
   expect(taken).toBeLessThan(8);
   await expect(propose()).rejects.toMatchObject({ code: 'RAFT_OVERLOADED' });
-  expect(node.status()).toMatchObject({ state: 'open', problem: expect.stringContaining('room') });
+  expect(node.status()).toMatchObject({
+    state: 'open',
+    problem: expect.stringContaining('disk full'),
+  });
   giveBack();
   await members.until(() => node.status().problem === undefined);
   // The uncertain one is applied, the refused one is not.
@@ -103,7 +106,7 @@ it('a member alone refuses what has no room, and takes it when there is some', a
   await log.close();
 });
 
-it('a leader without room hands over, and catches up when it has some', async () => {
+it('a leader with a full disk transfers leadership, and catches up once space is freed', async () => {
   const members = new Members('a', 'b', 'c');
   const nodes = await Promise.all(['a', 'b', 'c'].map((id) => members.open(id)));
   const leader = () =>
@@ -125,7 +128,7 @@ it('a leader without room hands over, and catches up when it has some', async ()
   await members.until(() => full.status().appliedIndex === next.status().appliedIndex);
 });
 
-it('a machine whose store is full applies each command once', async () => {
+it('a state machine whose store is full applies each command once', async () => {
   const members = new Members('a');
   const store = new MemoryStore();
   const node = await members.open('a', store);

@@ -1,6 +1,6 @@
 /**
- * Cores without drivers, moved by hand: a script says when time passes, which messages arrive, and
- * whose disk has caught up. Nothing happens by itself.
+ * A cluster of cores without drivers. The test controls time, message delivery and the completion
+ * of disk writes.
  */
 
 import { type CoreOptions, RaftCore } from '../../src/core/core.ts';
@@ -24,7 +24,7 @@ export interface Start {
   readonly terms?: readonly number[];
   readonly hardState?: HardState;
   readonly settings?: Partial<CoreOptions>;
-  /** It is not of the group yet, and knows nothing. */
+  /** The node starts empty, outside the configuration. */
   readonly joins?: boolean;
 }
 
@@ -32,7 +32,7 @@ export class Member {
   readonly core: RaftCore;
   readonly applied: number[] = [];
   readonly applies: Apply[] = [];
-  /** What it had to read back from its disk for others. */
+  /** Entries that it had to read from disk for followers. */
   readonly loads: Load[] = [];
   readonly reads: number[] = [];
   readonly refusals: string[] = [];
@@ -84,11 +84,11 @@ export class Member {
 export class Group {
   readonly members: Map<string, Member> = new Map();
   /** Sent and neither delivered nor dropped. */
-  parcels: Envelope[] = [];
+  inFlight: Envelope[] = [];
   nowMs = 0;
-  /** Members whose disks answer only to `persist`. */
+  /** Members whose writes complete only on `persist`. */
   readonly slowDisks: Set<string> = new Set();
-  /** Members whose machines are done only when `finish` says so. */
+  /** Members whose applies complete only on `finish`. */
   readonly slowMachines: Set<string> = new Set();
   readonly #down = new Set<string>();
 
@@ -107,7 +107,7 @@ export class Group {
     return this.member(id).core;
   }
 
-  /** Lets `id`'s election timer run out, and nobody else's. */
+  /** Fires the election timer of `id` only. */
   timeout(id: string): void {
     this.nowMs += 2 * ELECTION_MS;
     this.#step(id, { kind: 'time', nowMs: this.nowMs, random: 0 });
@@ -147,7 +147,7 @@ export class Group {
     this.#step(to, { kind: 'message', from, message, nowMs: this.nowMs });
   }
 
-  /** Everything `id` has handed to its disk is on it; or only the first `count` writes. */
+  /** Completes all pending writes of `id`, or the first `count`. */
   persist(id: string, count: number = Number.POSITIVE_INFINITY): void {
     const { writes } = this.member(id);
     const done = writes.splice(0, count).at(-1);
@@ -156,7 +156,7 @@ export class Group {
     this.#step(id, { kind: 'persisted', sequence, term, index });
   }
 
-  /** `id`'s machine has applied what it was given last. */
+  /** Completes the apply in progress on `id`. */
   finish(id: string): void {
     this.#step(id, { kind: 'applied', index: this.member(id).applies.at(-1)!.lastIndex });
   }
@@ -170,28 +170,28 @@ export class Group {
     this.#down.clear();
   }
 
-  /** Delivers until nothing is on its way. */
+  /** Delivers messages until none is in flight. */
   settle(): void {
-    for (let rounds = 0; this.parcels.length > 0; rounds += 1) {
-      if (rounds > 1_000) throw new Error('the group does not come to rest');
+    for (let rounds = 0; this.inFlight.length > 0; rounds += 1) {
+      if (rounds > 1_000) throw new Error('the cluster does not quiesce');
       this.deliver();
     }
   }
 
-  /** Delivers what is on its way now, as far as `which` says so; the rest stays. */
+  /** Delivers the messages in flight that match `which`, and keeps the rest. */
   deliver(which: (envelope: Envelope) => boolean = () => true): void {
-    const parcels = this.parcels;
-    this.parcels = parcels.filter((envelope) => !which(envelope));
-    for (const envelope of parcels.filter(which)) {
+    const inFlight = this.inFlight;
+    this.inFlight = inFlight.filter((envelope) => !which(envelope));
+    for (const envelope of inFlight.filter(which)) {
       if (this.#down.has(envelope.from) || this.#down.has(envelope.to)) continue;
       if (!this.members.has(envelope.to)) continue;
-      // By way of the wire's form, so that every script tests the decoder as well.
+      // Round-trip through the wire format, so that every test also exercises the codec.
       this.receive(envelope.to, envelope.from, decodeMessage(encodeMessage(envelope.message)));
     }
   }
 
   drop(which: (envelope: Envelope) => boolean = () => true): void {
-    this.parcels = this.parcels.filter((envelope) => !which(envelope));
+    this.inFlight = this.inFlight.filter((envelope) => !which(envelope));
   }
 
   elect(id: string): void {
@@ -209,7 +209,7 @@ export class Group {
   }
 
   #carryOut(id: string, member: Member, ready: Ready): void {
-    for (const { to, message } of ready.messages) this.parcels.push({ from: id, to, message });
+    for (const { to, message } of ready.messages) this.inFlight.push({ from: id, to, message });
     for (const { id: read } of ready.reads) member.reads.push(read);
     for (const { refusal } of ready.proposed) {
       if (refusal instanceof RaftError) member.refusals.push(refusal.refusal ?? refusal.code);

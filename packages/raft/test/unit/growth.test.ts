@@ -1,4 +1,4 @@
-/** Nothing grows with time alone: neither with history, nor while somebody is away. */
+/** Memory and disk use stay bounded over a long history and while members are offline. */
 import { ManualClock } from '@ds/clock/memory';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
@@ -7,11 +7,11 @@ import { openKvStateMachine, openRaftLog, openRaftNode } from '../../src/index.t
 import { MemoryRaftLog } from '../../src/memory.ts';
 import type { RaftNodeHandle } from '../../src/node/open-node.ts';
 import { Group } from './group.ts';
-import { Machines } from './machines.ts';
+import { Hosts } from './hosts.ts';
 
 const ALL = ['a', 'b', 'c'];
 
-it('a log is compacted at the same size for ever, and opened one file at a time', async () => {
+it('the log stays bounded by compaction, and is opened one segment at a time', async () => {
   const fileSystem = new MemoryFileSystem();
   const clock = new ManualClock();
   const where = { fileSystem, directory: 'log', self: 'a', clusterId: 'growth' };
@@ -42,7 +42,7 @@ it('a log is compacted at the same size for ever, and opened one file at a time'
   const closed = node.close();
   await settle();
   await closed;
-  // What is read at once while opening: no more than one segment.
+  // No single read during recovery may exceed one segment.
   const open = fileSystem.open.bind(fileSystem);
   let atOnce = 0;
   fileSystem.open = (path, options) => {
@@ -58,9 +58,9 @@ it('a log is compacted at the same size for ever, and opened one file at a time'
   expect(atOnce).toBeLessThanOrEqual(16_384);
 });
 
-it('reads whose callers have given up take no room, however long there is no leader', async () => {
-  const machines = new Machines();
-  const node = await machines.open('a', ALL);
+it('aborted reads use no memory, however long there is no leader', async () => {
+  const hosts = new Hosts();
+  const node = await hosts.open('a', ALL);
   const read = (signal?: AbortSignal) => node.readIndex({ signal });
   for (let i = 0; i < 5_000; i += 1) {
     const caller = new AbortController();
@@ -70,14 +70,14 @@ it('reads whose callers have given up take no room, however long there is no lea
     expect(await given).toBe('given up');
   }
   expect((node as RaftNodeHandle).core.status().pendingReads).toBeLessThan(2_000);
-  // Those who still wait are served.
+  // Reads that are still pending are served.
   const waiting = read();
-  const others = await Promise.all(['b', 'c'].map((id) => machines.open(id, ALL)));
-  await machines.leader(node, ...others);
-  expect(await machines.done(waiting)).toBeGreaterThan(0);
+  const others = await Promise.all(['b', 'c'].map((id) => hosts.open(id, ALL)));
+  await hosts.leader(node, ...others);
+  expect(await hosts.done(waiting)).toBeGreaterThan(0);
 });
 
-it('a member whose disk hangs says once what it has to say, when it can', () => {
+it('a member with a hung disk defers only one message of each kind', () => {
   const group = new Group({ a: {}, b: {}, c: {} });
   group.slowDisks.add('c');
   group.elect('a');
@@ -86,13 +86,13 @@ it('a member whose disk hangs says once what it has to say, when it can', () => 
     group.settle();
   }
   group.persist('c');
-  expect(group.parcels.length).toBeLessThan(10);
+  expect(group.inFlight.length).toBeLessThan(10);
   group.settle();
   expect(group.core('a').matchIndex('c')).toBe(1);
 });
 
-it('a store may forget what it held for a follower that does not come back', async () => {
-  const machines = new Machines();
+it('the snapshot held for an unresponsive follower is released', async () => {
+  const hosts = new Hosts();
   const held = new Set<number>();
   const open = async (id: string) => {
     const store = new MemoryStore();
@@ -107,24 +107,24 @@ it('a store may forget what it held for a follower that does not come back', asy
       };
       return { ...taken, release };
     };
-    return machines.open(id, ALL, { machine, snapshotEveryEntries: 20, compactionTailEntries: 2 });
+    return hosts.open(id, ALL, { machine, snapshotEveryEntries: 20, compactionTailEntries: 2 });
   };
   const nodes = await Promise.all(ALL.map(open));
-  const leader = await machines.leader(...nodes);
-  await machines.shut(nodes.find((node) => node !== leader)!);
+  const leader = await hosts.leader(...nodes);
+  await hosts.shut(nodes.find((node) => node !== leader)!);
   const propose = async (): Promise<void> => {
-    for (let i = 0; i < 50; i += 1) await machines.done(leader.propose(Uint8Array.of(i)));
+    for (let i = 0; i < 50; i += 1) await hosts.done(leader.propose(Uint8Array.of(i)));
   };
   await propose();
   const [old] = held;
   expect(old).toBeGreaterThan(0);
   await propose();
-  await machines.until(() => !held.has(old!), 120_000);
+  await hosts.until(() => !held.has(old!), 120_000);
   expect(held.size).toBeLessThan(2);
 });
 
-it('a follower whose machine is far behind keeps what it lacks in the log, not in memory', async () => {
-  const machines = new Machines();
+it('a follower whose apply lags keeps the backlog in the log, not in memory', async () => {
+  const hosts = new Hosts();
   const log = new MemoryRaftLog();
   let readBack = 0;
   const read = log.read.bind(log);
@@ -144,16 +144,16 @@ it('a follower whose machine is far behind keeps what it lacks in the log, not i
   });
   machine.apply = (entries, areOwn) => working.then(() => apply(entries, areOwn));
   const settings = { maxCacheBytes: 10_000 };
-  const leader = await machines.open('a', ['a', 'b'], settings);
-  const behind = await machines.open('b', ['a', 'b'], {
+  const leader = await hosts.open('a', ['a', 'b'], settings);
+  const behind = await hosts.open('b', ['a', 'b'], {
     ...settings,
     electionPriority: 0,
     log,
     machine,
   });
-  await machines.leader(leader);
-  for (let i = 0; i < 200; i += 1) await machines.done(leader.propose(new Uint8Array(1_000)));
+  await hosts.leader(leader);
+  for (let i = 0; i < 200; i += 1) await hosts.done(leader.propose(new Uint8Array(1_000)));
   goOn();
-  await machines.until(() => behind.status().appliedIndex === leader.status().appliedIndex);
+  await hosts.until(() => behind.status().appliedIndex === leader.status().appliedIndex);
   expect(readBack).toBeGreaterThan(180);
 });

@@ -12,7 +12,7 @@ const text = (bytes: Uint8Array | undefined): string | undefined =>
   bytes && new TextDecoder().decode(bytes);
 const bytes = (value: string): Uint8Array => new TextEncoder().encode(value);
 
-/** Appends the command to the key 'log', and answers with what was there before. */
+/** Appends the command to the key 'log' and returns the previous value. */
 function open(store: MemoryStore, maxSessions = 100): Promise<KvStateMachine> {
   return openKvStateMachine({
     store,
@@ -39,8 +39,8 @@ async function results(machine: KvStateMachine, ...entries: CommittedEntry[]): P
   return (await machine.apply(entries)).map((r) => (r.ok ? text(r.result) : r.code));
 }
 
-describe('a store machine', () => {
-  it('shows later commands of one group what earlier ones wrote', async () => {
+describe('a key-value state machine', () => {
+  it('lets later commands in a batch read earlier writes', async () => {
     const machine = await open(new MemoryStore());
     expect(await results(machine, command('a'), command('b'), command('c'))).toEqual([
       '',
@@ -62,7 +62,7 @@ describe('a store machine', () => {
     expect(text(again.get(bytes('log')))).toBe('a');
   });
 
-  it('answers a repeated command again and does not apply it, also after restoring', async () => {
+  it('returns the cached result for a duplicate command, also after a restore', async () => {
     const machine = await open(new MemoryStore());
     const session = register();
     await machine.apply([session]);
@@ -84,7 +84,7 @@ describe('a store machine', () => {
     ]);
   });
 
-  it('applies a command whose reads met a shortage as if it had not run before', async () => {
+  it('reruns a command cleanly after a read fails from resource exhaustion', async () => {
     const store = new MemoryStore();
     const machine = await open(store);
     const session = register();
@@ -104,7 +104,7 @@ describe('a store machine', () => {
     expect(text(machine.get(bytes('log')))).toBe('ab');
   });
 
-  it('forgets the session used longest ago, and then refuses it', async () => {
+  it('expires the least recently used session, and then rejects its commands', async () => {
     const machine = await open(new MemoryStore(), 2);
     const [first, second, third] = [register(), register(), register()];
     const use = ({ index: session }: CommittedEntry) => {
@@ -117,7 +117,7 @@ describe('a store machine', () => {
     expect(machine.sessions).toBe(2);
   });
 
-  it('opens empty after a restore that did not finish, and refuses damaged snapshots', async () => {
+  it('opens empty after an interrupted restore, and rejects corrupt snapshots', async () => {
     const source = await open(new MemoryStore());
     await source.apply([command('a')]);
     const chunks = [...source.snapshot().chunks()];
@@ -149,7 +149,7 @@ describe('a store machine', () => {
   });
 });
 
-describe('a command that cannot be done', () => {
+describe('a command that throws', () => {
   const key = bytes('k');
   const apply = (transaction: Transaction, command: Uint8Array): Uint8Array => {
     transaction.put(key, command);
@@ -163,7 +163,7 @@ describe('a command that cannot be done', () => {
     return { index, term: 1, kind: 'command', command: Uint8Array.of(first), tag } as const;
   };
 
-  it('changes nothing, is refused again when it comes again, and stops nobody', async () => {
+  it('changes nothing, is rejected again on retry, and stops no member', async () => {
     const store = new MemoryStore();
     const machine = await openKvStateMachine({ store, apply });
     const register = { index: 1, term: 1, kind: 'register-session', command: bytes('') } as const;
@@ -178,17 +178,17 @@ describe('a command that cannot be done', () => {
     expect(results.slice(2)).toMatchObject([refused, refused, refused]);
     expect(machine.get(key)).toEqual(Uint8Array.of(9));
     const again = await openKvStateMachine({ store, apply });
-    // The same sequence, though the command could be done by now.
+    // Retry the same sequence, although the command would now succeed.
     expect(await again.apply([entry(6, 9, 1)])).toMatchObject([refused]);
     expect(await again.apply([entry(7, 8, 2)])).toMatchObject([{ ok: true }]);
   });
 
-  it('is not taken for a failure of the store, which does end the member', async () => {
+  it('is distinguished from a store failure, which stops the member', async () => {
     const store = new MemoryStore();
     const machine = await openKvStateMachine({
       store,
       apply: (transaction) => {
-        // Even where the function looks away.
+        // Even if the apply function catches the error.
         try {
           transaction.get(key);
         } catch {}
@@ -202,7 +202,7 @@ describe('a command that cannot be done', () => {
   });
 });
 
-it('what a client never acknowledges does not pile up, and is not applied twice', async () => {
+it('unacknowledged results stay bounded, and their commands are not applied twice', async () => {
   const store = new MemoryStore();
   const answer = new Uint8Array(1_000);
   const open = () => openKvStateMachine({ store, apply: () => answer, maxAnswerBytes: 1_000_000 });
@@ -219,18 +219,18 @@ it('what a client never acknowledges does not pile up, and is not applied twice'
   for (let sequence = 1; sequence <= 500; sequence += 1) await machine.apply([use(1, sequence)]);
   machine = await open();
   for (let sequence = 1; sequence <= 500; sequence += 1) await machine.apply([use(2, sequence)]);
-  // Each keeps its share at most, and neither pushes the other out.
+  // Each session stays within its share, so neither evicts the other.
   expect(machine.sessions).toBe(2);
   expect([...store.range()].length).toBeLessThan(200);
   expect(await machine.apply([use(1, 1)])).toMatchObject([{ code: 'RAFT_SESSION_STALE' }]);
   expect(await machine.apply([use(1, 500)])).toMatchObject([{ ok: true }]);
-  // Far ahead, a sequence stands for the acknowledgement of those long before it.
+  // A sequence far ahead implicitly acknowledges much older ones.
   await machine.apply([use(2, 500 + 8_192)]);
   expect([...store.range()].length).toBeLessThan(100);
   expect(await machine.apply([use(2, 500)])).toMatchObject([{ code: 'RAFT_SESSION_STALE' }]);
 });
 
-it('comes to the same whatever a command does with its bytes, and however entries are grouped', async () => {
+it('gives the same state regardless of buffer mutation and batching', async () => {
   const scratch = new Uint8Array(1);
   const all = Array.from({ length: 6 }, (_, i) => command(`${i}`));
   const outcome = async (...groups: CommittedEntry[][]) => {
@@ -258,7 +258,7 @@ it('comes to the same whatever a command does with its bytes, and however entrie
   expect(all.map((entry) => text(entry.command))).toEqual(['0', '1', '2', '3', '4', '5']);
 });
 
-it("refuses a store that holds somebody else's data, and leaves it alone", async () => {
+it('rejects a store with foreign data, and leaves it unchanged', async () => {
   const put = (store: MemoryStore, key: string | Uint8Array) =>
     store.write([
       { type: 'put', key: typeof key === 'string' ? bytes(key) : key, value: bytes('mine') },

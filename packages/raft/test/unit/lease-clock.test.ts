@@ -1,11 +1,11 @@
-/** What a leader says of the time: all that has passed, and none of it twice. */
+/** The lease clock reports all elapsed time, and none of it twice. */
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
 import { decodeCommand } from '../../src/coordination/command-codec.ts';
 import { LeaseClock } from '../../src/coordination/lease-clock.ts';
 import { RaftError, type RaftErrorCode, type RaftNode } from '../../src/index.ts';
 
-it('counts from its own election on, since others have said what passed before', async () => {
+it('counts from its own election, since earlier leaders reported the time before', async () => {
   const clock = new ManualClock();
   const said: unknown[] = [];
   let follow = (_status: unknown): void => {};
@@ -27,7 +27,7 @@ it('counts from its own election on, since others have said what passed before',
   expect(said).toEqual([{ kind: 'advance', elapsedMs: 500 }]);
 });
 
-it('says again what was refused, and not what may count already', async () => {
+it('carries over the time of a rejected advance, but not of an uncertain one', async () => {
   const clock = new ManualClock();
   const outcomes: (RaftErrorCode | undefined)[] = ['RAFT_UNCERTAIN', 'RAFT_OVERLOADED', undefined];
   const said: unknown[] = [];

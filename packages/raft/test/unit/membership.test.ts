@@ -11,7 +11,7 @@ import { Group } from './group.ts';
 const three = { a: {}, b: {}, c: {} };
 const joiner = { joins: true };
 
-/** Heartbeats of `leader`, a few. */
+/** Runs a few heartbeat rounds of `leader`. */
 function beat(group: Group, leader: string, times = 4): void {
   for (let i = 0; i < times; i += 1) {
     group.tick(leader, 10);
@@ -42,7 +42,7 @@ describe('one voter more or less (thesis 4.1)', () => {
     const group = new Group(three);
     group.elect('a');
     group.change('a', 'remove c');
-    expect(group.parcels.filter(({ to }) => to === 'c')).toEqual([]);
+    expect(group.inFlight.filter(({ to }) => to === 'c')).toEqual([]);
     group.settle();
     expect(group.core('a').commitIndex).toBe(2);
     group.cut('b');
@@ -51,7 +51,7 @@ describe('one voter more or less (thesis 4.1)', () => {
     expect(group.core('a').commitIndex).toBe(2);
   });
 
-  it('that comes back with another disk is sent what a late message says it has', () => {
+  it('that returns with another disk is sent the entries that a delayed message acknowledges', () => {
     const group = new Group({ ...three, d: joiner });
     group.elect('a');
     group.propose('a');
@@ -68,7 +68,7 @@ describe('one voter more or less (thesis 4.1)', () => {
     expect(group.member('d').terms).toEqual([1, 1, 1, 1]);
   });
 
-  it('that was removed and does not know it disturbs nobody', () => {
+  it('that was removed without learning of it does not disrupt the cluster', () => {
     const group = new Group(three);
     group.elect('a');
     group.change('a', 'remove c');
@@ -82,10 +82,10 @@ describe('one voter more or less (thesis 4.1)', () => {
     expect(group.core('a').term).toBe(1);
   });
 
-  it('does not stand for election before it has joined', () => {
+  it('does not campaign before it has joined', () => {
     const group = new Group({ ...three, d: joiner });
     group.timeout('d');
-    expect(group.parcels).toEqual([]);
+    expect(group.inFlight).toEqual([]);
     expect(group.core('d').deadline).toBe(Number.POSITIVE_INFINITY);
   });
 
@@ -128,18 +128,18 @@ describe('the leader', () => {
     group.elect('a');
     group.change('a', 'remove a');
     expect(group.core('a').role).toBe('leader');
-    const { parcels } = group;
-    group.parcels = parcels.filter(({ to }) => to === 'b');
+    const { inFlight: parcels } = group;
+    group.inFlight = parcels.filter(({ to }) => to === 'b');
     group.settle();
     // Its own and b's are two of the old three, and one of the new two.
     expect(group.core('a').commitIndex).toBe(1);
-    group.parcels = parcels.filter(({ to }) => to === 'c');
+    group.inFlight = parcels.filter(({ to }) => to === 'c');
     group.settle();
     expect(group.core('a').role).toBe('follower');
     expect(group.core('a').commitIndex).toBe(2);
   });
 
-  it('that removed itself and lost its post stands again: nobody else can be elected', () => {
+  it('that removed itself and was deposed campaigns again, as the only electable node', () => {
     const group = new Group({ a: {}, b: {} });
     group.elect('b');
     beat(group, 'b');
@@ -159,7 +159,7 @@ describe('the leader', () => {
     expect(group.core('b').role).toBe('follower');
   });
 
-  it('that was removed hands over at once, and does not stand again', () => {
+  it('that was removed transfers leadership immediately and does not campaign again', () => {
     const group = new Group(three);
     group.elect('a');
     group.change('a', 'remove a');
@@ -173,7 +173,7 @@ describe('the leader', () => {
 });
 
 describe('learners', () => {
-  it('receive everything and decide nothing', () => {
+  it('receive all entries and do not vote', () => {
     const group = new Group({ ...three, d: joiner });
     group.elect('a');
     group.change('a', 'learner d');
@@ -188,7 +188,7 @@ describe('learners', () => {
     expect(group.core('d').role).toBe('follower');
   });
 
-  it('do not keep a leader alive that no voter answers', () => {
+  it('do not count toward check-quorum', () => {
     const group = new Group({ a: {}, b: {}, c: joiner });
     group.elect('a');
     group.change('a', 'learner c');
@@ -210,10 +210,10 @@ describe('learners', () => {
   });
 });
 
-describe('many at once: joint consensus (paper 6)', () => {
+describe('several voters in one change: joint consensus (paper 6)', () => {
   const five = { ...three, d: joiner, e: joiner };
 
-  it('decides with a majority of the old and one of the new, and leaves by itself', () => {
+  it('needs majorities of the old and new voters, and is left automatically', () => {
     const group = new Group(five);
     group.elect('a');
     group.change('a', 'voter d', 'voter e', 'remove b', 'remove c');
@@ -246,7 +246,7 @@ describe('many at once: joint consensus (paper 6)', () => {
     });
   });
 
-  it('does not forget who is to get a vote later', () => {
+  it('preserves pending learner promotions', () => {
     const before = changeSimply(initialConfiguration(['a', 'b', 'c']), [
       { type: 'learner', id: 'd', isVoterNext: true },
     ]);
@@ -281,8 +281,8 @@ describe('many at once: joint consensus (paper 6)', () => {
   });
 });
 
-describe('unsafe changes are refused', () => {
-  it('while another is under way', () => {
+describe('unsafe changes are rejected', () => {
+  it('while another is in progress', () => {
     const group = new Group({ ...three, d: joiner, e: joiner });
     group.elect('a');
     group.change('a', 'voter d');
@@ -302,7 +302,7 @@ describe('unsafe changes are refused', () => {
     expect(group.member('a').refusals.length).toBe(1);
   });
 
-  it('when nobody would be left, and when it is not the leader that is asked', () => {
+  it('if no voter would remain, or on a follower', () => {
     const group = new Group({ a: {} });
     group.timeout('a');
     group.change('a', 'remove a');

@@ -37,7 +37,7 @@ async function single(log: RaftLog, store = new MemoryStore()): Promise<[RaftNod
 }
 
 describe('a member', () => {
-  it('alone is a group: leads at once, writes, reads, and finds it all again', async () => {
+  it('forms a single-node cluster that leads immediately, writes, reads and recovers', async () => {
     const [fileSystem, store] = [new MemoryFileSystem(), new MemoryStore()];
     const where = { fileSystem, directory: 'log', self: 'a', clusterId: 'test' };
     const [node, clock] = await single(await openRaftLog(where), store);
@@ -52,7 +52,7 @@ describe('a member', () => {
     await again.close();
   });
 
-  it('tells whoever has proposed when its log cannot be written', async () => {
+  it('rejects pending proposals when its log cannot be written', async () => {
     const log = new MemoryRaftLog();
     const [node, clock] = await single(log);
     await driven(clock, node.readIndex());
@@ -64,7 +64,7 @@ describe('a member', () => {
     await node.close();
   });
 
-  it('refuses a machine that has moved on without its log', async () => {
+  it('rejects a state machine that is ahead of its log', async () => {
     const store = new MemoryStore();
     const [node, clock] = await single(new MemoryRaftLog(), store);
     await driven(clock, node.readIndex());
@@ -75,7 +75,7 @@ describe('a member', () => {
     });
   });
 
-  it('stops taking part when its disk fails, and says so', async () => {
+  it('stops and reports the cause when its disk fails', async () => {
     const log = new MemoryRaftLog();
     const [node, clock] = await single(log);
     await driven(clock, node.readIndex());
@@ -88,7 +88,7 @@ describe('a member', () => {
     await node.close();
   });
 
-  it('tells who waits when its disk does not answer, and goes on when it does', async () => {
+  it('rejects pending proposals while its disk hangs, and resumes afterwards', async () => {
     const log = new MemoryRaftLog();
     const [node, clock] = await single(log);
     await driven(clock, node.readIndex());
@@ -96,7 +96,7 @@ describe('a member', () => {
     log.sync = () => new Promise((resolve) => (answer = resolve));
     const uncertain = { code: 'RAFT_UNCERTAIN' };
     await expect(driven(clock, node.propose(Uint8Array.of(7)))).rejects.toMatchObject(uncertain);
-    expect(node.status().problem).toContain('has not answered');
+    expect(node.status().problem).toContain('has not responded');
     log.sync = () => Promise.resolve();
     answer();
     expect(await driven(clock, node.propose(Uint8Array.of(8)))).toEqual(Uint8Array.of(8));
@@ -124,7 +124,7 @@ describe('a member', () => {
     await cluster.close();
   });
 
-  it('hands leadership over before it closes, and what it answered stays', async () => {
+  it('transfers leadership before closing, and keeps acknowledged writes', async () => {
     const clock = new ManualClock();
     const cluster = await openMemoryCluster({ apply, clock });
     const leader = await driven(clock, cluster.leader());
@@ -139,7 +139,7 @@ describe('a member', () => {
     await cluster.close();
   });
 
-  it('is waited for no longer than its cluster is open', async () => {
+  it('is no longer awaited as leader once its cluster closes', async () => {
     const cluster = await openMemoryCluster({ apply, clock: new ManualClock() });
     const closed = { code: 'RAFT_CLOSED' };
     const waiting = expect(cluster.leader()).rejects.toMatchObject(closed);
@@ -148,7 +148,7 @@ describe('a member', () => {
     await expect(cluster.leader()).rejects.toMatchObject(closed);
   });
 
-  it('says who took over: whom the caller has named, and nobody else', async () => {
+  it('reports a transfer as successful only if the named member took over', async () => {
     const clock = new ManualClock();
     const cluster = await openMemoryCluster({ apply, clock });
     const leader = await driven(clock, cluster.leader());
@@ -163,7 +163,7 @@ describe('a member', () => {
     await driven(clock, cluster.close());
   });
 
-  it('tells who lost leadership that a command may or may not be applied', async () => {
+  it('rejects pending proposals as uncertain when it loses leadership', async () => {
     const clock = new ManualClock();
     const cluster = await openMemoryCluster({ apply, clock });
     const leader = await driven(clock, cluster.leader());
@@ -175,7 +175,7 @@ describe('a member', () => {
     await cluster.close();
   });
 
-  it('joins, gets a vote once it keeps up, and others leave, the leader among them', async () => {
+  it('joins and is promoted once caught up, while others leave, including the leader', async () => {
     const clock = new ManualClock();
     const cluster = await openMemoryCluster({ apply, clock });
     const first = await driven(clock, cluster.leader());
@@ -217,7 +217,7 @@ describe('a member', () => {
     await cluster.close();
   });
 
-  it('says that an addition was taken back, and not that another node leads', async () => {
+  it('reports a concurrent removal of a joining node as such, not as a leader change', async () => {
     const clock = new ManualClock();
     const cluster = await openMemoryCluster({ apply, clock });
     const leader = await driven(clock, cluster.leader());
@@ -230,7 +230,7 @@ describe('a member', () => {
     await cluster.close();
   });
 
-  it('answers stale reads at once, no older than asked for', async () => {
+  it('serves stale reads immediately, within maxStalenessMs', async () => {
     const clock = new ManualClock();
     const cluster = await openMemoryCluster({ apply, clock });
     const leader = await driven(clock, cluster.leader());
@@ -250,7 +250,7 @@ describe('a member', () => {
     await cluster.close();
   });
 
-  it('tells diagnostics channels what happens, by name', async () => {
+  it('publishes events on named diagnostics channels', async () => {
     const seen: string[] = [];
     const note = (message: unknown, name: string | symbol) => {
       seen.push(`${String(name)} ${(message as { node: string }).node}`);
@@ -267,7 +267,7 @@ describe('a member', () => {
     expect(new Set(seen)).toEqual(new Set(names.map((name) => `${name} a`)));
   });
 
-  it('reads with a lease only while it knows how much time has passed', async () => {
+  it('does not use its lease after a host suspend', async () => {
     const clock = new ManualClock();
     let suspendedMs = 0;
     const halting = {
@@ -284,7 +284,7 @@ describe('a member', () => {
       if (id !== leader.self) cluster.network.cut(leader.self, id);
     }
     expect(await leader.readIndex()).toBeGreaterThan(0);
-    // For a minute all stands still here but the wall clock.
+    // Simulate a one-minute suspend: only the wall clock advances.
     suspendedMs = 60_000;
     clock.advance(60_000);
     let answered = false;
@@ -298,7 +298,7 @@ describe('a member', () => {
     await cluster.close();
   });
 
-  it('refuses what no member could take, and goes on', async () => {
+  it('rejects proposals that no member could decode, and stays available', async () => {
     const clock = new ManualClock();
     const cluster = await openMemoryCluster({ apply, clock });
     const leader = await driven(clock, cluster.leader());
@@ -311,7 +311,7 @@ describe('a member', () => {
     await cluster.close();
   });
 
-  it('refuses settings that cannot be right', async () => {
+  it('rejects invalid options', async () => {
     const clock = new ManualClock();
     const transport = new MemoryNetwork({ clock }).join('a');
     const machine = await openKvStateMachine({ store: new MemoryStore(), apply });

@@ -2,7 +2,7 @@ import { World } from '@ds/sim';
 import { openDirectory } from '@ds/storage';
 import { expect, it } from 'vitest';
 
-it('a directory survives a power cut, also when the process that made it died before', async () => {
+it('a directory survives a power loss, even if the process that created it had crashed', async () => {
   const world = new World({ seed: 1 });
   let opened = 0;
   const node = world.addNode('a', async ({ fileSystem }) => {
@@ -10,7 +10,7 @@ it('a directory survives a power cut, also when the process that made it died be
     opened += 1;
     return fileSystem;
   });
-  // The process dies at each of its first steps, and its machine's cache survives.
+  // Crash the process at each of its first steps; the page cache survives.
   for (let step = 0; step < 4; step += 1) {
     world.crash('a', { disk: 'process' });
     world.restart('a');

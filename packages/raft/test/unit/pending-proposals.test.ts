@@ -23,9 +23,9 @@ function entry(index: number, term: number): LogEntry {
   return { index, term, kind: 'command', command };
 }
 
-// Found by the simulation: one message of a new leader can replace an entry and commit the other,
-// before the old leader has noticed anything.
-it("a command is not answered with the result of another leader's entry in its place", () => {
+// One message from a new leader can replace an entry and commit the replacement, before the old
+// leader has rejected its proposal.
+it("a proposal never gets the result of another leader's entry at its index", () => {
   const proposals = new PendingProposals();
   const outcomes: unknown[] = [];
   proposals.appended([pending(outcomes), pending(outcomes)], 5, 2);

@@ -1,10 +1,10 @@
-/** One member went on alone, and the others come back. */
+/** Old members return after `forceNewCluster`. */
 import { expect, it } from 'vitest';
 import { forceNewCluster, type RaftNode } from '../../src/index.ts';
-import { ALL, Restorable } from './restorable.ts';
+import { ALL, RestorableCluster } from './restorable-cluster.ts';
 
-it('a majority that comes back after one went on alone stops, and says why', async () => {
-  const group = new Restorable(1);
+it('an old majority that returns after forceNewCluster stops and reports why', async () => {
+  const group = new RestorableCluster(1);
   const all = await group.open(...ALL);
   await group.write(1, all);
   await group.shut(all);
@@ -13,13 +13,14 @@ it('a majority that comes back after one went on alone stops, and says why', asy
   await group.write(2, [alone!]);
   const lost = await group.open('b', 'c');
   const isOver = () => lost.every((node) => node.status().state === 'failed');
-  await group.machines.until(isOver);
-  for (const node of lost) expect(node.status().problem).toContain("'a' went on without it");
+  await group.hosts.until(isOver);
+  for (const node of lost)
+    expect(node.status().problem).toContain("superseded: 'a' formed a new cluster");
   await group.write(3, [alone!]);
 });
 
-it('a majority with data of its own goes on beside the one that went on alone: both say so', async () => {
-  const group = new Restorable(1);
+it('an old majority with newer entries keeps running, and both sides report the split brain', async () => {
+  const group = new RestorableCluster(1);
   const all = await group.open(...ALL);
   await group.write(1, all);
   await group.shut(all);
@@ -29,18 +30,18 @@ it('a majority with data of its own goes on beside the one that went on alone: b
   const [alone] = await group.open('a');
   await group.write(3, [alone!]);
   const tells = (node: RaftNode, words: string) => node.status().problem?.includes(words) === true;
-  await group.machines.until(() => tells(alone!, 'the group that this one goes on for'));
-  await group.machines.until(() =>
-    lost.some((node) => tells(node, 'each has data that the other')),
+  await group.hosts.until(() => tells(alone!, 'the cluster that this one replaced'));
+  await group.hosts.until(() =>
+    lost.some((node) => tells(node, 'each has entries that the other lacks')),
   );
   await group.write(4, lost);
 });
 
-it('whoever goes on alone is told what is known to be lost', async () => {
-  const group = new Restorable(1);
+it('forceNewCluster reports the entries known to be lost', async () => {
+  const group = new RestorableCluster(1);
   const all = await group.open(...ALL);
   await group.write(1, all);
-  const leader = await group.machines.leader(...all);
+  const leader = await group.hosts.leader(...all);
   const behind = all.find((node) => node !== leader)!;
   await group.shut(all);
   expect(await group.forceNewCluster(behind.self)).toMatchObject({ lostEntries: 0 });
@@ -51,8 +52,8 @@ it('whoever goes on alone is told what is known to be lost', async () => {
   expect(await group.forceNewCluster(leader.self)).toMatchObject({ lostEntries: 2 });
 });
 
-it('whoever goes on alone is not told that an entry is kept which the others have replaced', async () => {
-  const group = new Restorable(1);
+it('forceNewCluster does not report an entry as kept that the others have replaced', async () => {
+  const group = new RestorableCluster(1);
   const all = await group.open(...ALL);
   await group.write(1, all);
   await group.shut(all);
@@ -65,15 +66,15 @@ it('whoever goes on alone is not told that an entry is kept which the others hav
   expect(told.lostEntries).toBe(1);
 });
 
-it("a session of the lost majority is nobody else's in the group that goes on", async () => {
-  const group = new Restorable(1);
-  const { machines } = group;
+it('a session id of the old cluster matches no session in the new one', async () => {
+  const group = new RestorableCluster(1);
+  const { hosts } = group;
   const all = await group.open(...ALL);
   await group.write(1, all);
   const backup = group.backUp('a');
-  const before = await machines.leader(...all);
+  const before = await hosts.leader(...all);
   const lost: number[] = [];
-  for (let i = 0; i < 8; i += 1) lost.push(await machines.done(before.registerSession()));
+  for (let i = 0; i < 8; i += 1) lost.push(await hosts.done(before.registerSession()));
   await group.shut(all);
   group.putBack('a', backup);
   await group.forceNewCluster('a');
@@ -81,9 +82,9 @@ it("a session of the lost majority is nobody else's in the group that goes on", 
   await group.write(2, [alone!]);
   const write = (session: number) => {
     const tag = { session, sequence: 1, acknowledged: 0 };
-    return machines.done(alone!.propose(Uint8Array.of(3), { tag }));
+    return hosts.done(alone!.propose(Uint8Array.of(3), { tag }));
   };
-  await write(await machines.done(alone!.registerSession()));
+  await write(await hosts.done(alone!.registerSession()));
   for (const session of lost) {
     await expect(write(session)).rejects.toMatchObject({ code: 'RAFT_SESSION_EXPIRED' });
   }

@@ -12,7 +12,7 @@ const quick = { electionTimeoutMs: 20, heartbeatIntervalMs: 5 };
 const soon = (ms = 3_000): { signal: AbortSignal } => ({ signal: AbortSignal.timeout(ms) });
 
 const apply = (_: unknown, command: Uint8Array): Uint8Array => command;
-/** One group for all spoiled calls: after each of them it has to go on. */
+/** One cluster for all invalid calls. It must stay available after each. */
 const cluster = await memory.openMemoryCluster({ apply, members: ['a'] });
 const leader = await cluster.leader();
 const staysAvailable = async (): Promise<void> => {
@@ -29,7 +29,7 @@ const transport = () => {
 };
 
 sweepValidation(raft, {
-  RaftError: 'made by this package alone',
+  RaftError: 'constructed only by this package',
   continueAlone: 'deprecated alias of forceNewCluster',
   openStoreMachine: 'deprecated alias of openKvStateMachine',
   openRaftNode: {
@@ -42,7 +42,7 @@ sweepValidation(raft, {
     },
     call: async (options: raft.RaftNodeOptions) => {
       const node = await raft.openRaftNode(options);
-      // A spoiled one may never lead.
+      // A node with invalid options may never lead.
       await node.readIndex(soon(100)).catch(() => {});
       return node;
     },
@@ -94,7 +94,7 @@ sweepValidation(raft, {
 });
 
 sweepValidation(memory, {
-  MemoryRaftLog: 'has no arguments; its methods are for a node alone',
+  MemoryRaftLog: 'takes no arguments; only a node calls its methods',
   openMemoryCluster: {
     args: () => [{ apply: () => ONE, members: ['a'], node: quick }],
     close: (opened: memory.MemoryCluster) => opened.close(),
@@ -106,7 +106,7 @@ sweepValidation(memory, {
 });
 
 sweepValidation(coordination, {
-  LeaseClock: 'deprecated: accepts what it always did; see deprecated.test.ts',
+  LeaseClock: 'deprecated: keeps its original validation; see deprecated.test.ts',
   decodeAnswer: 'deprecated alias of decodeResult',
   openCoordinationMachine: {
     args: () => [{ store: new MemoryStore(), maxLeases: 5 }],

@@ -1,4 +1,4 @@
-/** What a group of entries has changed is found again without a look at all of it. */
+/** Range reads in a write set do not scan all changes. */
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 import { WriteSet } from '../../src/state-machine/write-set.ts';
@@ -12,9 +12,9 @@ class Watched extends Uint8Array {
   }
 }
 
-it('a range costs what it yields, however much the same group of entries has changed', () => {
+it('a range read costs only the entries it yields, regardless of the batch size', () => {
   const changes = new WriteSet(new MemoryStore(), { maxKeyBytes: 10, maxValueBytes: 10 });
-  // As the machine spells a user's keys: a one, then the key.
+  // A stored user key is the byte 1 followed by the key.
   const set = (i: number): void => changes.set(Watched.of(1, i >> 8, i & 255), Uint8Array.of(1));
   for (let i = 0; i < 2_000; i += 1) set(i);
   const found = (): number => [...changes.range({ prefix: Uint8Array.of(3, 7) })].length;

@@ -80,7 +80,9 @@ export async function forceNewCluster(
   // By log matching, a matching watermark also covers all entries before it.
   const isKept = ({ index, term }: DurableWatermark): boolean => end.term(index) === term;
   const kept = holdings.filter(isKept).map(({ index }) => index);
-  const lost = holdings.filter((holding) => !isKept(holding) && holding.index > end.baseIndex);
+  const lost = holdings.filter(
+    (watermark) => !isKept(watermark) && watermark.index > end.baseIndex,
+  );
   return {
     keptIndex: Math.max(end.baseIndex, Math.min(appliedIndex, lastIndex), ...kept),
     // If a different entry has that index, at least one entry is lost; the exact count is unknown.

@@ -164,10 +164,14 @@ const foreignGroupMessage = (id: NodeId): string =>
   `'${id}' belongs to another cluster: its messages are rejected; check its address and its data directory`;
 
 const clusterNameMessage = (id: NodeId, name: string, own: string): string =>
-  `'${id}' belongs to cluster '${name}', this node to '${own}': check its address, or give both ` + 'the same clusterId';
+  `'${id}' belongs to cluster '${name}', this node to '${own}': check its address, or give both ` +
+  'the same clusterId';
 
 const peerDiskMessage = (id: NodeId): string =>
-  `'${id}' has another disk than the cluster has recorded: its messages are rejected; remove it ` + 'from the cluster, then add it again';
+  `'${id}' has another disk than the cluster has recorded: its messages are rejected; remove it ` +
+  'from the cluster, then add it again';
 
 const ownDiskMessage = (id: NodeId): string =>
-  `the cluster has recorded another disk for '${id}': this data directory is new, wiped or an older ` + `copy. Remove '${id}' from the cluster and add it again, or reattach the original disk. If no ` + 'majority has its original disk, first run forceNewCluster on a member that does';
+  `the cluster has recorded another disk for '${id}': this data directory is new, wiped or an older ` +
+  `copy. Remove '${id}' from the cluster and add it again, or reattach the original disk. If no ` +
+  'majority has its original disk, first run forceNewCluster on a member that does';

@@ -31,15 +31,17 @@ export interface LocalLog {
  */
 export function detectRollback(message: RaftMessage, own: LocalLog): RaftError | undefined {
   const { self, core, log, disk, rules, random } = own;
-  const held = watermarksIn(message)?.find((holding) => holding.disk === disk);
-  if (held === undefined || !rules.hasLostEntries(held, core.end)) return undefined;
+  const watermark = watermarksIn(message)?.find((each) => each.disk === disk);
+  if (watermark === undefined || !rules.hasLostEntries(watermark, core.end)) return undefined;
   const { term, votedFor } = core.status();
   const other = randomId(random);
   log.write({ hardState: { term, votedFor, disk: other }, entries: [] });
   // If the sync fails, the rollback is detected again after the next start.
   log.sync().catch(() => {});
   const text =
-    `the log ends at entry ${core.end.index}, but this member has acknowledged entry ` + `${held.index}: its data directory was replaced by an older copy; remove '${self}' ` + 'from the cluster, then add it again';
+    `the log ends at entry ${core.end.index}, but this member has acknowledged entry ` +
+    `${watermark.index}: its data directory was replaced by an older copy; remove '${self}' ` +
+    'from the cluster, then add it again';
   return new RaftError('RAFT_CORRUPT', text);
 }
 
@@ -50,7 +52,7 @@ function watermarksIn(message: RaftMessage): readonly DurableWatermark[] | undef
     case 'pre-vote-response':
     case 'vote':
     case 'vote-response':
-      return message.holdings;
+      return message.watermarks;
     default:
       return undefined;
   }

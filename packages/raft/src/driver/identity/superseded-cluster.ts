@@ -22,12 +22,16 @@ export function supersededError(
   // The election rule: if the inherited log is up to date, it has every entry committed here.
   if (!raftRules.isUpToDate(former, end)) return undefined;
   const text =
-    `this member's cluster was superseded: '${successor}' formed a new cluster with forceNewCluster ` + 'and has all of its entries; empty the data directory, then add this node to the new cluster';
+    `this member's cluster was superseded: '${successor}' formed a new cluster with forceNewCluster ` +
+    'and has all of its entries; empty the data directory, then add this node to the new cluster';
   return new RaftError('RAFT_WRONG_IDENTITY', text);
 }
 
 export const splitBrainMessage = (successor: string): string =>
-  `split brain: '${successor}' formed a new cluster with forceNewCluster while this cluster is ` + 'still running, and each has entries that the other lacks. Choose the cluster to keep, stop the ' + 'other, and re-add its members with empty data directories';
+  `split brain: '${successor}' formed a new cluster with forceNewCluster while this cluster is ` +
+  'still running, and each has entries that the other lacks. Choose the cluster to keep, stop the ' +
+  'other, and re-add its members with empty data directories';
 
 export const formerClusterMessage = (id: string): string =>
-  `'${id}' still belongs to the cluster that this one replaced: stop it, empty its data directory, ` + 'then add it here; if clients have written to it, inspect its data first';
+  `'${id}' still belongs to the cluster that this one replaced: stop it, empty its data directory, ` +
+  'then add it here; if clients have written to it, inspect its data first';

@@ -129,14 +129,18 @@ export class HealthMonitor {
     const lost = voters.filter((id) => identity.replacedDisks.has(id));
     if (lost.length > 0 && lost.length * 2 >= voters.length) {
       return (
-        `no leader for ${ALERT_AFTER_TEXT} and quorum is lost: ${lost.join(', ')} came back with other ` + `disks, and the rest is no majority of ${voters.join(', ')}. Reattach the original disks. ` + `If they are permanently lost, stop '${self}', run forceNewCluster on it, and restart it ` + 'with the same options; the others will then join it'
+        `no leader for ${ALERT_AFTER_TEXT} and quorum is lost: ${lost.join(', ')} came back with other ` +
+        `disks, and the rest is no majority of ${voters.join(', ')}. Reattach the original disks. ` +
+        `If they are permanently lost, stop '${self}', run forceNewCluster on it, and restart it ` +
+        'with the same options; the others will then join it'
       );
     }
     if (voters.length > 0) {
       const { missing } = core;
       const lacks = `; this node cannot lead, because it lacks committed entry ${missing?.index}`;
       return (
-        `no leader for ${ALERT_AFTER_TEXT}, so writes and reads wait: a majority of ${voters.join(', ')} ` + `must be up and connected; connected now: ${connected}${missing ? lacks : ''}`
+        `no leader for ${ALERT_AFTER_TEXT}, so writes and reads wait: a majority of ${voters.join(', ')} ` +
+        `must be up and connected; connected now: ${connected}${missing ? lacks : ''}`
       );
     }
     if (members.length === 0) {
@@ -144,7 +148,9 @@ export class HealthMonitor {
       return `no data yet: ${wanted}; connected now: ${connected}`;
     }
     return (
-      `no data yet: a new cluster bootstraps once all of ${members.join(', ')} are up and empty; ` + `if one has data, add '${self}' there, or restart that one with this members list; ` + `connected now: ${connected}`
+      `no data yet: a new cluster bootstraps once all of ${members.join(', ')} are up and empty; ` +
+      `if one has data, add '${self}' there, or restart that one with this members list; ` +
+      `connected now: ${connected}`
     );
   }
 }

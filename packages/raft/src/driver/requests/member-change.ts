@@ -96,7 +96,10 @@ function checkMajority(core: RaftCore, changes: readonly MemberChange[]): void {
   const silent = voters.filter((id) => id !== self && !peers[id]?.active);
   if (silent.length * 2 < voters.length) return;
   const text = `of the voters ${voters.join(', ')} these do not respond: ${silent.join(', ')}`;
-  throw refused('no-majority', `${text}; no majority would be left. Start them, or remove them first`);
+  throw refused(
+    'no-majority',
+    `${text}; no majority would be left. Start them, or remove them first`,
+  );
 }
 
 /**

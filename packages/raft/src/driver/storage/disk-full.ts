@@ -5,7 +5,7 @@
  * Invariant: only operations that failed without any effect are retried.
  */
 import { type Clock, sleep } from '@ds/clock';
-import { isShortage } from '@ds/storage';
+import { isResourceExhausted } from '@ds/storage';
 import type { OperatorAlerts } from '../monitoring/alerts.ts';
 
 export interface DiskFullRetryOptions {
@@ -39,7 +39,7 @@ export class DiskFullRetry {
     let reportedCode: string | undefined;
     try {
       for (let lastError = error; ; ) {
-        if (!isShortage(lastError)) throw lastError;
+        if (!isResourceExhausted(lastError)) throw lastError;
         // Alert once per error code: each attempt may name a new file, and the alerts may be logged
         // to the full disk.
         if (reportedCode !== lastError.code) alerts.raise(' room', diskFullMessage(lastError));

@@ -6,7 +6,7 @@
  * that started after it.
  */
 import type { Clock } from '@ds/clock';
-import { isShortage } from '@ds/storage';
+import { isResourceExhausted } from '@ds/storage';
 import type { RaftEvent, SequencedWrite } from '../../core/events.ts';
 import type { RaftLog } from '../../log/raft-log.ts';
 import { diagnostics } from '../monitoring/diagnostics.ts';
@@ -50,7 +50,7 @@ export class LogSync {
         this.#write(write);
         return;
       } catch (error) {
-        if (!isShortage(error)) throw error;
+        if (!isResourceExhausted(error)) throw error;
         diskFull.retry(error, () => this.#writeHeld()).catch(fail);
       }
     }

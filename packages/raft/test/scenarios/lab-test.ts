@@ -1,22 +1,26 @@
-/** How the tests of the lab are told: each as a simulation of a few seeds. */
+/** Runs each lab test as a simulation over a few seeds. */
 import { simulation } from '@ds/sim/vitest';
 import { expect } from 'vitest';
 import { Lab, type LabOptions } from './lab.ts';
 
-/** Runs the story for a few seeds; `DS_SEEDS=300` makes it six hundred. */
-export function story(name: string, options: LabOptions, tell: (lab: Lab) => Promise<void>): void {
+/** Runs the test for two seeds; `DS_SEEDS=300` makes it six hundred. */
+export function labTest(
+  name: string,
+  options: LabOptions,
+  body: (lab: Lab) => Promise<void>,
+): void {
   simulation(name, { seeds: 2 }, async (seed) => {
     const lab = new Lab(seed, options);
     try {
-      await tell(lab);
+      await body(lab);
     } finally {
       await lab.world.close().catch(() => {});
     }
   });
 }
 
-/** Everybody is up and connected again, agrees once more, and has the same history. */
-export async function agreeInTheEnd(lab: Lab): Promise<void> {
+/** Restarts and reconnects all servers, commits a command, and expects identical histories. */
+export async function expectConvergence(lab: Lab): Promise<void> {
   lab.setUnreliable(false);
   lab.restart(...lab.ids);
   lab.connect(...lab.ids);

@@ -1,21 +1,21 @@
-/** What stories are made of: single actions, exchanges of messages, restarts. */
+/** Building blocks of scenarios: single actions, message exchanges and restarts. */
 import type { Random } from '@ds/sim';
 import type { Action } from './action.ts';
 import type { ScheduleWorld } from './schedule-world.ts';
 
-/** Gives the next action, or nothing when it is over. */
+/** Returns the next action, or `undefined` when the step is finished. */
 export type Step = () => Action | undefined;
 
-export interface StoryContext {
+export interface ScenarioContext {
   readonly random: Random;
   readonly world: ScheduleWorld;
   readonly change: (node: string) => Action;
-  /** Nobody's disk is left out. */
+  /** Complete the writes of every disk, with no lagging node. */
   readonly isThorough?: boolean;
 }
 
-/** Who leads, who is to lead next, and everybody, those two among them. */
-export interface Cast {
+/** The current leader, the next leader, and all nodes including those two. */
+export interface Roles {
   readonly leader: string;
   readonly successor: string;
   readonly nodes: readonly string[];
@@ -38,7 +38,7 @@ export function wake(node: string): Step {
   return once({ do: 'wake', node, random: 0 });
 }
 
-/** Nothing that was written is lost, all that is only remembered is. */
+/** Restarts a node, keeping its writes and losing its volatile state. */
 export function restart(node: string): Step {
   return once({ do: 'crash', node, kept: 9 });
 }
@@ -55,7 +55,7 @@ export function persist(node: string, writes = 100): Step {
   return once({ do: 'persist', node, writes });
 }
 
-/** One message from a node to each of the others, and one from each back; some times over. */
+/** Delivers one message from a node to each other node and one back, `times` times. */
 export function rounds(from: string, others: readonly string[], times = 1): Step[] {
   const round = (): Step[] => [
     ...others.map((to) => once({ do: 'deliver', from, to })),
@@ -66,16 +66,16 @@ export function rounds(from: string, others: readonly string[], times = 1): Step
 }
 
 /**
- * `id` asks the `voters` for their votes, all started anew, so that nobody waits for a leader of
- * before. One that was away for a term learns that term by asking, and has to ask again.
+ * `id` campaigns after restarting the `voters`, so that none waits for an earlier leader. A node
+ * that has missed a term learns it from the first attempt and must campaign again.
  */
 export function takeOver(id: string, voters: readonly string[], times = 1): Step[] {
   const ask = (): Step[] => [wake(id), ...rounds(id, voters, 2)];
   return [...[id, ...voters].map(restart), ...Array.from({ length: times }, ask).flat()];
 }
 
-/** Messages among these nodes arrive and their disks catch up, but for one that may be lazy. */
-export function talk(context: StoryContext, nodes: readonly string[], steps: number): Step {
+/** Delivers messages among these nodes and completes their writes, except possibly on one node. */
+export function exchange(context: ScenarioContext, nodes: readonly string[], steps: number): Step {
   const { random, world, isThorough = false } = context;
   const lazy = !isThorough && random() < 0.5 ? pickOne(random, nodes) : undefined;
   let left = steps;

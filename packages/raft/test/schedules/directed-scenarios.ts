@@ -1,40 +1,40 @@
 /**
- * Stories that bring a group to where one decision of the protocol matters, each from the paper,
- * the thesis, or the description of a mistake that was made. They know what Raft is, as a nemesis
- * may, and nothing of how it is implemented; a story whose cast is not there is not told.
+ * Directed scenarios that drive a cluster to a state in which one safety rule matters. Each comes
+ * from the paper, the thesis or a published bug. They rely on the protocol but not on its
+ * implementation, and are skipped if the cluster lacks the required roles.
  */
 import type { MemberChange } from '../../src/members/configuration.ts';
 import { majority } from '../../src/members/quorum.ts';
 import {
-  type Cast,
   cut,
+  exchange,
   join,
   once,
   persist,
   pickOne,
+  type Roles,
   restart,
   rounds,
+  type ScenarioContext,
   type Step,
-  type StoryContext,
   takeOver,
-  talk,
   wake,
-} from './story-steps.ts';
+} from './scenario-steps.ts';
 
-function votersOf({ world }: StoryContext, leader: string): readonly string[] {
+function votersOf({ world }: ScenarioContext, leader: string): readonly string[] {
   return world.nodes.get(leader)!.core.configuration.voters;
 }
 
-function strangersTo({ world }: StoryContext, leader: string): string[] {
+function nonMembers({ world }: ScenarioContext, leader: string): string[] {
   const { core } = world.nodes.get(leader)!;
   const { voters, learners } = core.configuration;
   return [...world.nodes.keys()].filter((id) => ![...voters, ...learners].includes(id));
 }
 
-export function splitVote(_context: StoryContext, { leader, successor, nodes }: Cast): Step[] {
+export function splitVote(_context: ScenarioContext, { leader, successor, nodes }: Roles): Step[] {
   const voters = nodes.filter((id) => id !== leader && id !== successor);
   return [
-    // Nobody remembers a leader, so the round before the vote goes well for both.
+    // After a restart no node knows a leader, so both candidates win their pre-vote.
     ...nodes.map(restart),
     ...[successor, leader].flatMap((id) => [wake(id), ...rounds(id, voters)]),
     ...rounds(successor, voters),
@@ -43,8 +43,8 @@ export function splitVote(_context: StoryContext, { leader, successor, nodes }: 
   ];
 }
 
-/** Figure 8 of the paper, with as few members as there are. */
-export function figure8(_context: StoryContext, { leader, successor, nodes }: Cast): Step[] {
+/** Figure 8 of the paper, adapted to the number of members. */
+export function figure8(_context: ScenarioContext, { leader, successor, nodes }: Roles): Step[] {
   const others = nodes.filter((id) => id !== leader && id !== successor);
   return [
     ...cut(...others),
@@ -54,12 +54,12 @@ export function figure8(_context: StoryContext, { leader, successor, nodes }: Ca
     ...join(...others),
     ...takeOver(successor, others),
     persist(successor),
-    // What it is about to tell the others is lost.
+    // Drop its outgoing messages.
     ...cut(successor),
     ...join(leader),
     ...takeOver(leader, others, 2),
     wake(leader),
-    // Elected, told where the logs part, and given the entry of the older term.
+    // Enough rounds to be elected, find the match point and replicate the older term's entry.
     ...rounds(leader, others, 5),
     ...cut(leader),
     ...join(successor),
@@ -70,40 +70,40 @@ export function figure8(_context: StoryContext, { leader, successor, nodes }: Ca
 }
 
 /** Two learners and a leader are three of five, but not a majority of three voters. */
-export function learnerQuorum(context: StoryContext, cast: Cast): Step[] {
-  const strangers = strangersTo(context, cast.leader);
-  const changes = strangers.map((id) => ({ type: 'learner', id }) as const);
-  return strangers.length < 2 ? [] : withoutTheOld(context, cast, changes);
+export function learnerQuorum(context: ScenarioContext, roles: Roles): Step[] {
+  const outsiders = nonMembers(context, roles.leader);
+  const changes = outsiders.map((id) => ({ type: 'learner', id }) as const);
+  return outsiders.length < 2 ? [] : withoutTheOld(context, roles, changes);
 }
 
-/** All voters but the leader are to be others: the old ones have a say until that is complete. */
-export function replacedVoters(context: StoryContext, cast: Cast): Step[] {
-  const strangers = strangersTo(context, cast.leader);
-  const old = votersOf(context, cast.leader).filter((id) => id !== cast.leader);
+/** Replaces all voters but the leader. The old voters count until the change is complete. */
+export function replacedVoters(context: ScenarioContext, roles: Roles): Step[] {
+  const outsiders = nonMembers(context, roles.leader);
+  const old = votersOf(context, roles.leader).filter((id) => id !== roles.leader);
   const changes = [
-    ...strangers.map((id) => ({ type: 'voter', id }) as const),
+    ...outsiders.map((id) => ({ type: 'voter', id }) as const),
     ...old.map((id) => ({ type: 'remove', id }) as const),
   ];
-  return strangers.length < 2 ? [] : withoutTheOld(context, cast, changes);
+  return outsiders.length < 2 ? [] : withoutTheOld(context, roles, changes);
 }
 
-/** A leader makes a change with the newcomers alone; the voters of before elect another leader. */
+/** A leader makes a change with only the new members, while the old voters elect another leader. */
 function withoutTheOld(
-  context: StoryContext,
-  { leader, successor }: Cast,
+  context: ScenarioContext,
+  { leader, successor }: Roles,
   changes: readonly MemberChange[],
 ): Step[] {
   const voters = votersOf(context, leader).filter((id) => id !== leader);
   if (!voters.includes(successor)) return [];
   const others = voters.filter((id) => id !== successor);
-  const newcomers = [leader, ...strangersTo(context, leader)];
+  const newcomers = [leader, ...nonMembers(context, leader)];
   const thorough = { ...context, isThorough: true };
   return [
     ...cut(...voters),
     once({ do: 'change', node: leader, changes }),
-    talk(thorough, newcomers, 30),
+    exchange(thorough, newcomers, 30),
     once({ do: 'propose', node: leader }),
-    talk(thorough, newcomers, 20),
+    exchange(thorough, newcomers, 20),
     ...cut(leader),
     ...join(...voters),
     ...takeOver(successor, others),
@@ -113,22 +113,22 @@ function withoutTheOld(
 }
 
 /**
- * Two leaders change the members, each from the configuration before, to majorities that have
- * nobody in common (Ongaro, "bug in single-server membership changes", raft-dev, 2015).
+ * Two leaders change the same configuration and reach disjoint quorums (Ongaro, "bug in
+ * single-server membership changes", raft-dev, 2015).
  */
-export function unconfirmedChange(context: StoryContext, { leader, successor }: Cast): Step[] {
+export function unconfirmedChange(context: ScenarioContext, { leader, successor }: Roles): Step[] {
   const voters = votersOf(context, leader).filter((id) => id !== leader && id !== successor);
-  const [stranger] = strangersTo(context, leader);
+  const [outsider] = nonMembers(context, leader);
   const [loyal, ...others] = voters;
-  if (stranger === undefined || loyal === undefined || others.length !== 1) return [];
+  if (outsider === undefined || loyal === undefined || others.length !== 1) return [];
   return [
-    once({ do: 'change', node: leader, changes: [{ type: 'voter', id: stranger }] }),
+    once({ do: 'change', node: leader, changes: [{ type: 'voter', id: outsider }] }),
     persist(leader),
     ...cut(leader),
     ...[successor, ...others, loyal].map(restart),
     wake(successor),
     ...rounds(successor, [...others, loyal]),
-    // Back in time to hear who is elected, and no more than that.
+    // Reconnect just long enough to learn of the new leader.
     ...join(leader),
     ...rounds(successor, [...others, loyal]),
     once({ do: 'deliver', from: successor, to: leader }),
@@ -137,12 +137,12 @@ export function unconfirmedChange(context: StoryContext, { leader, successor }: 
     ...rounds(successor, others, 5),
     ...cut(successor, ...others),
     ...join(loyal),
-    ...takeOver(leader, [loyal, stranger]),
+    ...takeOver(leader, [loyal, outsider]),
   ];
 }
 
-/** The clocks of a quorum run faster than the one by which the leader's lease ends. */
-export function slowClock(context: StoryContext, { leader }: Cast): Step[] {
+/** A quorum's clocks run faster than the clock that times the leader's lease. */
+export function slowClock(context: ScenarioContext, { leader }: Roles): Step[] {
   const { world } = context;
   const voters = votersOf(context, leader);
   const quick = voters
@@ -154,7 +154,7 @@ export function slowClock(context: StoryContext, { leader }: Cast): Step[] {
   if (world.rateOf(leader) >= world.rateOf(successor)) return [];
   const others = quick.filter((id) => id !== successor);
   return [
-    // It waits as short as it may.
+    // Use the shortest possible timeout.
     restart(successor),
     wake(leader),
     ...rounds(leader, quick, 2),
@@ -170,10 +170,10 @@ export function slowClock(context: StoryContext, { leader }: Cast): Step[] {
 }
 
 /**
- * A follower with a slow disk holds an entry that a new leader replaces; when the write before the
- * replacement is reported, an entry of that index is on its disk, and it is the old one.
+ * A new leader replaces an entry on a follower with a slow disk. When the earlier write completes,
+ * the disk has an entry at that index, but it is the old one.
  */
-export function overtakenWrite(context: StoryContext, { leader, successor }: Cast): Step[] {
+export function overtakenWrite(context: ScenarioContext, { leader, successor }: Roles): Step[] {
   const voters = votersOf(context, leader).filter((id) => id !== leader && id !== successor);
   const slow = voters.find((id) => context.world.isSlow(id));
   const [first, second] = voters.filter((id) => id !== slow);
@@ -186,11 +186,11 @@ export function overtakenWrite(context: StoryContext, { leader, successor }: Cas
     ...[successor, first, second].map(restart),
     wake(successor),
     ...rounds(successor, [first, second]),
-    // Back in time to hear who is elected.
+    // Reconnect in time to learn of the new leader.
     ...join(leader, slow),
     ...rounds(successor, [first, second]),
     once({ do: 'deliver', from: successor, to: leader }),
-    // The new term, and the entry that replaces the old one: of the two writes one is finished.
+    // Deliver the new term and the replacement entry; only one of the two writes completes.
     ...[1, 2].map(() => once({ do: 'deliver', from: successor, to: slow })),
     persist(slow, 1),
     ...[1, 2, 3].map(() => once({ do: 'deliver', from: slow, to: successor })),
@@ -201,10 +201,10 @@ export function overtakenWrite(context: StoryContext, { leader, successor }: Cas
 }
 
 /**
- * A follower is sent a snapshot, and while that goes to its disk, entries beyond it by a leader of
- * the next term, who counts on them.
+ * While a follower is staging a snapshot, the next term's leader sends it later entries and counts
+ * them as replicated.
  */
-export function lateSnapshot(context: StoryContext, { leader, successor }: Cast): Step[] {
+export function lateSnapshot(context: ScenarioContext, { leader, successor }: Roles): Step[] {
   const { world } = context;
   const voters = votersOf(context, leader).filter((id) => id !== leader && id !== successor);
   const [late, ...others] = voters;
@@ -223,11 +223,11 @@ export function lateSnapshot(context: StoryContext, { leader, successor }: Cast)
     restart(successor),
     wake(successor),
     ...rounds(successor, [late]),
-    // Back in time to hear who is elected, and no more than that.
+    // Reconnect just long enough to learn of the new leader.
     ...join(leader),
     ...rounds(successor, [late]),
     once({ do: 'deliver', from: successor, to: leader }),
-    // The entries from where the logs part.
+    // Replicate from the match point.
     ...rounds(successor, [late], 6),
     once({ do: 'stage', node: late }),
     persist(late),
@@ -236,8 +236,8 @@ export function lateSnapshot(context: StoryContext, { leader, successor }: Cast)
   ];
 }
 
-/** A heartbeat is answered late: the promise it brought began long before its answer. */
-export function lateAnswer(context: StoryContext, { leader, successor }: Cast): Step[] {
+/** A heartbeat response is delayed, so the lease it grants began long before it arrives. */
+export function lateAnswer(context: ScenarioContext, { leader, successor }: Roles): Step[] {
   const others = votersOf(context, leader).filter((id) => id !== leader);
   if (!others.includes(successor)) return [];
   const voters = others.filter((id) => id !== successor);
@@ -247,7 +247,7 @@ export function lateAnswer(context: StoryContext, { leader, successor }: Cast): 
   return [
     wake(leader),
     ...each('deliver'),
-    // Time passes, and what the leader says meanwhile is lost.
+    // Time passes while the leader's messages are dropped.
     ...Array.from({ length: silence }, () => [wake(leader), ...each('drop')]).flat(),
     ...others.map((from) => once({ do: 'deliver', from, to: leader })),
     ...cut(leader),
@@ -259,8 +259,8 @@ export function lateAnswer(context: StoryContext, { leader, successor }: Cast): 
   ];
 }
 
-/** A leader that has just been answered sleeps until another has committed, and wakes up. */
-export function sleeper(context: StoryContext, { leader, successor }: Cast): Step[] {
+/** A leader with a fresh lease is suspended until another leader has committed. */
+export function suspendedLeader(context: ScenarioContext, { leader, successor }: Roles): Step[] {
   const others = votersOf(context, leader).filter((id) => id !== leader);
   if (!others.includes(successor)) return [];
   const voters = others.filter((id) => id !== successor);
@@ -278,10 +278,10 @@ export function sleeper(context: StoryContext, { leader, successor }: Cast): Ste
 }
 
 /**
- * Two followers ask at once who would elect them. One is told so, and stands; the other hears from
- * its leader again, and only then, by a late refusal, of the term in which its vote is asked for.
+ * Two followers pre-vote concurrently. One wins and campaigns. The other hears from its leader
+ * again, and only then learns the candidate's term from a delayed rejection.
  */
-export function lateRefusal(context: StoryContext, { leader, successor }: Cast): Step[] {
+export function lateRefusal(context: ScenarioContext, { leader, successor }: Roles): Step[] {
   const [voter, ...more] = votersOf(context, leader).filter(
     (id) => id !== leader && id !== successor,
   );
@@ -299,7 +299,7 @@ export function lateRefusal(context: StoryContext, { leader, successor }: Cast):
     wake(successor),
     ...[voter, successor].map((from) => drop(from, leader)),
     deliver(successor, voter),
-    // The grant comes before the question that was asked first.
+    // The grant overtakes the earlier request.
     delay(voter, successor),
     deliver(voter, successor),
     persist(successor),
@@ -321,15 +321,18 @@ export function lateRefusal(context: StoryContext, { leader, successor }: Cast):
   ];
 }
 
-/** More clients than there may be sessions, and a member that restarts among them. */
-export function crowd(context: StoryContext, { leader, successor, nodes }: Cast): Step[] {
+/** More clients than `maxSessions`, with a member restarting between registrations. */
+export function sessionExpiry(
+  context: ScenarioContext,
+  { leader, successor, nodes }: Roles,
+): Step[] {
   const thorough = { ...context, isThorough: true };
   const act = (what: 'visit' | 'propose'): Step[] => [
     once({ do: what, node: leader }),
-    talk(thorough, nodes, 20),
-    // Only now the others learn that it is committed.
+    exchange(thorough, nodes, 20),
+    // Only now do the followers learn of the commit.
     wake(leader),
-    talk(thorough, nodes, 20),
+    exchange(thorough, nodes, 20),
   ];
   return [
     ...act('propose'),

@@ -1,4 +1,4 @@
-/** Nodes whose machines can be emptied, replaced and moved, in time that a test lets pass. */
+/** Test hosts for full nodes, which can be wiped, replaced and moved, on a manual clock. */
 import { ManualClock } from '@ds/clock/memory';
 import { seededRandom } from '@ds/sim';
 import { MemoryStore } from '@ds/storage/memory';
@@ -14,31 +14,31 @@ import {
 import { MemoryRaftLog } from '../../src/memory.ts';
 import { openWithRules } from '../../src/node/open-node.ts';
 
-interface MachineOptions extends Partial<RaftNodeOptions> {
+interface HostOptions extends Partial<RaftNodeOptions> {
   readonly maxMessageBytes?: number;
   readonly rules?: Rules;
   readonly store?: MemoryStore;
-  /** Where the transport was told that the others are. */
+  /** Peer addresses given to the transport at startup. */
   readonly links?: Readonly<Record<string, { readonly url: string }>>;
 }
 
 let networks = 0;
 
-/** Nodes on one network; what each keeps outlives it. */
-export class Machines {
+/** Nodes on one in-memory network. Their logs and stores survive restarts. */
+export class Hosts {
   readonly clock: ManualClock = new ManualClock();
   readonly network: MemoryNetwork = new MemoryNetwork({ clock: this.clock });
   readonly problems: string[] = [];
-  readonly told: string[] = [];
-  /** The transports take no address. */
+  readonly addressUpdates: string[] = [];
+  /** Makes `setPeer` throw. */
   refusesAddresses = false;
   readonly #transports = new Map<string, Transport>();
-  /** Another one for each: their groups must not be the same. */
+  /** Differs per instance, so that two clusters get different group ids. */
   readonly #random: () => number;
   readonly #onProblem: (problem: string) => unknown;
 
   constructor(onProblem?: (problem: string) => unknown, seed: number = ++networks) {
-    this.#random = seededRandom(seed, 'machines');
+    this.#random = seededRandom(seed, 'hosts');
     this.#onProblem = onProblem ?? ((problem) => this.problems.push(problem));
   }
 
@@ -53,7 +53,7 @@ export class Machines {
       store = new MemoryStore(),
       links = {},
       ...settings
-    }: MachineOptions = {},
+    }: HostOptions = {},
   ): Promise<RaftNode> {
     const joined = this.network.join(self);
     this.#transports.set(self, joined);
@@ -71,7 +71,7 @@ export class Machines {
       close: () => joined.close(),
       setPeer: (id, url) => {
         if (this.refusesAddresses) throw new RangeError('not an address');
-        this.told.push(`${self}: ${id} is at ${url}`);
+        this.addressUpdates.push(`${self}: ${id} is at ${url}`);
       },
     };
     const machine = await openKvStateMachine({
@@ -92,7 +92,7 @@ export class Machines {
     }
   }
 
-  /** The node ends, and its place on the network is free. */
+  /** Closes the node and frees its id on the network. */
   async shut(node: RaftNode): Promise<void> {
     await this.done(node.close({ transfer: false }));
     await this.#transports.get(node.self)!.close();
@@ -101,7 +101,7 @@ export class Machines {
   /** Time passes until `holds`. */
   async until(holds: () => boolean, withinMs = 20_000): Promise<void> {
     for (let ms = 0; !holds(); ms += 10) {
-      if (ms > withinMs) throw new Error('it never happens');
+      if (ms > withinMs) throw new Error('timed out waiting for the condition');
       this.clock.advance(10);
       for (let turn = 0; turn < 30; turn += 1) await Promise.resolve();
     }

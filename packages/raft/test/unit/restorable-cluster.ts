@@ -1,4 +1,4 @@
-/** Three members whose directories can be backed up, and put back. */
+/** A three-member cluster whose data directories can be backed up and restored. */
 import { MemoryStore } from '@ds/storage/memory';
 import { type Rules, raftRules } from '../../src/core/safety-rules.ts';
 import {
@@ -8,11 +8,11 @@ import {
   type RaftNode,
 } from '../../src/index.ts';
 import { MemoryRaftLog } from '../../src/memory.ts';
-import { Machines } from './machines.ts';
+import { Hosts } from './hosts.ts';
 
 export const ALL: readonly string[] = ['a', 'b', 'c'];
 
-/** What a backup of the directory holds. */
+/** Takes a backup of a log. */
 export function copyOf(log: RaftLog): RaftLog {
   const { hardState, base, lastIndex, configurations } = log.recovered();
   const copy = new MemoryRaftLog();
@@ -22,21 +22,21 @@ export function copyOf(log: RaftLog): RaftLog {
   return copy;
 }
 
-/** Three members, and what each keeps: any of them can be shut, and opened with other data. */
-export class Restorable {
-  readonly machines: Machines;
+/** Any member can be stopped and reopened with other data. */
+export class RestorableCluster {
+  readonly hosts: Hosts;
   readonly #rules: Partial<Rules>;
   readonly #logs = new Map(ALL.map((id) => [id, new MemoryRaftLog() as RaftLog]));
   readonly #stores = new Map(ALL.map((id) => [id, new MemoryStore()]));
 
   constructor(seed: number, rules: Partial<Rules> = {}) {
-    this.machines = new Machines(undefined, seed);
+    this.hosts = new Hosts(undefined, seed);
     this.#rules = rules;
   }
 
   open(...ids: string[]): Promise<RaftNode[]> {
     const rules = { ...raftRules, ...this.#rules };
-    return Promise.all(ids.map((id) => this.machines.open(id, ALL, { ...this.kept(id), rules })));
+    return Promise.all(ids.map((id) => this.hosts.open(id, ALL, { ...this.kept(id), rules })));
   }
 
   kept(id: string): { readonly log: RaftLog; readonly store: MemoryStore } {
@@ -44,15 +44,15 @@ export class Restorable {
   }
 
   async shut(nodes: readonly RaftNode[]): Promise<void> {
-    for (const node of nodes) await this.machines.shut(node);
+    for (const node of nodes) await this.hosts.shut(node);
   }
 
   /** A command is acknowledged, and applied by all of `nodes`. */
   async write(value: number, nodes: readonly RaftNode[]): Promise<void> {
-    const leader = await this.machines.leader(...nodes);
-    await this.machines.done(leader.propose(Uint8Array.of(value)));
+    const leader = await this.hosts.leader(...nodes);
+    await this.hosts.done(leader.propose(Uint8Array.of(value)));
     const { lastIndex } = leader.status();
-    await this.machines.until(() => nodes.every((node) => node.status().appliedIndex >= lastIndex));
+    await this.hosts.until(() => nodes.every((node) => node.status().appliedIndex >= lastIndex));
   }
 
   backUp(id: string): RaftLog {
