@@ -76,8 +76,8 @@ interface Leadership {
 
 export function notLeader(core: Leadership): RaftError {
   const leaderHint = core.transferringTo ?? core.leader;
-  const text = leaderHint === undefined ? 'no leader is known' : `the leader is '${leaderHint}'`;
-  return new RaftError('RAFT_NOT_LEADER', `this node is not the leader: ${text}`, { leaderHint });
+  const text = leaderHint === undefined ? 'no leader is known' : `'${leaderHint}' leads`;
+  return new RaftError('RAFT_NOT_LEADER', `this node does not lead: ${text}`, { leaderHint });
 }
 
 export function overloaded(what: string, retryAfterMs: number): RaftError {
