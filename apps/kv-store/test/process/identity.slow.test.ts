@@ -32,7 +32,7 @@ describe('a cluster knows its own', () => {
     const alone = new Program('server', [...servers.argsOf(lost), '--join']);
     await alone.says(`${lost} is ready`);
     const endpoint = servers.endpoints[servers.ids.indexOf(lost)]!;
-    const known = `the group knows '${lost}' with another disk`;
+    const known = `the cluster has recorded another disk for '${lost}'`;
     let status = await dskv(['--endpoints', endpoint, 'status']);
     while (!status.out.includes(known)) status = await dskv(['--endpoints', endpoint, 'status']);
     expect(status.out).toContain('no member');

@@ -62,7 +62,7 @@ it('a member that cannot open leaves neither its port nor its files taken', asyn
   const other = open({ directory, name: 'another' });
   await expect(other).rejects.toMatchObject({
     code: 'RAFT_WRONG_IDENTITY',
-    message: expect.stringContaining('open it under those names, or take another directory'),
+    message: expect.stringContaining('open it under those names, or use another directory'),
   });
   await (await open({ directory })).close();
 });
