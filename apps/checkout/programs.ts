@@ -1,4 +1,4 @@
-/** The programs of this app, side by side in `dist`. */
+/** The entry points of this app, all built into `dist`. */
 export const PROGRAMS: Readonly<Record<string, string>> = {
   demo: 'src/demo/main.ts',
   ledger: 'src/ledger-service.ts',

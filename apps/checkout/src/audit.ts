@@ -1,11 +1,11 @@
-/** Holds the books of all services against what was ordered: to the cent, and to the piece. */
+/** Reconciles the books of all services with the orders, to the cent and to the item. */
 import type { Order } from './checkout.ts';
 import type { Details } from './order-book.ts';
 
 export interface Books {
   readonly orders: readonly Details[];
   readonly sales: readonly { readonly key: string; readonly value: number }[];
-  /** What each account has, and had at the very beginning. */
+  /** The opening and current balances of each ledger. */
   readonly goods: Accounts;
   readonly money: Accounts;
   readonly parcels: Accounts;
@@ -16,14 +16,15 @@ export interface Accounts {
   readonly now: Readonly<Record<string, number>>;
 }
 
-/** A sentence for each thing that is not right; none when all is. */
+/** Returns one message per discrepancy. */
 export function audit(asked: readonly Order[], books: Books): string[] {
   const faults: string[] = [];
   const byId = new Map(books.orders.map((each) => [each.id, each]));
   for (const { id } of asked) {
     const status = byId.get(id)?.status;
     const hasEnded = status === 'completed' || status === 'cancelled';
-    if (!hasEnded) faults.push(`order ${id} has not ended: ${status ?? 'nobody knows it'}`);
+    if (!hasEnded)
+      faults.push(`order ${id} has not ended: ${status ?? 'unknown to the order service'}`);
   }
   const completed = books.orders.filter(({ status }) => status === 'completed');
   const expected = {
@@ -35,7 +36,7 @@ export function audit(asked: readonly Order[], books: Books): string[] {
     const { now } = books[name as keyof typeof expected];
     for (const account of new Set([...accounts.keys(), ...Object.keys(now)])) {
       const [due = 0, found = 0] = [accounts.get(account), now[account]];
-      if (due !== found) faults.push(`${name}: '${account}' has ${found}, and should have ${due}`);
+      if (due !== found) faults.push(`${name}: '${account}' has ${found}, expected ${due}`);
     }
   }
   const perDay = new Map<string, number>();
@@ -43,12 +44,12 @@ export function audit(asked: readonly Order[], books: Books): string[] {
   for (const day of new Set([...perDay.keys(), ...books.sales.map(({ key }) => key)])) {
     const found = books.sales.find(({ key }) => key === day)?.value ?? 0;
     const due = perDay.get(day) ?? 0;
-    if (due !== found) faults.push(`sales of ${day}: ${found}, and should be ${due}`);
+    if (due !== found) faults.push(`sales of ${day}: ${found}, expected ${due}`);
   }
   return faults;
 }
 
-/** What each account should have when these orders, and no others, have taken from it. */
+/** The expected balances after exactly these orders. */
 function taken(
   { opening }: Accounts,
   orders: readonly Order[],

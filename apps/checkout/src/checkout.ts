@@ -1,6 +1,6 @@
 /**
- * The one thing that this shop does: an order takes goods from the shelf and money from its
- * customer, and then a parcel leaves. Or the customer gets the money back, and the shelf the goods.
+ * The checkout saga: reserves goods, charges the customer and ships a parcel. If a step fails
+ * before shipping, it refunds the money and restocks the goods.
  */
 import { type DecidedSaga, saga } from '@ds/saga';
 import { ask, type Reach } from './http.ts';
@@ -11,11 +11,11 @@ export interface Order {
   readonly item: string;
   readonly quantity: number;
   readonly cents: number;
-  /** As in `'2030-01-31'`. */
+  /** An ISO date, such as `'2030-01-31'`. */
   readonly day: string;
 }
 
-/** Where the services are. */
+/** The URLs of the services. */
 export type Addresses = Readonly<Record<'orders' | 'goods' | 'money' | 'parcels', string>>;
 
 export function checkout(addresses: Addresses): DecidedSaga<Order, object> {

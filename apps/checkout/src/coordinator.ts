@@ -1,4 +1,4 @@
-/** Sees every order through, as a process: `node coordinator.js PORT DIRECTORY TOKEN ADDRESSES`. */
+/** The saga coordinator process: `node coordinator.js PORT DIRECTORY TOKEN ADDRESSES`. */
 import { openSagas, SagaError } from '@ds/saga';
 import { operatorPage } from '@ds/saga/operators';
 import { nodeFileSystem } from '@ds/storage/node';
@@ -20,7 +20,7 @@ const STATES = ['ready', 'asleep', 'parked'] as const;
 const routes = {
   start: async (order: Order) => void (await sagas.start(definition, order.id, order)),
   unfinished: async () => {
-    // All lists of one moment: a saga that wakes up between two of them would be in neither.
+    // Reads all lists in one tick, or a saga that wakes between two reads would be in neither.
     const lists = STATES.map((state) => sagas.list({ state, limit: 10_000 }));
     const [ready, asleep, parked] = await Promise.all(lists);
     return { running: ready!.length + asleep!.length, parked: parked!.map(({ id }) => id) };
@@ -29,7 +29,7 @@ const routes = {
     try {
       await sagas.retry(id);
     } catch (error) {
-      // Somebody has helped it already.
+      // The saga is no longer parked.
       if (!(error instanceof SagaError) || error.code !== 'SAGA_NOT_POSSIBLE') throw error;
     }
   },

@@ -1,4 +1,4 @@
-/** How the processes of the shop talk: JSON over HTTP, with all that can go wrong. */
+/** JSON-over-HTTP calls between the shop's processes, with fault injection. */
 import { createServer, type IncomingMessage, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
@@ -8,12 +8,12 @@ export interface Reach {
   readonly signal: AbortSignal;
 }
 
-/** Says that nothing has happened, and that asking again is useless. */
+/** Thrown by a route to reject a request permanently, without any effect. */
 export class Refused extends Error {}
 
-/** The service has answered, and not with a result. */
+/** An error response from a service. */
 export class ServiceError extends Error {
-  /** Whether it only cannot do it at the moment. */
+  /** Whether a retry may succeed. */
   readonly isTransient: boolean;
 
   constructor(message: string, status: number) {
@@ -37,15 +37,15 @@ export async function ask(url: string, body: unknown, signal?: AbortSignal): Pro
 export type Routes = Readonly<Record<string, (body: never) => unknown>>;
 
 export interface ServeOptions {
-  /** 0 for a free one. */
+  /** 0 picks a free port. */
   readonly port: number;
-  /** How many of a hundred requests fail, half of them after they were carried out. */
+  /** The percentage of requests that fail, half of them after taking effect. */
   readonly failures?: number;
-  /** Takes what is under no route. @default answers 404 */
+  /** Handles unmatched routes. @default responds with 404 */
   readonly otherwise?: RequestListener;
 }
 
-/** Serves `routes` by POST; resolves with the port. */
+/** Serves `routes` over HTTP, and resolves with the port. */
 export async function serve(routes: Routes, options: ServeOptions): Promise<number> {
   const { port, failures = 0, otherwise = notFound } = options;
   const server = createServer(async (request, response) => {
@@ -53,14 +53,14 @@ export async function serve(routes: Routes, options: ServeOptions): Promise<numb
     if (!Object.hasOwn(routes, name)) return otherwise(request, response);
     const luck = Math.random() * 100;
     const answer = (status: number, body: object): void => {
-      // The reply is lost, and nobody but this process knows that all went well.
+      // Injects a lost response: the request was processed, but the caller cannot know.
       if (luck < failures / 2) request.socket.destroy();
       else
         response
           .writeHead(status, { 'Content-Type': 'application/json' })
           .end(JSON.stringify(body));
     };
-    if (luck > 100 - failures / 2) return answer(503, { error: 'out of order for a moment' });
+    if (luck > 100 - failures / 2) return answer(503, { error: 'temporarily unavailable' });
     try {
       answer(200, { result: (await routes[name]!((await bodyOf(request)) as never)) ?? null });
     } catch (error) {

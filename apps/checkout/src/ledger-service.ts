@@ -1,4 +1,4 @@
-/** Goods, money or parcels, as a process: `node ledger.js PORT DIRECTORY FAILURES OPENING`. */
+/** The process for one ledger: `node ledger.js PORT DIRECTORY FAILURES OPENING`. */
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
 import { serve } from './http.ts';

@@ -1,9 +1,9 @@
 /**
- * Who has how much: goods on the shelf, money of customers, stamps for parcels. Amounts only move
- * from one account to another, so that their sum never changes.
+ * A double-entry ledger for goods, money or stamps. Amounts only move between accounts, so their
+ * sum is constant.
  *
- * Each move has an id, and happens once, however often it is asked for. What was taken back stays
- * so, also when the request for it comes late.
+ * Moves are idempotent by id. A reversed move stays reversed, even if its request arrives after the
+ * reversal.
  */
 import { type Journal, openJournal } from '@ds/journal';
 import type { KeyValueStore, Reader, Transaction } from '@ds/storage';
@@ -30,7 +30,7 @@ export class Ledger {
     this.#store = store;
   }
 
-  /** @param opening what each account has at the very beginning */
+  /** @param opening the opening balances */
   static async open(
     store: KeyValueStore,
     opening: Readonly<Record<string, number>>,
@@ -42,7 +42,7 @@ export class Ledger {
     return ledger;
   }
 
-  /** @throws {Refused} for good: the same move does not happen later, when there is enough. */
+  /** @throws {Refused} permanently: a retry of the move fails even if funds have arrived since */
   async move({ id, from, to, amount }: Move): Promise<void> {
     const refused = bytes(`back/${id}`);
     await this.#once(`${id}/move`, { from, to, amount }, (own) => {
@@ -59,7 +59,7 @@ export class Ledger {
     if (reason) throw new Refused(text(reason));
   }
 
-  /** Takes a move back, or sees to it that it never happens. */
+  /** Reverses a move or, if it has not arrived yet, prevents it. */
   async back({ id }: Pick<Move, 'id'>): Promise<void> {
     await this.#once(`${id}/back`, {}, (own) => {
       own.put(bytes(`back/${id}`), bytes('it was taken back'));
@@ -82,7 +82,7 @@ export class Ledger {
     return this.#journal.close();
   }
 
-  /** Record and change are one commit. Where the record is there already, nothing changes. */
+  /** Commits the record and the change atomically. A duplicate record changes nothing. */
   async #once(id: string, data: object, change: (own: Transaction) => void): Promise<void> {
     const records = [{ type: id.split('/').at(-1)!, id, data }];
     await this.#journal.append([{ stream: 'moves', records }], { with: change });

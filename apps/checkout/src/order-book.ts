@@ -1,4 +1,4 @@
-/** Orders as events, and the two read models that follow from them. */
+/** The event-sourced order aggregate and its two read models. */
 import { type Aggregate, aggregate, type Projection, projection } from '@ds/eventstore';
 import type { Order } from './checkout.ts';
 
@@ -12,14 +12,14 @@ export const order: Aggregate<Status, OrderCommand, OrderEvent> = aggregate('ord
   decide: ({ type, ...known }: OrderCommand, status): OrderEvent => {
     if (type === 'place' && status === 'new') return { type: 'placed', ...known };
     if (type === 'complete' && status === 'placed') return { type: 'completed', ...known };
-    // Also one that never came: if it comes late, it is refused.
+    // Also cancels an order that was never placed, so that a late `place` is rejected.
     if (type === 'cancel' && status !== 'completed') return { type: 'cancelled', ...known };
-    throw new Error(`an order that is ${status} takes no '${type}'`);
+    throw new Error(`cannot ${type} an order that is ${status}`);
   },
   evolve: (_, { type }): Status => type,
 });
 
-/** All orders, by their ids. */
+/** All orders by id. */
 export const details: Projection<Details | null> = projection('order-details', {
   of: order,
   inline: true,

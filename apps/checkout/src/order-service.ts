@@ -1,4 +1,4 @@
-/** The book of orders, as a process: `node orders.js PORT DIRECTORY FAILURES`. */
+/** The order service process: `node orders.js PORT DIRECTORY FAILURES`. */
 import { openEventStore } from '@ds/eventstore';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
@@ -14,10 +14,10 @@ const execute =
   (type: OrderCommand['type']) =>
   async (given: Order): Promise<void> => {
     try {
-      // With an id it counts once, however often it is sent.
+      // The command id makes retries idempotent.
       await events.execute(order, given.id, { type, ...given }, { id: `${given.id}/${type}` });
     } catch (error) {
-      // What `decide` has thrown; that of a full disk has a code.
+      // Errors from `decide` are rejections. Storage errors, such as a full disk, have a code.
       throw 'code' in (error as Error) ? error : new Refused((error as Error).message);
     }
   };

@@ -1,4 +1,4 @@
-/** The ledger that goods, money and parcels are kept in, and the audit over all books. */
+/** Tests of the ledger, the HTTP calls and the audit. */
 import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
 import { audit, type Books } from '../src/audit.ts';
@@ -12,7 +12,7 @@ const move = { id: 'order-1', from: 'tea', to: 'sold', amount: 2 };
 describe('a ledger', () => {
   const open = (store = new MemoryStore()): Promise<Ledger> => Ledger.open(store, { tea: 3 });
 
-  it('moves once, however often it is asked, also after it was opened again', async () => {
+  it('applies a repeated move once, also after reopening', async () => {
     const store = new MemoryStore();
     for (let life = 0; life < 2; life += 1) {
       const ledger = await open(store);
@@ -22,7 +22,7 @@ describe('a ledger', () => {
     }
   });
 
-  it('gives back once, and refuses what comes after it was given back', async () => {
+  it('reverses a move once, and rejects a move that arrives after its reversal', async () => {
     const ledger = await open();
     await ledger.move(move);
     for (let time = 0; time < 2; time += 1) await ledger.back(move);
@@ -32,13 +32,13 @@ describe('a ledger', () => {
     await expect(ledger.move({ ...move, id: 'order-2' })).rejects.toThrow('taken back');
   });
 
-  it('refuses what is not there, and nothing has moved', async () => {
+  it('rejects an overdraft and changes nothing', async () => {
     const ledger = await open();
     await expect(ledger.move({ ...move, amount: 4 })).rejects.toThrow('tea has too little left');
     expect(ledger.balances()).toEqual({ tea: 3 });
   });
 
-  it('refuses for good: a request that comes late moves nothing, though there is enough now', async () => {
+  it('keeps rejecting a rejected move after funds have arrived', async () => {
     const ledger = await open();
     await ledger.move(move);
     const late = { ...move, id: 'order-2' };
@@ -49,12 +49,12 @@ describe('a ledger', () => {
   });
 });
 
-it('a service answers also what it does not know', async () => {
+it('a service responds with 404 to an unknown route', async () => {
   const port = await serve({}, { port: 0 });
   expect((await fetch(`http://127.0.0.1:${port}/nothing`)).status).toBe(404);
 });
 
-it('the shop asks again whoever is out of order, and takes a refusal for an answer', async () => {
+it('the shop retries transient failures, but not rejections', async () => {
   let asked = 0;
   const refuse = (error: Error) => () => {
     asked += 1;
@@ -67,7 +67,7 @@ it('the shop asks again whoever is out of order, and takes a refusal for an answ
   await expect(shop.ask('goods', 'back')).rejects.toThrow('500 broken');
   await expect(shop.ask('goods', 'nothing')).rejects.toThrow('404');
   expect(asked).toBe(2);
-  // Half of its requests fail, and half of these were carried out.
+  // Half of its requests fail, and half of those take effect.
   shop.workers.money.port = await serve({ ping: () => 'pong' }, { port: 0, failures: 50 });
   for (let i = 0; i < 20; i += 1) expect(await shop.ask('money', 'ping')).toBe('pong');
   await shop.close();
@@ -89,11 +89,11 @@ describe('the audit', () => {
     parcels: { opening: { stamps: 9 }, now: { stamps: 8, sent: 1 } },
   };
 
-  it('finds nothing where all is right', () => expect(audit(asked, books)).toEqual([]));
+  it('finds no discrepancy in correct books', () => expect(audit(asked, books)).toEqual([]));
 
   it.each<[string, Partial<Books>, RegExp]>([
-    ['an order that nobody knows', { orders: books.orders.slice(0, 1) }, /order 2 has not ended/],
-    ['goods that are gone', { goods: { ...books.goods, now: { tea: 1, sold: 2 } } }, /'tea' has 1/],
+    ['an unknown order', { orders: books.orders.slice(0, 1) }, /order 2 has not ended/],
+    ['missing goods', { goods: { ...books.goods, now: { tea: 1, sold: 2 } } }, /'tea' has 1/],
     ['a double charge', { money: { ...books.money, now: { ada: 200, shop: 1_800 } } }, /'ada' has/],
     ['a second parcel', { parcels: { ...books.parcels, now: { stamps: 7, sent: 2 } } }, /'sent'/],
     ['a sale that was counted twice', { sales: [{ key: '2030-01-01', value: 1_800 }] }, /sales of/],

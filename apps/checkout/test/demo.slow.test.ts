@@ -1,4 +1,4 @@
-/** The demo as its users run it: real processes, killed at random, and its page in Chromium. */
+/** End-to-end test of the demo: real processes, killed at random, and the page in Chromium. */
 import { fileURLToPath } from 'node:url';
 import { BuiltDemo, type RunningDemo, requireChromium } from '@ds/demo/built';
 import { chromium } from 'playwright-core';
@@ -18,7 +18,7 @@ afterAll(() => built?.remove());
 
 function run(...args: string[]): RunningDemo {
   const demo = built.run(args);
-  // Also when the test has failed.
+  // Also runs if the test fails.
   onTestFinished(async () => {
     demo.signal('SIGINT');
     await demo.exited;
@@ -28,7 +28,7 @@ function run(...args: string[]): RunningDemo {
   return demo;
 }
 
-it('sees every order through while processes die, and all books balance', async () => {
+it('finishes every order while processes are killed, and all books balance', async () => {
   const demo = run('--headless', '--json', '--orders', '200');
   expect([await demo.exited, demo.output]).toEqual([0, expect.stringContaining('balance')]);
   const result = demo.result<Result>();
@@ -37,7 +37,7 @@ it('sees every order through while processes die, and all books balance', async 
   expect(result.completed).toBeGreaterThan(100);
 }, 120_000);
 
-it('ends with 2 and a sentence for options that make no sense', async () => {
+it('exits with 2 and an error message for invalid options', async () => {
   const demo = run('--orders', 'many');
   expect([await demo.exited, demo.output]).toEqual([2, expect.stringMatching(/whole number/)]);
 });
@@ -55,15 +55,17 @@ it.skipIf(executablePath === undefined)(
     const complaints: string[] = [];
     page.on('pageerror', ({ message }) => complaints.push(message));
     await page.goto(await demo.url());
-    await page.getByText(/^\d+ orders, and every cent is there/).waitFor({ timeout: 60_000 });
+    await page
+      .getByText(/^\d+ orders, and every cent is accounted for/)
+      .waitFor({ timeout: 60_000 });
     await page.getByTitle('Kill money').click();
     await page
       .getByTitle('Kill money')
       .getByText(/killed [1-9]/)
       .waitFor({ timeout: 60_000 });
-    await page.getByText('Together it is what it was').waitFor();
+    await page.getByText('The total is unchanged').waitFor();
     const sagas = (await page.locator('#sagas').getAttribute('href'))!;
-    // Its process may just have been killed, as any other.
+    // The coordinator may have just been killed.
     const open = (): Promise<boolean> =>
       page.goto(sagas).then(
         () => true,

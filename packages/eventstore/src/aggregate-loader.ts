@@ -1,11 +1,11 @@
 /**
- * The states of aggregates, from their events.
+ * Loads the state of an aggregate by replaying its events.
  *
- * A state is never taken on trust. What was kept of it, in memory or as a snapshot, says which
- * event was its last one. Reading begins with that very event and goes on to the newest, so a
- * decision rests on all that had happened when it was asked for.
+ * A cached state or snapshot is always validated. It names its last event, and the read starts at
+ * that event and continues to the end of the stream. A decision therefore reflects all events that
+ * existed when it was requested.
  *
- * Cost: one short reading; after a pause also a snapshot and the events behind it.
+ * Cost: one short read; on a cache miss, also a snapshot and the events after it.
  */
 import type { Journal, JournalError, JournalRecord, ReadOptions } from '@ds/journal';
 import type { KeyValueStore } from '@ds/storage';
@@ -20,17 +20,17 @@ export interface AggregateLoaderOptions {
   readonly journal: Pick<Journal, 'read'>;
   readonly store: KeyValueStore;
   readonly rules: EventRules;
-  /** How many states are kept in memory. */
+  /** Capacity of the state cache. */
   readonly cachedStates: number;
   readonly onProblem: (problem: unknown) => void;
 }
 
 export interface CachedState<State> extends VersionedState<State> {
-  /** The version of the newest snapshot; 0 without one. */
+  /** The version of the newest snapshot; 0 if there is none. */
   readonly snapshotVersion: number;
 }
 
-/** Which part of a history. */
+/** A point in an aggregate's history: a version or a wall-clock time. */
 export interface AsOf {
   readonly version?: number | undefined;
   readonly atMs?: number | undefined;
@@ -38,14 +38,14 @@ export interface AsOf {
 
 export class AggregateLoader {
   readonly #options: AggregateLoaderOptions;
-  /** The one that was used last comes last. */
+  /** LRU cache, with the most recently used entry last. */
   readonly #cache = new Map<string, CachedState<unknown>>();
 
   constructor(options: AggregateLoaderOptions) {
     this.#options = options;
   }
 
-  /** The state after all events that the stream has now. */
+  /** Returns the state after all events of the stream. */
   async current<State, Event extends DomainEvent>(
     aggregate: Aggregate<State, never, Event>,
     stream: string,
@@ -57,10 +57,10 @@ export class AggregateLoader {
       this.keep(aggregate, stream, kept);
       return kept;
     }
-    throw new Error('a history can always be read from its beginning');
+    throw new Error('unreachable: a replay from the first event cannot be stale');
   }
 
-  /** The state after the first events only: up to a version, or to a time. */
+  /** Returns the state as of a version or a time. */
   async past<State, Event extends DomainEvent>(
     aggregate: Aggregate<State, never, Event>,
     stream: string,
@@ -73,7 +73,7 @@ export class AggregateLoader {
     throw new RangeError(`'${stream}' has version ${versioned!.version}, and not yet ${version}`);
   }
 
-  /** Keeps a state in memory, and from time to time as a snapshot. */
+  /** Caches a state, and writes a snapshot when one is due. */
   keep<State, Event extends DomainEvent>(
     aggregate: Aggregate<State, never, Event>,
     stream: string,
@@ -81,7 +81,7 @@ export class AggregateLoader {
   ): void {
     const { cachedStates, store, onProblem } = this.#options;
     const isDue = kept.version - kept.snapshotVersion >= aggregate.snapshotEvery;
-    // Nobody waits for it: without it the next program reads more, and that is all.
+    // Not awaited: a lost snapshot only makes the next load slower.
     if (isDue) writeSnapshot(store, aggregate, stream, kept).catch(onProblem);
     this.#cache.delete(stream);
     this.#cache.set(stream, isDue ? { ...kept, snapshotVersion: kept.version } : kept);
@@ -99,7 +99,7 @@ export class AggregateLoader {
       await writeSnapshot(this.#options.store, aggregate, stream, versioned);
   }
 
-  /** Where reading may begin, the nearest first. */
+  /** Yields the starting points for a replay: the cache, the snapshot, the initial state. */
   *#starts<State, Event extends DomainEvent>(
     aggregate: Aggregate<State, never, Event>,
     stream: string,
@@ -114,21 +114,21 @@ export class AggregateLoader {
     yield beginning(aggregate);
   }
 
-  /** Undefined when the last event of `start` is no longer where it was. */
+  /** Returns `undefined` if `start` is stale because its last event is no longer in the stream. */
   async #readOn<State, Event extends DomainEvent>(
     aggregate: Aggregate<State, never, Event>,
     stream: string,
     start: VersionedState<State>,
     isWanted: (record: JournalRecord) => boolean = () => true,
   ): Promise<VersionedState<State> | undefined> {
-    // The last event of `start` comes once more, to be recognized.
+    // Re-reads the last event of `start` to validate it.
     const options = { stream, after: Math.max(0, start.version - 1) };
     try {
       return await this.#fold(aggregate, start, options, isWanted);
     } catch (error) {
       if ((error as JournalError).code !== 'JOURNAL_REMOVED') throw error;
       if (start.version > 0) return undefined;
-      const message = `the first events of '${stream}' were removed, and no snapshot replaces them`;
+      const message = `the first events of '${stream}' were removed, and no snapshot covers them`;
       throw new EventStoreError('EVENTSTORE_EVENTS_REMOVED', message, { cause: error, stream });
     }
   }

@@ -1,8 +1,8 @@
 /**
- * An aggregate is what one decision needs to know: an order, an account, a cart.
+ * An aggregate is a consistency boundary, such as an order, an account or a cart.
  *
- * It is a pair of pure functions. `decide` turns a command and the state into events, or refuses by
- * throwing; `evolve` turns a state and an event into the next state. Neither knows of a store.
+ * It consists of two pure functions. `decide` turns a command and the state into events, or rejects
+ * the command by throwing. `evolve` turns a state and an event into the next state.
  *
  * Source: J. Chassaing, "Functional Event Sourcing Decider" (2021).
  */
@@ -26,49 +26,49 @@ import { type DomainEvent, readEvent, type Upcaster, type Upcasters } from './st
 
 type OneOrMore = DomainEvent | readonly DomainEvent[];
 
-/** What `decide` may lead to: its events follow from what it returns, and are named nowhere else. */
+/** The event type, inferred from the return type of `decide`. */
 type EventIn<Decided> = Decided extends readonly (infer Event extends DomainEvent)[]
   ? Event
   : Extract<Decided, DomainEvent>;
 
-/** `T`, where the compiler does not look for what it is. */
+/** `T`, excluded from type inference. */
 type Settled<T> = [T][T extends unknown ? 0 : never];
 
 export interface AggregateOptions<State, Command, Decided extends OneOrMore> {
-  /** Before the first event. What JSON can hold, as every state. */
+  /** The state before the first event. Like every state, it must be JSON data. */
   readonly initialState: State;
   /**
-   * Returns what happens, `[]` for nothing, or throws to refuse. It is called again when somebody
-   * else was faster, so it changes nothing, and neither waits nor asks for time or chance: put what
-   * it needs into the command.
+   * Returns the resulting events (`[]` for none), or throws to reject the command. It is called
+   * again after a version conflict, so it must be pure and synchronous. Pass time and randomness in
+   * the command.
    */
   decide(command: Command, state: State): Decided;
-  /** Returns the next state, and changes neither the old one nor the event. */
+  /** Returns the next state. Must not mutate the state or the event. */
   evolve(state: State, event: EventIn<Settled<Decided>>): State;
   /**
-   * For each type whose events have changed their shape: functions from the first shape to the
-   * second, from the second to the third, and so on. Old events stay as they are, and pass through
-   * these when they are read. One that returns another type renames the event.
+   * Upcasters by event type: functions from the first schema version to the second, from the second
+   * to the third, and so on. They are applied on read, and stored events never change. An upcaster
+   * that returns a different type renames the event.
    */
   readonly upcast?: Readonly<Record<string, readonly Upcaster[]>> | undefined;
-  /** After so many events the state is kept, so that older ones need not be read. @default 100 */
+  /** The number of events between snapshots. @default 100 */
   readonly snapshotEvery?: number | undefined;
   /**
-   * Raise it when `evolve` gives other states although its own text is the same, since a function
-   * that it calls has changed: snapshots of another revision are not used.
+   * Increment it to invalidate snapshots when `evolve` changes behaviour without a change to its
+   * source text, for example through a function that it calls.
    * @default 0
    */
   readonly revision?: number | undefined;
 }
 
-/** Where events of a type come from: what projections are told. */
+/** A source of events for projections. */
 export interface Source<Event extends DomainEvent = DomainEvent> {
   readonly name: string;
-  /** An event as the program knows it today, whatever shape it was stored in. */
+  /** Decodes a record and upcasts it to the current schema. */
   readonly read: (record: JournalRecord) => Event;
 }
 
-/** Made by {@link aggregate}. */
+/** Created by {@link aggregate}. */
 export interface Aggregate<State, Command, Event extends DomainEvent> extends Source<Event> {
   readonly initialState: State;
   readonly decide: (command: Command, state: State) => Event | readonly Event[];
@@ -78,20 +78,20 @@ export interface Aggregate<State, Command, Event extends DomainEvent> extends So
   readonly revision: number;
 }
 
-/** The events of an aggregate, or of several: `EventOf<typeof order>`. */
+/** The event type of one or more aggregates: `EventOf<typeof order>`. */
 export type EventOf<Sources> = Sources extends readonly (infer One)[]
   ? EventOf<One>
   : Sources extends Source<infer Event>
     ? Event
     : never;
 
-/** What a command has led to. */
+/** The events that a command produces, and the resulting state. */
 export interface Decision<State, Event> {
   readonly events: readonly Event[];
   readonly state: State;
 }
 
-/** The category of its streams, and so without the slash that ends one. */
+/** The name is the category of the aggregate's streams, so it must not contain a slash. */
 const shortName = word(100);
 export const sourceName: Validator<string> = validator(
   `${shortName.words}, and without a slash`,
@@ -101,13 +101,13 @@ export const sourceName: Validator<string> = validator(
 
 const functions = object<Aggregate<unknown, never, DomainEvent>>('', 'decide', 'evolve', 'read');
 export const aggregateKind: Validator<Aggregate<unknown, never, DomainEvent>> = validator(
-  'an aggregate, made by aggregate()',
+  'an aggregate created by aggregate()',
   (value) => functions.accepts(value) && sourceName.accepts((value as Source).name),
 );
 
-const something: Validator = validator('what JSON can hold', (value) => value !== undefined);
+const something: Validator = validator('JSON data', (value) => value !== undefined);
 const upcasterLists: Validator<Readonly<Record<string, readonly Upcaster[]>>> = validator(
-  'an object with a list of functions for each type',
+  'an object that maps each event type to an array of functions',
   (value) =>
     Object.prototype.toString.call(value) === '[object Object]' &&
     Object.values(value as object).every((list) => {
@@ -125,8 +125,8 @@ const FIELDS: Fields<AggregateOptions<unknown, never, OneOrMore>> = {
 };
 
 /**
- * Defines an aggregate. The events of `order` number 17 are the stream `order/17` of the journal.
- * @param name names all of its kind, and stays for ever
+ * Defines an aggregate. The events of `order` 17 form the journal stream `order/17`.
+ * @param name identifies the aggregate type in storage, so it must never change
  */
 export function aggregate<State, Command, const Decided extends OneOrMore>(
   name: string,
@@ -136,7 +136,7 @@ export function aggregate<State, Command, const Decided extends OneOrMore>(
   argument('aggregate: the name', name, sourceName);
   const given = checkOptions<object>('aggregate', options, FIELDS) as typeof options;
   const { upcast = {}, snapshotEvery = 100, revision = 0 } = given;
-  // The same functions, told in terms of the events alone.
+  // The same functions, typed by the event union.
   const { decide, evolve } = given as unknown as Aggregate<State, Command, Event>;
   const initialState = frozenCopy('aggregate: initialState', given.initialState);
   const upcasters = new Map(Object.entries(upcast));
@@ -145,8 +145,8 @@ export function aggregate<State, Command, const Decided extends OneOrMore>(
 }
 
 /**
- * What a command leads to. An event that `evolve` cannot take is refused here, before anybody
- * stores it.
+ * Runs `decide` and then `evolve`, so that an event on which `evolve` throws is rejected before it
+ * is stored.
  */
 export function decideOn<State, Command, Event extends DomainEvent>(
   aggregate: Aggregate<State, Command, Event>,
@@ -154,20 +154,20 @@ export function decideOn<State, Command, Event extends DomainEvent>(
   state: State,
 ): Decision<State, Event> {
   const who = `decide of '${aggregate.name}'`;
-  const advice = 'await before you execute, and put what you have learned into the command';
+  const advice = 'await before calling execute, and pass the result in the command';
   const decided = requireSync(who, aggregate.decide(command, state), advice);
   const list: readonly Event[] = Array.isArray(decided) ? decided : [decided];
   const events = list.map((event) => {
     if (typeof event?.type === 'string') return frozenCopy(`${who}: the event`, event);
-    const wanted = "an event, such as { type: 'paid' }, or a list of events; [] for none";
-    throw new TypeError(`${who} has to return ${wanted}; got ${show(event)}`);
+    const wanted = "an event such as { type: 'paid' }, or an array of events ([] for none)";
+    throw new TypeError(`${who} must return ${wanted}, got ${show(event)}`);
   });
   let next = state;
   for (const event of events) next = evolveBy(aggregate, next, event);
   return { events, state: frozenState(aggregate, next) };
 }
 
-/** The state after one more event, not yet frozen. */
+/** Applies one event. The result is not yet frozen. */
 export function evolveBy<State, Event extends DomainEvent>(
   { name, evolve }: Pick<Aggregate<State, never, Event>, 'name' | 'evolve'>,
   state: State,
@@ -176,8 +176,7 @@ export function evolveBy<State, Event extends DomainEvent>(
   const next = evolve(state, event);
   if (next !== undefined) return next;
   throw new TypeError(
-    `evolve of '${name}' has returned nothing for '${event.type}'; return the state, also where ` +
-      'nothing changes',
+    `evolve of '${name}' returned undefined for '${event.type}'; return the state even if it is unchanged`,
   );
 }
 

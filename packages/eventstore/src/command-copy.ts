@@ -1,18 +1,18 @@
 import { isPlainObject } from '@ds/internal';
 
 /**
- * A command waits for its turn, and may be decided on more than once. So it is copied when it is
- * given: what its caller does to it afterwards changes nothing.
+ * Copies a command on submission, because it is queued and may be decided more than once. Later
+ * mutations by the caller have no effect.
  *
- * Plain objects and lists are copied and frozen, so that `decide` cannot change them either. Dates,
- * maps, sets and bytes are copied. Whatever else there is, such as an object with methods of its
- * own, is taken as it is.
+ * Plain objects and arrays are copied and frozen, so `decide` cannot mutate them either. Dates,
+ * maps, sets and byte arrays are copied. Other values, such as class instances, are passed by
+ * reference.
  */
 export function copyOfCommand<Command>(command: Command): Command {
   return copyOf(command, new Map()) as Command;
 }
 
-/** @param copies of what was met before: an object may stand in several places, or in itself */
+/** @param copies the objects already visited, which preserves shared and cyclic references */
 function copyOf(value: unknown, copies: Map<unknown, unknown>): unknown {
   if (typeof value !== 'object' || value === null) return value;
   const known = copies.get(value);

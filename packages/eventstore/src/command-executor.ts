@@ -1,16 +1,16 @@
 /**
- * Executes commands: one aggregate's in turn, those of different aggregates side by side.
+ * Executes commands: sequentially per aggregate, and concurrently across aggregates.
  *
- * Commands that wait for the same aggregate are decided together, each on the state that the one
- * before it has led to, and their events are one append. So a busy aggregate takes as many commands
- * as come during a sync, and not one.
+ * Commands queued for one aggregate are batched. Each is decided on the state left by the previous
+ * one, and their events form one append. A busy aggregate is therefore not limited to one command
+ * per sync.
  *
  * Invariants:
- *  - An append expects the version on which its decisions rest. When somebody else was faster, the
- *    state is read again and all of them are decided again.
- *  - Whoever waits is answered after the append, also with a refusal: it may rest on the events of
- *    those before.
- *  - A command with an id happens once. Its id is that of its first event.
+ *  - An append expects the version on which its decisions were based. After a conflict, the state
+ *    is reloaded and the entire batch is decided again.
+ *  - Callers get their outcome after the append, even a rejection, because it may depend on earlier
+ *    events of the batch.
+ *  - A command with an id takes effect once. The id is stored on its first event.
  */
 import type { Appended, Journal, JournalError, NewRecord } from '@ds/journal';
 import type { Transaction } from '@ds/storage';
@@ -25,19 +25,19 @@ import { recordOf } from './stored-event.ts';
 
 export interface ExecuteOptions {
   /**
-   * Names the command, so that it happens once, however often it is sent: the id of a request or a
-   * message. 1 to 128 bytes.
+   * Idempotency key, such as a request or message id: the command takes effect once, even if it is
+   * resent. 1 to 128 bytes.
    */
   readonly id?: string | undefined;
   /** Stored with each event, such as `correlationId`. */
   readonly metadata?: Readonly<Record<string, unknown>> | undefined;
-  /** Gives up waiting. The command may take effect all the same. */
+  /** Aborts the wait. The command may still take effect. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** What a command has led to. */
+/** The result of a command. */
 export interface Executed<State, Event> extends VersionedState<State> {
-  /** None when the command had been executed before. */
+  /** The new events; empty if the command was a duplicate. */
   readonly events: readonly Event[];
 }
 
@@ -47,7 +47,7 @@ interface Request<State, Command, Event> extends ExecuteOptions {
   readonly reject: (error: unknown) => void;
 }
 
-/** What requests lead to, once it is appended. */
+/** A decided batch of commands, waiting to be appended. */
 interface Group<State> {
   readonly state: State;
   readonly version: number;
@@ -57,9 +57,11 @@ interface Group<State> {
   readonly answers: readonly ((position: number) => void)[];
 }
 
-/** More would hold the event loop for too long. */
+/** A larger batch would block the event loop for too long. */
 const MAX_GROUP = 1_000;
-/** Somebody always gets through: who loses so often is not unlucky, but something is wrong. */
+/**
+ * Every conflict means that another writer made progress. This many in a row indicates a defect.
+ */
 const MAX_ATTEMPTS = 100;
 /** No stream has this version. */
 const NEVER = Number.MAX_SAFE_INTEGER;
@@ -68,11 +70,11 @@ export class CommandExecutor {
   readonly #journal: Journal;
   readonly #loader: AggregateLoader;
   readonly #inline: readonly Projector<unknown>[];
-  /** The requests that wait, by stream. Their types are known to those who made them. */
+  /** Queued requests by stream. Their type parameters are erased. */
   readonly #queues = new Map<string, Request<never, never, never>[]>();
   readonly #serving = new Set<Promise<void>>();
   readonly #appending = new Set<Promise<Appended>>();
-  /** While nobody may append. */
+  /** Set while appends are paused. */
   #pause: Promise<void> | undefined;
 
   constructor(journal: Journal, loader: AggregateLoader, inline: readonly Projector<unknown>[]) {
@@ -100,7 +102,7 @@ export class CommandExecutor {
     });
   }
 
-  /** Calls `run` while nothing is being appended. */
+  /** Pauses appends, waits for those in flight, and calls `run`. */
   async exclusively<T>(run: () => Promise<T>): Promise<T> {
     while (this.#pause !== undefined) await this.#pause;
     let resume = (): void => {};
@@ -116,7 +118,7 @@ export class CommandExecutor {
     }
   }
 
-  /** Resolves when none of these has missed an event, and appending is allowed. */
+  /** Resolves when these projections have caught up and appends are not paused. */
   async catchUp(inline: readonly Projector<unknown>[]): Promise<void> {
     while (!this.#isReady(inline)) {
       await this.#pause;
@@ -141,13 +143,13 @@ export class CommandExecutor {
     queue: Request<State, Command, Event>[],
   ): Promise<void> {
     this.#queues.set(stream, queue as unknown as Request<never, never, never>[]);
-    // So that those join who ask in the same turn.
+    // Lets commands from the same tick join the batch.
     await undefined;
     while (queue.length > 0) await this.#settle(aggregate, stream, queue.splice(0, MAX_GROUP));
     this.#queues.delete(stream);
   }
 
-  /** Answers all requests; never rejects. */
+  /** Settles all requests. Never rejects. */
   async #settle<State, Command, Event extends DomainEvent>(
     aggregate: Aggregate<State, Command, Event>,
     stream: string,
@@ -157,7 +159,7 @@ export class CommandExecutor {
       await this.#execute(aggregate, stream, requests);
     } catch (error) {
       if (requests.length > 1 && isRejection(error)) {
-        // One of them is to blame, and nothing was appended.
+        // One command caused the error and nothing was appended, so each is retried separately.
         for (const request of requests) await this.#settle(aggregate, stream, [request]);
       } else for (const { reject } of requests) reject(error);
     }
@@ -172,7 +174,7 @@ export class CommandExecutor {
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
       const before = await this.#loader.current(aggregate, stream);
       let group = decideAll(aggregate, stream, before, requests, NONE);
-      // Of a single event the journal itself says whether it was there before.
+      // For a single event, the append itself reports whether it was a duplicate.
       if (mayBeRepeated || group.records.length !== 1) {
         const repeated = await this.#repeated(stream, requests);
         if (repeated.size > 0) group = decideAll(aggregate, stream, before, requests, repeated);
@@ -192,11 +194,11 @@ export class CommandExecutor {
       for (const answer of answers) answer(position);
       return;
     }
-    const message = `others were faster ${MAX_ATTEMPTS} times in a row, with '${stream}'`;
+    const message = `a command on '${stream}' hit ${MAX_ATTEMPTS} version conflicts in a row; reduce contention on this aggregate`;
     throw new EventStoreError('EVENTSTORE_CONFLICT', message, { stream });
   }
 
-  /** Undefined when the stream has another version by now. */
+  /** Returns `undefined` on a version conflict. */
   async #append(
     { name }: { readonly name: string },
     stream: string,
@@ -204,11 +206,10 @@ export class CommandExecutor {
     { records, events, origins }: Group<unknown>,
   ): Promise<Appended | undefined> {
     const inline = this.#inline.filter(({ projection }) => projection.sources.has(name));
-    // Asked once more behind each waiting: nothing may come between the answer and the append.
+    // Rechecked after each await, so that the check and the append happen in the same tick.
     while (!this.#isReady(inline)) await this.catchUp(inline);
     const update = (own: Transaction): void => {
-      for (const { generation: edition } of inline)
-        edition.applyInline(own, { stream, origins, events });
+      for (const { generation } of inline) generation.applyInline(own, { stream, origins, events });
     };
     const appending = this.#journal.append([{ stream, records, expectedVersion }], {
       with: inline.length > 0 ? update : undefined,
@@ -227,8 +228,8 @@ export class CommandExecutor {
   }
 
   /**
-   * The ids of those whose first event the stream has already. An append that expects a version
-   * which no stream has is refused, unless there is nothing left to add.
+   * Returns the command ids that the stream already contains. Probes with an append that expects an
+   * impossible version: it conflicts unless its record is a duplicate.
    */
   async #repeated(
     stream: string,
@@ -252,8 +253,8 @@ export class CommandExecutor {
 const NONE: ReadonlySet<unknown> = new Set();
 
 /**
- * One after the other, each on the state that the one before it has led to.
- * @param repeated ids of commands that have happened already
+ * Decides the commands in order, each on the state left by the previous one.
+ * @param repeated the ids of commands that were already executed
  */
 function decideAll<State, Command, Event extends DomainEvent>(
   aggregate: Aggregate<State, Command, Event>,
@@ -268,7 +269,7 @@ function decideAll<State, Command, Event extends DomainEvent>(
   const events: Event[] = [];
   const origins: EventContext[] = [];
   const answers: ((position: number) => void)[] = [];
-  // One command may also have been sent twice within these requests.
+  // Also catches duplicates within this batch.
   const done = new Set(repeated);
   let { state, version } = before;
   for (const request of requests) {
@@ -294,7 +295,7 @@ function decideAll<State, Command, Event extends DomainEvent>(
   return { state, version, records, events, origins, answers };
 }
 
-/** Whether nothing was appended because of what was to be appended. */
+/** Whether the append was rejected because of its content, and so had no effect. */
 function isRejection(error: unknown): boolean {
   return (
     error instanceof EventStoreError ||

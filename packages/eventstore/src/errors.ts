@@ -1,6 +1,6 @@
 import { CodedError } from '@ds/internal';
 
-/** What can go wrong with events, by code; the README has a heading for each. */
+/** Error codes of this package. Each is described in docs/errors.md. */
 export type EventStoreErrorCode =
   | 'EVENTSTORE_UNREADABLE_EVENT'
   | 'EVENTSTORE_EVENTS_REMOVED'
@@ -9,14 +9,14 @@ export type EventStoreErrorCode =
   | 'EVENTSTORE_CLOSED';
 
 export interface EventStoreErrorOptions extends ErrorOptions {
-  /** The stream of the aggregate, as in `'order/17'`. */
+  /** The aggregate's stream, such as `'order/17'`. */
   readonly stream?: string | undefined;
-  /** The version of the event that this is about. */
+  /** The version of the offending event. */
   readonly version?: number | undefined;
   readonly projection?: string | undefined;
 }
 
-/** The error of this package; match on `code`. */
+/** The error class of this package. Match on `code`. */
 export class EventStoreError extends CodedError<EventStoreErrorCode> {
   protected static override readonly codePrefix = 'EVENTSTORE_';
   override readonly name = 'EventStoreError';
@@ -32,7 +32,7 @@ export class EventStoreError extends CodedError<EventStoreErrorCode> {
   }
 }
 
-/** What an error of the user's code says, in a sentence of ours. */
+/** The message of any value that user code has thrown. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

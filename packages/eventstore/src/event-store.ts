@@ -1,4 +1,4 @@
-/** Events, the aggregates that decide on them, and the read models that follow from them. */
+/** The public API of the event store: commands, aggregate state and read models. */
 import {
   argument,
   callable,
@@ -32,8 +32,8 @@ import { SHAPE } from './stored-event.ts';
 
 export interface ModelOptions {
   /**
-   * Waits until the read model has seen this position: that which `execute` has returned, so that
-   * somebody reads what he has just written.
+   * Waits until the read model includes this position. Pass the position returned by `execute` to
+   * read your own writes.
    */
   readonly after?: number | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -41,15 +41,15 @@ export interface ModelOptions {
 
 export interface ProjectionStatus {
   readonly name: string;
-  /** The last event in the read model. */
+  /** The position of the last event in the read model. */
   readonly position: number;
-  /** Why it does not go on, if it does not. */
+  /** The error that blocks the projection, if any. */
   readonly problem: unknown;
 }
 
 const anyId = word(128);
 const facts: Validator<Readonly<Record<string, unknown>>> = validator(
-  "a plain object, without names that begin with '$'",
+  "a plain object with no key that starts with '$'",
   (value) =>
     Object.prototype.toString.call(value) === '[object Object]' && !(SHAPE in Object(value)),
 );
@@ -59,17 +59,17 @@ const PAST: Fields<AsOf> = { version: integer(0), atMs: number(0) };
 const MODEL: Fields<ModelOptions> = { after: integer(0), signal };
 const REBUILD: Fields<RebuildOptions> = { onProgress: callable, signal };
 
-/** What an event store is made of. */
+/** The components of an event store. */
 export interface Parts {
   readonly journal: Journal;
   readonly store: KeyValueStore;
   readonly loader: AggregateLoader;
   readonly projectors: readonly Projector<unknown>[];
-  /** Called at the very end. */
+  /** Called as the last step of `close`. */
   readonly onClose: () => Promise<void>;
 }
 
-/** Made by `openEventStore`. */
+/** Created by `openEventStore`. */
 export class EventStore implements AsyncDisposable {
   readonly #parts: Parts;
   readonly #commands: CommandExecutor;
@@ -77,15 +77,15 @@ export class EventStore implements AsyncDisposable {
   #closing: Promise<void> | undefined;
 
   constructor(parts: Parts) {
-    const { journal, loader: histories, projectors } = parts;
+    const { journal, loader, projectors } = parts;
     const inline = projectors.filter(({ projection }) => projection.isInline);
     this.#parts = parts;
-    this.#commands = new CommandExecutor(journal, histories, inline);
+    this.#commands = new CommandExecutor(journal, loader, inline);
   }
 
   /**
-   * Has an aggregate decide on a command, and appends the events. Resolves when they are durable.
-   * What `decide` throws, it rejects with, and nothing has happened.
+   * Decides a command and appends its events. Resolves when they are durable. If `decide` throws,
+   * rejects with that error and appends nothing.
    */
   async execute<State, Command, Event extends DomainEvent>(
     aggregate: Aggregate<State, Command, Event>,
@@ -102,7 +102,7 @@ export class EventStore implements AsyncDisposable {
     return orAborted(executed, given.signal);
   }
 
-  /** The state of an aggregate: now, or as it was at a version or a time. */
+  /** Returns the state of an aggregate, either current or as of a version or time. */
   async load<State, Event extends DomainEvent>(
     aggregate: Aggregate<State, never, Event>,
     id: string,
@@ -110,15 +110,15 @@ export class EventStore implements AsyncDisposable {
   ): Promise<VersionedState<State>> {
     const given = checkOptions('load', past, PAST);
     const stream = this.#streamOf('load', aggregate, id);
-    const { loader: histories } = this.#parts;
+    const { loader } = this.#parts;
     const isPast = given.version !== undefined || given.atMs !== undefined;
     const { state, version, position } = isPast
-      ? await histories.past(aggregate, stream, given)
-      : await histories.current(aggregate, stream);
+      ? await loader.past(aggregate, stream, given)
+      : await loader.current(aggregate, stream);
     return { state, version, position };
   }
 
-  /** Keeps the state now, so that the next program need not read older events. */
+  /** Writes a snapshot now, so that later loads skip the older events. */
   async snapshot<State, Event extends DomainEvent>(
     aggregate: Aggregate<State, never, Event>,
     id: string,
@@ -127,7 +127,7 @@ export class EventStore implements AsyncDisposable {
     await this.#parts.loader.snapshot(aggregate, stream);
   }
 
-  /** Removes an aggregate for good, with all its events; projections are told by `forget`. */
+  /** Permanently deletes an aggregate and its events. Projections are notified through `forget`. */
   async delete<State, Event extends DomainEvent>(
     aggregate: Aggregate<State, never, Event>,
     id: string,
@@ -137,7 +137,7 @@ export class EventStore implements AsyncDisposable {
     const inline = projectors.filter(({ projection }) => projection.isInline);
     await this.#commands.exclusively(async () => {
       for (const projector of inline) await projector.fallBehind();
-      // Before, in case a crash comes after it, and behind, in case somebody has just loaded it.
+      // Cleared before, in case of a crash, and after, in case a concurrent load has written one.
       await clearSnapshot(store, stream);
       await journal.deleteStream(stream);
       await clearSnapshot(store, stream);
@@ -145,7 +145,7 @@ export class EventStore implements AsyncDisposable {
     });
   }
 
-  /** The read model of a projection, always as it is when it is asked. */
+  /** Returns a live view of a projection's read model. */
   async model<Value>(
     projection: Projection<Value>,
     options?: ModelOptions,
@@ -162,8 +162,8 @@ export class EventStore implements AsyncDisposable {
   }
 
   /**
-   * Makes a read model anew from all events, as `project` is now. The old one stays in use until
-   * then, and when this rejects.
+   * Rebuilds a read model from all events with the current `project` function. The old one stays in
+   * use until the rebuild completes, or if it fails.
    */
   async rebuild<Value>(projection: Projection<Value>, options?: RebuildOptions): Promise<void> {
     const given = checkOptions('rebuild', options, REBUILD);
@@ -173,15 +173,17 @@ export class EventStore implements AsyncDisposable {
   }
 
   /**
-   * Removes the read model of a projection that the program no longer has. Until then the journal
-   * keeps for it whatever it has not seen.
+   * Removes the read model and checkpoint of a projection that is no longer registered. Until then,
+   * its checkpoint holds back retention.
    */
   async drop(name: string): Promise<void> {
     argument('drop: the name', name, text);
     if (this.#closing) throw closed();
     const { journal, store, projectors } = this.#parts;
     if (projectors.some(({ projection }) => projection.name === name)) {
-      throw new TypeError(`drop: '${name}' is in use; open the event store without it first`);
+      throw new TypeError(
+        `drop: projection '${name}' is in use; open the event store without it first`,
+      );
     }
     await this.#commands.exclusively(async () => {
       await clearProjection(store, name);
@@ -192,15 +194,13 @@ export class EventStore implements AsyncDisposable {
   }
 
   status(): { readonly projections: readonly ProjectionStatus[] } {
-    const projections = this.#parts.projectors.map(
-      ({ projection, generation: edition, problem }) => {
-        return { name: projection.name, position: edition.position, problem };
-      },
-    );
+    const projections = this.#parts.projectors.map(({ projection, generation, problem }) => {
+      return { name: projection.name, position: generation.position, problem };
+    });
     return { projections };
   }
 
-  /** Lets commands that are under way end. The store is the caller's to close. */
+  /** Waits for in-flight commands and closes. The caller must close the store. */
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
@@ -223,7 +223,9 @@ export class EventStore implements AsyncDisposable {
     const known = this.#aggregates.get(name);
     if (known === undefined) this.#aggregates.set(name, aggregate);
     else if (known !== aggregate) {
-      throw new TypeError(`${who}: two aggregates are named '${name}'; they would share events`);
+      throw new TypeError(
+        `${who}: two aggregates are named '${name}' and would share events; rename one`,
+      );
     }
     return `${name}/${id}`;
   }
@@ -233,6 +235,8 @@ export class EventStore implements AsyncDisposable {
     if (this.#closing) throw closed();
     const found = this.#parts.projectors.find((each) => each.projection === projection);
     if (found !== undefined) return found as unknown as Projector<Value>;
-    throw new TypeError(`${who}: hand '${name}' to openEventStore, in its list of projections`);
+    throw new TypeError(
+      `${who}: projection '${name}' is not registered; pass it in the projections of openEventStore`,
+    );
   }
 }

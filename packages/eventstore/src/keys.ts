@@ -1,12 +1,12 @@
 /**
- * Where things lie in the store, beside the journal. All of it can be made again from the events.
+ * Key layout of the data beside the journal. All of it is derived from the events.
  *
- *     ff 65 01 <stream>                     a snapshot: see snapshot.ts
- *     ff 65 02 <projection's name>          the number of its read model
- *     ff 65 03 <read model>                 up to where it has seen the events: see read-model.ts
- *     ff 65 04 <read model> <key>           an entry of it, as JSON
+ *     ff 65 01 <stream>                     a snapshot, see snapshot.ts
+ *     ff 65 02 <projection name>            the number of its current generation
+ *     ff 65 03 <generation>                 its checkpoint, see read-model.ts
+ *     ff 65 04 <generation> <key>           a read model entry, as JSON
  *
- * The number of a read model takes 4 bytes, the highest first.
+ * A generation number is 4 bytes, big-endian.
  */
 export const SPACE = { snapshot: 1, projection: 2, checkpoint: 3, entry: 4 } as const;
 
@@ -22,7 +22,7 @@ export function nameKey(space: Space, name: string): Uint8Array {
   return keyOf(space, encoder.encode(name));
 }
 
-/** The key of a read model's checkpoint, or of one of its entries. */
+/** The key of a generation's checkpoint, or of one of its entries. */
 export function modelKey(space: Space, model: number, key = ''): Uint8Array {
   const text = encoder.encode(key);
   const rest = new Uint8Array(NUMBER_BYTES + text.length);
@@ -31,12 +31,12 @@ export function modelKey(space: Space, model: number, key = ''): Uint8Array {
   return keyOf(space, rest);
 }
 
-/** The number of the read model that a key belongs to. */
+/** Decodes the generation number of a key. */
 export function modelIn(key: Uint8Array): number {
   return new DataView(key.buffer, key.byteOffset + HEAD_BYTES).getUint32(0);
 }
 
-/** What an entry is called within its read model. */
+/** Decodes the user's key from the key of an entry. */
 export function entryIn(key: Uint8Array): string {
   return decoder.decode(key.subarray(HEAD_BYTES + NUMBER_BYTES));
 }

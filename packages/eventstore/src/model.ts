@@ -1,7 +1,7 @@
 /**
- * A read model as a projection changes it, and as everybody else reads it.
+ * The writable view of a read model.
  *
- * The changes of one commit are gathered first: an entry that a thousand events change is read and
+ * The changes of one commit are buffered, so an entry that a thousand events update is read and
  * written once.
  */
 import {
@@ -14,22 +14,22 @@ import {
 } from '@ds/internal';
 import { decodeJson, encodeJson } from './keys.ts';
 
-/** What a projection changes. Keys are strings, values what JSON can hold; they come frozen. */
+/** The read model as a projection sees it: string keys and frozen JSON values. */
 export interface Model<Value> {
   get(key: string): Value | undefined;
   put(key: string, value: Value): void;
-  /** Puts what `change` makes of the entry, or of `initialValue` where there is none. */
+  /** Stores the result of `change`, applied to the entry or, if absent, to `initialValue`. */
   update(key: string, change: (value: Value) => Value): void;
   delete(key: string): void;
 }
 
 export const entryKey: Validator<string> = validator(
-  'a string of whole characters',
+  'a well-formed Unicode string',
   (value) => typeof value === 'string' && value.isWellFormed(),
   'string',
 );
 
-/** One key with its new value; without one it is deleted. */
+/** A key and its new value; `undefined` deletes it. */
 export interface Change {
   readonly key: string;
   readonly value: Uint8Array | undefined;
@@ -38,7 +38,7 @@ export interface Change {
 export class WriteSet<Value> implements Model<Value> {
   readonly #initialValue: Value;
   readonly #read: (key: string) => Uint8Array | undefined;
-  /** What was read or changed, by key. */
+  /** Cache of the values read or written. */
   readonly #values = new Map<string, Value | undefined>();
   readonly #changed = new Set<string>();
   readonly #maxKeyBytes: number;
@@ -64,13 +64,14 @@ export class WriteSet<Value> implements Model<Value> {
 
   put(key: string, value: Value): void {
     argument('put: the key', key, entryKey);
-    if (value === undefined) throw new TypeError('put: the value is missing; delete removes a key');
+    if (value === undefined)
+      throw new TypeError('put: the value must not be undefined; use delete to remove a key');
     this.#set(key, frozenCopy(`put: the value of '${key}'`, value));
   }
 
   update(key: string, change: (value: Value) => Value): void {
     argument('update: the change', change, callable);
-    const advice = 'a projection can only use its events';
+    const advice = 'a projection may depend only on its events';
     const before = this.get(key);
     const value = requireSync(
       'update',
@@ -78,7 +79,9 @@ export class WriteSet<Value> implements Model<Value> {
       advice,
     );
     if (value === undefined) {
-      throw new TypeError(`update: the function has returned nothing for '${key}'`);
+      throw new TypeError(
+        `update: the function returned undefined for '${key}'; return the new value`,
+      );
     }
     this.#set(key, frozenCopy(`update: the value of '${key}'`, value));
   }
@@ -88,7 +91,7 @@ export class WriteSet<Value> implements Model<Value> {
     this.#set(key, undefined);
   }
 
-  /** All that was changed. */
+  /** Yields the buffered changes. */
   *list(): Iterable<Change> {
     for (const key of this.#changed) {
       const value = this.#values.get(key);
@@ -97,9 +100,11 @@ export class WriteSet<Value> implements Model<Value> {
   }
 
   #set(key: string, value: Value | undefined): void {
-    // No character takes more than 3 bytes for each of its units.
+    // A UTF-16 code unit takes at most 3 bytes, so short keys need no encoding.
     if (key.length * 3 > this.#maxKeyBytes && bytesIn(key) > this.#maxKeyBytes) {
-      throw new RangeError(`a key of this store has at most ${this.#maxKeyBytes} bytes`);
+      throw new RangeError(
+        `a read model key must have at most ${this.#maxKeyBytes} bytes in this store`,
+      );
     }
     this.#values.set(key, value);
     this.#changed.add(key);

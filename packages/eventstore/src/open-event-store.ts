@@ -20,19 +20,19 @@ import { type EventRules, eventRules } from './safety-rules.ts';
 
 export interface EventStoreOptions {
   /**
-   * Holds the events, snapshots and read models, and beside them any data of yours: keys that begin
-   * with the byte `ff` are not yours. It stays open when the event store closes.
+   * Holds the events, snapshots and read models, and optionally your own data. Keys that start with
+   * the byte `ff` or with `00 6a` are reserved. The store stays open when the event store closes.
    */
   readonly store: KeyValueStore;
-  /** Every projection that this program keeps up to date. @default none */
+  /** The projections to keep up to date. @default none */
   readonly projections?: readonly Projection<unknown>[] | undefined;
-  /** A journal that you have opened already. @default the one that is embedded in `store` */
+  /** An already open journal. @default one embedded in `store` */
   readonly journal?: Journal | undefined;
-  /** How many aggregates' states are kept in memory. @default 1_000 */
+  /** The number of aggregate states cached in memory. @default 1_000 */
   readonly cachedStates?: number | undefined;
   /**
-   * Told of what a person has to mend, such as a projection that throws. What it throws itself goes
-   * to the console, and ends nothing.
+   * Receives errors that need an operator, such as a failing projection. If it throws, the error is
+   * logged and processing continues.
    * @default console.warn
    */
   readonly onProblem?: ((problem: unknown) => void) | undefined;
@@ -49,19 +49,19 @@ const FIELDS: Fields<EventStoreOptions> = {
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
 };
 
-/** Stores whose events are open: two would both keep the same read models. */
+/** Stores with an open event store. A second one would write to the same read models. */
 const inUse = new WeakSet<object>();
 
 /**
- * Opens the events that a store holds, and goes on with its read models. Resolves when the inline
- * ones have seen all events.
- * @throws {TypeError} when this program has them open already
+ * Opens the event store and resumes its projections. Resolves when the inline projections have
+ * caught up.
+ * @throws {TypeError} if this process already has an event store open on `store`
  */
 export function openEventStore(options: EventStoreOptions): Promise<EventStore> {
   return openWith(options, eventRules);
 }
 
-/** With rules that a test may have replaced. */
+/** Like `openEventStore`, with safety rules that mutation tests can replace. */
 export async function openWith(options: EventStoreOptions, rules: EventRules): Promise<EventStore> {
   const given = checkOptions('openEventStore', options, FIELDS);
   const { store, projections = [], cachedStates = 1_000, clock = systemClock } = given;
@@ -69,7 +69,9 @@ export async function openWith(options: EventStoreOptions, rules: EventRules): P
   checkNames(projections);
   checkJournal(given);
   if (inUse.has(store)) {
-    throw new TypeError('openEventStore: the events of this store are open; share or close them');
+    throw new TypeError(
+      'openEventStore: this store already has an event store open; share it or close it first',
+    );
   }
   inUse.add(store);
   let journal: Journal | undefined;
@@ -104,13 +106,12 @@ function checkNames(projections: readonly Projection<unknown>[]): void {
   }
 }
 
-/** An inline read model would be written beside the journal, and read where it is not. */
+/** An inline read model is written through the journal, so both must use the same store. */
 function checkJournal({ journal, store, projections = [] }: EventStoreOptions): void {
   const inline = projections.find(({ isInline }) => isInline);
   if (inline === undefined || journal?.store === undefined || journal.store === store) return;
   throw new TypeError(
-    `openEventStore: '${inline.name}' is inline, and so needs a journal that lies in the same ` +
-      'store; give the store that the journal was opened with, or leave out inline',
+    `openEventStore: inline projection '${inline.name}' requires a journal in the same store; pass the store that the journal was opened with, or remove inline`,
   );
 }
 
@@ -119,8 +120,8 @@ function warn(problem: unknown): void {
 }
 
 /**
- * Nothing that the user's function does ends a projection, a command or the process. Where it
- * throws, the problem goes to the console, with what was thrown.
+ * Wraps the user's callback so that it cannot stop a projection, a command or the process. If it
+ * throws, both errors are logged.
  */
 function guarded(onProblem: (problem: unknown) => unknown): (problem: unknown) => void {
   return (problem) => {
@@ -129,7 +130,7 @@ function guarded(onProblem: (problem: unknown) => unknown): (problem: unknown) =
     };
     try {
       const told = onProblem(problem);
-      // An asynchronous one can fail too, as when it cannot reach its server.
+      // An asynchronous callback can reject too.
       if (told instanceof Promise) told.catch(report);
     } catch (thrown) {
       report(thrown);

@@ -1,4 +1,4 @@
-/** Those who wait until a projection has seen a position. */
+/** Callers that wait for a projection to reach a position. */
 import { offAbort, onAbort } from '@ds/internal';
 
 interface Waiter {
@@ -10,7 +10,7 @@ interface Waiter {
 export class PositionWaiters {
   readonly #waiting = new Set<Waiter>();
 
-  /** @throws the signal's reason when it aborts first */
+  /** @throws the signal's reason if it aborts first */
   async wait(position: number, signal: AbortSignal | undefined): Promise<void> {
     signal?.throwIfAborted();
     let waiter: Waiter | undefined;
@@ -28,7 +28,7 @@ export class PositionWaiters {
     }
   }
 
-  /** Lets all go who wait for nothing later. */
+  /** Resolves the waiters for positions up to `position`. */
   advance(position: number): void {
     for (const waiter of this.#waiting) if (waiter.position <= position) waiter.resolve();
   }

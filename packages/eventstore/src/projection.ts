@@ -1,8 +1,8 @@
 /**
- * A projection keeps a read model: what people ask for, computed from events in advance.
+ * A projection maintains a read model: query results that are precomputed from events.
  *
- * A read model is a map from strings to plain values. The projection is told each event once, in
- * the order in which they happened, and changes entries.
+ * A read model maps strings to JSON values. The projection receives each event once, in journal
+ * order, and updates entries.
  */
 import {
   argument,
@@ -18,58 +18,61 @@ import { type EventOf, type Source, sourceName } from './aggregate.ts';
 import type { Model } from './model.ts';
 import type { DomainEvent } from './stored-event.ts';
 
-/** Where an event comes from. */
+/** The aggregate, version and metadata of an event. */
 export interface EventContext {
-  /** The name of the aggregate, as in `'order'`. */
+  /** The name of the aggregate, such as `'order'`. */
   readonly aggregate: string;
-  /** Which one, as in `'17'`. */
+  /** The id of the aggregate, such as `'17'`. */
   readonly id: string;
-  /** The event's number among those of the same aggregate, from 1. */
+  /** The event's version in its stream, from 1. */
   readonly version: number;
-  /** What the command was executed with. */
+  /** The metadata that was passed to `execute`. */
   readonly metadata: Readonly<Record<string, unknown>> | undefined;
 }
 
 export type Sources = Source | readonly Source[];
 
 export interface ProjectionOptions<Value, Of extends Sources> {
-  /** The aggregate whose events it is told, or several. */
+  /** The aggregate or aggregates whose events it receives. */
   readonly of: Of;
-  /** What `update` finds where there is no entry yet. */
+  /** The value that `update` starts from for a missing entry. */
   readonly initialValue: Value;
-  /** Changes the read model by one event. It neither waits nor asks for time or chance. */
+  /** Applies one event to the read model. Must be synchronous and deterministic. */
   readonly project: (model: Model<Value>, event: EventOf<Of>, origin: EventContext) => void;
-  /** Called when an aggregate was deleted with all its events. @default the read model stays */
+  /** Called when an aggregate is deleted. @default the read model is left unchanged */
   readonly forget?:
     | ((model: Model<Value>, origin: Pick<EventContext, 'aggregate' | 'id'>) => void)
     | undefined;
   /**
-   * Changes the read model in the same commit as the events. A command then takes as much longer,
-   * and is refused when `project` throws.
-   * @default false: soon after the commit
+   * Updates the read model in the same commit as the events. This adds to command latency, and a
+   * command is rejected if `project` throws.
+   * @default false: updated asynchronously after the commit
    */
   readonly inline?: boolean | undefined;
 }
 
-/** Made by {@link projection}. */
+/** Created by {@link projection}. */
 export interface Projection<Value> {
   readonly name: string;
   readonly sources: ReadonlyMap<string, Source>;
   readonly initialValue: Value;
   readonly isInline: boolean;
-  // As methods, so that projections of different values fit into one list.
+  // Declared as methods (bivariant), so that projections of different value types fit in one array.
   project(model: Model<Value>, event: never, origin: EventContext): void;
   forget?(model: Model<Value>, origin: Pick<EventContext, 'aggregate' | 'id'>): void;
 }
 
-const something: Validator = validator('what JSON can hold', (value) => value !== undefined);
-const sourceKind: Validator<Sources> = validator('an aggregate, or a list of them', (value) => {
-  const list: readonly unknown[] = Array.isArray(value) ? value : [value];
-  return list.length > 0 && list.every(isSource);
-});
+const something: Validator = validator('JSON data', (value) => value !== undefined);
+const sourceKind: Validator<Sources> = validator(
+  'an aggregate or an array of aggregates',
+  (value) => {
+    const list: readonly unknown[] = Array.isArray(value) ? value : [value];
+    return list.length > 0 && list.every(isSource);
+  },
+);
 
 export const projectionKind: Validator<Projection<unknown>> = validator(
-  'a projection, made by projection()',
+  'a projection created by projection()',
   (value) => {
     const given = value as Partial<Projection<unknown>> | null | undefined;
     return sourceName.accepts(given?.name) && given?.sources instanceof Map;
@@ -83,7 +86,7 @@ function isSource(value: unknown): value is Source {
 
 /**
  * Defines a projection.
- * @param name names its read model, and stays for ever
+ * @param name identifies its read model in storage, so it must never change
  */
 export function projection<Value, const Of extends Sources>(
   name: string,

@@ -1,12 +1,12 @@
 /**
- * Keeps one read model up to date: soon after the events, or within their commit.
+ * Keeps one read model up to date, either asynchronously or inline with the commit.
  *
  * Invariants:
- *  - It goes no further than an event that the projection could not take. It says so, tries again
- *    after a while, and whoever waits for a later event is told the cause.
- *  - An inline one has seen all events before the first command is taken.
- *  - A rebuilt edition takes over while nothing is being committed or followed, and only when it
- *    has seen all that the running one has.
+ *  - It never skips an event on which the projection throws. It reports the error, retries with
+ *    backoff, and rejects callers that wait for a later position.
+ *  - An inline projection has caught up before the first command is accepted.
+ *  - A rebuilt generation replaces the current one only while commits and the consumer are paused,
+ *    and only after catching up with it.
  */
 import { type Clock, sleep } from '@ds/clock';
 import type { Journal, JournalError, JournalRecord } from '@ds/journal';
@@ -31,13 +31,13 @@ export interface ProjectorOptions {
   readonly onProblem: (problem: unknown) => void;
 }
 
-/** How far a rebuilding is. */
+/** The progress of a rebuild. */
 export interface RebuildProgress {
-  /** How many records it has read. */
+  /** The number of records read. */
   readonly records: number;
-  /** The position of the last one. */
+  /** The position of the last record read. */
   readonly position: number;
-  /** The last position that there was when it began. */
+  /** The last position when the rebuild started. */
   readonly end: number;
 }
 
@@ -58,7 +58,7 @@ const LAST_RETRY_MS = 60_000;
 export class Projector<Value> {
   readonly projection: Projection<Value>;
   readonly #options: ProjectorOptions;
-  /** Without one, it reads everything. */
+  /** The category to read; undefined for all records. */
   readonly #category: string | undefined;
   readonly #waiters = new PositionWaiters();
   readonly #retentionCheckpoint: RetentionCheckpoint;
@@ -77,12 +77,12 @@ export class Projector<Value> {
     this.#retentionCheckpoint = new RetentionCheckpoint(projection.name, this.#category, options);
   }
 
-  /** The one that is read. */
+  /** The generation that serves reads. */
   get generation(): ReadModelGeneration<Value> {
     return this.#generation!;
   }
 
-  /** Why it does not go on, if it does not. */
+  /** The error that blocks the projection, if any. */
   get problem(): unknown {
     return this.#problem;
   }
@@ -94,36 +94,40 @@ export class Projector<Value> {
     else this.#start();
   }
 
-  /** Whether an inline one has to catch up before the next event. */
+  /** Whether an inline projection must catch up before the next event. */
   get isBehind(): boolean {
     return this.#isBehind;
   }
 
-  /** For an inline one, before something is written to the journal that it is not told of. */
+  /** Marks an inline projection as behind, before a journal write that bypasses it. */
   async fallBehind(): Promise<void> {
-    // The last event that it knows of may be about to go.
+    // Its checkpoint may name an event that is about to be deleted, so it is saved as a position.
     await this.generation.saveCheckpoint();
     this.#isBehind = true;
   }
 
-  /** For an inline one, while nothing is being committed: reads what it was not told of. */
+  /** Applies the events that an inline projection has missed. Commits must be paused. */
   async catchUp(): Promise<void> {
     await this.#readOn(this.generation, this.generation.position || undefined);
     await this.generation.saveCheckpoint();
     this.#isBehind = false;
   }
 
-  /** For an inline one: the events that it was told of within their commit end at `position`. */
+  /** Records the position of the events that an inline projection applied during their commit. */
   committed(position: number): void {
     this.generation.position = Math.max(this.generation.position, position);
   }
 
-  /** Resolves when all events up to `position` are in the read model. */
+  /** Resolves when the read model includes all events up to `position`. */
   async seen(position: number, signal: AbortSignal | undefined): Promise<void> {
     if (this.projection.isInline || position <= this.generation.position) return;
     const end = await this.#lastPosition({});
-    if (position > end) throw new RangeError(`the journal ends at ${end}, got ${position}`);
-    // What lies between may be none of its events.
+    if (position > end)
+      throw new RangeError(
+        `model: after must be at most ${end}, where the journal ends, got ${position}`,
+      );
+    // The records up to `position` may belong to other aggregates, so waits for the last relevant
+    // one.
     const last = await this.#lastPosition({ category: this.#category, before: position + 1 });
     if (last <= this.generation.position) return;
     if (this.#isClosed) throw closed();
@@ -140,7 +144,7 @@ export class Projector<Value> {
     options: RebuildOptions,
   ): Promise<void> {
     const { name } = this.projection;
-    if (this.#rebuilding) throw new TypeError(`rebuild: '${name}' is being rebuilt already`);
+    if (this.#rebuilding) throw new TypeError(`rebuild: '${name}' is already being rebuilt`);
     const rebuilding = this.#rebuild(exclusively, options);
     this.#rebuilding = rebuilding
       .catch(() => {})
@@ -150,13 +154,13 @@ export class Projector<Value> {
     return rebuilding;
   }
 
-  /** Resolves when nothing is under way. */
+  /** Resolves when all background work has stopped. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#rebuilding;
     await this.#stop();
     this.#waiters.fail(closed());
-    // There is no edition when it could not be opened.
+    // The generation is undefined if opening failed.
     if (this.projection.isInline)
       await this.#generation?.saveCheckpoint().catch(this.#options.onProblem);
     else await this.#retentionCheckpoint.flush();
@@ -168,7 +172,7 @@ export class Projector<Value> {
   ): Promise<void> {
     const { store, rules } = this.#options;
     const end = await this.#lastPosition({ category: this.#category });
-    // Another projection that is rebuilt at the same time must not get the same number.
+    // Exclusive, so that concurrent rebuilds get distinct generation numbers.
     const rebuilt = await exclusively(() => newGeneration(store, this.projection));
     let old = rebuilt;
     let records = 0;
@@ -177,7 +181,7 @@ export class Projector<Value> {
       onProgress?.({ records, position: rebuilt.position, end });
     };
     try {
-      // From 0 on, so that it is refused when the first events were removed: they would be lost.
+      // An explicit 0 makes the read fail if retention has removed the first events.
       await this.#readOn(rebuilt, 0, onPage, signal);
       await exclusively(async () => {
         await this.#stop();
@@ -245,7 +249,7 @@ export class Projector<Value> {
     this.#options.onProblem(error);
   }
 
-  /** Reads what there is now. */
+  /** Applies all existing events after `after`. */
   async #readOn(
     generation: ReadModelGeneration<Value>,
     after: number | undefined,

@@ -1,13 +1,13 @@
 /**
- * One edition of a projection's read model: its entries, and up to where it has seen the events.
+ * One generation of a projection's read model: its entries and its checkpoint.
  *
  * Invariants:
- *  - Both change in one batch. So a crash takes back either both or neither, and each event counts
- *    once, although nobody waits for a sync.
- *  - A rebuilt edition has keys of its own, and is not seen before it takes over.
+ *  - Entries and checkpoint change in one atomic batch. A crash rolls back both or neither, so each
+ *    event is applied exactly once without a sync.
+ *  - A rebuilt generation has its own keys, and is invisible until it is published.
  *
- * An inline projection is called before its events have a position. Its checkpoint therefore names
- * the last event by stream and version, and `openEdition` looks the position up.
+ * An inline projection runs before its events have positions. Its checkpoint therefore names the
+ * last event by stream and version, and `openGeneration` looks up the position.
  */
 import { checkOptions, flag, integer, requireSync } from '@ds/internal';
 import { DELETED, type Journal, type JournalError, type JournalRecord } from '@ds/journal';
@@ -19,27 +19,27 @@ import type { EventContext, Projection } from './projection.ts';
 import type { DomainEvent } from './stored-event.ts';
 import { metadataOf } from './stored-event.ts';
 
-/** Which entries, by their keys; as in a range of a KeyValueStore. */
+/** A key range, as for `KeyValueStore.range`. */
 export interface EntryOptions {
   readonly gt?: string | undefined;
   readonly gte?: string | undefined;
   readonly lt?: string | undefined;
   readonly lte?: string | undefined;
   readonly prefix?: string | undefined;
-  /** From the last key to the first. @default false */
+  /** Descending key order. @default false */
   readonly reverse?: boolean | undefined;
-  /** At most this many. @default no limit */
+  /** Maximum number of entries. @default no limit */
   readonly limit?: number | undefined;
 }
 
-/** A read model as everybody reads it. */
+/** The read-only view of a read model. */
 export interface ReadModel<Value> {
   get(key: string): Value | undefined;
-  /** In the order of the keys' bytes. */
+  /** Yields entries in the byte order of their UTF-8 keys. */
   entries(options?: EntryOptions): Iterable<{ readonly key: string; readonly value: Value }>;
 }
 
-/** Events that are being committed, and so have no position yet. */
+/** Events of an in-flight commit, which have no position yet. */
 export interface NewEvents {
   readonly stream: string;
   readonly origins: readonly EventContext[];
@@ -52,7 +52,7 @@ export class ReadModelGeneration<Value> implements ReadModel<Value> {
   readonly number: number;
   readonly #store: KeyValueStore;
   readonly #projection: Projection<Value>;
-  /** The last event that it has seen. */
+  /** The position of the last applied event. */
   position: number;
 
   constructor(store: KeyValueStore, projection: Projection<Value>, number: number, position = 0) {
@@ -63,8 +63,8 @@ export class ReadModelGeneration<Value> implements ReadModel<Value> {
   }
 
   /**
-   * Brings it up to date with a page of records. Where the projection throws, the events before
-   * that one count all the same.
+   * Applies a page of records. If the projection throws, the events before the failing one are
+   * still applied.
    */
   async applyPage(page: readonly JournalRecord[]): Promise<void> {
     const changes = this.#changes(this.#store);
@@ -80,7 +80,7 @@ export class ReadModelGeneration<Value> implements ReadModel<Value> {
     this.position = position;
   }
 
-  /** Called within the commit of the events; when it throws, nothing is committed. */
+  /** Applies events inside their commit. If it throws, nothing is committed. */
   applyInline(own: Transaction, { stream, origins, events }: NewEvents): void {
     const changes = this.#changes(own);
     for (const [at, event] of events.entries()) this.#project(changes, event, origins[at]!);
@@ -106,13 +106,13 @@ export class ReadModelGeneration<Value> implements ReadModel<Value> {
     }
   }
 
-  /** Makes it the one that is read. */
+  /** Makes this the generation that serves reads. */
   async publish(): Promise<void> {
     const key = nameKey(SPACE.projection, this.#projection.name);
     await this.#store.write([{ type: 'put', key, value: encodeJson(this.number) }]);
   }
 
-  /** Notes where it stands: for an inline one when nothing is being committed. */
+  /** Stores the position as the checkpoint. For an inline projection, commits must be paused. */
   async saveCheckpoint(): Promise<void> {
     await this.#store.write([this.#checkpoint(this.position)]);
   }
@@ -121,7 +121,7 @@ export class ReadModelGeneration<Value> implements ReadModel<Value> {
     const { stream, version } = record;
     const slash = stream.indexOf('/');
     const source = this.#projection.sources.get(stream.slice(0, slash));
-    // Who follows several aggregates reads everything there is.
+    // A projection of several aggregates reads all records and filters them here.
     if (slash < 0 || source === undefined) return;
     const id = stream.slice(slash + 1);
     const origin = { aggregate: source.name, id, version, metadata: metadataOf(record) };
@@ -132,17 +132,16 @@ export class ReadModelGeneration<Value> implements ReadModel<Value> {
   #project(changes: WriteSet<Value>, event: DomainEvent, origin: EventContext): void {
     const { name, project } = this.#projection;
     try {
-      const advice = 'follow the journal for what has to wait';
+      const advice = 'use follow of @ds/journal for asynchronous work';
       requireSync('project', project(changes, event as never, origin), advice);
     } catch (cause) {
-      // The disk has failed, not the projection: the same may go well the next time.
+      // A storage failure is not the projection's fault, and a retry may succeed.
       if (cause instanceof StorageError) throw cause;
       const stream = `${origin.aggregate}/${origin.id}`;
       const { version } = origin;
       throw new EventStoreError(
         'EVENTSTORE_PROJECTION_FAILED',
-        `the projection '${name}' has failed at event ${version} of '${stream}', ` +
-          `'${event.type}': ${messageOf(cause)}`,
+        `projection '${name}' failed at event ${version} of '${stream}', '${event.type}': ${messageOf(cause)}`,
         { cause, stream, version, projection: name },
       );
     }
@@ -182,8 +181,8 @@ const ENTRIES = {
 };
 
 /**
- * The edition that is read. A new one where there is none, or where the last event that an inline
- * one has seen was deleted just before a crash: then nobody knows where to go on.
+ * Opens the published generation. Creates a new one if there is none, or if an inline checkpoint
+ * cannot be resolved because its event was deleted just before a crash.
  */
 export async function openGeneration<Value>(
   store: KeyValueStore,
@@ -202,7 +201,7 @@ export async function openGeneration<Value>(
   return generation;
 }
 
-/** An empty edition, with a number that no other one has. */
+/** Creates an empty generation with an unused number. */
 export async function newGeneration<Value>(
   store: KeyValueStore,
   projection: Projection<Value>,
@@ -215,7 +214,7 @@ export async function newGeneration<Value>(
   return generation;
 }
 
-/** Removes what a program has left that ended while it rebuilt a read model. */
+/** Removes generations left behind by an interrupted rebuild. */
 export async function clearUnpublished(store: KeyValueStore): Promise<void> {
   const published = new Set<number>();
   for (const { value } of store.range({ prefix: nameKey(SPACE.projection, '') })) {
@@ -235,12 +234,12 @@ export async function clearGeneration(store: KeyValueStore, number: number): Pro
   ]);
 }
 
-/** Removes the read model of a projection that nobody has open. */
+/** Removes the read model of a projection that is not open. */
 export async function clearProjection(store: KeyValueStore, name: string): Promise<void> {
   const key = nameKey(SPACE.projection, name);
   const published = store.get(key);
   if (published === undefined) return;
-  // Should this be its last deed, the next opening removes what is left.
+  // After a crash between these writes, the next open removes the unpublished generation.
   await store.write([{ type: 'delete', key }]);
   await clearGeneration(store, decodeJson(published) as number);
 }

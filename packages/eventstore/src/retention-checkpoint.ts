@@ -1,8 +1,8 @@
 /**
- * Tells the journal what a projection has seen, so that retention keeps the rest for it.
+ * Maintains a projection's checkpoint in the journal, so that retention keeps its unread events.
  *
- * The read model has its own checkpoint, in one batch with its entries. This one may be late, and
- * is never ahead: it moves when the read model is on disk, and at most once a second.
+ * The read model has its own checkpoint, written atomically with its entries. This one may lag
+ * behind it but never leads: it moves after the read model is synced, at most once a second.
  */
 import type { Clock, Timer } from '@ds/clock';
 import type { Journal } from '@ds/journal';
@@ -17,7 +17,7 @@ export interface RetentionCheckpointOptions {
 
 const DELAY_MS = 1_000;
 
-/** Under which name the journal knows a projection. */
+/** The projection's consumer name in the journal. */
 export function consumerNameOf(projection: string): string {
   return `projection/${projection}`;
 }
@@ -40,13 +40,13 @@ export class RetentionCheckpoint {
     this.#category = category;
   }
 
-  /** The read model has seen all up to `position`. */
+  /** Records that the read model includes all events up to `position`. */
   move(position: number): void {
     this.#position = position;
     this.#timer ??= this.#options.clock.setTimer(DELAY_MS, () => this.#moveNow());
   }
 
-  /** Resolves when the journal knows; never rejects. */
+  /** Writes a pending checkpoint now. Never rejects. */
   async flush(): Promise<void> {
     if (this.#timer !== undefined) this.#moveNow();
     await this.#moving;

@@ -1,30 +1,30 @@
 /**
- * The decisions on which the safety of the event store rests, one function each. Tests replace one
- * at a time and have to notice.
+ * The safety conditions of the event store, one function each. Mutation tests replace them one at a
+ * time and must detect it.
  */
 import type { JournalRecord } from '@ds/journal';
 
-/** What is known of an aggregate: its state, and the last event that is part of it. */
+/** The state of an aggregate, with the version and position of its last event. */
 export interface VersionedState<State> {
   readonly state: State;
-  /** The version of that event; 0 before the first one. */
+  /** The version of the last event; 0 if there is none. */
   readonly version: number;
-  /** The position of that event in the journal. */
+  /** The journal position of the last event. */
   readonly position: number;
 }
 
 export const eventRules = {
-  /** A snapshot is only used by the functions that have made it. */
+  /** A snapshot is valid only for the functions that produced it. */
   isMadeBy: (snapshot: { readonly by: string }, functions: string): boolean => {
     return snapshot.by === functions;
   },
 
-  /** What was kept of a state counts only while its last event is where it was. */
+  /** A cached state or snapshot is valid only if its last event is still in the stream. */
   isLastEventOf: (versioned: VersionedState<unknown>, found: JournalRecord): boolean => {
     return found.version === versioned.version && found.position === versioned.position;
   },
 
-  /** A rebuilt read model takes over when it has seen all that the running one has. */
+  /** A rebuilt read model may replace the current one only after catching up with it. */
   mayTakeOver: (rebuilt: number, running: number): boolean => rebuilt >= running,
 };
 

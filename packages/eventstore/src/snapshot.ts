@@ -1,9 +1,9 @@
 /**
- * A state on disk, so that a long history need not be read from its beginning.
+ * Snapshots of aggregate state, which avoid replaying a long history.
  *
- * It says by which functions it was made, as a checksum of their text. When `evolve` is changed,
- * its old snapshots no longer fit, are passed over, and are replaced by new ones. What changes in a
- * function that `evolve` calls does not show in its text: that is what `revision` is for.
+ * A snapshot carries a checksum of the source text of the functions that produced it. When `evolve`
+ * changes, old snapshots are ignored and replaced. The checksum does not cover functions that
+ * `evolve` calls; increment `revision` for those.
  */
 import { crc32, type KeyValueStore, type Reader } from '@ds/storage';
 import { decodeJson, encodeJson, nameKey, SPACE } from './keys.ts';
@@ -11,11 +11,11 @@ import type { EventRules, VersionedState } from './safety-rules.ts';
 import type { Upcasters } from './stored-event.ts';
 
 export interface Snapshot<State> extends VersionedState<State> {
-  /** The functions by which it was made. */
+  /** The checksum of the functions that produced it. */
   readonly by: string;
 }
 
-/** The parts of an aggregate that make its states. */
+/** The parts of an aggregate that determine its states. */
 interface Functions {
   readonly initialState: unknown;
   readonly evolve: unknown;
@@ -37,7 +37,7 @@ export function readSnapshot(
   return rules.isMadeBy(snapshot, functionsOf(aggregate)) ? snapshot : undefined;
 }
 
-/** Not synced: a power cut takes it, at worst, and then the events are read instead. */
+/** Does not sync. If the snapshot is lost, the events are replayed instead. */
 export async function writeSnapshot(
   store: KeyValueStore,
   aggregate: Functions,

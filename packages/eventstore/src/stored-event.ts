@@ -1,9 +1,9 @@
 /**
- * An event as a record of the journal, and back.
+ * Converts between events and journal records, and upcasts old events.
  *
- * The record's type is the event's, its data are the other fields. When the events of a type have
- * changed their shape, the record says by a number which shape it has: how many upcasters there
- * were when it was written. What was written stays as it is for ever.
+ * The record has the event's type, and the other fields as its data. Its metadata holds the schema
+ * version ("shape"): the number of upcasters that the type had when it was written. Stored events
+ * never change.
  */
 import { frozenCopy, requireSync, show } from '@ds/internal';
 import type { JournalRecord, NewRecord } from '@ds/journal';
@@ -15,16 +15,16 @@ export interface DomainEvent {
 }
 
 /**
- * Takes an event of an older shape, and returns the next one. (A method's type, so that it may say
- * what it takes.)
+ * Converts an event to the next schema version. Typed as a method, so that it may declare a
+ * narrower parameter type.
  */
 export type Upcaster = { upcast(event: unknown): DomainEvent }['upcast'];
 export type Upcasters = ReadonlyMap<string, readonly Upcaster[]>;
 
-/** The field of a record's metadata that tells the shape; absent for the first one. */
+/** The metadata field that holds the schema version; absent for the first version. */
 export const SHAPE = '$shape';
 
-/** Renaming in a circle would never end. */
+/** Bounds upcasting, in case renames form a cycle. */
 const MAX_STEPS = 1_000;
 
 const NONE: readonly Upcaster[] = [];
@@ -40,7 +40,7 @@ export function recordOf(
   return { type, data, id, metadata: shape === 0 ? metadata : { ...metadata, [SHAPE]: shape } };
 }
 
-/** What the command was executed with. */
+/** Returns the metadata that was passed to `execute`. */
 export function metadataOf({ metadata }: JournalRecord): JournalRecord['metadata'] {
   if (metadata?.[SHAPE] === undefined) return metadata;
   const { [SHAPE]: _, ...own } = metadata;
@@ -51,7 +51,7 @@ export function metadataOf({ metadata }: JournalRecord): JournalRecord['metadata
 export function readEvent(record: JournalRecord, upcasters: Upcasters): DomainEvent {
   const { type, data, metadata } = record;
   if (data !== null && (typeof data !== 'object' || data instanceof Uint8Array)) {
-    throw unreadable(record, new TypeError(`its data are ${show(data)}, and no fields`));
+    throw unreadable(record, new TypeError(`its data must be an object, got ${show(data)}`));
   }
   const event: DomainEvent = { ...data, type };
   if (upcasters.size === 0 && metadata?.[SHAPE] === undefined) return event;
@@ -71,18 +71,18 @@ function upcast(stored: DomainEvent, storedShape: number, upcasters: Upcasters):
     if (shape === chain.length) return event;
     if (shape > chain.length) {
       throw new TypeError(
-        `a newer program wrote it, in shape ${shape}; this one knows ${chain.length}`,
+        `a newer program wrote it with schema version ${shape}, but this one knows only up to ${chain.length}`,
       );
     }
-    const who = `the upcaster ${shape} of '${type}'`;
-    const next = requireSync(who, chain[shape]!(event), 'it can only use the event');
+    const who = `upcaster ${shape} of '${type}'`;
+    const next = requireSync(who, chain[shape]!(event), 'an upcaster may depend only on the event');
     if (typeof next?.type !== 'string') {
-      throw new TypeError(`${who} has to return an event, got ${show(next)}`);
+      throw new TypeError(`${who} must return an event, got ${show(next)}`);
     }
     event = frozenCopy(who, next);
     shape = event.type === type ? shape + 1 : 0;
   }
-  throw new TypeError('its upcasters rename it in a circle');
+  throw new TypeError('its upcasters rename it in a cycle');
 }
 
 export function unreadable(record: JournalRecord, cause: unknown): EventStoreError {

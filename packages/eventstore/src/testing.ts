@@ -1,8 +1,8 @@
 /**
- * Tests of aggregates in the form given, when, then, without a store.
+ * Given-when-then tests for aggregates, without a store.
  *
- * Commands go through the same checks as in a store, so what passes here is not refused there. A
- * failed test throws an error that has `expected` and `actual`, which every runner shows.
+ * Commands pass the same validation as in the event store. A failed assertion throws an error with
+ * `expected` and `actual`, which test runners show as a diff.
  */
 import { argument, arrayOf, frozenCopy, type Validator, validator } from '@ds/internal';
 import {
@@ -17,36 +17,34 @@ import { copyOfCommand } from './command-copy.ts';
 import { messageOf } from './errors.ts';
 import type { DomainEvent } from './stored-event.ts';
 
-/** After what has happened. */
+/** An aggregate after the given events. */
 export interface Given<State, Command, Event> {
   when(command: Command): Outcome<State, Event>;
 }
 
-/** What a command has led to. Each call throws when it was something else. */
+/** Assertions on the outcome of a command. Each throws on a mismatch. */
 export interface Outcome<State, Event> {
-  /** Exactly these events, in this order; without any, that nothing happens. */
+  /** Expects exactly these events, in order; with no arguments, expects none. */
   thenEvents(...events: readonly Event[]): Outcome<State, Event>;
   thenState(state: State): Outcome<State, Event>;
-  /** Refused by an error whose message contains `reason`, or matches it. */
+  /** Expects a rejection whose message contains or matches `reason`. */
   thenRefused(reason?: string | RegExp): void;
 }
 
 const eventKind: Validator = validator('an event', (value) => {
   return typeof (value as Partial<DomainEvent> | null | undefined)?.type === 'string';
 });
-const reasonKind: Validator = validator('a part of the message, or a RegExp', (value) => {
+const reasonKind: Validator = validator('a substring of the message, or a RegExp', (value) => {
   return value === undefined || typeof value === 'string' || value instanceof RegExp;
 });
 
-/**
- * @param events what has happened to the aggregate, from its beginning
- */
+/** Starts a test with `events` as the aggregate's entire history. */
 export function given<State, Command, Event extends DomainEvent>(
   aggregate: Aggregate<State, Command, Event>,
   ...events: readonly Event[]
 ): Given<State, Command, Event> {
   argument('given: the aggregate', aggregate, aggregateKind);
-  argument('given: what has happened', events, arrayOf(eventKind));
+  argument('given: the events', events, arrayOf(eventKind));
   let state = aggregate.initialState;
   for (const event of events)
     state = evolveBy(aggregate, state, frozenCopy('given: an event', event));
@@ -70,7 +68,7 @@ class Decided<State, Event> implements Outcome<State, Event> {
   }
 
   thenEvents(...events: readonly Event[]): this {
-    argument('thenEvents: what happens', events, arrayOf(eventKind));
+    argument('thenEvents: the events', events, arrayOf(eventKind));
     return this.#compare('events', events, this.#decision.events);
   }
 
@@ -80,12 +78,12 @@ class Decided<State, Event> implements Outcome<State, Event> {
 
   thenRefused(): never {
     const { events } = this.#decision;
-    throw mismatch('the command was not refused', 'a refusal', events);
+    throw mismatch('the command was not rejected', 'a rejection', events);
   }
 
   #compare(what: string, expected: unknown, actual: unknown): this {
     if (isSame(expected, actual)) return this;
-    throw mismatch(`the ${what} are not those that were expected`, expected, actual);
+    throw mismatch(`unexpected ${what}`, expected, actual);
   }
 }
 
@@ -108,7 +106,7 @@ class Refused implements Outcome<never, never> {
     argument('thenRefused: the reason', reason, reasonKind);
     const message = messageOf(this.#error);
     const isMet = reason instanceof RegExp ? reason.test(message) : message.includes(reason ?? '');
-    if (!isMet) throw mismatch('the command was refused for another reason', reason, message);
+    if (!isMet) throw mismatch('the command was rejected for a different reason', reason, message);
   }
 }
 
@@ -121,7 +119,7 @@ function textOf(value: unknown): string {
   return value instanceof RegExp || value === undefined ? String(value) : JSON.stringify(value);
 }
 
-/** The order of fields does not matter, nor do fields that are undefined. */
+/** Deep equality that ignores field order and undefined fields. */
 function isSame(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (a === null || b === null || typeof a !== 'object' || typeof b !== 'object') return false;

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** `npx @ds/journal read DIRECTORY`: looks into a journal, follows it, takes it along. */
+/** The `ds-journal` command: inspects, tails, exports and imports a journal. */
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
@@ -9,20 +9,20 @@ import type { ReadOptions } from './journal.ts';
 
 const USAGE = `usage: ds-journal COMMAND JOURNAL [options]
 
-JOURNAL is the directory of a store that no process has open, postgres://..., or ws://... of a
-process that serves one, with --node NAME and --key FILE.
+JOURNAL is the directory of a store that no process has open, a postgres:// URL, or the ws:// URL
+of a process that serves a journal (requires --node NAME and --key FILE).
 
-  streams  the name, version and last time of each stream
-  read     the records, as lines of JSON
-  follow   the same, and then what is appended
-  export   the same as read; redirect it to a file
-  import   appends the lines of such a file, or of the standard input, to an empty journal
+  streams  list the name, version and last append time of each stream
+  read     print records as JSON Lines
+  follow   like read, then print new records as they are appended
+  export   alias of read; redirect the output to a file
+  import   append an exported FILE, or standard input, to an empty journal
 
-  --stream NAME, --category NAME  only these records
-  --after N    only what comes after this version of a stream, or this position
-  --since TIME only what came then or later, as in 2026-12-24 or 2026-12-24T18:00Z
-  --reverse    the newest first
-  --limit N    at most so many`;
+  --stream NAME, --category NAME  read only this stream or category
+  --after N    start after this position, or this version with --stream
+  --since TIME start at this time, such as 2026-12-24 or 2026-12-24T18:00Z
+  --reverse    newest first
+  --limit N    read at most N records`;
 
 const text = { type: 'string' } as const;
 const flag = { type: 'boolean' } as const;
@@ -33,7 +33,7 @@ const OPTIONS = {
 
 const COMMANDS = new Set(['streams', 'read', 'follow', 'export', 'import']);
 
-// Whoever reads the lines may have seen enough, as `head` has.
+// The reader of the pipe may exit early, as `head` does.
 process.stdout.on('error', () => process.exit());
 
 run().catch((error: unknown) => {
@@ -57,7 +57,7 @@ async function run(): Promise<void> {
     }
     const lines = command === 'streams' ? streams : read;
     for await (const line of lines(target.journal, options)) {
-      // A slow reader of the lines slows the reading.
+      // Backpressure from standard output.
       if (!process.stdout.write(`${line}\n`)) await drained();
     }
   } finally {
@@ -69,7 +69,7 @@ function readOptions(
   { stream, category, after, since, reverse, limit }: Readonly<Record<string, unknown>>,
   follow: boolean,
 ): ReadOptions {
-  // What is no number is refused as it was written.
+  // A non-numeric value is passed on unchanged, so that the validation error shows it.
   const number = (value: unknown): number =>
     (/^\d+$/.test(value as string) ? Number(value) : value) as number;
   return {
@@ -83,14 +83,15 @@ function readOptions(
   };
 }
 
-/** Opens the file when the first line is asked for: lines that come before are lost by Node. */
+/** Opens the file lazily, because Node drops lines that are emitted before iteration starts. */
 async function* linesOf(file: string | undefined): AsyncGenerator<string> {
   yield* createInterface({ input: file === undefined ? process.stdin : createReadStream(file) });
 }
 
 function timeOf(text: string): number {
   const ms = Date.parse(text);
-  if (Number.isNaN(ms)) throw new Error(`--since takes a time as 2026-12-24, got '${text}'`);
+  if (Number.isNaN(ms))
+    throw new Error(`--since must be a date or time such as 2026-12-24, got '${text}'`);
   return ms;
 }
 

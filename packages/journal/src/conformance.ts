@@ -1,13 +1,13 @@
 /**
- * Does a journal keep the rules of the port? Run the suite on your own:
+ * Conformance suite for implementations of the journal port:
  *
  * ```ts
  * const { uncovered } = journalConformance({ describe, it, expect, create, crash });
  * ```
  *
- * Some rules speak of power cuts and of data beside the journal. What a subject can be put through
- * is declared by handing in the ability; a rule that needs an absent one is not registered, and its
- * title is listed in `uncovered`, so that nothing passes by silence.
+ * Some rules concern power loss or the caller's data. Declare a capability by passing its function.
+ * A test that needs a missing capability is not registered, and its title is listed in `uncovered`,
+ * so that nothing passes silently.
  */
 export type { Coverage } from '@ds/internal';
 export {

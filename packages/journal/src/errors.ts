@@ -1,6 +1,6 @@
 import { CodedError } from '@ds/internal';
 
-/** What can go wrong with a journal, by code; the README has a heading for each. */
+/** Error codes of this package. Each is described in docs/errors.md. */
 export type JournalErrorCode =
   | 'JOURNAL_CONFLICT'
   | 'JOURNAL_REMOVED'
@@ -11,11 +11,11 @@ export type JournalErrorCode =
 
 export interface JournalErrorOptions extends ErrorOptions {
   readonly stream?: string | undefined;
-  /** For `JOURNAL_CONFLICT`: the version that the stream has. */
+  /** For `JOURNAL_CONFLICT`: the current version of the stream. */
   readonly version?: number | undefined;
 }
 
-/** The error of every journal; match on `code`. */
+/** The error class of all journal implementations. Match on `code`. */
 export class JournalError extends CodedError<JournalErrorCode> {
   protected static override readonly codePrefix = 'JOURNAL_';
   override readonly name = 'JournalError';
@@ -35,19 +35,17 @@ export function conflict(
   version: number,
 ): JournalError {
   const has = version === 0 ? 'does not exist' : `has version ${version}`;
-  const wanted = expected === 'exists' ? 'it should exist' : `not ${expected}`;
-  const message = `the stream '${stream}' ${has}, ${wanted}; read what is new and decide again`;
+  const wanted = expected === 'exists' ? 'expected it to exist' : `expected version ${expected}`;
+  const message = `stream '${stream}' ${has}, ${wanted}; read the new records and retry`;
   return new JournalError('JOURNAL_CONFLICT', message, { stream, version });
 }
 
 export function checkpointConflict(
-  follower: string,
+  consumer: string,
   from: number,
   checkpoint: number,
 ): JournalError {
-  const message =
-    `the follower '${follower}' stands at ${checkpoint}, not at ${from}: ` +
-    'somebody else works under its name';
+  const message = `the checkpoint of consumer '${consumer}' is at ${checkpoint}, expected ${from}: another consumer is using the same name`;
   return new JournalError('JOURNAL_CONFLICT', message);
 }
 
@@ -55,22 +53,20 @@ export function closed(): JournalError {
   return new JournalError('JOURNAL_CLOSED', 'the journal is closed');
 }
 
-/** For a reader of a stream whose next records are gone. */
+/** The error for a stream reader whose next records were removed. */
 export function removed(stream: string): JournalError {
-  const message = `records of '${stream}' that this reader has not seen were removed`;
+  const message = `records of '${stream}' were removed before this reader saw them`;
   return new JournalError('JOURNAL_REMOVED', message, { stream });
 }
 
-/** For a reader that has seen more than there is. */
+/** The error for a reader whose cursor is past the end. */
 export function ahead(end: string, after: number, stream?: string): JournalError {
-  const message = `${end}, and this reader has seen ${after}: what it has read was removed`;
+  const message = `${end}, but this reader is at ${after}: the records it has read were removed`;
   return new JournalError('JOURNAL_REMOVED', message, { stream });
 }
 
-/** For a reader of many streams, of which some have lost old records. */
+/** The error for a reader of several streams that has fallen behind retention. */
 export function retained(position: number): JournalError {
-  const message =
-    `records up to position ${position} were removed that this reader has not seen; ` +
-    'a follower with a checkpoint would have kept them';
+  const message = `records up to position ${position} were removed before this reader saw them; use a consumer with a checkpoint to retain unread records`;
   return new JournalError('JOURNAL_REMOVED', message);
 }

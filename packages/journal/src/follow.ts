@@ -1,29 +1,29 @@
 /**
- * A follower that goes on where it was: after an error, after a crash, in another process.
+ * A checkpointed consumer that resumes after an error, after a crash or in another process.
  *
- * Its checkpoint never passes a record that was not handled. What it does outside of the journal's
- * store it may do twice, when a crash comes between the deed and the checkpoint; what it writes by
- * `update` is in one commit with the checkpoint, and so there exactly once.
+ * The checkpoint never passes an unprocessed record. `handle` runs at least once per record,
+ * because a crash can fall between its effect and the checkpoint. `update` commits atomically with
+ * the checkpoint, so its writes take effect exactly once.
  */
 import { argument, callable, checkOptions, object, required, signal } from '@ds/internal';
 import type { Journal, JournalRecord } from './journal.ts';
 import { categoryName, shortWord } from './validate.ts';
 
 export interface FollowOptions<Tx> {
-  /** Names the checkpoint. One follower works under a name at a time. */
+  /** The name of the checkpoint. Only one consumer may use a name at a time. */
   readonly name: string;
   /** @default all records */
   readonly category?: string | undefined;
-  /** Handles one record: sends a mail, calls a service. Records come one after the other. */
+  /** Processes one record, for example by calling a service. Calls are sequential. */
   readonly handle?: ((record: JournalRecord) => unknown) | undefined;
-  /** Brings own data up to date with a page of records; as `with` of `append`. */
+  /** Updates the caller's data from a page of records, like the `with` option of `append`. */
   readonly update?: ((own: Tx, records: readonly JournalRecord[]) => void) | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
 /**
- * Follows a journal until it is aborted or something throws, and rejects with that. The record that
- * was not handled comes again at the next call.
+ * Consumes a journal until the signal aborts or a call throws, and rejects with that reason. The
+ * next call resumes at the first unprocessed record.
  */
 export async function follow<Tx>(journal: Journal<Tx>, options: FollowOptions<Tx>): Promise<never> {
   argument('follow: the journal', journal, JOURNAL);
@@ -36,7 +36,7 @@ export async function follow<Tx>(journal: Journal<Tx>, options: FollowOptions<Tx
   }) as FollowOptions<Tx>;
   const { name, category, handle, update, signal: ending } = given;
   if ((handle === undefined) === (update === undefined)) {
-    throw new TypeError('follow: give either handle or update');
+    throw new TypeError('follow: pass either handle or update, not both or neither');
   }
   let from = await journal.checkpoint(name);
   const move = async (to: number, run?: (own: Tx) => void): Promise<void> => {
@@ -49,12 +49,12 @@ export async function follow<Tx>(journal: Journal<Tx>, options: FollowOptions<Tx
     if (update !== undefined) await move(last, (own) => update(own, page));
     else await handleAll(page, handle!, move, ending);
   }
-  throw new Error('a journal ended what should have followed it');
+  throw new Error('follow: the journal ended a live read unexpectedly');
 }
 
 /**
- * The checkpoint moves beside the handling, one move at a time, so that a crash makes few records
- * come again. On the way out it moves to the last record that was handled.
+ * The checkpoint advances concurrently with processing, one move at a time, so that a crash
+ * redelivers few records. On exit it moves to the last processed record.
  */
 async function handleAll(
   page: readonly JournalRecord[],

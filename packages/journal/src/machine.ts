@@ -1,9 +1,9 @@
 /**
- * The journal that a group keeps together: its decisions as a deterministic function, for a
- * replicated state machine, and the journal that each member makes of that.
+ * The replicated journal: a deterministic `apply` function for a replicated state machine, and the
+ * `Journal` that each cluster member builds on it.
  *
  * ```ts
- * const machine = await openStoreMachine({ store, apply: applyJournal }); // of @ds/raft
+ * const machine = await openKvStateMachine({ store, apply: applyJournal }); // from @ds/raft
  * const journal = openReplicatedJournal({
  *   machine,
  *   propose: client.propose, // of a RaftClient
@@ -11,7 +11,7 @@
  * });
  * ```
  *
- * A process that is no member has the same journal, through any member that serves it:
+ * A process outside the cluster reaches the same journal through any member that serves it:
  *
  * ```ts
  * const served = serveReplicatedJournal({ machine, maxBytes }); // for `query` of serveClients

@@ -1,13 +1,13 @@
 /**
- * Pages that come from another process. A generator would not do: its `return` waits until the page
- * that was asked for has come, and a follower may wait for that for ever.
+ * An iterator over pages from another process. It is not a generator, because a generator's
+ * `return` waits for the pending page, which may never arrive in a live read.
  */
 import { assertArgument, offAbort, onAbort, orAborted } from '@ds/internal';
 import type { JournalRecord } from './journal.ts';
 
 export type Page = readonly JournalRecord[];
 
-/** Gives the next page, `undefined` at the end; gives up waiting when `ending` is aborted. */
+/** Returns the next page, or `undefined` at the end. Stops waiting when `ending` aborts. */
 export type NextPage = (ending: AbortSignal) => Promise<Page | undefined>;
 
 const RETURNED = new Error('the reader has returned');
@@ -19,7 +19,7 @@ export class Pages implements AsyncIterableIterator<Page> {
   readonly #ending = new AbortController();
   #last: Promise<unknown> = Promise.resolve();
 
-  /** @param signal the reader's own */
+  /** @param signal the caller's abort signal */
   constructor(next: NextPage, signal: AbortSignal | undefined, onEnd: (pages: Pages) => void) {
     this.#next = next;
     this.#signal = signal;
@@ -30,16 +30,16 @@ export class Pages implements AsyncIterableIterator<Page> {
     return this;
   }
 
-  /** Ends the reading; a reader that waits gets `reason`. */
+  /** Ends the read. A waiting reader is rejected with `reason`. */
   end(reason: unknown): void {
     this.#ending.abort(reason);
     this.#onEnd(this);
   }
 
-  /** Who asks again before a page has come gets the one behind it, as from a generator. */
+  /** Concurrent calls are queued and get consecutive pages, as with a generator. */
   next(): Promise<IteratorResult<Page>> {
     const result = this.#last.then(() => this.#step());
-    // Not the result itself, or who waits would hold the page before.
+    // Drops the result, so that a waiting reader does not keep the previous page in memory.
     const ended = (): void => {};
     this.#last = result.then(ended, ended);
     return result;
@@ -57,7 +57,7 @@ export class Pages implements AsyncIterableIterator<Page> {
       if (page !== undefined) return { done: false, value: page };
       this.end(RETURNED);
     } catch (error) {
-      // After an error there is nothing more, as with a generator.
+      // An error ends the iteration, as with a generator.
       this.end(RETURNED);
       if (error !== RETURNED) throw error;
     } finally {
@@ -73,12 +73,15 @@ export class Pages implements AsyncIterableIterator<Page> {
 }
 
 /**
- * Single records from the pages that `read` gives. Costs half a microsecond for each, since every
- * step of a `for await` does: where that counts, loop over the pages.
+ * Flattens the pages of `read` into records. Each `for await` step costs about 0.5 µs, so loop over
+ * the pages directly on hot paths.
  */
 export async function* eachRecord(
   pages: AsyncIterable<readonly JournalRecord[]>,
 ): AsyncGenerator<JournalRecord, void, undefined> {
-  assertArgument(pages?.[Symbol.asyncIterator], 'eachRecord takes what journal.read gives');
+  assertArgument(
+    pages?.[Symbol.asyncIterator],
+    'eachRecord: the argument must be the result of journal.read',
+  );
   for await (const page of pages) yield* page;
 }

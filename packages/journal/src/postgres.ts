@@ -1,4 +1,4 @@
-/** A journal in PostgreSQL: `openPostgresJournal({ pool })`, with a pool of `pg`. */
+/** The PostgreSQL journal: `openPostgresJournal({ pool })`, with a `pg` pool. */
 export type {
   PostgresClient,
   PostgresPool,

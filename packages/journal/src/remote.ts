@@ -1,4 +1,4 @@
-/** A journal of another process: `serveJournal` there, `connectJournal` here. */
+/** Remote access to a journal: `serveJournal` on the server, `connectJournal` on the client. */
 export { type ConnectJournalOptions, connectJournal } from './remote/connect-journal.ts';
 export {
   type ServedJournal,

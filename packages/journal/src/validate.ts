@@ -1,4 +1,4 @@
-/** What callers hand to a journal is checked here, for every journal alike. */
+/** Argument validation shared by all journal implementations. */
 import {
   argument,
   callable,
@@ -30,9 +30,9 @@ const MAX_WORD_BYTES = 128;
 
 export const streamName: Validator<string> = word(MAX_STREAM_BYTES);
 export const shortWord: Validator<string> = word(MAX_WORD_BYTES);
-/** With a slash it would be that of no stream, and reading it would give nothing for ever. */
+/** A category with a slash would match no stream, so a read of it would silently stay empty. */
 export const categoryName: Validator<string> = validator(
-  "what stands before the first '/' of its streams' names, as 'order'",
+  "the part of a stream name before the first '/', such as 'order'",
   (value) => streamName.accepts(value) && !(value as string).includes('/'),
   'string',
 );
@@ -45,7 +45,7 @@ const facts: Validator<Readonly<Record<string, unknown>>> = validator(
 );
 
 const expected: Validator<number | 'exists'> = validator(
-  "a version, 0 for a stream that is not there yet, or 'exists'",
+  "a version, 0 for a new stream, or 'exists'",
   (value) => value === 'exists' || (Number.isSafeInteger(value) && (value as number) >= 0),
   'number',
 );
@@ -97,20 +97,22 @@ const READ: Fields<ReadOptions> = {
 /** @throws {TypeError} @throws {RangeError} */
 export function checkWrites(writes: readonly StreamWrite[]): void {
   argument('append: the writes', writes, list);
-  // Most appends write to one stream, and need no list of them.
+  // Most appends write to one stream and need no duplicate check.
   const streams = writes.length > 1 ? new Set<string>() : undefined;
   for (const write of writes) {
     if (!isValidWrite(write)) checkOptions('append: a write', write, WRITE);
     const { stream, records } = write;
     if (streams?.has(stream)) {
-      throw new RangeError(`append: '${stream}' stands in two writes; put its records into one`);
+      throw new RangeError(
+        `append: stream '${stream}' appears in two writes; merge its records into one write`,
+      );
     }
     streams?.add(stream);
     for (const record of records) checkRecord(record);
   }
 }
 
-/** A quick look, since every append takes it: whether there is nothing to say about a write. */
+/** Fast path for every append. `checkOptions` runs only to produce the error message. */
 function isValidWrite(write: StreamWrite | null): boolean {
   return (
     isPlainObject(write) &&
@@ -135,10 +137,10 @@ function checkRecord(record: NewRecord): void {
   if (!isValidRecord(record)) checkOptions('append: a record', record, RECORD);
   const { type, data, metadata } = record;
   if (type.startsWith('$')) {
-    throw new RangeError(`append: the type '${type}' is the journal's own; begin without a $`);
+    throw new RangeError(`append: the type '${type}' is reserved; a type must not start with $`);
   }
   if (data !== undefined && !(data instanceof Uint8Array))
-    checkJson('append: data', data, 'they can only be the whole of data');
+    checkJson('append: data', data, 'bytes are allowed only as the entire data');
   if (metadata !== undefined) checkJson('append: metadata', metadata);
 }
 
@@ -147,33 +149,35 @@ export function checkAppendOptions<Tx>(options: AppendOptions<Tx> | undefined): 
   return checkOptions('append', options as AppendOptions, APPEND) as AppendOptions<Tx>;
 }
 
-/** @throws {TypeError} also without a limit: what is not said never means "everything" */
+/** @throws {TypeError} also if no limit is given, which must never mean "remove everything" */
 export function checkRetention(retention: Retention): Retention {
   const checked = checkOptions('retain', retention, RETENTION);
   if (Object.keys(checked).length > 0) return checked;
-  throw new TypeError('retain: give maxRecords, maxBytes, maxAgeMs or fromVersion');
+  throw new TypeError(
+    'retain: pass at least one of maxRecords, maxBytes, maxAgeMs and fromVersion',
+  );
 }
 
-export function checkCheckpointUpdate(progress: CheckpointUpdate): CheckpointUpdate {
-  return checkOptions('moveCheckpoint', progress, PROGRESS);
+export function checkCheckpointUpdate(update: CheckpointUpdate): CheckpointUpdate {
+  return checkOptions('moveCheckpoint', update, PROGRESS);
 }
 
 export function checkReadOptions(options: ReadOptions | undefined): ReadOptions {
   const checked = checkOptions('read', options, READ);
   const { stream, category, reverse, after, before, sinceMs, follow } = checked;
   if (stream !== undefined && category !== undefined) {
-    throw new TypeError('read: give a stream or a category, not both');
+    throw new TypeError('read: pass stream or category, not both');
   }
   if (after !== undefined && sinceMs !== undefined) {
-    throw new TypeError('read: give after or sinceMs, not both');
+    throw new TypeError('read: pass after or sinceMs, not both');
   }
   if (follow && (reverse || before !== undefined)) {
-    throw new TypeError('read: follow has no end, so it takes neither reverse nor before');
+    throw new TypeError('read: follow cannot be combined with reverse or before');
   }
   return checked;
 }
 
-/** What stands before the first `/` of a stream's name; a name without one is in no category. */
+/** Returns the part of a stream name before the first `/`, or `undefined` if there is none. */
 export function categoryOf(stream: string): string | undefined {
   const end = stream.indexOf('/');
   return end > 0 ? stream.slice(0, end) : undefined;

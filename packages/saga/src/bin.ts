@@ -1,25 +1,25 @@
 #!/usr/bin/env node
-/** `npx @ds/saga`: looks after the sagas of a running program, through its `operatorPage`. */
+/** The `ds-saga` command: administers the sagas of a running worker through its `operatorPage`. */
 import { parseArgs } from 'node:util';
 import type { Entry } from './driver/run-index.ts';
 import type { RunStatus } from './driver/run-status.ts';
 import type { HistoryEntry } from './driver/sagas.ts';
 import type { Call } from './operators/calls.ts';
 
-const USAGE = `usage: ds-saga COMMAND, with DS_SAGA_TOKEN set to the token of the program's operatorPage
+const USAGE = `usage: ds-saga COMMAND, with DS_SAGA_TOKEN set to the token of the worker's operatorPage
 
-  list [STATE]            parked (those that need help), ready, asleep, waiting or ended
-  show ID                 how a saga stands
-  history ID              all that happened to it, as JSON lines
-  retry ID                tries again what is parked
-  skip ID STEP [RESULT]   a parked step was seen to by hand; RESULT is JSON
-  compensate ID [REASON]  undoes a parked saga
-  give-up ID [REASON]     leaves a parked saga as it is
-  cancel ID [REASON]      undoes a saga that runs
-  signal ID NAME [DATA]   hands it what it waits for; DATA is JSON
+  list [STATE]            list sagas: parked (default), ready, asleep, waiting or ended
+  show ID                 print a saga's status
+  history ID              print its history as JSON Lines
+  retry ID                retry its parked steps
+  skip ID STEP [RESULT]   mark a parked step as done manually; RESULT is JSON
+  compensate ID [REASON]  compensate a parked saga
+  give-up ID [REASON]     abandon a parked saga without compensation
+  cancel ID [REASON]      compensate a running saga
+  signal ID NAME [DATA]   send a signal; DATA is JSON
 
-  --at URL                where the page is: http://127.0.0.1:7300, or DS_SAGA_URL
-  --json                  prints list and show as JSON`;
+  --at URL                the operator page (default: DS_SAGA_URL, or http://127.0.0.1:7300)
+  --json                  print list and show as JSON`;
 
 type Command = (...args: string[]) => Call;
 
@@ -27,11 +27,11 @@ function json(text: string | undefined): unknown {
   try {
     return text === undefined ? undefined : JSON.parse(text);
   } catch {
-    throw new Error(`${text} is no JSON; a text has quotes of its own: '"paid"'`);
+    throw new Error(`invalid JSON: ${text}; a string needs its own quotes, as in '"paid"'`);
   }
 }
 
-/** What each command asks for, and how many arguments it needs at least and takes at most. */
+/** For each command: the minimum and maximum number of arguments, and the call it makes. */
 const COMMANDS: Readonly<Record<string, readonly [least: number, most: number, Command]>> = {
   list: [
     0,
@@ -82,7 +82,7 @@ async function ask(
     response = await fetch(at, { method: 'POST', headers, body: JSON.stringify(call) });
   } catch (error) {
     const { cause = error } = error as Error;
-    throw new Error(`no program answers at ${at}: ${(cause as Error).message}`);
+    throw new Error(`cannot reach the operator page at ${at}: ${(cause as Error).message}`);
   }
   const { result, error } = (await response.json()) as { result?: unknown; error?: string };
   if (error !== undefined) throw new Error(error);
@@ -100,12 +100,12 @@ function listOf(entries: readonly Entry[]): string {
 function formatStatus(status: RunStatus): string {
   const { id, saga, version, round, state, ending, cause, startedAtMs, steps, parked } = status;
   const problems = parked.map(
-    ({ step, error }) => `needs help: ${step || 'all of it'}: ${error.message}`,
+    ({ step, error }) => `parked: ${step || 'entire saga'}: ${error.message}`,
   );
   const again = round > 1 ? `, round ${round}` : '';
   return [
     `${id}: ${saga} ${version}${again}, ${ending ?? state}, began ${timeOf(startedAtMs)}`,
-    ...(cause ? [`why: ${cause.message}`] : []),
+    ...(cause ? [`cause: ${cause.message}`] : []),
     ...Object.entries(steps).map(([step, progress]) => `  ${progress.padEnd(8)} ${step}`),
     ...problems,
   ].join('\n');

@@ -1,6 +1,6 @@
 import { CodedError } from '@ds/internal';
 
-/** What can go wrong with sagas, by code; the README has a heading for each. */
+/** Error codes of this package. Each is described in docs/errors.md. */
 export type SagaErrorCode =
   | 'SAGA_COMPENSATED'
   | 'SAGA_ABANDONED'
@@ -14,13 +14,13 @@ export type SagaErrorCode =
   | 'SAGA_CLOSED';
 
 export interface SagaErrorOptions extends ErrorOptions {
-  /** The saga that this is about. */
+  /** The id of the affected saga. */
   readonly id?: string | undefined;
-  /** Its step. */
+  /** The name of the affected step. */
   readonly step?: string | undefined;
 }
 
-/** The error of this package; match on `code`. */
+/** The error class of this package. Match on `code`. */
 export class SagaError extends CodedError<SagaErrorCode> {
   protected static override readonly codePrefix = 'SAGA_';
   override readonly name = 'SagaError';

@@ -1,18 +1,19 @@
 import { argument, CodedError, text } from '@ds/internal';
 
 /**
- * A step throws this to say: nothing has happened, and trying again is useless.
+ * Thrown by a step to declare that it had no effect and must not be retried. The saga compensates
+ * the earlier steps, but not this one.
  *
- * Of any other error nobody knows whether the effect took place: a lost reply looks like a failure.
- * So other errors are retried, and when the saga turns back, that step is compensated as well. A
- * step that has refused is not.
+ * Any other error leaves the outcome unknown, since a lost response looks like a failure. Such a
+ * step is retried and, if it keeps failing, compensated too.
+ *
+ * Its `name` is `'Refusal'`, which is stored in histories.
  */
 export class NonRetryableError extends CodedError<'REFUSED'> {
   protected static override readonly codePrefix = 'REFUSED';
   override readonly name = 'Refusal';
-  /** Tells a refusal from any other error, also between two copies of this package. */
 
   constructor(message: string, options?: ErrorOptions) {
-    super('REFUSED', argument('Refusal: the message', message, text), options);
+    super('REFUSED', argument('NonRetryableError: the message', message, text), options);
   }
 }

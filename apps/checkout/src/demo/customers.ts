@@ -1,4 +1,4 @@
-/** A generator of orders: what the customers of a small shop ask for, over some days. */
+/** Generates random orders for a small shop, spread over several days. */
 import type { Order } from '../checkout.ts';
 
 const CENTS = { bread: 350, butter: 290, cheese: 780, coffee: 1_190, honey: 640, tea: 450 };
@@ -7,7 +7,7 @@ const CUSTOMERS = 40;
 const PER_DAY = 60;
 const DAY_MS = 86_400_000;
 
-/** So much that about one order in ten finds the shelf or the purse empty. */
+/** Opening balances, sized so that some orders fail for lack of stock or funds. */
 export function openings(
   orders: number,
 ): Readonly<Record<'goods' | 'money' | 'parcels', Record<string, number>>> {

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
- * `npm run demo -- checkout`. Exit codes: 0 when every book is right; 1 when one is not; for the
- * others see `play`.
+ * `npm run demo -- checkout`. Exits with 0 if the audit passes and 1 if it fails. See `@ds/demo`
+ * for the other exit codes.
  */
 import { fileURLToPath } from 'node:url';
 import { type DemoOptions, play, type Terminal } from '@ds/demo';
@@ -9,13 +9,13 @@ import { openPage } from './page.ts';
 import { type Result, Scenario } from './scenario.ts';
 import { Shop } from './shop.ts';
 
-const HELP = `Runs a shop of five processes, kills them at random, and checks every book.
+const HELP = `Runs a shop of five processes, kills them at random, and audits their books.
 
 Usage: npm run demo -- checkout [options]
 
-  --headless   take 10,000 orders, and end with an exit code: 0 only if money and goods balance,
+  --headless   place 10,000 orders, then exit: 0 only if money and goods balance,
                and every order has ended
-  --orders N   another number of orders
+  --orders N   the number of orders
   --json       with --headless: print the result as one JSON document, as the last line
   --port PORT  the page's port (default: a free one)
   --help       show this text
@@ -32,7 +32,7 @@ async function run(options: DemoOptions<typeof OPTIONS>, terminal: Terminal): Pr
     : { orders: options.orders ?? 1_000_000, pauseMs: 500, killEveryMs: 6_000 };
   const shop = new Shop(headless ? plan.orders : Math.min(plan.orders, 5_000));
   void interrupted.then(() => {
-    say('\nThe shop closes: no more orders. Those that have come are seen through.');
+    say('\nClosing the shop: no new orders. Waiting for orders in progress.');
   });
   impatience.addEventListener('abort', () => void shop.close());
   try {
@@ -40,11 +40,11 @@ async function run(options: DemoOptions<typeof OPTIONS>, terminal: Terminal): Pr
     const scenario = new Scenario(shop, plan);
     const page = await openPage({ shop, scenario, directory, port });
     say(`The shop is open: ${page.url}`);
-    if (!headless) say('Kill one of its processes there. Ctrl-C closes it, and checks its books.');
+    if (!headless) say('Kill a process on that page. Ctrl-C closes the shop and audits its books.');
     const progress = setInterval(
       () => {
         const { orders, unfinished } = scenario;
-        say(`${orders.length} orders, ${unfinished} under way, ${shop.deaths} processes killed`);
+        say(`${orders.length} orders, ${unfinished} in progress, ${shop.deaths} processes killed`);
       },
       headless ? 5_000 : 30_000,
     );
@@ -64,12 +64,12 @@ function summaryOf(result: Result): string[] {
   const { orders, completed, cancelled, deaths, helped, seconds, faults } = result;
   return [
     '',
-    `${orders} orders in ${seconds} s: ${completed} completed, ${cancelled} undone.`,
-    `${deaths} times a process was killed; ${helped} times an operator had to help.`,
+    `${orders} orders in ${seconds} s: ${completed} completed, ${cancelled} compensated.`,
+    `${deaths} processes killed; ${helped} parked sagas retried.`,
     ...faults.slice(0, 20),
     faults.length === 0
       ? 'Money, goods and parcels balance, and every order has ended.'
-      : `${faults.length} things are wrong.`,
+      : `The audit found ${faults.length} discrepancies.`,
   ];
 }
 

@@ -1,4 +1,4 @@
-/** The page: the picture of the shop that it draws, and the processes that people kill there. */
+/** Serves the demo page: its view model, and the routes that kill processes. */
 import { PageServer } from '@ds/demo';
 import type { Books } from '../audit.ts';
 import type { Scenario } from './scenario.ts';
@@ -8,24 +8,24 @@ import type { ViewModel } from './view-model.ts';
 export interface PageOptions {
   readonly shop: Shop;
   readonly scenario: Scenario;
-  /** The built page. */
+  /** The directory of the built page. */
   readonly directory: string;
-  /** 0 for a free one. */
+  /** 0 picks a free port. */
   readonly port: number;
 }
 
 export async function openPage(options: PageOptions): Promise<PageServer> {
-  const { shop, scenario: rehearsal, directory, port } = options;
+  const { shop, scenario, directory, port } = options;
   let books = await shop.books();
   let isReading = false;
-  // Nobody waits for it: while one of the services is dead, the page shows what was known before.
+  // Refreshes in the background, so the page shows the last known books while a service is down.
   const read = async (): Promise<void> => {
     if (isReading) return;
     isReading = true;
     try {
       books = await shop.books();
     } catch {
-      // The shop was closed meanwhile.
+      // The shop has closed.
     }
     isReading = false;
   };
@@ -35,7 +35,7 @@ export async function openPage(options: PageOptions): Promise<PageServer> {
     reads: {
       '/picture': () => {
         void read();
-        return viewModelOf(shop, rehearsal, books);
+        return viewModelOf(shop, scenario, books);
       },
     },
     obey: (path) => {

@@ -1,4 +1,4 @@
-/** Orders come, processes die, and in the end every book has to be right. */
+/** Places orders while killing processes at random, and then audits the books. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { audit } from '../audit.ts';
 import type { Order } from '../checkout.ts';
@@ -6,11 +6,11 @@ import { randomOrder } from './customers.ts';
 import { NAMES, type Shop } from './shop.ts';
 
 export interface Plan {
-  /** How many orders come at most. */
+  /** Maximum number of orders. */
   readonly orders: number;
-  /** Between one order and the next of the same customer. */
+  /** Mean pause between two orders of one simulated customer. */
   readonly pauseMs: number;
-  /** On average; whichever process it is. */
+  /** Mean interval between kills, across all processes. */
   readonly killEveryMs: number;
 }
 
@@ -19,10 +19,10 @@ export interface Result {
   readonly completed: number;
   readonly cancelled: number;
   readonly deaths: number;
-  /** How often an operator had to help. */
+  /** The number of retries of parked sagas. */
   readonly helped: number;
   readonly seconds: number;
-  /** What the audit found: nothing, if all went well. */
+  /** The discrepancies that the audit found. */
   readonly faults: readonly string[];
 }
 
@@ -30,12 +30,12 @@ const CONCURRENT_CUSTOMERS = 16;
 
 export class Scenario {
   readonly orders: Order[] = [];
-  /** Orders that have neither been completed nor undone. */
+  /** Orders that are neither completed nor compensated. */
   unfinished = 0;
   readonly #shop: Shop;
   readonly #plan: Plan;
   #helped = 0;
-  /** Undefined while orders come. */
+  /** False while orders are being placed. */
   #areAllPlaced = false;
   #isOver = false;
 
@@ -44,7 +44,7 @@ export class Scenario {
     this.#plan = plan;
   }
 
-  /** @param closing takes no more orders, and sees those through that have come */
+  /** @param closing stops new orders; those in progress are finished */
   async run(closing: AbortSignal): Promise<Result> {
     const beganAt = performance.now();
     const killing = this.#kill();
@@ -82,8 +82,8 @@ export class Scenario {
   }
 
   /**
-   * Between two deaths some order ends. On a busy machine processes would else die before they have
-   * done anything, and the rehearsal would never be over.
+   * Kills a process only if an order has ended since the last kill. Otherwise, on a busy machine,
+   * processes could die before making progress and the scenario would never finish.
    */
   async #kill(): Promise<void> {
     let endedBefore = -1;
@@ -96,7 +96,7 @@ export class Scenario {
     }
   }
 
-  /** Until every order has ended. */
+  /** Resolves when every order has ended. */
   async #awaitCompletion(): Promise<void> {
     for (;;) {
       const isLast = this.#areAllPlaced;
@@ -104,7 +104,7 @@ export class Scenario {
       const { running, parked } = answer as { running: number; parked: string[] };
       this.unfinished = running + parked.length;
       if (isLast && this.unfinished === 0) return;
-      // What could not be reached for long waits for an operator, who has it tried again.
+      // Acts as the operator: retries sagas that were parked during a long outage.
       for (const id of parked) await this.#shop.ask('coordinator', 'retry', { id });
       this.#helped += parked.length;
       await sleep(300);

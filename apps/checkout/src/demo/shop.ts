@@ -1,4 +1,4 @@
-/** The processes of the shop, each with a store of its own. Whichever dies is started again. */
+/** Supervises the shop's processes, each with its own store, and restarts any that dies. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -11,9 +11,9 @@ import type { Addresses } from '../checkout.ts';
 import { ask, ServiceError } from '../http.ts';
 import { openings } from './customers.ts';
 
-/** How many of a hundred requests fail, beside the deaths. */
+/** The percentage of requests that fail by fault injection. */
 const FAILURES = 2;
-/** So that people see it on the page, and the others feel it. */
+/** Long enough for the outage to show on the page and to affect other services. */
 const RESTART_AFTER_MS = 1_000;
 export const NAMES = ['orders', 'goods', 'money', 'parcels', 'coordinator'] as const;
 export type Name = (typeof NAMES)[number];
@@ -32,11 +32,11 @@ class Worker {
     this.#args = args;
   }
 
-  /** Resolves when it can be reached. After each death it begins again, at the same port. */
+  /** Resolves when the process is listening. It is restarted on the same port after each exit. */
   start(): Promise<void> {
     return new Promise((resolve, reject) => {
       const args = [String(this.port), ...this.#args];
-      // In a group of its own, so that a Ctrl-C in the terminal reaches the demo alone.
+      // A separate process group, so that Ctrl-C reaches only the demo.
       const child = fork(this.#program, args, { detached: true });
       this.#child = child;
       child.once('message', (port) => {
@@ -46,7 +46,7 @@ class Worker {
       });
       child.once('exit', () => {
         this.isRunning = false;
-        if (this.port === 0) reject(new Error(`${this.#program} does not start`));
+        if (this.port === 0) reject(new Error(`${this.#program} failed to start`));
         else setTimeout(() => this.#isClosed || void this.start(), RESTART_AFTER_MS);
       });
     });
@@ -74,7 +74,7 @@ export class Shop {
   readonly #openings: ReturnType<typeof openings>;
   #isClosed = false;
 
-  /** @param orders for how many the shelves are filled */
+  /** @param orders the number of orders to stock for */
   constructor(orders: number) {
     this.#openings = openings(orders);
     const in_ = (name: string): string => join(this.#directory, name);
@@ -107,7 +107,7 @@ export class Shop {
     return Object.values(this.workers).reduce((sum, worker) => sum + worker.deaths, 0);
   }
 
-  /** Without a warning. It begins again by itself. */
+  /** Sends SIGKILL. The process is restarted automatically. */
   kill(name: Name): void {
     const worker = this.workers[name];
     if (worker.isRunning) worker.kill();
@@ -118,8 +118,8 @@ export class Shop {
   }
 
   /**
-   * Asks until there is an answer: whoever is asked may be dead at the moment.
-   * @throws what would be answered again and again
+   * Calls a service, and retries while it is down or unavailable.
+   * @throws any error that a retry cannot fix
    */
   async ask(name: Name, what: string, body?: unknown): Promise<unknown> {
     for (;;) {

@@ -1,16 +1,16 @@
-/** What the page draws. Alone here, so that the page does not know of the shop's programs. */
+/** The data that the page renders. A separate file, so that the page imports no server code. */
 export interface ViewModel {
   readonly processes: readonly { name: string; isRunning: boolean; deaths: number }[];
   readonly orders: number;
   readonly unfinished: number;
-  /** In cents, by day; the last thirty days. */
+  /** Sales in cents for each of the last thirty days. */
   readonly sales: readonly { readonly key: string; readonly value: number }[];
-  /** Pieces of each item, and how many were `sold`. */
+  /** The stock of each item, and the total `sold`. */
   readonly shelves: Readonly<Record<string, number>>;
   /** In cents. */
   readonly money: { readonly customers: number; readonly shop: number };
-  /** Whether money and goods are what they were at the beginning. */
+  /** Whether the totals of money and goods equal their opening totals. */
   readonly isBalanced: boolean;
-  /** The operators' page of the sagas. */
+  /** The URL of the saga operator page. */
   readonly sagas: string;
 }

@@ -1,4 +1,4 @@
-/** The picture of the shop, drawn anew twice a second. */
+/** Renders the state of the shop twice a second. */
 import './page.css';
 import type { ViewModel } from '../../src/demo/view-model.ts';
 
@@ -27,18 +27,18 @@ function show(picture: ViewModel): void {
   showShelves(picture);
   at('money').textContent =
     `Customers have ${euros(money.customers)}, the shop ${euros(money.shop)}. ` +
-    (isBalanced ? 'Together it is what it was at the beginning.' : 'SOME IS MISSING');
-  at('under').textContent = `${unfinished} of ${orders} orders are under way`;
+    (isBalanced ? 'The total is unchanged.' : 'THE TOTAL HAS CHANGED');
+  at('under').textContent = `${unfinished} of ${orders} orders are in progress`;
   (at('sagas') as HTMLAnchorElement).href = sagas;
 }
 
 function headline({ processes, orders }: ViewModel): string {
   const dead = processes.filter(({ isRunning }) => !isRunning).map(({ name }) => name);
-  if (dead.length === 0) return `${orders} orders, and every cent is there`;
-  return `${dead.join(' and ')} ${dead.length > 1 ? 'are' : 'is'} dead, and no order is lost`;
+  if (dead.length === 0) return `${orders} orders, and every cent is accounted for`;
+  return `${dead.join(' and ')} ${dead.length > 1 ? 'are' : 'is'} down, and no order is lost`;
 }
 
-/** The buttons stay the same ones, so that a click is not lost between two pictures. */
+/** Reuses the buttons, so that a click is not lost between two renders. */
 function showProcesses({ processes }: ViewModel): void {
   processes.forEach(({ name, isRunning, deaths }, index) => {
     const kill = (): void => void fetch(`kill/${name}`, { method: 'POST' });
@@ -47,7 +47,7 @@ function showProcesses({ processes }: ViewModel): void {
       at('processes').appendChild(make('button', { onclick: kill }));
     button.className = isRunning ? '' : 'dead';
     button.setAttribute('title', `Kill ${name}`);
-    const textContent = isRunning ? `killed ${deaths} times` : 'begins again';
+    const textContent = isRunning ? `killed ${deaths} times` : 'restarting';
     button.replaceChildren(name, make('small', { textContent }));
   });
 }

@@ -1,8 +1,8 @@
-/** What the program does with a journal, wherever that is. */
+/** The subcommands of `ds-journal`, for any journal implementation. */
 import type { JournalRecord, NewRecord } from '../journal.ts';
 import { DELETED, type Journal, type ReadOptions, type StreamWrite } from '../journal.ts';
 
-/** Records, and characters of them, that are imported at once: any transport takes as much. */
+/** Maximum records and characters per import batch, small enough for any transport. */
 const IMPORT_BATCH = { records: 1_000, length: 2 ** 18 };
 
 export async function* streams(
@@ -26,20 +26,20 @@ export async function* read(journal: Journal<never>, options: ReadOptions): Asyn
 }
 
 /**
- * Appends what `read` has written, in its order; positions, versions and times are new.
- * @returns how many records there were
+ * Appends the output of `read` in order. Positions, versions and times are assigned again.
+ * @returns the number of records
  */
 export async function importLines(
   journal: Journal<never>,
   lines: AsyncIterable<string>,
 ): Promise<number> {
   for await (const _ of journal.read({ limit: 1 })) {
-    throw new Error('import fills an empty journal, and this one has records');
+    throw new Error('import requires an empty journal, but this one has records');
   }
   let waiting: StreamWrite[] = [];
   let [count, done, length] = [0, 0, 0];
   const flush = async (): Promise<void> => {
-    // One append for all of them would put the records of a stream together.
+    // A single append would group the records by stream and lose their order.
     const appends = waiting.map((write) => journal.append([write]));
     const where = done + 1 < count ? `lines ${done + 1} to ${count}` : `line ${count}`;
     await naming(where, done, () => Promise.all(appends));
@@ -66,19 +66,21 @@ export async function importLines(
   return count;
 }
 
-/** An error of `run` says where in the file it is to be looked for, and how to go on. */
+/** Adds the line numbers and a remedy to any error from `run`. */
 async function naming<T>(where: string, done: number, run: () => T | Promise<T>): Promise<T> {
   try {
     return await run();
   } catch (error) {
     const reason = error instanceof Error ? error.message : error;
     const next =
-      done === 0 ? '' : `. The first ${done} lines are in the journal: import all into a new one`;
+      done === 0
+        ? ''
+        : `. The first ${done} lines are in the journal: fix the file and import it into a new one`;
     throw new Error(`${where}: ${reason}${next}`, { cause: error });
   }
 }
 
-/** Records as lines of JSON, and back. Bytes stand under `bytes`, in base64. */
+/** A record in JSON Lines format. Binary data is in `bytes`, as base64. */
 
 interface Line extends Partial<Omit<JournalRecord, 'data'>> {
   readonly data?: unknown;
@@ -93,12 +95,12 @@ function toLine({ data, ...record }: JournalRecord): string {
   return JSON.stringify(line);
 }
 
-/** @throws {SyntaxError} @throws {TypeError} for what no export has written */
+/** @throws {SyntaxError} @throws {TypeError} if the line is not an exported record */
 function fromLine(text: string): { readonly stream: string; readonly record: NewRecord } {
   const line = JSON.parse(text) as Line | null;
   const { stream, type, data, bytes, metadata, id } = line ?? {};
   if (typeof stream !== 'string' || typeof type !== 'string') {
-    throw new TypeError('a line needs at least a stream and a type');
+    throw new TypeError('a line must have a stream and a type');
   }
   const content = bytes === undefined ? data : new Uint8Array(Buffer.from(bytes, 'base64'));
   return { stream, record: { type, data: content, metadata, id } };

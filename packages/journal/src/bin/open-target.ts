@@ -1,6 +1,6 @@
 /**
- * Opens the journal that the command line names: a directory, a database, or a process that serves
- * one. Engines, clients and transports are those that the user's project has installed.
+ * Opens the journal named on the command line: a directory, a database or a remote process. Storage
+ * engines, database clients and transports are loaded from the user's project.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -20,10 +20,10 @@ export interface Target {
 }
 
 export interface TargetOptions {
-  /** For a process: the name under which it serves, and the file with the key of its cluster. */
+  /** For a remote journal: the server's node name, and the file with the cluster key. */
   readonly node?: string | undefined;
   readonly key?: string | undefined;
-  /** Whether a directory without a journal is to get one. */
+  /** Whether to create the journal if it does not exist. */
   readonly mayBegin: boolean;
 }
 
@@ -56,7 +56,7 @@ async function openDatabase(
   type Pool = PostgresPool & Pick<PostgresClient, 'query' | 'on'> & { end(): Promise<void> };
   const pg = await installed<{ default: { Pool: new (options: object) => Pool } }>('pg');
   const pool = new pg.default.Pool({ connectionString });
-  // Of a connection that nobody uses; whoever needs one is told.
+  // Ignores errors of idle connections. A query reports its own failure.
   pool.on('error', () => {});
   const { rows } = await pool.query("SELECT 1 WHERE to_regclass('journal.state') IS NOT NULL");
   if (rows.length === 0 && !mayBegin) {
@@ -75,7 +75,7 @@ async function openDatabase(
 
 async function connect(url: string, { node, key }: TargetOptions): Promise<Target> {
   if (node === undefined || key === undefined) {
-    throw new Error('a process that serves a journal needs --node NAME and --key FILE');
+    throw new Error('a remote journal requires --node NAME and --key FILE');
   }
   const { openWebSocketTransport } = await installed<{
     openWebSocketTransport(options: object): Promise<Transport>;
@@ -95,13 +95,13 @@ async function connect(url: string, { node, key }: TargetOptions): Promise<Targe
   };
 }
 
-/** A package of the project in which the program was started. */
+/** Imports a package from the project in the working directory. */
 async function installed<T>(name: string): Promise<T> {
   let file: string;
   try {
     file = createRequire(join(process.cwd(), 'package.json')).resolve(name);
   } catch (cause) {
-    throw new Error(`this needs ${name}: npm i ${name}`, { cause });
+    throw new Error(`${name} is not installed; run npm i ${name}`, { cause });
   }
   return (await import(pathToFileURL(file).href)) as T;
 }

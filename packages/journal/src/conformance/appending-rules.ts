@@ -1,4 +1,4 @@
-/** What a journal owes those who append: rules 1 to 6 of the port. */
+/** Conformance tests for appends: rules 1 to 6 of the port. */
 import type { NewRecord } from '../journal.ts';
 import { count, type RuleTest, readAll, rejection } from './rule-test.ts';
 
@@ -6,7 +6,7 @@ const record = (data: unknown, id?: string): NewRecord => ({ type: 'noted', data
 
 export const appendingRules: readonly RuleTest[] = [
   {
-    title: 'rule 1: an append to several streams is whole or not at all',
+    title: 'rule 1: an append to several streams is atomic',
     async run({ journal, expect }) {
       await journal.append([{ stream: 'b/1', records: [record(1)] }]);
       const writes = ['a/1', 'b/1', 'c/1'].map((stream) => ({
@@ -26,7 +26,7 @@ export const appendingRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 1: what an append resolved for outlives a power cut, whole',
+    title: 'rule 1: an acknowledged append survives power loss intact',
     needs: ['crash'],
     async run({ journal, expect, crash }) {
       let current = journal;
@@ -51,7 +51,7 @@ export const appendingRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 2: the versions of a stream have no gap, whoever appends to it at once',
+    title: 'rule 2: stream versions have no gaps under concurrent appends',
     async run({ journal, expect }) {
       const answers = await Promise.all(
         count(60).map((i) =>
@@ -62,7 +62,7 @@ export const appendingRules: readonly RuleTest[] = [
         const records = await readAll(journal, { stream: name });
         expect(records.map(({ version }) => version)).toEqual(count(40));
         expect(await journal.head(name)).toBe(40);
-        // Each append holds its place: its two records are neighbours.
+        // Appends do not interleave: the two records of each are adjacent.
         for (const { data, version } of records) {
           const end = answers[(data as number) - 1]!.versions[0]!;
           expect(version === end || version === end - 1).toBe(true);
@@ -72,7 +72,7 @@ export const appendingRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 3: positions grow in the order of reading, and are given once',
+    title: 'rule 3: positions increase in read order and are never reused',
     needs: ['reopen'],
     async run({ journal, expect, reopen }) {
       const seen: number[] = [];
@@ -81,7 +81,7 @@ export const appendingRules: readonly RuleTest[] = [
         await Promise.all(
           count(10).map((i) => current.append([{ stream: `s/${i}`, records: [record(i)] }])),
         );
-        // What was last is gone, and still its position is not given again.
+        // The position of the last record must not be reused after its deletion.
         const last = (await readAll(current, { reverse: true, limit: 1 }))[0]!;
         const news = await readAll(current, { after: seen.at(-1) ?? 0 });
         expect(news.length >= 10).toBe(true);
@@ -95,7 +95,7 @@ export const appendingRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 4: an append is refused unless the stream has the expected version',
+    title: 'rule 4: an append is rejected unless the stream has the expected version',
     async run({ journal, expect }) {
       const append = (expectedVersion: number | 'exists' | undefined): Promise<string> =>
         rejection(journal.append([{ stream: 'a', records: [record(0)], expectedVersion }]));
@@ -114,7 +114,7 @@ export const appendingRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 4: of several that expect the same version at once, one is appended',
+    title: 'rule 4: of concurrent appends that expect the same version, one succeeds',
     async run({ journal, expect }) {
       for (let version = 0; version < 5; version += 1) {
         const ends = await Promise.all(
@@ -131,7 +131,7 @@ export const appendingRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 5: a record with an id is stored once, whatever version is expected',
+    title: 'rule 5: a record with an id is stored once, regardless of the expected version',
     async run({ journal, expect }) {
       const write = { stream: 'a', records: [record(1, 'x'), record(2, 'y')], expectedVersion: 0 };
       const first = await journal.append([write]);
@@ -140,12 +140,12 @@ export const appendingRules: readonly RuleTest[] = [
         const again = await journal.append([{ ...write, expectedVersion }]);
         expect(again).toEqual({ ...first, added: 0 });
       }
-      // What is new among them is appended, and then the version counts.
+      // If some records are new, the version is checked and those are appended.
       const mixed = { stream: 'a', records: [record(1, 'x'), record(4, 'z')] };
       const refused = journal.append([{ ...mixed, expectedVersion: 2 }]);
       expect(await rejection(refused)).toBe('JOURNAL_CONFLICT');
       expect((await journal.append([{ ...mixed, expectedVersion: 3 }])).added).toBe(1);
-      // An id belongs to its stream.
+      // Ids are scoped to a stream.
       expect((await journal.append([{ stream: 'b', records: [record(5, 'x')] }])).added).toBe(1);
       const all = await readAll(journal);
       expect(all.map(({ data }) => data)).toEqual([1, 2, 3, 4, 5]);
@@ -153,7 +153,7 @@ export const appendingRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 5: an id is stored once also when it comes several times at once',
+    title: 'rule 5: concurrent appends of one id store it once',
     async run({ journal, expect }) {
       const twice = [record(1, 'x'), record(2, 'x')];
       const answers = await Promise.all(
@@ -165,7 +165,7 @@ export const appendingRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 5: an id is known after the journal was opened again',
+    title: 'rule 5: deduplication survives reopening',
     needs: ['reopen'],
     async run({ journal, expect, reopen }) {
       const write = { stream: 'a', records: [record(1, 'x')], expectedVersion: 0 };
@@ -174,7 +174,7 @@ export const appendingRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 6: own data changes in the same commit, and by the newest there is',
+    title: 'rule 6: with sees the latest data and commits with the records',
     needs: ['add'],
     async run({ journal, expect, add, number }) {
       const answers = await Promise.all(
@@ -188,12 +188,12 @@ export const appendingRules: readonly RuleTest[] = [
       );
       expect(answers.filter((answer) => answer !== 'none')).toEqual([]);
       expect((await readAll(journal)).length).toBe(20);
-      // Not called for the ten whose id was known.
+      // `with` is not called for the ten duplicates.
       expect(await number('sum')).toBe(20);
     },
   },
   {
-    title: 'rule 6: what with throws, the append rejects with, and nothing has changed',
+    title: 'rule 6: if with throws, the append rejects with that error and changes nothing',
     needs: ['add'],
     async run({ journal, expect, add, number }) {
       const refusal = new Error('not today');
@@ -201,7 +201,7 @@ export const appendingRules: readonly RuleTest[] = [
         throw refusal;
       };
       const failing = (tx: unknown): void | Promise<void> => {
-        // Twice, so that there is a first change to take back behind the second.
+        // Two writes to one key, so that the rollback must undo both.
         const added = add(tx, 'sum', 100);
         if (added !== undefined) return added.then(() => add(tx, 'sum', 100)).then(refuse);
         add(tx, 'sum', 100);
@@ -226,7 +226,7 @@ export const appendingRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 6: own data and records outlive a power cut together',
+    title: 'rule 6: user data and records survive power loss together',
     needs: ['add', 'crash'],
     async run({ journal, expect, add, number, crash }) {
       let current = journal;

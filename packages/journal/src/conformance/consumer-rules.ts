@@ -1,8 +1,8 @@
-/** Checkpoints and retention: rules 8 and 9 of the port. */
+/** Conformance tests for checkpoints and retention: rules 8 and 9 of the port. */
 import type { Journal } from '../journal.ts';
 import { count, type RuleTest, readAll, rejection } from './rule-test.ts';
 
-/** Appends so many records, numbered from 1 on, and gives their positions. */
+/** Appends `length` records, numbered from 1, and returns their positions. */
 async function append(
   journal: Journal<unknown>,
   stream: string,
@@ -15,7 +15,7 @@ async function append(
 
 export const consumerRules: readonly RuleTest[] = [
   {
-    title: 'rule 9: a checkpoint moves only from where it is',
+    title: 'rule 9: a checkpoint moves by compare-and-set',
     async run({ journal, expect }) {
       const positions = await append(journal, 'a/1', 3);
       const [first = 0, second = 0] = positions;
@@ -37,7 +37,7 @@ export const consumerRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 9: a checkpoint and own data are in one commit',
+    title: 'rule 9: a checkpoint and user data commit atomically',
     needs: ['add'],
     async run({ journal, expect, add, number }) {
       const [first = 0, second = 0] = await append(journal, 'a/1', 2);
@@ -49,7 +49,7 @@ export const consumerRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 9: a checkpoint outlives a power cut',
+    title: 'rule 9: a checkpoint survives power loss',
     needs: ['crash'],
     async run({ journal, expect, crash }) {
       const [first = 0] = await append(journal, 'a/1', 2);
@@ -58,14 +58,14 @@ export const consumerRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 9: retention removes the oldest records, and none that a follower has to read',
+    title: 'rule 9: retention removes the oldest records, but none that a consumer has yet to read',
     async run({ journal, expect }) {
       const positions = await append(journal, 'a/1', 100);
       await append(journal, 'a/2', 20);
       const versions = async (): Promise<number[]> =>
         (await readAll(journal, { stream: 'a/1' })).map(({ version }) => version);
       await journal.moveCheckpoint('slow', { from: 0, to: positions[29]! });
-      // It reads others.
+      // This consumer reads another category and must not block retention.
       await journal.moveCheckpoint('idle', { from: 0, to: positions[0]!, category: 'b' });
       expect(await journal.retain('a/1', { maxRecords: 40 })).toBe(30);
       expect(await versions()).toEqual(count(100).slice(30));
@@ -87,7 +87,7 @@ export const consumerRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 9: retention by bytes keeps what fits, however often it is asked for',
+    title: 'rule 9: retention by bytes keeps the records that fit, and is idempotent',
     async run({ journal, expect }) {
       const records = count(20).map(() => ({ type: 'noted', data: 'x'.repeat(1_000) }));
       const retain = (): Promise<number> => journal.retain('a', { maxBytes: 10_500 });
@@ -99,7 +99,7 @@ export const consumerRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 5: an id is known for as long as its record is kept',
+    title: 'rule 5: an id is deduplicated for as long as its record is retained',
     async run({ journal, expect }) {
       const add = async (id: string): Promise<number> => {
         return (await journal.append([{ stream: 'a', records: [{ type: 'noted', id }] }])).added;
@@ -113,7 +113,7 @@ export const consumerRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 9: retention and deletion go on beside appends',
+    title: 'rule 9: retention and deletion run concurrently with appends',
     async run({ journal, expect }) {
       const write = (stream: string) => [{ stream, records: [{ type: 'noted' }] }];
       for (let round = 1; round <= 6; round += 1) {
@@ -142,11 +142,11 @@ export const consumerRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 8: a reader that has not seen what retention removed is told',
+    title: 'rule 8: a reader that fell behind retention gets an error',
     async run({ journal, expect }) {
       const positions = await append(journal, 'a/1', 10);
       await journal.retain('a/1', { maxRecords: 5 });
-      // Of what else is removed nothing follows for it.
+      // Deleting another stream must not affect the reader.
       await append(journal, 'a/2', 3);
       await journal.deleteStream('a/2');
       for (const options of [{}, { category: 'a' }]) {

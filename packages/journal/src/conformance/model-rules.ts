@@ -1,4 +1,4 @@
-/** Random steps on a journal and on a plain model of it: they have to agree on everything. */
+/** Model-based test: applies random operations to a journal and to a list, and compares them. */
 import type { Journal, JournalRecord, NewRecord, StreamWrite } from '../journal.ts';
 import { type Context, type RuleTest, readAll, rejection } from './rule-test.ts';
 
@@ -9,7 +9,7 @@ interface Kept {
   readonly data: unknown;
 }
 
-/** What a journal is: a list. */
+/** The reference model of a journal. */
 class Model {
   records: Kept[] = [];
 
@@ -17,7 +17,7 @@ class Model {
     return this.records.filter((record) => record.stream === stream);
   }
 
-  /** The versions that an append has to give, or 'refused'. */
+  /** Returns the versions that the append must produce, or 'refused' for a conflict. */
   append(writes: readonly StreamWrite[]): number[] | 'refused' {
     const added: Kept[] = [];
     const versions: number[] = [];
@@ -67,11 +67,11 @@ export function modelRules(seed: number, steps: number): readonly RuleTest[] {
   };
   return [
     {
-      title: 'rules 1 to 8: a journal does what a list would do',
+      title: 'rules 1 to 8: a journal behaves like a list',
       run: (context) => run(context, false),
     },
     {
-      title: 'rules 1 to 8: a journal does what a list would do, opened again and again',
+      title: 'rules 1 to 8: a journal behaves like a list across reopenings',
       needs: ['reopen'],
       run: (context) => run(context, true),
     },

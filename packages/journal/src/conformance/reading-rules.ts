@@ -1,13 +1,13 @@
-/** What a journal owes its readers: rules 3, 7 and 8 of the port. */
+/** Conformance tests for reads: rules 3, 7 and 8 of the port. */
 import { DELETED, type Journal, type JournalRecord } from '../journal.ts';
 import { count, type RuleTest, readAll, rejection } from './rule-test.ts';
 
 const STREAMS = ['a/1', 'a/2', 'b/1', 'a', 'ab/1'];
 
-/** 150 records over five streams, the data of each being its place in the order. */
+/** Appends 150 records to five streams. The data of each is its sequence number. */
 async function fill(journal: Journal<unknown>): Promise<JournalRecord[]> {
   for (let i = 0; i < 150; i += 6) {
-    // Reading gives way to others, so that whoever reads beside this sees each step.
+    // A read yields to the event loop, so concurrent readers see each step.
     await readAll(journal, { limit: 1 });
     await Promise.all(
       count(6).map((step) => {
@@ -25,7 +25,7 @@ const places = (records: readonly JournalRecord[]): number[] =>
 
 export const readingRules: readonly RuleTest[] = [
   {
-    title: 'rule 3: whoever follows from what they have seen skips nothing, however busy it is',
+    title: 'rule 3: a reader that resumes from its last position skips nothing under load',
     async run({ journal, expect }) {
       const seen: { all: number[]; category: number[] } = { all: [], category: [] };
       let isBusy = true;
@@ -69,7 +69,7 @@ export const readingRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 7: a record is read as it was written',
+    title: 'rule 7: a record is read back unchanged',
     async run({ journal, expect }) {
       const values = [
         null,
@@ -99,7 +99,7 @@ export const readingRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 7: pages hold what was asked for, in order, either way',
+    title: 'rule 7: pages hold the requested range, in order, in both directions',
     async run({ journal, expect }) {
       const all = await fill(journal);
       expect(all.map(({ data }) => data)).toEqual(count(150));
@@ -135,10 +135,10 @@ export const readingRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 7: reading begins at a time',
+    title: 'rule 7: a read can start at a time',
     async run({ journal, expect }) {
       const all = await fill(journal);
-      // Many records may have one time.
+      // Many records may share a timestamp.
       const times = [0, ...[0, 70, 149].map((at) => all[at]!.recordedAt), 1e14];
       for (const sinceMs of times) {
         for (const options of [{}, { category: 'a' }, { stream: 'b/1' }]) {
@@ -153,7 +153,7 @@ export const readingRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 7: reading gives what there was when it began, in pages that are not empty',
+    title: 'rule 7: a read yields the records that existed when it began, in non-empty pages',
     async run({ journal, expect }) {
       const append = (): Promise<unknown> =>
         journal.append([{ stream: 'a/1', records: count(20).map((i) => ({ type: `t${i}` })) }]);
@@ -172,7 +172,7 @@ export const readingRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 7: a follower waits, and gets each record once',
+    title: 'rule 7: a live reader waits, and gets each record once',
     async run({ journal, expect, soon }) {
       const append = (stream: string): Promise<unknown> =>
         journal.append([{ stream, records: [{ type: 'noted' }, { type: 'noted' }] }]);
@@ -201,7 +201,7 @@ export const readingRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 7: a follower that waits ends with its signal, and with return',
+    title: 'rule 7: a waiting live reader ends on abort and on return',
     async run({ journal, expect, soon }) {
       const controller = new AbortController();
       const { signal } = controller;
@@ -216,7 +216,7 @@ export const readingRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 8: a deleted stream is gone, and whoever reads on is told',
+    title: 'rule 8: a deleted stream is gone, and its readers are notified',
     async run({ journal, expect, soon }) {
       await fill(journal);
       const waiting = readAll(journal, { stream: 'a/1', after: 30, follow: true });
@@ -247,7 +247,7 @@ export const readingRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 8: a stream that begins again is not taken for the one that was deleted',
+    title: 'rule 8: a recreated stream is not mistaken for the deleted one',
     async run({ journal, expect, soon }) {
       const write = (length: number) => [
         { stream: 'a/1', records: count(length).map(() => ({ type: 'noted' })) },
@@ -262,7 +262,7 @@ export const readingRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 8: a reader that has seen more than there is, is told',
+    title: 'rule 8: a reader that is past the end gets an error',
     async run({ journal, expect }) {
       const { position } = await journal.append([{ stream: 'a', records: [{ type: 'noted' }] }]);
       for (const options of [{}, { category: 'a' }]) {

@@ -1,4 +1,4 @@
-/** One test of one rule; it gets a fresh subject. */
+/** The context of one conformance test. Each test gets a fresh journal. */
 
 import type { Expectation } from '@ds/clock/conformance';
 import type { RuleTest as SharedRuleTest } from '@ds/internal';
@@ -7,23 +7,23 @@ import type { Journal, JournalRecord, ReadOptions } from '../journal.ts';
 export interface Context {
   readonly journal: Journal<unknown>;
   expect(actual: unknown): Expectation;
-  /** Closes the journal and opens it again. */
+  /** Closes and reopens the journal. */
   reopen(): Promise<Journal<unknown>>;
-  /** Cuts the power, and opens what survived. */
+  /** Simulates power loss and reopens the journal. */
   crash(): Promise<Journal<unknown>>;
-  /** Adds to a number of the caller's own data; for `with`. */
+  /** Increments a counter in the caller's data, from within `with`. */
   add(tx: unknown, name: string, amount: number): void | Promise<void>;
-  /** A number of the caller's own data, 0 where there is none. */
+  /** Reads a counter in the caller's data; 0 if absent. */
   number(name: string): Promise<number>;
-  /** For a journal whose `with` may take its time. */
+  /** Blocks inside `with`, for journals that allow it to be asynchronous. */
   wait(until: Promise<void>): void;
-  /** Rejects what takes longer than anybody would wait: a test that hangs says nothing. */
+  /** Rejects after a timeout, so that a hanging test fails with a message. */
   soon<T>(promise: Promise<T>): Promise<T>;
 }
 
 export type RuleTest = SharedRuleTest<Context>;
 
-/** All that a reading without `follow` gives. */
+/** Collects all records of a read. */
 export async function readAll(
   journal: Journal<unknown>,
   options?: ReadOptions,
@@ -33,7 +33,7 @@ export async function readAll(
   return found;
 }
 
-/** The code with which `promise` rejects, or the name of another error. */
+/** Returns the code of the rejection, else the error's name, or 'none'. */
 export async function rejection(promise: Promise<unknown>): Promise<string> {
   try {
     await promise;
@@ -44,5 +44,5 @@ export async function rejection(promise: Promise<unknown>): Promise<string> {
   }
 }
 
-/** Whole numbers from 1 on. */
+/** The integers from 1 to `length`. */
 export const count = (length: number): number[] => Array.from({ length }, (_, i) => i + 1);

@@ -1,4 +1,4 @@
-/** Runs the rules of the port on a journal. */
+/** Registers the conformance tests for a journal implementation. */
 
 import { type Clock, systemClock } from '@ds/clock';
 import type { TestRunner } from '@ds/clock/conformance';
@@ -14,22 +14,22 @@ import { validationRules } from './validation-rules.ts';
 export interface JournalUnderTest<Tx> {
   /** Open and empty. */
   readonly journal: Journal<Tx>;
-  /** Ends the test; also the journals that the abilities gave end here. */
+  /** Cleans up after the test, including journals returned by `reopen` and `crash`. */
   close(): void | Promise<void>;
 }
 
-/** Numbers in the caller's own data, 0 before they are changed. */
+/** Counters in the caller's data, initially 0. */
 export interface OwnNumbers<Subject, Tx> {
-  /** Reads a number and writes it, more by `amount`: by what `with` gets. */
+  /** Increments a counter by `amount`, using the transaction that `with` receives. */
   add(tx: Tx, name: string, amount: number): void | Promise<void>;
   read(subject: Subject, name: string): number | Promise<number>;
 }
 
-/** What a journal can be put through; each ability is declared by handing it in. */
+/** Optional capabilities of the implementation. Passing one enables its tests. */
 export interface JournalAbilities<Subject, Tx> {
-  /** Closes the journal and opens it again. */
+  /** Closes and reopens the journal. */
   reopen?(subject: Subject): Promise<Journal<Tx>>;
-  /** Cuts the power: what is not synced may be gone. Gives the journal opened on what survived. */
+  /** Simulates power loss, which may drop unsynced data, and reopens the journal. */
   crash?(subject: Subject): Promise<Journal<Tx>>;
   readonly ownNumbers?: OwnNumbers<Subject, Tx>;
   /** `with` may return a promise, and the commit waits for it. */
@@ -40,11 +40,11 @@ export interface JournalConformance<Subject extends JournalUnderTest<Tx>, Tx>
   extends TestRunner,
     JournalAbilities<Subject, Tx> {
   create(): Subject | Promise<Subject>;
-  /** Of the random tests; another one makes another run. @default 1 */
+  /** Seed of the randomized tests. @default 1 */
   readonly seed?: number;
-  /** Steps of each random test. @default 500 */
+  /** Operations per randomized test. @default 500 */
   readonly steps?: number;
-  /** How long a reader that has to be woken may take. @default 10000 */
+  /** How long to wait for a live reader to wake up. @default 10000 */
   readonly timeoutMs?: number;
   /** @deprecated Use `timeoutMs`. */
   readonly patienceMs?: number;

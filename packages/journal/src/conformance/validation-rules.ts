@@ -1,10 +1,10 @@
-/** Bad input, and the end: rules 10 and 11 of the port. */
+/** Conformance tests for validation and closing: rules 10 and 11 of the port. */
 import type { ReadOptions, StreamWrite } from '../journal.ts';
 import { count, type RuleTest, readAll, rejection } from './rule-test.ts';
 
 const good = { type: 'noted', data: { a: 1 }, id: 'x' };
 
-/** Each is wrong in one place; the good write before it must not be appended either. */
+/** Each has one defect. The valid write that precedes it must not be appended either. */
 const BAD_WRITES: readonly object[] = [
   { records: [good] },
   { stream: '', records: [good] },
@@ -47,7 +47,7 @@ const BAD_READINGS: readonly object[] = [
 
 export const validationRules: readonly RuleTest[] = [
   {
-    title: 'rule 10: bad input is refused, and changes nothing',
+    title: 'rule 10: invalid input is rejected and changes nothing',
     async run({ journal, expect }) {
       for (const bad of BAD_WRITES) {
         const writes = [{ stream: 'good', records: [good] }, bad] as StreamWrite[];
@@ -62,7 +62,7 @@ export const validationRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 10: names that differ in one character, seen or not, are two names',
+    title: 'rule 10: names that differ in one character, even an invisible one, are distinct',
     async run({ journal, expect }) {
       const names = ['a', '\ufeffa', 'a\ufeff', '\u200ba'];
       for (const stream of names) {
@@ -79,7 +79,7 @@ export const validationRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 10: what the caller changes afterwards does not change what is appended',
+    title: 'rule 10: mutating the arguments after the call does not affect the append',
     async run({ journal, expect }) {
       const data = { list: [1] };
       const bytes = Uint8Array.of(1);
@@ -97,7 +97,7 @@ export const validationRules: readonly RuleTest[] = [
     },
   },
   {
-    title: 'rule 11: closing lets appends end, and ends readers that wait',
+    title: 'rule 11: close lets in-flight appends finish and ends waiting readers',
     async run({ journal, expect, soon }) {
       const write = { stream: 'a', records: [good] };
       const waiting = rejection(readAll(journal, { category: 'none', follow: true }));

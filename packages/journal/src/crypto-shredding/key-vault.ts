@@ -1,9 +1,9 @@
 /**
- * Keys of people, and what is sealed with them (AES-256-GCM).
+ * Per-person encryption keys, and field encryption with them (AES-256-GCM).
  *
- * Invariants: a key is durable before anything that it seals is handed out; after `erase` has
- * resolved no store has it. What it sealed then opens as `null`, and so does it in every copy of
- * the journal. Damage is told from that by the key's mark, which stands beside what it sealed.
+ * Invariants: a key is durable before any ciphertext made with it is returned, and is gone from the
+ * store when `erase` resolves. Its ciphertexts then decrypt to `null` in every copy of the journal.
+ * Each ciphertext carries the key's fingerprint, which distinguishes erasure from corruption.
  */
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto';
 import {
@@ -21,31 +21,32 @@ import { JournalError } from '../errors.ts';
 import { shortWord } from '../validate.ts';
 
 export interface KeyVaultOptions {
-  /** Keeps the keys; it may be the one of the journal. Back it up apart from the journal. */
+  /** Holds the keys; may be the journal's store. Back the keys up separately from the journal. */
   readonly store: KeyValueStore;
   /** `randomBytes` of `node:crypto`. */
   readonly randomBytes: (length: number) => Uint8Array;
 }
 
-/** A field as it stands in a record. */
+/** An encrypted field as stored in a record. */
 export interface Sealed {
-  /** Whose it is: stays readable, so take a number, not a name. */
+  /** The person's id. It stays in plaintext, so use an opaque id, not a name. */
   readonly $person: string;
   readonly $sealed: string;
 }
 
 export interface KeyVault {
-  /** Seals a value, for a field of `data` or `metadata`. A new person gets a key. */
+  /** Encrypts a value for a field of `data` or `metadata`. Creates the person's key if needed. */
   seal(person: string, value: unknown): Promise<Sealed>;
-  /** `data` with all that is sealed in it opened; `null` for what is about who was erased. */
+  /** Returns `data` with all sealed fields decrypted. Fields of erased people become `null`. */
   open<T = unknown>(data: unknown): T;
-  /** Throws the person's key away. The store still has it in old files until it has merged them. */
+  /** Deletes the person's key. Its bytes stay in old files until the store compacts them. */
   erase(person: string): Promise<void>;
 }
 
 /**
- * What was last done to the keys of a store. One after the other, whoever has opened them: two that
- * begin with a person at once would make two keys, and what one of them seals would be lost.
+ * The tail of each store's queue of key operations, shared by all vaults on that store.
+ * Unserialized, two first calls for one person would create two keys and lose the data encrypted
+ * with one of them.
  */
 const LAST = new WeakMap<KeyValueStore, Promise<unknown>>();
 
@@ -95,7 +96,7 @@ class StoreKeyVault implements KeyVault {
 
   #serialized<T>(run: () => Promise<T>): Promise<T> {
     const result = (LAST.get(this.#store) ?? Promise.resolve()).then(run);
-    // Not the result itself, which may be a key.
+    // Drops the result, which may be a key.
     const ended = (): void => {};
     LAST.set(this.#store, result.then(ended, ended));
     return result;
@@ -106,7 +107,8 @@ class StoreKeyVault implements KeyVault {
     const known = this.#store.get(key);
     if (known !== undefined) return known;
     const value = new Uint8Array(this.#randomBytes(KEY_BYTES));
-    if (value.length !== KEY_BYTES) throw new TypeError('randomBytes has to give what it is asked');
+    if (value.length !== KEY_BYTES)
+      throw new TypeError('randomBytes must return the requested number of bytes');
     await this.#store.write([{ type: 'put', key, value }], { durable: true });
     return value;
   }
@@ -139,13 +141,13 @@ class StoreKeyVault implements KeyVault {
       const text = [opening.update(sealed.subarray(textAt, -TAG_BYTES)), opening.final()];
       return JSON.parse(Buffer.concat(text).toString());
     } catch (cause) {
-      const message = `what was sealed for '${person}' has been changed since`;
+      const message = `a sealed field of '${person}' failed authentication: it was changed after encryption`;
       throw new JournalError('JOURNAL_CORRUPT', message, { cause });
     }
   }
 }
 
-/** Tells a key from another one of the same person, and says nothing about it. */
+/** Distinguishes successive keys of one person without revealing the key. */
 function fingerprintOf(key: Uint8Array): Buffer {
   return createHash('sha256').update('mark').update(key).digest().subarray(0, FINGERPRINT_BYTES);
 }

@@ -1,8 +1,8 @@
-/** Wakes readers that wait for records: of one stream, of one category, or of all. */
+/** Wakes live readers of a stream, a category or the entire journal after an append. */
 import type { JournalError } from '../errors.ts';
 import type { Changed } from './appender.ts';
 
-/** What a reader waits for. */
+/** The set of records that a reader waits for. */
 export type Topic = 'all' | `stream ${string}` | `category ${string}`;
 
 export interface Waiter {
@@ -13,7 +13,7 @@ export interface Waiter {
 
 export class AppendNotifier {
   readonly #waiters = new Map<Topic, Set<Waiter>>();
-  /** Why nothing will arrive any more. */
+  /** Set once the journal has closed or failed. */
   #end: JournalError | undefined;
 
   get isEmpty(): boolean {
@@ -42,12 +42,12 @@ export class AppendNotifier {
     for (const name of categories) this.#wake(`category ${name}`);
   }
 
-  /** Where it is not known whose records have changed. */
+  /** Wakes every reader, for when the changed streams are unknown. */
   wakeAll(): void {
     for (const topic of [...this.#waiters.keys()]) this.#wake(topic);
   }
 
-  /** Tells all who wait, and all who would, why nothing will arrive any more. */
+  /** Rejects all current and future waiters with `reason`. */
   end(reason: JournalError): void {
     this.#end = reason;
     const waiting = [...this.#waiters.values()];

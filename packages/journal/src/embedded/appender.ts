@@ -1,15 +1,15 @@
 /**
- * What appends do to a store: the same for the same store, writes and time, so that a journal can
- * also be the state of a replicated machine.
+ * Turns appends into store writes. It is deterministic given the store, the writes and the time, so
+ * it also serves as a replicated state machine.
  *
- * One of these works for groups of appends, each of which is committed together. It reads a list
- * when it is first needed, changes it in memory, and writes it once for a group, in `finish`. It
- * keeps some thousand lists for the next groups: whoever changes the store otherwise says `forget`.
+ * An appender handles one commit group at a time. It loads the index list of a stream or category
+ * on first use, updates it in memory, and writes it once per group, in `finish`. Several thousand
+ * lists stay cached between groups, so code that changes them directly must call `clearCache`.
  *
  * Invariants:
- *  - `append` has changed nothing when it throws.
- *  - Positions are given in the order of the records, each one more than the last, and never again.
- *  - A list's entry and the records it leads to are written in the same batch.
+ *  - If `append` throws, it has changed nothing.
+ *  - Positions are consecutive, assigned in record order, and never reused.
+ *  - An index list and the records it points to are written in the same batch.
  */
 import type { Reader } from '@ds/storage';
 import { ByteReader, ByteWriter } from '@ds/storage/engine';
@@ -34,32 +34,32 @@ import {
   STREAM,
 } from './stream-index.ts';
 
-/** Reads the store as it was before the group, and takes what the group writes. */
+/** Reads the store as of the start of the group, and collects the group's writes. */
 export interface JournalKeys extends Pick<Reader, 'get' | 'range'> {
   put(key: Uint8Array, value: Uint8Array): void;
   delete(key: Uint8Array): void;
 }
 
-/** Where the journal ends, and what is gone from it. */
+/** The last position and timestamp of the journal, and its removal watermarks. */
 export interface JournalEnd extends Readonly<Gaps> {
   readonly position: number;
   readonly recordedAt: number;
 }
 
-/** Where a record lies that was appended under an id. */
+/** The location of a stored record, used for deduplication. */
 interface RecordLocation {
   readonly position: number;
   readonly version: number;
 }
 
-/** The names whose records a group has changed. */
+/** The streams and categories that a group has changed. */
 export interface Changed {
   readonly streams: readonly string[];
   readonly categories: readonly string[];
   readonly deletions: readonly Deletion[];
 }
 
-/** All records of `stream` before `position` are gone, though not yet cleared away. */
+/** Records of `stream` before `position` are logically deleted but not yet purged. */
 export interface Deletion {
   readonly stream: string;
   readonly position: number;
@@ -70,13 +70,13 @@ interface Entry {
   readonly name: string;
   readonly key: Uint8Array;
   list: PositionList | undefined;
-  /** Ids that this group has added. */
+  /** Record ids added by the current group. */
   ids: Map<string, RecordLocation> | undefined;
-  /** Whether this group has changed it. */
+  /** Whether the current group has changed the list. */
   isChanged: boolean;
 }
 
-/** One write of an append: what is left to be added, and what the stream had already. */
+/** One write after deduplication: the new records, and the newest duplicate. */
 interface Plan {
   readonly entry: Entry;
   readonly category: Entry | undefined;
@@ -86,7 +86,7 @@ interface Plan {
 
 const NOTHING = new Uint8Array(0);
 
-/** So many lists are kept between groups, at most. */
+/** Maximum number of index lists cached between groups. */
 const MAX_CACHED_LISTS = 8_192;
 
 export class Appender {
@@ -101,14 +101,14 @@ export class Appender {
   #hasNewEnd = false;
   #added = 0;
 
-  /** @param maxValueBytes the longest value that the store takes */
+  /** @param maxValueBytes the store's value size limit */
   constructor(keys: JournalKeys, end: JournalEnd, maxValueBytes: number = USUAL_BATCH_BYTES) {
     this.#keys = keys;
     this.#maxValueBytes = maxValueBytes;
     this.#end = { ...end };
   }
 
-  /** How many records the group has. */
+  /** The number of records in the current group. */
   get added(): number {
     return this.#added;
   }
@@ -118,8 +118,8 @@ export class Appender {
   }
 
   /**
-   * @param now the wall time; where it went back, the time of the last record counts
-   * @param together what is committed with the records; when it throws, nothing is appended
+   * @param now the wall-clock time; if it has gone backwards, the last record's time is used
+   * @param together changes to commit with the records; if it throws, nothing is appended
    */
   append(writes: readonly PreparedWrite[], now: number, together?: () => void): Appended {
     const plans = writes.map((write) => this.#plan(write));
@@ -144,8 +144,8 @@ export class Appender {
   }
 
   /**
-   * Ends a stream's life. Its last record says so to whoever reads the category, or everything; its
-   * name is free at once. Its other records are left to `clearDeleted`.
+   * Deletes a stream logically. Appends a tombstone for readers of the category or the entire
+   * journal, and frees the name immediately. `clearDeleted` purges the records later.
    */
   deleteStream(stream: string, now: number): void {
     const entry = this.#entry(this.#streams, STREAM, stream);
@@ -163,7 +163,9 @@ export class Appender {
     this.#change(entry);
   }
 
-  /** Ends a group: hands over its changed lists and the new end. Returns whose records are new. */
+  /**
+   * Ends a group: writes the changed lists and the journal's end, and returns the changed names.
+   */
   finish(): Changed {
     this.#finishBatch();
     const [streams, categories]: [string[], string[]] = [[], []];
@@ -185,7 +187,7 @@ export class Appender {
     return changed;
   }
 
-  /** Between two groups: the next one reads the lists again. */
+  /** Drops the cached lists. Call it only between groups. */
   clearCache(): void {
     this.#streams.clear();
     this.#categories.clear();
@@ -228,7 +230,7 @@ export class Appender {
     return { position: reader.varint(), version: reader.varint() };
   }
 
-  /** Where the write's last record lies, be it new or known; without records, the stream's last. */
+  /** Returns the location of the write's last record, new or duplicate; else the stream's last. */
   #add({ entry, category, fresh, known }: Plan): RecordLocation {
     for (const record of fresh) {
       const list = listOf(entry, this.#end.position + 1);
@@ -248,7 +250,7 @@ export class Appender {
       : { position: lastPosition(list), version: list.length };
   }
 
-  /** @returns its place */
+  /** @returns the record's address */
   #addRecord(
     stream: string,
     record: EncodedRecord,
@@ -277,14 +279,14 @@ export class Appender {
     this.#batch = undefined;
   }
 
-  /** Records are gone, up to these positions. */
+  /** Raises the removal watermarks. */
   remove({ removed = 0, forgotten = 0 }: Partial<Gaps>): void {
     this.#end.removed = Math.max(this.#end.removed, removed);
     this.#end.forgotten = Math.max(this.#end.forgotten, forgotten);
     this.#hasNewEnd = true;
   }
 
-  /** What is committed together has one time. */
+  /** All records of a commit share one timestamp. */
   #advanceTime(now: number): void {
     if (this.#added > 0) return;
     this.#end.recordedAt = Math.max(this.#end.recordedAt, Math.floor(now));
@@ -317,7 +319,7 @@ export class Appender {
   }
 }
 
-/** @param position that of the first record of a new list */
+/** @param position the position of the first record, if the list is new */
 function listOf(entry: Entry, position: number): PositionList {
   entry.list ??= { id: position, length: 0, removed: 0, forgotten: 0, bytes: 0, newest: [] };
   return entry.list;
@@ -330,7 +332,7 @@ function checkVersion({ stream, expectedVersion }: PreparedWrite, version: numbe
 }
 
 const FORMAT = 4;
-/** Where formats 1 and 2 had what now is at {@link JOURNAL_KEY}. */
+/** The key that formats 1 and 2 used instead of {@link JOURNAL_KEY}. */
 const FORMER_KEY = Uint8Array.of(0xff, 0x6a, 0x00);
 
 export function readEnd(store: Pick<Reader, 'get'>): JournalEnd {
@@ -339,9 +341,7 @@ export function readEnd(store: Pick<Reader, 'get'>): JournalEnd {
   const reader = new ByteReader(value, 'the end of the journal');
   const format = reader.u8();
   if (format !== FORMAT) {
-    const message =
-      `this journal has the format ${format}, and this version reads ${FORMAT}; export it with the ` +
-      'version that has written it, and import it into a new one';
+    const message = `this journal has format ${format}, but this version reads format ${FORMAT}; export it with the version that wrote it and import it into a new journal`;
     throw new JournalError('JOURNAL_CORRUPT', message);
   }
   const position = reader.varint();

@@ -1,20 +1,18 @@
 /**
- * Records lie in the store in batches: those that were committed together, about 8 KiB of them in
- * one value. For a hundred records that costs a tenth of what a hundred values would, in writing as
- * in reading.
+ * Encodes record batches. Records of one commit share a store value of about 8 KiB. For a hundred
+ * records, that is ten times cheaper to write and read than one value each.
  *
- *     recordedAt u48 · how many u8 · namesEnd u32 · then for each record 17 bytes:
- *         offset u8      its position less that of the batch's first one
- *         names u8       which pair of names it has
- *         kind u8        see record-text.ts
+ *     recordedAt u48 · count u8 · namesEnd u32 · then 17 bytes per record:
+ *         offset u8      its position minus that of the batch's first record
+ *         names u8       index of its (stream, type) pair
+ *         kind u8        see encode-record.ts
  *         version u48    within its stream
  *         textEnd u32, dataEnd u32
- *     names: stream and type, stream and type · a comma · texts, with a comma between two
- *     · data that are bytes, one behind the other
+ *     names: (stream, type) pairs · a comma · comma-separated texts · binary data, concatenated
  *
- * Numbers have their lowest byte first. Ends are counted from the first name, the first text and
- * the first data. Names and texts are pieces of JSON lists. A record whose names are those of the
- * one before shares them.
+ * Integers are little-endian. End offsets are relative to the start of the names, texts and data
+ * sections. Names and texts are fragments of JSON arrays. Consecutive records with the same stream
+ * and type share one pair.
  */
 import { setU32 } from '@ds/storage/engine';
 import type { EncodedRecord } from './encode-record.ts';
@@ -24,16 +22,16 @@ export const ENTRY_BYTES = 17;
 export const MAX_OFFSET = 255;
 
 export const USUAL_BATCH_BYTES: number = 8 * 1024;
-/** No character takes more for each of its units; in JSON some are escaped. */
+/** Maximum UTF-8 bytes per UTF-16 code unit, unescaped and JSON-escaped. */
 const MAX_UNIT_BYTES = 3;
 const MAX_ESCAPED_BYTES = 6;
-/** Quotes and commas of two names, and the comma behind a text. */
+/** The quotes and commas of two names, and the comma after a text. */
 const PUNCTUATION_BYTES = 7;
 const TWO_TO_32 = 0x1_0000_0000;
 
 const encoder = new TextEncoder();
 
-/** Counts what the records of a stream take. */
+/** Accumulates the size of a stream's records. */
 export interface ByteCount {
   bytes: number;
 }
@@ -43,11 +41,11 @@ export interface BatchEntry {
   readonly record: EncodedRecord;
   readonly offset: number;
   readonly version: number;
-  /** Grows by what the record takes. */
+  /** Incremented by the record's encoded size. */
   readonly count: ByteCount | undefined;
 }
 
-/** Gathers records that are committed together. */
+/** Collects records of one commit into a batch. */
 export class BatchBuilder {
   readonly first: number;
   readonly #maxBytes: number;
@@ -56,15 +54,15 @@ export class BatchBuilder {
   #most = HEAD_BYTES;
 
   /**
-   * @param first the position of its first record
-   * @param maxBytes the longest value that the store takes
+   * @param first the position of the first record
+   * @param maxBytes the store's value size limit
    */
   constructor(first: number, maxBytes: number) {
     this.first = first;
     this.#maxBytes = maxBytes;
   }
 
-  /** False when there is no room for it. The first record always has room. */
+  /** Returns false if the batch is full. The first record always fits. */
   add(stream: string, record: EncodedRecord, version: number, count?: ByteCount): boolean {
     const offset = this.#entries.length;
     const length = this.#length + ENTRY_BYTES + record.text.length + lengthOf(record.data);
@@ -82,13 +80,13 @@ export class BatchBuilder {
   }
 }
 
-/** What a batch with this record alone takes, where that may be more than `maxBytes`; else 0. */
+/** The size of a batch with only this record, or 0 if it certainly fits in `maxBytes`. */
 export function sizeIfLong(stream: string, record: EncodedRecord, maxBytes: number): number {
   if (HEAD_BYTES + mostBytes(stream, record) <= maxBytes) return 0;
   return encodeBatch([{ stream, record, offset: 0, version: 1, count: undefined }], 0).length;
 }
 
-/** The most that a record can take in a batch, without a look at its characters. */
+/** An upper bound of the record's encoded size, computed from string lengths alone. */
 function mostBytes(stream: string, { type, text, data }: EncodedRecord): number {
   const names = (stream.length + type.length) * MAX_ESCAPED_BYTES;
   return ENTRY_BYTES + PUNCTUATION_BYTES + names + text.length * MAX_UNIT_BYTES + lengthOf(data);
@@ -106,7 +104,7 @@ export function encodeBatch(entries: readonly BatchEntry[], recordedAt: number):
   const head = HEAD_BYTES + entries.length * ENTRY_BYTES;
   let value = new Uint8Array(head + text.length + dataLength);
   const { read } = encoder.encodeInto(text, value.subarray(head, head + text.length));
-  // Most texts have only characters of one byte, and need not be measured.
+  // Fast path: for ASCII text, the byte length equals the string length.
   let measure = (part: string): number => part.length;
   if (read < text.length) {
     measure = (part) => encoder.encode(part).length;
@@ -121,7 +119,7 @@ export function encodeBatch(entries: readonly BatchEntry[], recordedAt: number):
   return value;
 }
 
-/** Stream and type of each record that does not share them with the one before. */
+/** The stream and type of each record that differs in them from its predecessor. */
 function namesOf(entries: readonly BatchEntry[]): string[] {
   const names: string[] = [];
   for (let index = 0; index < entries.length; index += 1) {

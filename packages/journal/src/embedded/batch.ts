@@ -1,8 +1,8 @@
 /**
- * Reads records out of their batches, which batch-builder.ts describes.
+ * Decodes record batches. The format is described in batch-builder.ts.
  *
- * A place says where a record is: its position and its offset in one number, so that its batch is
- * found without a search. Places grow as positions do.
+ * A record's address packs its position and its offset in the batch into one number, so the batch
+ * is found without a search. Addresses are ordered like positions.
  */
 import type { Reader } from '@ds/storage';
 import { getU32 } from '@ds/storage/engine';
@@ -24,17 +24,17 @@ export function positionOf(address: number): number {
   return Math.floor(address / (MAX_OFFSET + 1));
 }
 
-/** The position of the batch that a place lies in. */
+/** The first position of the batch that contains an address. */
 function batchOf(address: number): number {
   return positionOf(address) - (address % (MAX_OFFSET + 1));
 }
 
-/** A batch as it was read. Its value may be a view that lives for a moment. */
+/** A stored batch. Its value may be a short-lived view of the store's memory. */
 export class Batch {
   readonly first: number;
   readonly count: number;
   readonly #value: Uint8Array;
-  /** Where the names, the texts and the data begin. */
+  /** Byte offsets of the names, texts and data sections. */
   readonly #names: number;
   readonly #texts: number;
   readonly #data: number;
@@ -58,21 +58,21 @@ export class Batch {
     return this.first + this.#value[HEAD_BYTES + index * ENTRY_BYTES]!;
   }
 
-  /** What a record takes, but for its names. */
+  /** The encoded size of a record, excluding its stream name and type. */
   sizeAt(index: number): number {
     const text = this.#textEnd(index) - this.#textStart(index);
     return ENTRY_BYTES + text + this.#dataEnd(index) - this.#dataStart(index);
   }
 
-  /** The first record at a position or behind it; `count` when there is none. */
+  /** The index of the first record at or after a position; `count` if there is none. */
   indexFrom(position: number): number {
     let index = Math.min(Math.max(0, position - this.first), this.count);
-    // Where some were removed, the others have moved up.
+    // After removals, the remaining records have lower indexes than their offsets.
     while (index > 0 && this.positionAt(index - 1) >= position) index -= 1;
     return index;
   }
 
-  /** The records from one index to another, in order. */
+  /** Decodes the records from index `from` to `to`, inclusive. */
   read(from: number, to: number): JournalRecord[] {
     const value = this.#value;
     const { recordedAt } = this;
@@ -106,7 +106,7 @@ export class Batch {
     return records;
   }
 
-  /** Its value without some records; `undefined` when none is left. */
+  /** Re-encodes the batch without the given records; `undefined` if none remains. */
   without(positions: ReadonlySet<number>): Uint8Array | undefined {
     const kept = this.read(0, this.count - 1).filter(({ position }) => !positions.has(position));
     if (kept.length === 0) return undefined;
@@ -122,7 +122,7 @@ export class Batch {
 
   #bytesAt(index: number): Uint8Array {
     const [start, end] = [this.#data + this.#dataStart(index), this.#data + this.#dataEnd(index)];
-    // Not `slice`: that of a Node `Buffer` shares the store's memory.
+    // Not `slice`, which on a Node `Buffer` would share the store's memory.
     return new Uint8Array(this.#value.subarray(start, end));
   }
 
@@ -151,12 +151,12 @@ export class Batch {
   }
 
   #corrupt(cause?: unknown): JournalError {
-    const message = `the records from position ${this.first} on are not what a journal has written`;
+    const message = `the record batch at position ${this.first} is corrupt`;
     return new JournalError('JOURNAL_CORRUPT', message, { cause });
   }
 }
 
-/** Records of one batch that stand side by side. */
+/** A contiguous range of records within one batch. */
 export interface Run {
   readonly batch: Batch;
   readonly from: number;
@@ -198,7 +198,7 @@ export function* runsAt(
   if (run !== undefined) yield run;
 }
 
-/** All records from one position to another, by batches. These live until the next step. */
+/** Yields the records in a position range, batch by batch. A run is valid until the next one. */
 export function* batchesFrom(
   store: Pick<Reader, 'range'>,
   first: number,
@@ -214,7 +214,7 @@ export function* batchesFrom(
   }
 }
 
-/** The key of the batch in which a position lies, or would lie. */
+/** The key of the batch that contains, or would contain, a position. */
 function firstKey(store: Pick<Reader, 'range'>, position: number): Uint8Array {
   const [gte, lte] = [numberKey(SPACE.records, 0), numberKey(SPACE.records, position)];
   if (position === 1) return lte;

@@ -1,4 +1,4 @@
-/** Up to where followers have handled the journal: each has a position and a category. */
+/** Stores consumer checkpoints: a position and an optional category per consumer. */
 import type { Reader } from '@ds/storage';
 import { getU64, setU64 } from '@ds/storage/engine';
 import type { CheckpointUpdate } from '../journal.ts';
@@ -7,9 +7,9 @@ import { nameKey, SPACE } from './keys.ts';
 const POSITION_BYTES = 8;
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/** The position up to which a follower has handled all, 0 for one that is not known. */
-export function readCheckpoint(store: Pick<Reader, 'get'>, follower: string): number {
-  const value = store.get(nameKey(SPACE.follower, follower));
+/** Returns a consumer's checkpoint, or 0 if it has none. */
+export function readCheckpoint(store: Pick<Reader, 'get'>, consumer: string): number {
+  const value = store.get(nameKey(SPACE.consumer, consumer));
   return value === undefined ? 0 : getU64(value, 0);
 }
 
@@ -21,13 +21,13 @@ export function encodeCheckpoint({ to, category = '' }: CheckpointUpdate): Uint8
   return value;
 }
 
-/** What all those have handled who read a stream of `category`. */
+/** The lowest checkpoint among the consumers that read `category`. */
 export function leastCheckpoint(
   store: Pick<Reader, 'range'>,
   category: string | undefined,
 ): number {
   let least = Number.POSITIVE_INFINITY;
-  for (const { value } of store.range({ prefix: nameKey(SPACE.follower, '') })) {
+  for (const { value } of store.range({ prefix: nameKey(SPACE.consumer, '') })) {
     const read = decoder.decode(value.subarray(POSITION_BYTES));
     if (read === '' || read === category) least = Math.min(least, getU64(value, 0));
   }

@@ -1,9 +1,9 @@
 /**
- * Clears away the records of deleted streams.
+ * Purges the records of deleted streams, and expires tombstones.
  *
- * The commit that deletes a stream only frees its name and notes what is left of it. Its records go
- * afterwards, some at a time, so that a stream of millions holds nobody up; readers pass over them
- * meanwhile. Each step is a commit; after a crash the next opening goes on.
+ * The deleting commit only frees the stream's name and stores a pending deletion. The records are
+ * purged incrementally, so that deleting millions does not block writers; readers skip them in the
+ * meantime. Each step is one commit, and after a crash the next open resumes the purge.
  */
 import { type Operation, prefixBounds, type Reader } from '@ds/storage';
 import { ByteReader } from '@ds/storage/engine';
@@ -22,14 +22,14 @@ import {
   STREAM,
 } from './stream-index.ts';
 
-/** Blocks of a deleted stream that go in one step: about a thousand records. */
+/** Index blocks purged per step: about a thousand records. */
 const BLOCKS_PER_STEP = 64;
 const TOMBSTONES_PER_STEP = 64;
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/** What is noted of a deleted stream: its name, and its newest places. */
+/** Encodes a pending deletion: the stream's name and its index list. */
 export function encodeDeletion(stream: string, list: PositionList): Uint8Array {
   const name = encoder.encode(stream);
   const rest = encodeList(STREAM, list);
@@ -41,7 +41,7 @@ export function encodeDeletion(stream: string, list: PositionList): Uint8Array {
   return value;
 }
 
-/** A deleted stream whose records are being cleared away. */
+/** A deleted stream whose records are being purged. */
 export interface PendingDeletion {
   readonly key: Uint8Array;
   readonly stream: string;
@@ -57,7 +57,7 @@ export function* pendingDeletions(store: Reader, limit?: number): Iterable<Pendi
   }
 }
 
-/** The next step, as operations; none when there is nothing to clear away. */
+/** Returns the operations of the next purge step; none if there is nothing to purge. */
 export function clearDeleted(store: Reader): Operation[] {
   const [deletion] = pendingDeletions(store, 1);
   if (deletion === undefined) return [];
@@ -82,21 +82,21 @@ export function clearDeleted(store: Reader): Operation[] {
   ];
 }
 
-/** A step that lets deletions be forgotten. */
+/** One step of tombstone expiry. */
 export interface TombstoneExpiry {
   readonly operations: readonly Operation[];
-  /** The highest position of the removed records. */
+  /** The highest position of the expired tombstones. */
   readonly forgotten: number;
-  /** Where the next step goes on; 0 when all have been looked at. */
+  /** The cursor for the next step; 0 when the scan is complete. */
   readonly next: number;
 }
 
 /**
- * Removes what told of deletions long ago, or a journal whose streams come and go would grow for
- * ever. Whoever reads on from before then gets `JOURNAL_REMOVED`.
+ * Removes old tombstones, which would otherwise grow without bound as streams are created and
+ * deleted. A reader that resumes from before an expired tombstone gets `JOURNAL_REMOVED`.
  *
- * A follower that is gone for good may hold back many of a category. They stand in nobody's way:
- * each step looks at a few, from where the one before has ended.
+ * An abandoned consumer can pin many tombstones of its category. They do not block the others,
+ * because each step examines a bounded number, starting at the previous step's cursor.
  */
 export function expireTombstones(store: Reader, now: number, from: number): TombstoneExpiry {
   const operations: Operation[] = [];
@@ -129,8 +129,9 @@ export function expireTombstones(store: Reader, now: number, from: number): Tomb
 }
 
 /**
- * Up to where a reader may have missed deletions in a category that has no list: it is new, or all
- * of it was removed. Its followers have read what was removed.
+ * The tombstone expiry watermark of a category that has no index list, because it is new or was
+ * emptied. It is capped by the category's checkpoints, since those consumers have read all removed
+ * records.
  */
 export function forgottenIn(
   store: Pick<Reader, 'range'>,

@@ -1,20 +1,20 @@
 /**
- * A record as it waits for its commit: as text, so that its caller may change the objects
- * afterwards. It becomes bytes together with the others of its batch: one call for a hundred
- * records costs a third of what a hundred calls would.
+ * Serializes a record to text at append time, so that the caller may mutate its objects afterwards.
+ * UTF-8 encoding happens later for the entire batch: one call for a hundred records costs a third
+ * as much as a hundred calls.
  */
 import type { NewRecord } from '../journal.ts';
 
-/** What is not as usual, as bits of a record's kind. */
+/** Flag bits of a record's `kind`. */
 export const KIND = { hasId: 1, hasMetadata: 2, isBytes: 4 } as const;
 
 export interface EncodedRecord {
   readonly type: string;
   readonly id: string | undefined;
   readonly kind: number;
-  /** A piece of a JSON list: data (0 where they are bytes), then id and metadata if there are any. */
+  /** A JSON array fragment: the data (0 if binary), then the id and metadata if present. */
   readonly text: string;
-  /** Data that are bytes. */
+  /** Binary data. */
   readonly data: Uint8Array | undefined;
 }
 

@@ -1,13 +1,13 @@
 /**
- * Group commit: all appends that wait are decided together and go to the store in one durable
- * batch. While it is under way, the next group gathers.
+ * Group commit: all waiting appends are applied together and written in one durable batch. The next
+ * group accumulates while that write is in flight.
  *
  * Invariants:
- *  - A group is decided only when the one before it has ended, so it reads what is committed.
- *  - `end` moves only when the store has synced. Readers go no further: they never see a record
- *    that a power cut could take back, whose position would then be given to another.
- *  - Whoever waits is answered after the commit, also with a refusal: it may rest on what others of
- *    the group have appended.
+ *  - A group starts only after the previous one has finished, so it reads committed state.
+ *  - `end` advances only after the store has synced, and readers stop at `end`. They never see a
+ *    record that power loss could roll back and whose position would then be reused.
+ *  - Callers get their outcome after the commit, even a rejection, because it may depend on other
+ *    appends of the group.
  *
  * Source: Gray and Reuter, "Transaction Processing" (1993), 9.4.
  */
@@ -16,11 +16,11 @@ import { JournalError } from '../errors.ts';
 import { Appender, type Changed, type JournalEnd, readEnd } from './appender.ts';
 import { WriteSet } from './write-set.ts';
 
-/** What steps of one group share. */
+/** State shared by the steps of one group. */
 export interface Group {
   readonly appender: Appender;
   readonly data: WriteSet;
-  /** Operations beside those of the two. */
+  /** Store operations in addition to those of `appender` and `data`. */
   readonly operations: Operation[];
 }
 
@@ -29,12 +29,12 @@ interface Step {
   readonly isExclusive: boolean;
   readonly resolve: (result: never) => void;
   readonly reject: (error: unknown) => void;
-  /** What it has come to in the group, to be told after the commit. */
+  /** The step's result or error, delivered after the commit. */
   outcome: unknown;
   isRejected: boolean;
 }
 
-/** Turns of the promise queue in which callers that were just answered may join the next group. */
+/** Microtask ticks to wait, so that callers of the previous group can join the next one. */
 const GATHERING_TICKS = 3;
 const MAX_GROUP_OPERATIONS = 8_192;
 const MAX_GROUP_BYTES = 4 * 2 ** 20;
@@ -48,10 +48,10 @@ export class GroupCommit {
   #failure: JournalError | undefined;
   #end: JournalEnd;
   #group: OpenGroup;
-  /** How many steps may share a group: fewer after the store had no room for one. */
+  /** Maximum steps per group. Halved when the store runs out of space. */
   #maxGroupSize = Number.POSITIVE_INFINITY;
 
-  /** @param onFailure hears of the failure after which nothing is committed any more */
+  /** @param onFailure called on a permanent failure, after which nothing is committed */
   constructor(
     store: KeyValueStore,
     onCommit: (changed: Changed) => void,
@@ -64,7 +64,7 @@ export class GroupCommit {
     this.#group = new OpenGroup(store, this.#end);
   }
 
-  /** The last record that is durable. */
+  /** The last durable record. */
   get end(): JournalEnd {
     return this.#end;
   }
@@ -89,7 +89,7 @@ export class GroupCommit {
     });
   }
 
-  /** Resolves when nothing is under way; never rejects. */
+  /** Resolves when no commit is in flight. Never rejects. */
   async idle(): Promise<void> {
     await this.#running;
   }
@@ -133,11 +133,11 @@ export class GroupCommit {
   }
 
   /**
-   * After a shortage nothing was written, and later groups may fare better. One step may be to
-   * blame, so they are tried again in smaller groups, until it is alone.
+   * Resource exhaustion is transient and leaves the store unchanged. One large step may be the
+   * cause, so the group is retried in halves until that step is isolated.
    */
   #fail(cause: unknown, count: number): void {
-    // What the group has changed in memory is not in the store.
+    // Discards the group's in-memory changes, which did not reach the store.
     this.#group = new OpenGroup(this.#store, this.#end);
     const isTransient = isShortage(cause);
     if (isTransient && count > 1) {
@@ -145,8 +145,8 @@ export class GroupCommit {
       return;
     }
     const message = isTransient
-      ? 'the store has no room, so nothing was appended; make room and try again'
-      : 'the store has failed, and whether the records are kept shows when it is opened again';
+      ? 'the store is out of space, so nothing was appended; free some space and retry'
+      : 'the store failed and the outcome of the append is unknown; reopen the store to find out';
     const error = new JournalError('JOURNAL_FAILED', message, { cause });
     if (!isTransient) this.#failure = error;
     const failed = this.#steps.splice(0, isTransient ? count : this.#steps.length);
@@ -155,7 +155,7 @@ export class GroupCommit {
   }
 }
 
-/** What the steps of one group do to the store, and then those of the next. */
+/** Accumulates the store operations of one group. Reused for the next group. */
 class OpenGroup implements Group {
   readonly appender: Appender;
   readonly #store: KeyValueStore;
@@ -186,13 +186,13 @@ class OpenGroup implements Group {
     return this.#operations;
   }
 
-  /** Whether more would hold the event loop for too long. */
+  /** Whether a larger group would block the event loop for too long. */
   get isFull(): boolean {
     const operations = this.#operations.length + this.appender.added;
     return operations >= MAX_GROUP_OPERATIONS || this.#bytes >= MAX_GROUP_BYTES;
   }
 
-  /** Hands over all operations, and is ready for the next group. */
+  /** Returns all operations and resets for the next group. */
   take(): Operation[] {
     const operations = this.#operations;
     if (this.#data !== undefined) operations.push(...this.#data.operations());
@@ -213,8 +213,8 @@ function decide(step: Step, group: Group): void {
   }
 }
 
-function answer({ isRejected: isRefused, outcome, resolve, reject }: Step): void {
-  if (isRefused) reject(outcome);
+function answer({ isRejected, outcome, resolve, reject }: Step): void {
+  if (isRejected) reject(outcome);
   else resolve(outcome as never);
 }
 

@@ -1,27 +1,27 @@
 /**
- * Where things lie in the store: every key of the journal begins with the bytes `00 6a`, which no
- * text begins with, and all other keys are the caller's own.
+ * Key layout. Every journal key starts with the bytes `00 6a`, which no text key does. All other
+ * keys belong to the caller.
  *
- *     00 6a 00 <position>                   records that were committed together, a batch
- *     00 6a 01                              journal: where it ends, see JournalEnd
- *     00 6a 02 <stream's name>              stream: the list of its records, see position-list.ts
- *     00 6a 03 <category's name>            category: the same
- *     00 6a 04 <stream's list> <version>    places of 16 records, from that version on
- *     00 6a 05 <category's list> <position> places of up to 16 records, from that one on
- *     00 6a 06 <stream's list> <id>         position and version of the record with that id
- *     00 6a 07 <stream's list>              a deleted stream whose records are being cleared away
- *     00 6a 08 <follower's name>            how far it is, and in which category
- *     00 6a 09 <place>                      a record that tells of a deletion
- *     00 6a 0a <person>                     the key by which fields are sealed, see people.ts
+ *     00 6a 00 <position>                   a batch of records from one commit
+ *     00 6a 01                              the end of the journal, see JournalEnd
+ *     00 6a 02 <stream name>                the stream's index list, see stream-index.ts
+ *     00 6a 03 <category name>              the category's index list
+ *     00 6a 04 <stream list> <version>      addresses of 16 records, from that version
+ *     00 6a 05 <category list> <position>   addresses of up to 16 records, from that position
+ *     00 6a 06 <stream list> <id>           position and version of the record with that id
+ *     00 6a 07 <stream list>                a deleted stream whose records are being purged
+ *     00 6a 08 <consumer name>              its checkpoint and category
+ *     00 6a 09 <address>                    index entry of a tombstone
+ *     00 6a 0a <person>                     an encryption key, see crypto-shredding/key-vault.ts
  *
- * Records come first, so that what is written lies behind all older ones. A store of sorted tables
- * then never merges those again: half the bytes written.
+ * Records sort first, so every new write sorts after all older records. An LSM tree then never
+ * compacts those records again, which halves the bytes written.
  *
- * Numbers in keys are 7 bytes, the highest first, so that they sort.
+ * Numbers in keys are 7 bytes, big-endian, so that they sort numerically.
  */
 import { compareBytes } from '@ds/storage';
 
-/** Own keys begin with the first, and all end before the second. */
+/** The half-open key range reserved for the journal. */
 export const RESERVED_KEYS: { readonly first: Uint8Array; readonly behind: Uint8Array } = {
   first: Uint8Array.of(0x00, 0x6a),
   behind: Uint8Array.of(0x00, 0x6b),
@@ -36,14 +36,14 @@ export const SPACE = {
   categoryBlock: 5,
   id: 6,
   deletion: 7,
-  follower: 8,
+  consumer: 8,
   tombstone: 9,
   person: 10,
 } as const;
 
 export type Space = (typeof SPACE)[keyof typeof SPACE];
 
-/** That of a stream whose name is as long as may be. */
+/** The key length of a stream with the longest allowed name. */
 export const MAX_KEY_BYTES: number = 3 + 256;
 
 const HEAD_BYTES = 3;
@@ -53,7 +53,7 @@ const encoder = new TextEncoder();
 
 export const JOURNAL_KEY: Uint8Array = Uint8Array.of(0x00, 0x6a, SPACE.journal);
 
-/** A key of numbers alone. */
+/** Builds a key from one or two numbers. */
 export function numberKey(space: Space, first: number, second?: number): Uint8Array {
   const key = new Uint8Array(HEAD_BYTES + NUMBER_BYTES * (second === undefined ? 1 : 2));
   begin(key, space);
@@ -62,7 +62,7 @@ export function numberKey(space: Space, first: number, second?: number): Uint8Ar
   return key;
 }
 
-/** Letter by letter, which for a short name is faster than the native call. */
+/** Copies ASCII in a loop, which is faster than `TextEncoder` for short names. */
 export function nameKey(space: Space, name: string): Uint8Array {
   const key = new Uint8Array(HEAD_BYTES + name.length);
   begin(key, space);
@@ -91,7 +91,7 @@ export function idKey(list: number, id: string): Uint8Array {
   return key;
 }
 
-/** The last number of a key that ends with one. */
+/** Decodes the number at the end of a key. */
 export function lastNumber(key: Uint8Array): number {
   const at = key.length - NUMBER_BYTES;
   const high = (key[at]! << 16) | (key[at + 1]! << 8) | key[at + 2]!;
@@ -100,7 +100,7 @@ export function lastNumber(key: Uint8Array): number {
   return high * TWO_TO_32 + low;
 }
 
-/** Whether a key is one of the journal's. */
+/** Whether a key is in the journal's reserved range. */
 export function isReservedKey(key: Uint8Array): boolean {
   return compareBytes(key, RESERVED_KEYS.first) >= 0 && compareBytes(key, RESERVED_KEYS.behind) < 0;
 }

@@ -1,4 +1,4 @@
-/** The journal that is embedded in an ordered store. */
+/** The embedded journal, stored in an ordered key-value store. */
 
 import { type Clock, systemClock } from '@ds/clock';
 import { argument, checkOptions, object, orAborted, required } from '@ds/internal';
@@ -38,13 +38,13 @@ import { withUserTransaction } from './user-transaction.ts';
 
 export interface JournalOptions {
   /**
-   * Holds the journal, and beside it any data of yours: keys that begin with the bytes `00 6a` are
-   * the journal's. It stays open when the journal closes.
+   * Holds the journal and, optionally, your own data. Keys that start with the bytes `00 6a` are
+   * reserved. The store stays open when the journal closes.
    */
   readonly store: KeyValueStore;
   /**
-   * Says when records were appended. Long readings give way to timers by the system's clock alone:
-   * one for tests may stand still.
+   * Timestamps the records. Long reads yield to timers only with the system clock, because a test
+   * clock may never advance.
    * @default systemClock
    */
   readonly clock?: Clock | undefined;
@@ -53,16 +53,16 @@ export interface JournalOptions {
 const store = object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write', 'sync');
 const clock = object<Clock>('a Clock', 'now', 'monotonic', 'setTimer');
 
-/** Stores that have a journal open. */
+/** Stores with an open journal. */
 const inUse = new WeakSet<KeyValueStore>();
 
 /**
- * Opens the journal that `store` holds, or a new one.
- * @throws {TypeError} when the store has a journal open already
+ * Opens the journal in `store`, creating it if necessary.
+ * @throws {TypeError} if the store already has an open journal
  */
 export async function openJournal(options: JournalOptions): Promise<Journal> {
   const given = checkOptions('openJournal', options, { store: required(store), clock });
-  // What a former process has written may be in the store and not yet on the disk.
+  // Writes of a previous process may be visible in the store but not yet durable.
   await given.store.sync();
   const journal = new EmbeddedJournal(given);
   try {
@@ -80,23 +80,21 @@ export class EmbeddedJournal implements Journal {
   readonly #notifier = new AppendNotifier();
   readonly #writer: GroupCommit;
   readonly #source: Source;
-  /** Deleted streams whose records are being cleared away, with the position of the deletion. */
+  /** Streams that are being purged, with the position of their tombstone. */
   readonly #deleted = new Map<string, number>();
-  /** From which deletion on to look for those that need not be told of any more. */
+  /** Where the next scan for expired tombstones starts. */
   #tombstoneCursor = 0;
   #closed = false;
 
   constructor({ store, clock = systemClock }: JournalOptions) {
     if (store.maxKeyBytes < MAX_KEY_BYTES) {
       throw new RangeError(
-        `openJournal: the store takes keys of up to ${store.maxKeyBytes} bytes, and a journal needs ` +
-          `${MAX_KEY_BYTES}; raise its maxKeyBytes`,
+        `openJournal: the store allows keys of up to ${store.maxKeyBytes} bytes, but a journal needs ${MAX_KEY_BYTES}; raise its maxKeyBytes`,
       );
     }
     if (inUse.has(store)) {
       throw new TypeError(
-        'openJournal: this store has a journal open, and holds one only; hand that one as journal to ' +
-          'all that uses the store, or close it first',
+        'openJournal: this store already has a journal open; pass that one as the journal option to every user of the store, or close it first',
       );
     }
     this.store = store;
@@ -109,7 +107,7 @@ export class EmbeddedJournal implements Journal {
     this.#source = {
       store,
       notifier: this.#notifier,
-      // A clock that is moved by hand would never let a reader go on.
+      // With a manual clock, a reader that yields to a timer would never resume.
       pace: new Pace(clock === systemClock ? clock : undefined),
       end: () => this.readableEnd(),
       deleted: this.#deleted,
@@ -118,7 +116,7 @@ export class EmbeddedJournal implements Journal {
     inUse.add(store);
   }
 
-  /** Not an async function: its promise, and the turns that it takes, would cost a tenth. */
+  /** Not an async function: the extra promise and its microtasks would cost 10% of throughput. */
   append(writes: readonly StreamWrite[], options?: AppendOptions): Promise<Appended> {
     try {
       const { with: run, signal } = checkAppendOptions(options);
@@ -127,10 +125,10 @@ export class EmbeddedJournal implements Journal {
       signal?.throwIfAborted();
       const prepared = writes.map((write) => prepare(write, this.store.maxValueBytes));
       const appended = this.#writer.commit((group) => {
-        const { appender: appending } = group;
-        if (run === undefined) return appending.append(prepared, this.#clock.now());
+        const { appender } = group;
+        if (run === undefined) return appender.append(prepared, this.#clock.now());
         const { data } = group;
-        return appending.append(prepared, this.#clock.now(), () => {
+        return appender.append(prepared, this.#clock.now(), () => {
           data.step(() => withUserTransaction(data, this.store, run));
         });
       });
@@ -150,29 +148,29 @@ export class EmbeddedJournal implements Journal {
     argument('head: the stream', stream, streamName);
     this.#checkOpen();
     const list = readList(this.store, STREAM, stream);
-    // What is being written is in the store and not yet durable.
+    // An in-flight commit is visible in the store before it is durable.
     if (list === undefined) return 0;
     if (lastPosition(list) <= this.#writer.end.position) return list.length;
-    return this.#writer.commit(({ appender: appending }) => appending.versionOf(stream));
+    return this.#writer.commit(({ appender }) => appender.versionOf(stream));
   }
 
   async deleteStream(stream: string): Promise<void> {
     argument('deleteStream: the stream', stream, streamName);
     this.#checkOpen();
-    await this.#writer.commit(({ appender: appending }) => {
-      appending.deleteStream(stream, this.#clock.now());
+    await this.#writer.commit(({ appender }) => {
+      appender.deleteStream(stream, this.#clock.now());
     });
     await this.clearDeleted();
   }
 
-  /** Readers go no further: what is not durable may still be taken back. */
+  /** The limit for readers: later records are not durable and may be rolled back. */
   protected readableEnd(): JournalEnd {
     return this.#writer.end;
   }
 
   /**
-   * Clears away the records of deleted streams, step by step; what is left the next opening does.
-   * @param options `isThorough` also looks at every deletion that somebody holds back
+   * Purges deleted streams incrementally. If the journal closes first, the next open resumes.
+   * @param options `isThorough` continues the tombstone scan past those that consumers pin
    */
   async clearDeleted({
     isThorough = false,
@@ -180,13 +178,13 @@ export class EmbeddedJournal implements Journal {
     readonly isThorough?: boolean;
   } = {}): Promise<void> {
     const step = (): Promise<number> =>
-      this.#writer.commit(({ appender: appending, operations }) => {
+      this.#writer.commit(({ appender, operations }) => {
         const count = operations.push(...clearDeleted(this.store));
         if (count > 0) return count;
         this.#deleted.clear();
         const step = expireTombstones(this.store, this.#clock.now(), this.#tombstoneCursor);
         this.#tombstoneCursor = step.next;
-        if (step.operations.length > 0) appending.remove(step);
+        if (step.operations.length > 0) appender.remove(step);
         return operations.push(...step.operations);
       }, true);
     while (!this.#closed) {
@@ -201,11 +199,11 @@ export class EmbeddedJournal implements Journal {
     const limits = checkRetention(retention);
     this.#checkOpen();
     const step = (): Promise<number> =>
-      this.#writer.commit(({ appender: appending, operations }) => {
+      this.#writer.commit(({ appender, operations }) => {
         const removal = removeOldest(this.store, stream, limits, this.#clock.now());
         operations.push(...removal.operations);
         const { length } = removal.positions;
-        if (length > 0) appending.remove({ removed: removal.positions[length - 1]! });
+        if (length > 0) appender.remove({ removed: removal.positions[length - 1]! });
         return length;
       }, true);
     let removed = 0;
@@ -216,31 +214,34 @@ export class EmbeddedJournal implements Journal {
     return removed;
   }
 
-  async checkpoint(follower: string): Promise<number> {
-    argument('checkpoint: the follower', follower, shortWord);
+  async checkpoint(consumer: string): Promise<number> {
+    argument('checkpoint: the consumer', consumer, shortWord);
     this.#checkOpen();
-    return this.#writer.commit(({ data }) => readCheckpoint(data, follower));
+    return this.#writer.commit(({ data }) => readCheckpoint(data, consumer));
   }
 
   async moveCheckpoint(
-    follower: string,
-    progress: CheckpointUpdate,
+    consumer: string,
+    update: CheckpointUpdate,
     options?: AppendOptions,
   ): Promise<void> {
-    argument('moveCheckpoint: the follower', follower, shortWord);
-    const checked = checkCheckpointUpdate(progress);
+    argument('moveCheckpoint: the consumer', consumer, shortWord);
+    const checked = checkCheckpointUpdate(update);
     const { from, to } = checked;
     const { with: run, signal } = checkAppendOptions(options);
     this.#checkOpen();
     const { position } = this.#writer.end;
-    if (to > position) throw new RangeError(`the journal ends at ${position}, got ${to}`);
+    if (to > position)
+      throw new RangeError(
+        `moveCheckpoint: to must be at most ${position}, where the journal ends, got ${to}`,
+      );
     signal?.throwIfAborted();
     const moved = this.#writer.commit(({ data }) => {
-      const checkpoint = readCheckpoint(data, follower);
-      if (checkpoint !== from) throw checkpointConflict(follower, from, checkpoint);
+      const checkpoint = readCheckpoint(data, consumer);
+      if (checkpoint !== from) throw checkpointConflict(consumer, from, checkpoint);
       data.step(() => {
         if (run !== undefined) withUserTransaction(data, this.store, run);
-        const key = nameKey(SPACE.follower, follower);
+        const key = nameKey(SPACE.consumer, consumer);
         if (to === 0) data.delete(key);
         else data.put(key, encodeCheckpoint(checked));
       });

@@ -1,8 +1,8 @@
 /**
- * Reads pages of records, and then waits for more where the reader follows.
+ * Reads pages of records and, with `follow`, waits for new ones.
  *
- * A page is read in one go, so it is consistent in itself. Between two pages others have their
- * turn, however short their waiting. Nothing is held between pages but a place in the order.
+ * Each page is read synchronously, so it is internally consistent. The reader yields to the event
+ * loop between pages, and holds only a cursor there.
  */
 import { offAbort, onAbort } from '@ds/internal';
 import type { Reader } from '@ds/storage';
@@ -25,32 +25,32 @@ import {
 const MAX_PAGE_RECORDS = 1_000;
 const MAX_PAGE_BYTES = 2 ** 20;
 
-/** What readers share. */
+/** State shared by all readers of a journal. */
 export interface Source {
   readonly store: Reader;
   readonly notifier: AppendNotifier;
   readonly pace: Pace;
   /** The last record that may be read. */
   end(): JournalEnd;
-  /** About how large a page gets. @default 1 MiB */
+  /** Approximate page size limit. @default 1 MiB */
   readonly maxPageBytes?: number | undefined;
-  /** Streams whose records before a position are gone. */
+  /** Streams that are being purged, with the position before which their records are deleted. */
   readonly deleted: ReadonlyMap<string, number>;
   isClosed(): boolean;
 }
 
 type Page = readonly JournalRecord[];
 
-/** Where a reader is, as plain data: another one can go on from there. */
+/** A reader's cursor as plain data, from which another reader can resume. */
 export interface ReadCursor {
-  /** What is still wanted lies between these two, a version or a position each. */
+  /** Exclusive bounds of the unread range, as versions or positions. */
   readonly after: number | undefined;
   readonly before: number;
-  /** What was gone before the reading began, and does not matter to it. */
+  /** Removal watermarks at the start of the read. Those removals are not errors. */
   readonly known: Gaps | undefined;
-  /** For who does not follow: the last position when the reading began. */
+  /** Without `follow`: the last position at the start of the read. */
   readonly until: number | undefined;
-  /** For a stream: which of those that had the name. */
+  /** For a stream: its index list id, which changes if the stream is deleted and recreated. */
   readonly list: number | undefined;
 }
 
@@ -68,7 +68,7 @@ export class PageReader implements AsyncIterableIterator<Page> {
   #waiter: Waiter | undefined;
   #ended = false;
 
-  /** @param place where a reader of the same options was */
+  /** @param place the cursor of a previous reader with the same options */
   constructor(source: Source, options: ReadOptions, place?: ReadCursor) {
     const { stream, category, limit } = options;
     const { after, before = Number.MAX_SAFE_INTEGER } = place ?? options;
@@ -88,7 +88,7 @@ export class PageReader implements AsyncIterableIterator<Page> {
     return this;
   }
 
-  /** @param last the last record that counts as read. @default the last one that was given */
+  /** Returns the cursor after `last`, which defaults to the last record yielded. */
   place(last?: JournalRecord): ReadCursor {
     if (last !== undefined) this.#pass(last);
     const [after, before, known] = [this.#after, this.#before, this.#known];
@@ -115,14 +115,14 @@ export class PageReader implements AsyncIterableIterator<Page> {
     return this.return();
   }
 
-  /** Ends the reading, also while it waits for records. */
+  /** Ends the read, even while it waits for records. */
   async return(): Promise<IteratorResult<Page>> {
     this.#ended = true;
     this.#waiter?.wake();
     return { done: true, value: undefined };
   }
 
-  /** The next records. Without any, and not at the end, it has only passed over deleted ones. */
+  /** Reads the next page. It can be empty before the end, if all its records were deleted. */
   #page(): { page: Page; isEnd: boolean } {
     this.#options.signal?.throwIfAborted();
     if (this.#source.isClosed()) throw closed();
@@ -156,7 +156,7 @@ export class PageReader implements AsyncIterableIterator<Page> {
   #withoutDeleted(page: Page): Page {
     const { deleted } = this.#source;
     if (deleted.size === 0) return page;
-    // What told of an earlier deletion stays where it is: a reader has to see it either way.
+    // The tombstone of an earlier deletion is kept, because readers must still see it.
     return page.filter(({ type, stream, position }) => {
       return type === DELETED || position >= (deleted.get(stream) ?? 0);
     });
@@ -174,7 +174,7 @@ export class PageReader implements AsyncIterableIterator<Page> {
     return this.#ofAll(until);
   }
 
-  /** Old records that are gone do not matter to who asks for newer ones. */
+  /** Seeks to a time. Records removed before the read began are not an error here. */
   #beginAt(sinceMs: number, end: JournalEnd): void {
     const { store } = this.#source;
     const { position } = end;
@@ -188,11 +188,11 @@ export class PageReader implements AsyncIterableIterator<Page> {
     this.#after = first - 1;
   }
 
-  /** Without `after`, the reader takes what is kept when it begins, and all that comes behind. */
+  /** Without `after`, the read starts at the oldest retained record and must miss no later one. */
   #checkKept({ removed, forgotten }: Readonly<Gaps>): void {
     const after = this.#after ?? 0;
     this.#known ??= { removed: this.#after === undefined ? removed : 0, forgotten: 0 };
-    // Who has seen nothing yet need not hear of what was deleted.
+    // A reader at the very beginning does not need the expired tombstones.
     if (after === 0) this.#known.forgotten = forgotten;
     if (removed > this.#known.removed && after < removed) throw retained(removed);
     if (forgotten > this.#known.forgotten && after < forgotten) throw retained(forgotten);
@@ -212,7 +212,7 @@ export class PageReader implements AsyncIterableIterator<Page> {
     const before = Math.min(this.#before, until + 1);
     const part = { after: this.#after ?? 0, before, reverse: this.#options.reverse ?? false };
     for (const run of runsAt(store, addressesIn(store, CATEGORY, list, part))) {
-      // Absent while a deleted stream is being cleared away.
+      // A record can be missing while a deleted stream is being purged.
       if (run !== undefined) yield run;
     }
   }
@@ -247,9 +247,9 @@ export class PageReader implements AsyncIterableIterator<Page> {
     });
   }
 
-  /** Resolves when there may be more, when the caller has enough, or rejects. */
+  /** Resolves after a relevant append or on `return`. Rejects on abort or close. */
   async #waitForAppend(): Promise<void> {
-    const { notifier: arrivals } = this.#source;
+    const { notifier } = this.#source;
     const { signal } = this.#options;
     let abort = (): void => {};
     try {
@@ -257,11 +257,11 @@ export class PageReader implements AsyncIterableIterator<Page> {
         this.#waiter = { topic: this.#topic, wake, fail };
         abort = () => fail(signal!.reason);
         onAbort(signal, abort);
-        arrivals.add(this.#waiter);
+        notifier.add(this.#waiter);
       });
     } finally {
       offAbort(signal, abort);
-      if (this.#waiter !== undefined) arrivals.remove(this.#waiter);
+      if (this.#waiter !== undefined) notifier.remove(this.#waiter);
       this.#waiter = undefined;
     }
   }
@@ -274,13 +274,13 @@ function* upTo(until: number, places: Iterable<number>, reverse: boolean): Itera
   }
 }
 
-/** The records of a run that come first, at most so many. */
+/** The first `most` records of a run, in read order. */
 function firstOf({ batch, from, to }: Run, most: number, reverse = false): Run {
   if (to - from < most) return { batch, from, to };
   return reverse ? { batch, from: to - most + 1, to } : { batch, from, to: from + most - 1 };
 }
 
-/** Finds where a time begins: the times of records grow with their numbers, so halving finds it. */
+/** A version or position with its timestamp. */
 
 interface TimedNumber {
   readonly number: number;
@@ -288,8 +288,9 @@ interface TimedNumber {
 }
 
 /**
- * The first number of [from, to) whose record is not older than `sinceMs`; `to` when all are.
- * @param next the first record at a number or behind it, if there is one
+ * Binary search by timestamp, which is monotonic. Returns the first number in [from, to) whose
+ * record is not older than `sinceMs`, or `to` if there is none.
+ * @param next returns the first record at or after a number, if any
  */
 function firstSince(
   sinceMs: number,

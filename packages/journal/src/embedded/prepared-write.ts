@@ -2,14 +2,14 @@ import type { StreamWrite } from '../journal.ts';
 import { sizeIfLong } from './batch-builder.ts';
 import { type EncodedRecord, encodeRecord } from './encode-record.ts';
 
-/** A write as it waits for its commit: nothing of it is the caller's any more. */
+/** A write queued for commit. It shares no mutable data with the caller. */
 export interface PreparedWrite {
   readonly stream: string;
   readonly expectedVersion: number | 'exists' | undefined;
   readonly records: readonly EncodedRecord[];
 }
 
-/** @throws {RangeError} for a record that the store would refuse, and with it the whole group */
+/** @throws {RangeError} if a record exceeds the store's limit and would fail its entire group */
 export function prepare(write: StreamWrite, maxBytes: number): PreparedWrite {
   const { stream, expectedVersion } = write;
   const records = write.records.map(encodeRecord);
@@ -17,8 +17,7 @@ export function prepare(write: StreamWrite, maxBytes: number): PreparedWrite {
     const bytes = sizeIfLong(stream, record, maxBytes);
     if (bytes <= maxBytes) continue;
     throw new RangeError(
-      `append: a record for '${stream}' takes ${bytes} bytes, and the store's longest ` +
-        `value has ${maxBytes}; keep what is large elsewhere, or raise the store's maxValueBytes`,
+      `append: a record for '${stream}' takes ${bytes} bytes, but the store allows ${maxBytes} per value; store large data elsewhere, or raise the store's maxValueBytes`,
     );
   }
   return { stream, expectedVersion, records };

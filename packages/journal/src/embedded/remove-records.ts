@@ -1,4 +1,4 @@
-/** Removes records from the places where they are found. */
+/** Removes records from their batches and from the category index. */
 import type { Operation, Reader } from '@ds/storage';
 import { positionOf, runsAt } from './batch.ts';
 import { lastNumber, nameKey, numberKey, SPACE } from './keys.ts';
@@ -11,14 +11,14 @@ import {
   readList,
 } from './stream-index.ts';
 
-/** A step that removes records. */
+/** One step of record removal. */
 export interface Removal {
   readonly operations: Operation[];
   /** The positions of the removed records. */
   readonly positions: readonly number[];
 }
 
-/** Takes records out of their batches. One step calls it once: it goes by what is in the store. */
+/** Rewrites batches without the records. Call it once per commit: it reads committed state. */
 export function removeRecords(store: Reader, addresses: readonly number[]): Operation[] {
   const doomed = new Set(addresses.map(positionOf));
   const operations = new Map<number, Operation>();
@@ -38,9 +38,9 @@ export function removeRecords(store: Reader, addresses: readonly number[]): Oper
 }
 
 /**
- * Takes records out of their category's list. A list without any goes as well: categories may be as
- * many as streams, and come and go with them.
- * @param gaps what this removes that a reader may miss
+ * Removes records from their category's index list. An emptied list is deleted, because categories
+ * can be as numerous and short-lived as streams.
+ * @param gaps the new removal watermarks, which lagging readers check
  */
 export function removeFromCategory(
   store: Reader,
@@ -77,13 +77,13 @@ export function removeFromCategory(
   return [...operations, { type: 'put', key, value: encodeList(CATEGORY, list) }];
 }
 
-/** How many blocks a category has, as far as `most`. */
+/** Counts a category's index blocks, up to `most`. */
 function countBlocks(store: Reader, id: number, most: number): number {
   const prefix = numberKey(SPACE.categoryBlock, id, 0).subarray(0, -7);
   return [...store.range({ prefix, limit: most })].length;
 }
 
-/** The block of a category that `place` stands in, by its first number. */
+/** Returns the category's index block that contains `address`, with its first position. */
 function blockWith(store: Reader, id: number, address: number): [number, number[]] | undefined {
   const gte = numberKey(SPACE.categoryBlock, id, 0);
   const lte = numberKey(SPACE.categoryBlock, id, positionOf(address));

@@ -1,6 +1,6 @@
 /**
- * Removes a stream's oldest records: as many as its limits ask for, and none that a follower has
- * still to read. The newest one always stays, so that the stream keeps its version.
+ * Retention: removes the oldest records of a stream that exceed its limits, but none that a
+ * consumer has yet to read. The newest record always stays, so that the stream keeps its version.
  */
 import type { Operation, Reader } from '@ds/storage';
 import type { JournalRecord, Retention } from '../journal.ts';
@@ -11,10 +11,10 @@ import { idKey, nameKey, numberKey, SPACE } from './keys.ts';
 import { type Removal, removeFromCategory, removeRecords } from './remove-records.ts';
 import { addressesIn, encodeList, firstOfBlock, readList, STREAM } from './stream-index.ts';
 
-/** Records that go in one commit. */
+/** Records removed per commit. */
 const RECORDS_PER_STEP = 1_000;
 
-/** The next step, without operations when nothing is left to remove. */
+/** Returns the next step. It has no operations when there is nothing left to remove. */
 export function removeOldest(
   store: Reader,
   stream: string,

@@ -1,12 +1,12 @@
 /**
- * Finds the records of a stream, or of a category, among all records.
+ * Secondary index from a stream or category to its records.
  *
- * Records lie in the store by position, which writes half the bytes that keys by stream would. What
- * finds them again is a list of their places (see batch.ts): the newest ones, up to 16, in an entry
- * by the name, the others in blocks of 16. So an append rewrites one small entry, and reading from
- * any place takes one look-up, then one for each batch.
+ * Records are keyed by position, which writes half as many bytes as keying by stream. The index is
+ * a list of record addresses (see batch.ts). The newest, up to 16, are in a head entry keyed by
+ * name, and older ones are in blocks of 16. An append rewrites one small entry. A read from any
+ * point takes one lookup, plus one per batch.
  *
- * A list is asked by numbers: in a stream these are versions, in a category positions. Both grow
+ * A list is searched by number: versions for a stream, positions for a category. Both increase
  * along the list.
  */
 import type { Reader } from '@ds/storage';
@@ -14,10 +14,10 @@ import { ByteReader, ByteWriter } from '@ds/storage/engine';
 import { positionOf } from './batch.ts';
 import { lastNumber, nameKey, numberKey, SPACE, type Space } from './keys.ts';
 
-/** More make appends write more, fewer make lists longer. */
+/** Larger blocks increase the bytes written per append; smaller ones increase the key count. */
 const BLOCK_LENGTH = 16;
 
-/** Which keys the lists of streams have, and which those of categories. */
+/** The key spaces of an index list, which differ for streams and categories. */
 export interface ListKind {
   readonly head: Space;
   readonly block: Space;
@@ -27,32 +27,35 @@ export const STREAM: ListKind = { head: SPACE.stream, block: SPACE.streamBlock }
 export const CATEGORY: ListKind = { head: SPACE.category, block: SPACE.categoryBlock };
 
 /**
- * What a reader may have missed. Whoever begins at the very first record misses nothing by a
- * deletion that is no longer told of: the records that it was about are gone as well.
+ * Removal watermarks, from which a lagging reader detects that it has missed records. An expired
+ * tombstone does not matter to a reader that starts at the beginning, because the deleted records
+ * are gone too.
  */
 export interface Gaps {
-  /** The highest number that retention has removed. */
+  /** The highest version or position that retention has removed. */
   removed: number;
-  /** The highest position of a record that told of a deletion, and was removed. */
+  /** The highest position of an expired tombstone. */
   forgotten: number;
 }
 
 export interface PositionList extends Gaps {
-  /** The position of its first record: tells it from former lists of the same name. */
+  /**
+   * The position of the first record. Distinguishes the list from earlier ones of the same name.
+   */
   readonly id: number;
-  /** How many records were ever added: the version of a stream. */
+  /** The number of records ever added, which for a stream is its version. */
   length: number;
-  /** What the records of a stream take that are kept; 0 in a category. */
+  /** The size of a stream's retained records; 0 for a category. */
   bytes: number;
-  /** The newest places; in a stream at least one. */
+  /** The newest addresses. A stream has at least one. */
   newest: number[];
 }
 
-/** Which part of a list. */
+/** A range of a list. */
 export interface Part {
-  /** Only numbers above this one. */
+  /** Exclusive lower bound. */
   readonly after: number;
-  /** Only numbers below this one. */
+  /** Exclusive upper bound. */
   readonly before: number;
   readonly reverse: boolean;
 }
@@ -85,12 +88,12 @@ export function encodeList(kind: ListKind, list: PositionList): Uint8Array {
   return writer.copy();
 }
 
-/** The position of its last record. */
+/** The position of the list's last record. */
 export function lastPosition({ newest }: PositionList): number {
   return positionOf(newest[newest.length - 1]!);
 }
 
-/** Adds a new record. What no longer fits goes to `put`, as a block. */
+/** Appends an address. A full head entry is first passed to `put` as a block. */
 export function addToList(
   kind: ListKind,
   list: PositionList,
@@ -105,12 +108,12 @@ export function addToList(
   list.length += 1;
 }
 
-/** The number with which the block begins that has the record after `removed` of a stream. */
+/** The first version of the stream block that contains version `removed + 1`. */
 export function firstOfBlock(removed: number): number {
   return removed - (removed % BLOCK_LENGTH) + 1;
 }
 
-/** The places in a part of a list, in order, read from `store` as they are asked for. */
+/** Yields the addresses in a range, in order, reading blocks lazily. */
 export function* addressesIn(
   store: Reader,
   kind: ListKind,
@@ -132,7 +135,7 @@ function* blocksIn(
 ): Iterable<number> {
   const { after, before, reverse } = part;
   if (after + 1 >= before) return;
-  // The first number wanted may lie within a block that begins before it.
+  // The range may start in the middle of a block.
   const gte = numberKey(kind.block, id, 0);
   const lte = numberKey(kind.block, id, after + 1);
   let start = gte;
@@ -146,7 +149,7 @@ function* blocksIn(
   }
 }
 
-/** Of places whose first has the number `first`, those that are wanted. */
+/** Filters a block, whose first number is `first`, to the range. */
 function* within(
   kind: ListKind,
   first: number,
@@ -161,7 +164,7 @@ function* within(
   }
 }
 
-/** The number of the first of the newest records. */
+/** The number of the first record in the head entry. */
 function firstNewest(kind: ListKind, { length, newest }: PositionList): number {
   if (kind === STREAM) return length - newest.length + 1;
   return newest.length === 0 ? Number.MAX_SAFE_INTEGER : positionOf(newest[0]!);
@@ -177,7 +180,7 @@ export function decodeBlock(value: Uint8Array): number[] {
   return readAddresses(new ByteReader(value, 'a list of the journal'));
 }
 
-/** Each as its distance from the one before, which takes two bytes or three. */
+/** Delta-encodes addresses, which takes two or three bytes each. */
 function writeAddresses(addresses: readonly number[]): void {
   let last = 0;
   for (const address of addresses) {

@@ -1,5 +1,6 @@
 /**
- * What `with` gets: the caller's keys, and none of the journal's. It lives until `with` returns.
+ * The transaction passed to `with`. It hides the journal's reserved keys and is valid until `with`
+ * returns.
  */
 import { argument, bytes } from '@ds/internal';
 import {
@@ -12,15 +13,15 @@ import {
 } from '@ds/storage';
 import { isReservedKey, RESERVED_KEYS } from './keys.ts';
 
-/** The longest key and value that the store takes. */
+/** The store's key and value size limits. */
 export interface DataLimits {
   readonly maxKeyBytes: number;
   readonly maxValueBytes: number;
 }
 
 /**
- * Calls `run` with the caller's data in `all`.
- * @throws {TypeError} also when `run` is asynchronous: its changes would come after the commit
+ * Calls `run` with a view of `all` that is restricted to the caller's keys.
+ * @throws {TypeError} if `run` is asynchronous, because its changes would come after the commit
  */
 export function withUserTransaction(
   all: Transaction,
@@ -31,9 +32,11 @@ export function withUserTransaction(
   try {
     const result = run(data) as unknown;
     if (typeof (result as PromiseLike<unknown> | undefined)?.then !== 'function') return;
-    // What it does from now on is refused, and need not be reported a second time.
+    // Later uses of the transaction throw. That rejection need not be reported a second time.
     (result as PromiseLike<unknown>).then(undefined, () => {});
-    throw new TypeError('append: with has to be synchronous, got a promise; await before append');
+    throw new TypeError(
+      'append: with must be synchronous, got a promise; await before calling append',
+    );
   } finally {
     data.end();
   }
@@ -61,7 +64,7 @@ class UserTransaction implements Transaction {
     const { maxValueBytes } = this.#limits;
     this.#checked(key);
     if (argument('put: the value', value, bytes).length > maxValueBytes) {
-      throw new RangeError(`a value of ${value.length} bytes exceeds the limit, ${maxValueBytes}`);
+      throw new RangeError(`a value must have at most ${maxValueBytes} bytes, got ${value.length}`);
     }
     this.#all.put(new Uint8Array(key), new Uint8Array(value));
   }
@@ -76,7 +79,7 @@ class UserTransaction implements Transaction {
     const { reverse, limit = Number.POSITIVE_INFINITY } = bounds;
     const { lower, upper } = halfOpen(bounds);
     const { first, behind } = RESERVED_KEYS;
-    // The journal's keys lie between the two.
+    // Scans the two ranges on either side of the reserved keys.
     const parts = [
       { gte: lower, lt: upper && compareBytes(upper, first) < 0 ? upper : first, reverse },
       { gte: lower && compareBytes(lower, behind) > 0 ? lower : behind, lt: upper, reverse },
@@ -98,14 +101,15 @@ class UserTransaction implements Transaction {
     const { maxKeyBytes } = this.#limits;
     const { length } = argument('a transaction: the key', key, bytes);
     if (length === 0 || length > maxKeyBytes) {
-      throw new RangeError(`a key has 1 to ${maxKeyBytes} bytes, got ${length}`);
+      throw new RangeError(`a key must have 1 to ${maxKeyBytes} bytes, got ${length}`);
     }
     if (isReservedKey(key))
-      throw new RangeError('keys that begin with 00 6a are those of the journal');
+      throw new RangeError('keys that start with 00 6a are reserved for the journal');
     return key;
   }
 
   #checkAlive(): void {
-    if (this.#ended) throw new TypeError('a transaction ends when with returns');
+    if (this.#ended)
+      throw new TypeError('the transaction ended when with returned; use it only inside with');
   }
 }

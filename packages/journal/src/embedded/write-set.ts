@@ -1,8 +1,8 @@
 /**
- * The caller's own data, as a group of appends changes it: each `with` sees what those before it
- * have changed, and the store gets it all in one batch with the records.
+ * Buffers a commit group's changes to the caller's data. Each `with` sees the changes of earlier
+ * ones, and all go to the store in the same batch as the records.
  *
- * Cost: one map entry per key changed; a range sorts the changed keys within its bounds.
+ * Cost: one map entry per changed key. A range scan sorts the changed keys within its bounds.
  */
 import {
   type Bounds,
@@ -22,14 +22,14 @@ interface Change {
 export class WriteSet implements Transaction {
   readonly #store: Reader;
   readonly #changed = new Map<string, Change>();
-  /** How the keys were before the step that is at work. */
+  /** Undo log of the current step. */
   #before: [text: string, change: Change | undefined][] = [];
 
   constructor(store: Reader) {
     this.#store = store;
   }
 
-  /** Runs a step; when it throws, what it has changed is taken back. */
+  /** Runs a step, and rolls back its changes if it throws. */
   step(run: () => void): void {
     this.#before = [];
     try {
@@ -56,7 +56,7 @@ export class WriteSet implements Transaction {
     this.#set(key, undefined);
   }
 
-  /** What the store has and what has changed, in one order. */
+  /** Scans the store merged with the buffered changes. */
   *range(bounds: Bounds = {}): Iterable<Entry> {
     const { limit = Number.POSITIVE_INFINITY, ...all } = bounds;
     const order = bounds.reverse ? -1 : 1;
@@ -84,7 +84,7 @@ export class WriteSet implements Transaction {
   }
 }
 
-/** `changed` replaces what `stored` has under the same keys. */
+/** Merges two sorted sequences. `changed` wins on equal keys. */
 function* merge(
   stored: Iterable<Entry>,
   changed: readonly Change[],
@@ -108,11 +108,11 @@ function* present({ key, value }: Change): Iterable<Entry> {
   if (value !== undefined) yield { key: key.slice(), value: value.slice() };
 }
 
-/** One character per byte: a map's key with the same equality. */
+/** Converts bytes to a string, one character per byte, for use as a Map key. */
 function textOf(key: Uint8Array): string {
   let text = '';
   for (let at = 0; at < key.length; at += 4096) {
-    // A spread would iterate over the bytes, which takes four times as long.
+    // A spread would use the iterator, which is four times slower.
     text += Reflect.apply(String.fromCharCode, undefined, key.subarray(at, at + 4096));
   }
   return text;

@@ -1,7 +1,7 @@
 /**
- * Decides on appends by what the streams have, and gives positions and versions to what is new.
+ * Checks expected versions, deduplicates, and assigns positions and versions to new records.
  *
- * Invariant: `append` has changed nothing when it throws, so that others of the same commit go on.
+ * Invariant: if `append` throws, it has changed nothing, so the rest of the commit group proceeds.
  */
 import { conflict } from '../errors.ts';
 import type { Appended } from '../journal.ts';
@@ -12,11 +12,11 @@ export interface RecordLocation {
   readonly version: number;
 }
 
-/** A stream as it is in the tables. */
+/** The stored state of a stream. */
 export interface StreamState extends RecordLocation {
   /** The position of its first record. */
   readonly first: number;
-  /** Records that it has, by id; of those that are asked for. */
+  /** Locations of existing records, for the ids that this commit mentions. */
   readonly ids: Map<string, RecordLocation>;
 }
 
@@ -28,7 +28,7 @@ export interface NewRow extends PreparedRow, RecordLocation {
 interface Plan {
   readonly write: PreparedRows;
   readonly fresh: readonly PreparedRow[];
-  /** The newest of the records that the stream had already. */
+  /** The newest duplicate among the write's records. */
   readonly known: RecordLocation | undefined;
 }
 

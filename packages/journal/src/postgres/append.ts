@@ -1,17 +1,16 @@
 /**
- * Appends in a transaction that is open.
+ * Appends records within an open transaction.
  *
- * The row that says where the journal ends is locked last, and until the commit. So positions
- * become visible in their order, whatever number of processes append, and nobody waits for what
- * somebody else does in `with`. It also means one commit after the other: those that wait share
- * the next.
+ * The row that holds the journal's last position is locked last, and until the commit. Positions
+ * therefore become visible in order across all processes, and no writer waits for another's `with`.
+ * Commits are serialized, so waiting appends share the next one.
  */
 import type { Appended } from '../journal.ts';
 import { AppendPlanner, type RecordLocation, type StreamState } from './append-planner.ts';
 import type { PostgresClient } from './client.ts';
 import type { PreparedRows } from './prepared-rows.ts';
 
-/** Where the journal ends. */
+/** The last position and timestamp of the journal. */
 interface End {
   readonly position: number;
   readonly recordedAt: number;
@@ -32,7 +31,7 @@ export async function lockEnd(client: PostgresClient, schema: string): Promise<E
   };
 }
 
-/** What the tables have of the streams that are written to. */
+/** Loads the state of the streams that the writes affect. */
 export async function readStreams(
   client: PostgresClient,
   schema: string,
@@ -68,7 +67,7 @@ export async function readStreams(
   return streams;
 }
 
-/** Each append is decided by itself: with its result, or with what refuses it. */
+/** Evaluates each append independently, and returns its result or its error. */
 export async function appendAll(
   client: PostgresClient,
   schema: string,

@@ -1,35 +1,38 @@
-/** Up to where followers have handled the journal. */
+/** Consumer checkpoints in PostgreSQL. */
 import { checkpointConflict } from '../errors.ts';
 import type { CheckpointUpdate } from '../journal.ts';
 import type { PostgresClient } from './client.ts';
 
-/** Moves a checkpoint in a transaction that is open; the row stays locked until its end. */
+/** Moves a checkpoint within an open transaction. The row stays locked until it ends. */
 export async function moveCheckpoint(
   client: PostgresClient,
   schema: string,
-  follower: string,
+  consumer: string,
   { from, to, category }: CheckpointUpdate,
 ): Promise<void> {
   const state = await client.query(`SELECT position FROM ${schema}.state`);
   const end = Number((state.rows[0] as { position: string }).position);
-  if (to > end) throw new RangeError(`the journal ends at ${end}, got ${to}`);
+  if (to > end)
+    throw new RangeError(
+      `moveCheckpoint: to must be at most ${end}, where the journal ends, got ${to}`,
+    );
   const { rows } = await client.query(
     `SELECT position FROM ${schema}.followers WHERE name = $1 FOR UPDATE`,
-    [follower],
+    [consumer],
   );
   const [found] = rows as readonly { readonly position: string }[];
   const checkpoint = Number(found?.position ?? 0);
-  if (checkpoint !== from) throw checkpointConflict(follower, from, checkpoint);
+  if (checkpoint !== from) throw checkpointConflict(consumer, from, checkpoint);
   if (to === 0) {
-    await client.query(`DELETE FROM ${schema}.followers WHERE name = $1`, [follower]);
+    await client.query(`DELETE FROM ${schema}.followers WHERE name = $1`, [consumer]);
     return;
   }
   const moved = await client.query(
     found === undefined
       ? `INSERT INTO ${schema}.followers VALUES ($1, $2, $3) ON CONFLICT DO NOTHING RETURNING name`
       : `UPDATE ${schema}.followers SET position = $2, category = $3 WHERE name = $1 RETURNING name`,
-    [follower, to, category ?? null],
+    [consumer, to, category ?? null],
   );
-  // Somebody else has begun under its name at the same moment.
-  if (moved.rows.length === 0) throw checkpointConflict(follower, from, to);
+  // Another consumer has concurrently registered the same name.
+  if (moved.rows.length === 0) throw checkpointConflict(consumer, from, to);
 }

@@ -1,15 +1,17 @@
-/** What the journal asks of `pg`, and transactions on it. Any client with the same methods will do. */
+/**
+ * The subset of `pg` that the journal uses, and transaction handling. Compatible clients work too.
+ */
 import { JournalError } from '../errors.ts';
 
 export interface PostgresResult {
   readonly rows: readonly object[];
-  /** The command that PostgreSQL says it has run. */
+  /** The command tag that PostgreSQL returned. */
   readonly command?: string;
 }
 
 export interface PostgresClient {
   query(text: string, values?: unknown[]): Promise<PostgresResult>;
-  /** Gives the client back; with `true` its connection is closed. */
+  /** Returns the client to the pool; `true` closes its connection. */
   release(destroy?: boolean): void;
   on(event: 'notification' | 'error', listener: () => void): unknown;
   removeListener(event: 'notification' | 'error', listener: () => void): unknown;
@@ -20,15 +22,15 @@ export interface PostgresPool<Client extends PostgresClient = PostgresClient> {
 }
 
 /**
- * A statement has to see what those before it have waited for, whatever the database's default is.
- * A commit is durable, also where somebody has given that up for the whole database.
+ * Overrides two database defaults. READ COMMITTED lets a statement see the commits that an earlier
+ * lock waited for, and commits stay durable even if `synchronous_commit` is off.
  */
 const BEGIN = `
   BEGIN ISOLATION LEVEL READ COMMITTED;
   SELECT set_config('synchronous_commit', 'local', true)
   WHERE current_setting('synchronous_commit') = 'off'`;
 
-/** What `run` throws to end a transaction without a trace, and its caller gets as a result. */
+/** Thrown by `run` to roll the transaction back and still return a result. */
 export class RolledBack<T> {
   readonly result: T;
 
@@ -37,7 +39,7 @@ export class RolledBack<T> {
   }
 }
 
-/** An error that is the caller's own: it passes as it is. */
+/** Wraps an error of the caller, so that it is rethrown unchanged. */
 export class CallerError {
   readonly error: unknown;
 
@@ -47,9 +49,9 @@ export class CallerError {
 }
 
 /**
- * Runs a transaction on a client of the pool: all of it is committed, or nothing.
- * @throws {JournalError} `JOURNAL_REFUSED` for what PostgreSQL does not take, `JOURNAL_FAILED` for
- * whatever else it or the connection to it did
+ * Runs a transaction on a client of the pool.
+ * @throws {JournalError} `JOURNAL_REFUSED` if PostgreSQL rejects the data, `JOURNAL_FAILED` for any
+ *   other server or connection error
  */
 export async function transact<Client extends PostgresClient, T>(
   pool: PostgresPool<Client>,
@@ -66,11 +68,12 @@ export async function transact<Client extends PostgresClient, T>(
     const { command } = await client.query('COMMIT');
     isUncertain = false;
     isBroken = false;
-    // So it ends when a statement has failed and somebody has caught the error.
-    if (command === 'ROLLBACK') throw new Error('a statement had failed, so nothing was committed');
+    // COMMIT rolls back if a statement failed earlier and its error was caught.
+    if (command === 'ROLLBACK')
+      throw new Error('a statement had failed, so the transaction was rolled back');
     return result;
   } catch (error) {
-    // A commit that PostgreSQL refuses, as for a constraint that it checks last, has not happened.
+    // If PostgreSQL rejects the commit, as for a deferred constraint, the outcome is known.
     if ((error as { severity?: string }).severity === 'ERROR') isUncertain = false;
     if (isBroken && !isUncertain && client !== undefined) {
       isBroken = await client.query('ROLLBACK').then(
@@ -87,10 +90,10 @@ export async function transact<Client extends PostgresClient, T>(
   }
 }
 
-/** A connection that is lost also fails the query under way, and that says more. */
+/** A lost connection also fails the in-flight query, with a more useful error. */
 const ignore = (): void => {};
 
-/** Takes a client from the pool. While nobody listens to its errors, one would end the process. */
+/** Checks out a client and adds an error listener, without which an error would crash Node. */
 export async function acquire<Client extends PostgresClient>(
   pool: PostgresPool<Client>,
 ): Promise<Client> {
@@ -106,24 +109,24 @@ export function release(client: PostgresClient, isBroken: boolean): void {
 
 function reasonOf(cause: unknown): string {
   const { message, code } = cause as Partial<Error & { code: string }>;
-  // Node says nothing else of a connection that failed at each address.
+  // Node's error has no message if the connection failed at every address of a host.
   return message || code || 'see the cause';
 }
 
 /**
- * Classes of errors for which what was to be written is to blame: a constraint, a trigger, a
- * character that the database's encoding does not have, a limit.
+ * SQLSTATE classes caused by the data itself: a constraint, a trigger, a character outside the
+ * database's encoding, or a limit.
  */
 const REJECTION_CLASSES = /^(22|23|54|P0)/;
 
 export function failed(cause: unknown, isUncertain = false): JournalError {
   const { code = '', severity } = cause as { code?: string; severity?: string };
   if (severity === 'ERROR' && REJECTION_CLASSES.test(code)) {
-    const message = `PostgreSQL refuses it, and nothing has changed: ${reasonOf(cause)}`;
+    const message = `PostgreSQL rejected the write, and nothing has changed: ${reasonOf(cause)}`;
     return new JournalError('JOURNAL_REFUSED', message, { cause });
   }
   const message = isUncertain
-    ? 'the connection to PostgreSQL was lost during the commit: whether it took effect shows later'
-    : `PostgreSQL could not do it, and nothing has changed: ${reasonOf(cause)}`;
+    ? 'the connection to PostgreSQL was lost during the commit, so the outcome is unknown'
+    : `the PostgreSQL request failed, and nothing has changed: ${reasonOf(cause)}`;
   return new JournalError('JOURNAL_FAILED', message, { cause });
 }

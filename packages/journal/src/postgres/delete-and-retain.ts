@@ -1,6 +1,6 @@
 /**
- * Takes records away. Old ones are deleted before the end of the journal is locked, so that nobody
- * who appends waits for it; nobody sees it before the commit.
+ * Stream deletion and retention. Records are deleted before the journal's end row is locked, so
+ * that appends do not wait for the deletion. It is invisible until the commit.
  */
 
 import { DELETED, DELETED_KEPT_MS, type Retention } from '../journal.ts';
@@ -24,7 +24,7 @@ export async function deleteStream(
   );
   const [deleted] = rows as readonly { readonly version: string }[];
   if (deleted === undefined) return;
-  // What was appended meanwhile.
+  // Deletes the records that were appended before the lock was taken.
   await client.query(clear, [stream]);
   await expireTombstones(client, schema, recordedAt);
   await client.query(
@@ -39,7 +39,7 @@ export async function deleteStream(
   );
 }
 
-/** What told of deletions long ago goes with a later one. */
+/** Removes expired tombstones, as part of a later deletion. */
 async function expireTombstones(
   client: PostgresClient,
   schema: string,
@@ -62,12 +62,12 @@ async function expireTombstones(
   );
 }
 
-/** No checkpoint moves, and no follower begins, until the records are gone. */
+/** Blocks checkpoint moves and new consumers until the transaction ends. */
 async function lockCheckpoints(client: PostgresClient, schema: string): Promise<void> {
   await client.query(`LOCK TABLE ${schema}.followers IN SHARE MODE`);
 }
 
-/** @returns how many records are gone */
+/** @returns the number of removed records */
 export async function retain(
   client: PostgresClient,
   schema: string,
@@ -100,7 +100,7 @@ export async function retain(
     Record<'version' | 'position' | 'count', string>
   >;
   if (Number(count) === 0) return 0;
-  // What tells that an earlier stream of this name was deleted stays.
+  // Keeps the tombstones of earlier streams with this name.
   await client.query(
     `DELETE FROM ${schema}.records WHERE stream = $1 AND version <= $2 AND type <> '${DELETED}'`,
     [stream, version],
@@ -119,7 +119,7 @@ export async function retain(
   return Number(count);
 }
 
-/** Two who remove records of one stream would wait for each other's. */
+/** Serializes removals from one stream, which could otherwise deadlock on its rows. */
 async function lockStream(client: PostgresClient, stream: string): Promise<void> {
   await client.query("SELECT pg_advisory_xact_lock(hashtext('@ds/journal'), hashtext($1))", [
     stream,

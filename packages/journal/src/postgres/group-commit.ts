@@ -1,8 +1,8 @@
 /**
- * Group commit: all appends that wait share the next transaction, while one is under way.
+ * Group commit: appends that arrive during a transaction share the next one.
  *
- * PostgreSQL refuses a transaction as a whole. Then its appends are tried again in smaller groups,
- * until the one that is to blame is alone: the others must not pay for it.
+ * If PostgreSQL rejects a transaction, its appends are retried in smaller groups until the
+ * offending one is isolated, so that the others succeed.
  */
 
 import { JournalError } from '../errors.ts';
@@ -18,7 +18,7 @@ interface Waiting {
 }
 
 const MAX_GROUP_ROWS = 4_096;
-/** Long records go by themselves, so that together they are not too long for one statement. */
+/** Bounds the size of one statement. A larger append is committed on its own. */
 const MAX_GROUP_LENGTH = 8 * 2 ** 20;
 
 export class GroupCommit {
@@ -26,7 +26,7 @@ export class GroupCommit {
   readonly #schema: string;
   #waiting: Waiting[] = [];
   #running: Promise<void> | undefined;
-  /** How many may share a transaction: fewer after one was refused. */
+  /** Maximum appends per transaction. Halved after a rejection. */
   #maxGroupSize = Number.POSITIVE_INFINITY;
 
   constructor(pool: PostgresPool, schema: string) {
@@ -46,7 +46,7 @@ export class GroupCommit {
   }
 
   async #run(): Promise<void> {
-    // Whoever appends in the same turn joins.
+    // Lets appends from the same tick join the group.
     await undefined;
     while (this.#waiting.length > 0) await this.#commit(this.#nextGroup());
     this.#running = undefined;

@@ -1,7 +1,7 @@
 /**
- * Tells readers that wait that something was appended, by any process. One connection of the pool
- * listens, from the first reader that waits until the journal closes. Where it cannot, such as
- * behind a proxy that shares connections, readers look again every second.
+ * Wakes live readers after an append by any process, using LISTEN/NOTIFY. One pooled connection
+ * listens, from the first waiting reader until the journal closes. Readers also poll every second,
+ * for setups where LISTEN does not work, such as behind a connection pooler.
  */
 import type { Clock } from '@ds/clock';
 import type { PostgresClient, PostgresPool } from './client.ts';
@@ -29,12 +29,12 @@ export class Notifications {
     this.#options = options;
   }
 
-  /** How many have come: a reader that looks notes it first, so that it misses none. */
+  /** The number of notifications so far. A reader samples it before a query, so as to miss none. */
   get count(): number {
     return this.#count;
   }
 
-  /** Resolves when there have been more than `count`, or when it is time to look again. */
+  /** Resolves when the count exceeds `count`, or after the poll interval. */
   async after(count: number, ending: AbortSignal): Promise<void> {
     ending.throwIfAborted();
     this.#connecting ??= this.#listen();
@@ -65,7 +65,7 @@ export class Notifications {
     for (const wake of [...this.#waiting]) wake();
   };
 
-  /** The next reader that waits tries again. */
+  /** Drops the listening connection. The next waiting reader reconnects. */
   readonly #disconnect = (): void => {
     const client = this.#client;
     this.#client = undefined;
@@ -78,18 +78,18 @@ export class Notifications {
   };
 
   async #listen(): Promise<void> {
-    const { pool, schema, semaphore: turns } = this.#options;
+    const { pool, schema, semaphore } = this.#options;
     try {
-      this.#releasePermit = await turns.acquire();
+      this.#releasePermit = await semaphore.acquire();
       const client = await pool.connect();
       this.#client = client;
       client.on('error', this.#disconnect);
       client.on('notification', this.#wake);
       await client.query(`LISTEN ${schema}`);
-      // For what was appended before.
+      // Covers appends that happened before LISTEN took effect.
       this.#wake();
     } catch {
-      // Readers go on looking, and are told by their own queries what is wrong.
+      // Readers keep polling, and their own queries report the failure.
       this.#disconnect();
       if (!this.#isClosed) this.#connecting = undefined;
     }

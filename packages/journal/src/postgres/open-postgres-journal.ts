@@ -1,4 +1,4 @@
-/** The journal in tables of a PostgreSQL, to which any number of processes may append. */
+/** The PostgreSQL journal. Any number of processes may append to it. */
 
 import { type Clock, systemClock } from '@ds/clock';
 import {
@@ -50,10 +50,10 @@ import { PageReader, query } from './reader.ts';
 import { createTables } from './tables.ts';
 
 export interface PostgresJournalOptions<Client extends PostgresClient = PostgresClient> {
-  /** A `Pool` of `pg` for at least 3 connections. It stays open when the journal closes. */
+  /** A `pg` Pool of at least 3 connections. It stays open when the journal closes. */
   readonly pool: PostgresPool<Client>;
   /**
-   * Where the tables lie; they are made when they are not there. A database has room for many.
+   * The schema of the tables, which are created if missing. Each schema holds one journal.
    * @default 'journal'
    */
   readonly schema?: string | undefined;
@@ -61,21 +61,18 @@ export interface PostgresJournalOptions<Client extends PostgresClient = Postgres
   readonly clock?: Clock | undefined;
 }
 
-const pool: Validator<PostgresPool> = validator(
-  'a Pool of pg for at least 3 connections',
-  (value) => {
-    const { connect, options } = (value ?? {}) as {
-      connect?: unknown;
-      options?: { max?: number };
-    };
-    // A single client connects, too.
-    const isClient = typeof connect === 'function' && 'processID' in (value as object);
-    return typeof connect === 'function' && !isClient && (options?.max ?? 3) >= 3;
-  },
-);
+const pool: Validator<PostgresPool> = validator('a pg Pool of at least 3 connections', (value) => {
+  const { connect, options } = (value ?? {}) as {
+    connect?: unknown;
+    options?: { max?: number };
+  };
+  // A single `Client` also has `connect`.
+  const isClient = typeof connect === 'function' && 'processID' in (value as object);
+  return typeof connect === 'function' && !isClient && (options?.max ?? 3) >= 3;
+});
 
 const schemaName: Validator<string> = validator(
-  'a name of 1 to 63 small letters, digits and _, beginning with a letter',
+  'a name of 1 to 63 lowercase letters, digits and _, starting with a letter',
   (value) => typeof value === 'string' && /^[a-z][a-z0-9_]{0,62}$/.test(value),
   'string',
 );
@@ -83,8 +80,8 @@ const schemaName: Validator<string> = validator(
 const clock = object<Clock>('a Clock', 'now', 'monotonic', 'setTimer');
 
 /**
- * Opens the journal in a schema of the pool's database, or makes a new one. `with` gets a client of
- * the pool with an open transaction, and may return a promise; for all of its type write
+ * Opens or creates the journal in a schema of the pool's database. `with` receives a pooled client
+ * with an open transaction, and may return a promise. For the full client type, call
  * `openPostgresJournal<pg.PoolClient>`.
  */
 export async function openPostgresJournal<Client extends PostgresClient>(
@@ -109,7 +106,7 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
   readonly #semaphore: PoolSemaphore;
   readonly #clock: Clock;
   readonly #readers = new Set<Pages>();
-  /** Transactions that are not those of a group. */
+  /** In-flight transactions outside the group commit. */
   readonly #inFlight = new Set<Promise<unknown>>();
   #closed = false;
 
@@ -183,29 +180,29 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
     return this.#transact((client) => retain(client, this.#schema, stream, limits));
   }
 
-  async checkpoint(follower: string): Promise<number> {
-    argument('checkpoint: the follower', follower, shortWord);
+  async checkpoint(consumer: string): Promise<number> {
+    argument('checkpoint: the consumer', consumer, shortWord);
     this.#checkOpen();
     const rows = await query<{ position: string }>(
       this.store,
       `SELECT position FROM ${this.#schema}.followers WHERE name = $1`,
-      [follower],
+      [consumer],
     );
     return Number(rows[0]?.position ?? 0);
   }
 
   async moveCheckpoint(
-    follower: string,
-    progress: CheckpointUpdate,
+    consumer: string,
+    update: CheckpointUpdate,
     options?: AppendOptions<Client>,
   ): Promise<void> {
-    argument('moveCheckpoint: the follower', follower, shortWord);
-    const checked = checkCheckpointUpdate(progress);
+    argument('moveCheckpoint: the consumer', consumer, shortWord);
+    const checked = checkCheckpointUpdate(update);
     const { with: run, signal } = checkAppendOptions(options);
     this.#checkOpen();
     signal?.throwIfAborted();
     const moved = this.#transact(async (client) => {
-      await moveCheckpoint(client, this.#schema, follower, checked).catch(refuse);
+      await moveCheckpoint(client, this.#schema, consumer, checked).catch(refuse);
       if (run !== undefined) await callWith(run, client);
     });
     return orAborted(moved, signal);
@@ -225,8 +222,8 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
   }
 
   /**
-   * `with` runs before the end of the journal is locked, so that nobody waits for it; what was
-   * decided is decided again behind it. Without anything new it is not called, or taken back.
+   * Runs `with` before the journal's end row is locked, so that it blocks no other writer, and
+   * repeats the checks under the lock. If no record is new, `with` is skipped or rolled back.
    */
   async #appendWith(
     client: Client,
@@ -266,8 +263,8 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
 }
 
 /**
- * Both mistakes are made easily by functions that were written for a client of their own. The
- * savepoint tells whether the transaction is still the same.
+ * Guards against a callback that releases the client or ends the transaction, as code written for a
+ * dedicated client often does. The savepoint shows whether the transaction is still the same.
  */
 async function callWith<Client extends PostgresClient>(
   run: (client: Client) => unknown,
@@ -276,7 +273,7 @@ async function callWith<Client extends PostgresClient>(
   await client.query('SAVEPOINT journal_with');
   const { release } = client;
   client.release = () => {
-    throw new TypeError('with: the journal releases the client itself; leave out release()');
+    throw new TypeError('with must not call release(): the journal releases the client');
   };
   try {
     await run(client);
@@ -287,15 +284,15 @@ async function callWith<Client extends PostgresClient>(
   }
   await client.query('RELEASE SAVEPOINT journal_with').catch((error: { code?: string }) => {
     if (!ENDED.has(error.code)) throw error;
-    const advice = 'with: the journal ends the transaction itself; leave out COMMIT and ROLLBACK';
+    const advice = 'with must not run COMMIT or ROLLBACK: the journal ends the transaction';
     throw new CallerError(new TypeError(advice, { cause: error }));
   });
 }
 
-/** What PostgreSQL says to a savepoint without a transaction, or of another one. */
+/** SQLSTATE of releasing a savepoint outside a transaction, or in a different one. */
 const ENDED = new Set<string | undefined>(['25P01', '3B001']);
 
-/** A mistake of the caller is not PostgreSQL's. */
+/** Keeps a caller's RangeError from being reported as a PostgreSQL failure. */
 function refuse(error: unknown): never {
   throw error instanceof RangeError ? new CallerError(error) : error;
 }

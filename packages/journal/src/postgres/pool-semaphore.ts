@@ -1,19 +1,19 @@
 /**
- * Keeps one client of a pool free for whoever needs it for a moment.
+ * A semaphore that keeps one connection of a pool free for short queries.
  *
- * What runs in `with` may ask the journal for something else, and that takes a second client. If
- * all clients were held by those who wait for a second one, they would wait for ever. So whoever
- * holds a client for long takes a turn first, and there are fewer turns than clients.
+ * A `with` callback may call the journal, which needs a second connection. If such callbacks held
+ * all connections, they would deadlock. Long-lived holders therefore acquire a permit first, and
+ * there is one permit fewer than connections.
  *
- * A `with` that begins another `with` takes two turns, and so can still wait for itself. That is
- * refused when nobody has ended a turn for half a minute.
+ * A nested `with` needs two permits and can still deadlock. Waiters are rejected when no permit has
+ * been released for 30 s.
  */
 import type { Clock, Timer } from '@ds/clock';
 import { JournalError } from '../errors.ts';
 import type { PostgresPool } from './client.ts';
 
 const DEADLOCK_TIMEOUT_MS = 30_000;
-/** What `pg` opens when nobody says how many. */
+/** The default pool size of `pg`. */
 const DEFAULT_CLIENTS = 10;
 
 interface Waiter {
@@ -38,7 +38,7 @@ export class PoolSemaphore {
   readonly #clock: Clock;
   #free: number;
   #waiting: Waiter[] = [];
-  /** Runs while somebody waits. */
+  /** Set while there are waiters. */
   #deadlockTimer: Timer | undefined;
 
   constructor(count: number, clock: Clock) {
@@ -46,7 +46,7 @@ export class PoolSemaphore {
     this.#clock = clock;
   }
 
-  /** Resolves to a function that ends the turn; call it once. */
+  /** Resolves to a function that releases the permit. Call it exactly once. */
   async acquire(): Promise<() => void> {
     if (this.#free > 0) this.#free -= 1;
     else {

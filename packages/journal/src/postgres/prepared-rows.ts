@@ -1,19 +1,19 @@
-/** A write as it waits for its commit: nothing of it is the caller's any more. */
+/** Serializes writes for the commit queue, so that they share no mutable data with the caller. */
 
 import type { NewRecord, StreamWrite } from '../journal.ts';
 import { categoryOf } from '../validate.ts';
 
-/** PostgreSQL takes values of up to 1 GB, and a client has to hold them several times. */
+/** PostgreSQL allows values of up to 1 GB, but the client holds several copies of each. */
 const MAX_RECORD_BYTES = 64 * 2 ** 20;
 
 export interface PreparedRow {
   readonly type: string;
-  /** JSON, or `undefined` where the data is bytes. */
+  /** JSON, or `undefined` for binary data. */
   readonly data: string | undefined;
   readonly bytes: Uint8Array | undefined;
   readonly metadata: string | undefined;
   readonly id: string | undefined;
-  /** How long data and metadata are. */
+  /** The combined length of data and metadata. */
   readonly length: number;
 }
 
@@ -22,7 +22,7 @@ export interface PreparedRows extends Pick<StreamWrite, 'stream' | 'expectedVers
   readonly rows: readonly PreparedRow[];
 }
 
-/** @throws {RangeError} for a record that is too long */
+/** @throws {RangeError} if a record is too large */
 export function prepareRows(write: StreamWrite): PreparedRows {
   const { stream, expectedVersion, records } = write;
   const category = categoryOf(stream);
@@ -40,7 +40,6 @@ function prepare(stream: string, { type, data = null, metadata, id }: NewRecord)
   const length = (row.data ?? row.bytes)!.length + (row.metadata?.length ?? 0);
   if (length <= MAX_RECORD_BYTES) return { ...row, length };
   throw new RangeError(
-    `append: a record for '${stream}' takes ${length} bytes, more than ${MAX_RECORD_BYTES}; ` +
-      'keep what is large elsewhere',
+    `append: a record for '${stream}' takes ${length} bytes, more than ${MAX_RECORD_BYTES}; store large data elsewhere`,
   );
 }

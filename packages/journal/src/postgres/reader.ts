@@ -1,9 +1,9 @@
 /**
- * Reads pages. Each is one statement, which sees the journal as it was at one moment: the records,
- * where the journal ended, and what had been removed.
+ * Reads pages. Each page is one statement, so its records, the journal's end and the removal
+ * watermarks come from one snapshot.
  *
- * The pool may lead to replicas, and these lag. A reader that has seen more than a replica has
- * waits for it: nothing was removed, it has only not arrived.
+ * The pool may route to lagging replicas. A reader that is ahead of a replica waits for it to catch
+ * up, instead of reporting the missing records as removed.
  */
 import { type Clock, sleep } from '@ds/clock';
 import { ahead, JournalError, removed, retained } from '../errors.ts';
@@ -14,11 +14,11 @@ import type { Notifications } from './notifications.ts';
 
 const MAX_PAGE_RECORDS = 1_000;
 const MAX_PAGE_BYTES = 2 ** 20;
-/** How often a replica is asked that lags, and for how long. */
+/** Poll interval and timeout for a lagging replica. */
 const LAG_LOOK_MS = 50;
 const MAX_LAG_MS = 30_000;
 
-/** Numbers beyond 32 bits come as strings, unless the program has told `pg` otherwise. */
+/** `pg` returns bigint columns as strings, unless the application has configured otherwise. */
 type Numbers<Name extends string> = { readonly [Key in Name]: string | null };
 
 type Row = Numbers<'end' | 'gone' | 'forgotten' | 'first' | 'length' | 'removed'> &
@@ -42,19 +42,19 @@ export interface Source {
 export class PageReader {
   readonly #source: Source;
   readonly #options: ReadOptions;
-  /** By what readers of this kind count. */
+  /** The column that the cursor refers to. */
   readonly #number: 'version' | 'position';
-  /** What is still wanted lies between these two. */
+  /** Exclusive bounds of the unread range. */
   #after: number | undefined;
   #before: number;
   #left: number;
-  /** For who does not follow: the last position when the reading began. */
+  /** Without `follow`: the last position at the start of the read. */
   #until: number | undefined;
-  /** What was gone before the reading began, and does not matter to it. */
+  /** Removal watermarks at the start of the read. Those removals are not errors. */
   #known: { readonly removed: number; forgotten: number } | undefined;
-  /** For a stream: the first position of the one that is read, of those that had the name. */
+  /** For a stream: its first position, which changes if the stream is deleted and recreated. */
   #first: string | null | undefined;
-  /** Where the journal ended when the last page was read. */
+  /** The journal's last position when the previous page was read. */
   #seenEnd: number | undefined;
 
   constructor(source: Source, options: ReadOptions) {
@@ -86,7 +86,7 @@ export class PageReader {
     return undefined;
   }
 
-  /** Undefined when the server is a replica that lags behind this reader. */
+  /** Returns `undefined` if the server is a replica that lags behind this reader. */
   async #page(): Promise<Page | undefined> {
     const { schema, pool } = this.#source;
     const { stream, category, reverse, sinceMs } = this.#options;
@@ -138,7 +138,7 @@ export class PageReader {
 
   #filter(): string {
     const { stream, category } = this.#options;
-    // The record that tells of a deletion is not one of the stream's.
+    // A tombstone is not part of its stream.
     if (stream !== undefined) return `stream = $1 AND type <> '${DELETED}'`;
     return category === undefined ? '$2::text IS NULL' : 'category = $2';
   }
@@ -154,7 +154,7 @@ export class PageReader {
     if (seen < Number(gone) && this.#after === seen) throw removed(stream);
   }
 
-  /** Without `after`, the reader takes what is kept when it begins, and all that comes behind. */
+  /** Without `after`, the read starts at the oldest retained record and must miss no later one. */
   #checkKept({ end, ...row }: Row): void {
     const after = this.#after ?? 0;
     if (after > Number(end)) throw ahead(`the journal ends at position ${end}`, after);
@@ -164,13 +164,13 @@ export class PageReader {
       removed: this.#after === undefined || isByTime ? gone : 0,
       forgotten: isByTime ? forgotten : 0,
     };
-    // Who has seen nothing yet need not hear of what was deleted.
+    // A reader at the very beginning does not need the expired tombstones.
     if (after === 0) this.#known.forgotten = forgotten;
     if (gone > this.#known.removed && after < gone) throw retained(gone);
     if (forgotten > this.#known.forgotten && after < forgotten) throw retained(forgotten);
   }
 
-  /** The number before the first record that is not older. Times grow, so halving finds it. */
+  /** Binary search for the cursor just before the first record that is not older than `sinceMs`. */
   async #beginAt(sinceMs: number): Promise<number> {
     const { pool, schema } = this.#source;
     const { stream } = this.#options;
@@ -202,13 +202,11 @@ export class PageReader {
 }
 
 function late(): JournalError {
-  const message =
-    `this replica of PostgreSQL has lagged for ${MAX_LAG_MS / 1_000} s behind what the reader has ` +
-    'seen, or that was removed: the primary server knows';
+  const message = `this PostgreSQL replica has lagged behind the reader for ${MAX_LAG_MS / 1_000} s, or the records were removed; read from the primary to find out`;
   return new JournalError('JOURNAL_FAILED', message);
 }
 
-/** One statement, on any connection. */
+/** Runs one statement on any pooled connection. */
 export async function query<R extends object>(
   pool: PostgresPool,
   text: string,
@@ -234,7 +232,7 @@ function decode(row: Row): JournalRecord {
     stream: row.stream,
     version: Number(row.version),
     type: row.type,
-    // Not a Buffer, whose methods differ.
+    // Not a Buffer, whose methods behave differently.
     data: row.data === null ? new Uint8Array(row.bytes!) : JSON.parse(row.data),
     metadata: row.metadata === null ? undefined : JSON.parse(row.metadata),
     id: row.id ?? undefined,

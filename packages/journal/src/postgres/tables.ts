@@ -1,14 +1,14 @@
 /**
- * The tables of a journal, in a schema of their own:
+ * The tables of a journal, in a dedicated schema:
  *
- * - `state`: one row, where the journal ends. Who appends locks it until the commit, so that
- *   positions are given in the order in which they become visible.
- * - `records`: what was appended. `SELECT stream, data->>'total' FROM journal.records` is yours.
- *   `size` is what data and metadata take in memory: PostgreSQL compresses them on the disk.
- * - `streams`: the version of each stream, and up to which one retention has removed.
- * - `categories`: up to which position retention has removed records of a category, and up to which
- *   one deletions are no longer told of. The same for all records stands in `state`.
- * - `followers`: their checkpoints.
+ * - `state`: one row with the last position. An append locks it until the commit, so positions are
+ *   assigned in the order in which they become visible.
+ * - `records`: the records. Users may query it: `SELECT stream, data->>'total' FROM
+ *   journal.records`. `size` is the uncompressed size of data and metadata.
+ * - `streams`: each stream's version and retention watermark.
+ * - `categories`: each category's watermarks for retention and tombstone expiry. Those of the
+ *   entire journal are in `state`.
+ * - `followers`: consumer checkpoints.
  */
 import { JournalError } from '../errors.ts';
 import { DELETED } from '../journal.ts';
@@ -18,7 +18,7 @@ const FORMAT = 3;
 
 export async function createTables(pool: PostgresPool, schema: string): Promise<void> {
   await transact(pool, async (client: PostgresClient) => {
-    // Two who create the same at once would hinder each other, also with IF NOT EXISTS.
+    // Concurrent creation can conflict, even with IF NOT EXISTS.
     await client.query("SELECT pg_advisory_xact_lock(hashtext('@ds/journal'), hashtext($1))", [
       schema,
     ]);
@@ -27,7 +27,7 @@ export async function createTables(pool: PostgresPool, schema: string): Promise<
     const state = await client.query(`SELECT format FROM ${schema}.state`);
     const { format } = state.rows[0] as { format: number };
     if (format === FORMAT) return;
-    const message = `the journal in the schema ${schema} has the format ${format}, not ${FORMAT}`;
+    const message = `the journal in schema ${schema} has format ${format}, but this version reads format ${FORMAT}`;
     throw new JournalError('JOURNAL_CORRUPT', message);
   });
 }

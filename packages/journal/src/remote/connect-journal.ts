@@ -1,4 +1,4 @@
-/** The far side: a journal whose records lie with a peer. */
+/** The client of a journal that another process serves. */
 
 import { type Clock, systemClock } from '@ds/clock';
 import { argument, checkOptions, name, object, orAborted, positive, required } from '@ds/internal';
@@ -39,15 +39,15 @@ export interface ConnectJournalOptions {
   readonly transport: Transport;
   /** The peer that serves the journal. */
   readonly to: NodeId;
-  /** How long to wait for an answer, and for the connection before it. @default 15_000 */
+  /** Timeout of a request, including the wait for a connection. @default 15_000 */
   readonly timeoutMs?: number | undefined;
   /** @default systemClock */
   readonly clock?: Clock | undefined;
 }
 
 /**
- * The journal that a peer serves by `serveJournal`. All works as it does there, but for `with`: its
- * function cannot travel.
+ * Connects to a journal that a peer serves with `serveJournal`. It supports everything except
+ * `with`, because a function cannot be sent.
  */
 export function connectJournal(options: ConnectJournalOptions): Journal<never> {
   const given = checkOptions('connectJournal', options, {
@@ -109,23 +109,23 @@ class RemoteJournal implements Journal<never> {
     return (await this.#call(['retain', stream, checkRetention(retention)])) as number;
   }
 
-  async checkpoint(follower: string): Promise<number> {
-    argument('checkpoint: the follower', follower, shortWord);
-    return (await this.#call(['checkpoint', follower])) as number;
+  async checkpoint(consumer: string): Promise<number> {
+    argument('checkpoint: the consumer', consumer, shortWord);
+    return (await this.#call(['checkpoint', consumer])) as number;
   }
 
   async moveCheckpoint(
-    follower: string,
-    progress: CheckpointUpdate,
+    consumer: string,
+    update: CheckpointUpdate,
     options?: AppendOptions<never>,
   ): Promise<void> {
-    argument('moveCheckpoint: the follower', follower, shortWord);
-    const checked = checkCheckpointUpdate(progress);
+    argument('moveCheckpoint: the consumer', consumer, shortWord);
+    const checked = checkCheckpointUpdate(update);
     const signal = withoutFunction(options);
-    await orAborted(this.#call(['moveCheckpoint', follower, checked]), signal);
+    await orAborted(this.#call(['moveCheckpoint', consumer, checked]), signal);
   }
 
-  /** The journal itself stays open where it is. */
+  /** Closes this client. The served journal stays open. */
   async close(): Promise<void> {
     if (!this.#closed) {
       this.#closed = true;
@@ -144,7 +144,7 @@ class RemoteJournal implements Journal<never> {
     let isOpen = false;
     const next = async (ending: AbortSignal): Promise<Page | undefined> => {
       for (;;) {
-        // Where nothing comes the answer says so, long before it would be missed.
+        // Long poll: an idle server responds well before the request times out.
         const waitMs = this.#timeoutMs / 3;
         const request: Request = isOpen ? ['next', id, waitMs] : ['read', id, options, waitMs];
         isOpen = true;
@@ -155,7 +155,7 @@ class RemoteJournal implements Journal<never> {
     };
     const pages: Pages = new Pages(next, signal, () => {
       if (!this.#readers.delete(pages) || !isOpen) return;
-      // When it is lost with the connection, the reader ends there as well.
+      // If this request is lost with the connection, the server ends the reader anyway.
       this.#track(this.#request(['end', id])).catch(() => {});
     });
     this.#readers.add(pages);
@@ -168,7 +168,7 @@ class RemoteJournal implements Journal<never> {
     return this.#track(this.#request(request));
   }
 
-  /** Closing waits for it. */
+  /** Registers an in-flight request, for which `close` waits. */
   #track<T>(promise: Promise<T>): Promise<T> {
     this.#inFlight.add(promise);
     const ended = (): void => void this.#inFlight.delete(promise);
@@ -192,7 +192,9 @@ function withoutFunction(options: AppendOptions<never> | undefined): AbortSignal
   const { with: run, signal } = checkAppendOptions(options);
   signal?.throwIfAborted();
   if (run === undefined) return signal;
-  throw new TypeError('with works only in the process that has the journal: its data is there');
+  throw new TypeError(
+    'with is not supported by a remote journal; use it in the process that has the store',
+  );
 }
 
 const NOT_SENT = new Set(['REQUEST_UNREACHABLE', 'REQUEST_SATURATED', 'REQUEST_REFUSED']);
@@ -200,10 +202,10 @@ const NOT_SENT = new Set(['REQUEST_UNREACHABLE', 'REQUEST_SATURATED', 'REQUEST_R
 function explain(cause: unknown): never {
   if (!(cause instanceof TransportError)) throw cause;
   if (cause.code === 'TRANSPORT_MESSAGE_TOO_LARGE') {
-    throw new RangeError(`append: ${cause.message}; append less at once`, { cause });
+    throw new RangeError(`append: ${cause.message}; split the append`, { cause });
   }
   const message = NOT_SENT.has(cause.code)
-    ? 'the journal could not be reached, so nothing has changed; try again'
-    : 'the journal did not answer, and whether it has done it shows when you read it';
+    ? 'the journal is unreachable, so nothing has changed; retry later'
+    : 'the journal did not respond, so the outcome is unknown; read it to find out';
   throw new JournalError('JOURNAL_FAILED', message, { cause });
 }

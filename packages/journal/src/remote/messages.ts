@@ -1,9 +1,9 @@
 /**
- * What the two sides say to each other. Data and metadata travel as JSON text, since a transport
- * knows no absent fields; bytes stay bytes.
+ * The wire messages of the remote journal. Data and metadata are sent as JSON text, because the
+ * transport cannot represent undefined fields. Binary data is sent as bytes.
  *
- * A hostile peer may have made up what arrives: shapes are checked here, and what stands in them by
- * the journal itself, as for any caller.
+ * Incoming messages are untrusted. Their structure is validated here, and their content by the
+ * journal, as for a local caller.
  */
 import { assertArgument } from '@ds/internal';
 import { JournalError, type JournalErrorCode } from '../errors.ts';
@@ -11,10 +11,10 @@ import type { JournalRecord, NewRecord, StreamWrite } from '../journal.ts';
 
 export const REQUESTS = 'journal';
 
-/** The name of an operation, and what it takes. */
+/** An operation name and its arguments. */
 export type Request = readonly [operation: string, ...given: unknown[]];
 
-/** What to throw. */
+/** A serialized error. */
 export type Thrown = readonly [
   'thrown',
   name: string,
@@ -25,20 +25,20 @@ export type Thrown = readonly [
 
 export type Response = readonly ['done', result: unknown] | Thrown;
 
-/** What the answer to a reader holds: `'later'` when nothing has come yet. */
+/** The response to a reader. `'later'` means that the long poll found no new records. */
 export type PageMessage = readonly unknown[] | 'end' | 'later';
 
 export function decodeRequest(plain: unknown): Request {
   assertArgument(
     Array.isArray(plain) && typeof plain[0] === 'string',
-    'a request is a list with a name',
+    'a request must be an array that starts with an operation name',
   );
   return plain as unknown as Request;
 }
 
 export function decodeResponse(plain: unknown): Response {
   const isResponse = Array.isArray(plain) && (plain[0] === 'done' || plain[0] === 'thrown');
-  assertArgument(isResponse, 'a response is a result or an error');
+  assertArgument(isResponse, 'a response must be a result or an error');
   return plain as unknown as Response;
 }
 
@@ -103,7 +103,7 @@ export function encodeError(error: unknown): Response {
   return ['thrown', `${name}`, `${message}`, null, null];
 }
 
-/** The same error as on the other side. */
+/** Reconstructs the server's error. */
 export function decodeError([, name, message, stream, version]: Thrown): Error {
   if (name === 'TypeError') return new TypeError(message);
   if (name === 'RangeError') return new RangeError(message);
@@ -117,13 +117,13 @@ function encodeData(data: unknown): unknown {
 }
 
 function decodeData(plain: unknown): unknown {
-  // Copied: what a transport hands over may share its memory with other messages.
+  // Copied, because a received buffer may share memory with other messages.
   if (plain instanceof Uint8Array) return new Uint8Array(plain);
-  assertArgument(typeof plain === 'string', 'data travels as JSON or as bytes');
+  assertArgument(typeof plain === 'string', 'record data must be JSON text or bytes');
   return JSON.parse(plain as string);
 }
 
 function listOf(plain: unknown): readonly unknown[] {
-  assertArgument(Array.isArray(plain), 'a list is missing in a message of a journal');
+  assertArgument(Array.isArray(plain), 'malformed journal message: expected an array');
   return plain as readonly unknown[];
 }

@@ -1,4 +1,4 @@
-/** The side that has the journal: answers whoever the transport lets in. */
+/** The server of the remote journal. It serves every peer that the transport authenticates. */
 
 import { type Clock, systemClock } from '@ds/clock';
 import { assertArgument, checkOptions, object, required } from '@ds/internal';
@@ -24,37 +24,37 @@ import {
 } from './messages.ts';
 
 export interface ServeJournalOptions {
-  /** Stays open when it is no longer served. */
+  /** Stays open when the server closes. */
   readonly journal: Journal<never>;
-  /** Lets in whom it knows: they may read everything, append and delete. */
+  /** Every authenticated peer of this transport may read, append and delete. */
   readonly transport: Transport;
   /** @default systemClock */
   readonly clock?: Clock | undefined;
 }
 
 export interface ServedJournal extends Disposable {
-  /** Serves it no longer. */
+  /** Stops serving. */
   close(): void;
 }
 
-/** An answer comes after this time at the latest, so that a lost one is noticed. */
+/** Maximum duration of a long poll, so that the client notices a lost response. */
 const MAX_WAIT_MS = 5_000;
 const MAX_READERS_OF_PEER = 1_000;
-/** For what stands around the records of a page. */
+/** Reserved for the envelope around a page's records. */
 const ENVELOPE_BYTES = 1_024;
 
-/** What a peer reads, as far as it has not been sent. */
+/** The server-side state of one remote read. */
 interface Reader {
   readonly pages: AsyncIterator<readonly JournalRecord[]>;
-  /** The next page, while it is waited for. */
+  /** The pending request for the next page. */
   coming: Promise<IteratorResult<readonly JournalRecord[]>> | undefined;
   hasCome: boolean;
-  /** Ends the waiting of the answer that is to bring it. */
+  /** Ends the current long poll. */
   wake?: () => void;
   left: readonly JournalRecord[];
 }
 
-/** Serves a journal to the peers of a transport; they call `connectJournal`. */
+/** Serves a journal to the peers of a transport, which call `connectJournal`. */
 export function serveJournal(options: ServeJournalOptions): ServedJournal {
   const given = checkOptions('serveJournal', options, {
     journal: required(object<Journal<never>>('a Journal', 'append', 'read', 'checkpoint')),
@@ -100,7 +100,7 @@ class JournalServer implements ServedJournal {
     this.close();
   }
 
-  /** What is wrong in `given` the journal refuses, as it does for callers in its own process. */
+  /** The journal validates the arguments, as it does for local callers. */
   async #answer(from: NodeId, [operation, ...given]: Request): Promise<unknown> {
     const journal = this.#journal;
     const [first, second, third] = given;
@@ -126,16 +126,18 @@ class JournalServer implements ServedJournal {
       case 'end':
         return this.#end(from, first);
       default:
-        throw new TypeError(`a journal does not know the operation '${operation.slice(0, 40)}'`);
+        throw new TypeError(`unknown journal operation '${operation.slice(0, 40)}'`);
     }
   }
 
   #open(from: NodeId, id: unknown, options: ReadOptions, waitMs: unknown): Promise<PageMessage> {
-    // Left by a client that is gone: a new one counts from 0 again.
+    // Ends a stale reader with this id: a restarted client numbers its readers from 0 again.
     this.#end(from, id);
     const readers = this.#readers.get(from) ?? new Map<unknown, Reader>();
     if (readers.size >= MAX_READERS_OF_PEER) {
-      throw new RangeError(`'${from}' reads ${readers.size} times at once; end some`);
+      throw new RangeError(
+        `'${from}' has ${readers.size} open readers, which is the limit; close some`,
+      );
     }
     const pages = this.#journal.read(options)[Symbol.asyncIterator]();
     const reader: Reader = { pages, coming: undefined, hasCome: false, left: [] };
@@ -146,11 +148,14 @@ class JournalServer implements ServedJournal {
   #readerOf(from: NodeId, id: unknown): Reader {
     const reader = this.#readers.get(from)?.get(id);
     if (reader !== undefined) return reader;
-    throw new JournalError('JOURNAL_FAILED', 'the connection was lost meanwhile; read again');
+    throw new JournalError(
+      'JOURNAL_FAILED',
+      'the connection was lost during the read; start the read again',
+    );
   }
 
   async #next(reader: Reader, waitMs: unknown): Promise<PageMessage> {
-    assertArgument(typeof waitMs === 'number' && waitMs > 0, 'a reader says how long it waits');
+    assertArgument(typeof waitMs === 'number' && waitMs > 0, 'waitMs must be a positive number');
     if (reader.left.length === 0) {
       reader.coming ??= this.#ask(reader);
       if (!reader.hasCome) await this.#wait(reader, Math.min(waitMs, MAX_WAIT_MS));
@@ -163,7 +168,7 @@ class JournalServer implements ServedJournal {
     return this.#part(reader);
   }
 
-  /** As many records as a message holds. */
+  /** Takes as many buffered records as fit in one message. */
   #part(reader: Reader): unknown[] {
     const part: unknown[] = [];
     let bytes = 0;
@@ -201,7 +206,7 @@ class JournalServer implements ServedJournal {
     return coming;
   }
 
-  /** Not by `Promise.race`: a page that does not come for days would keep a bit of each waiting. */
+  /** Avoids `Promise.race`, which would leak a reaction per poll while the page stays pending. */
   async #wait(reader: Reader, delayMs: number): Promise<void> {
     let timer: { cancel(): void } | undefined;
     await new Promise<void>((resolve) => {
@@ -213,8 +218,6 @@ class JournalServer implements ServedJournal {
 }
 
 function tooLong({ position }: JournalRecord, bytes: number, maxBytes: number): JournalError {
-  const message =
-    `the record at position ${position} takes ${bytes} bytes, and a message of the transport ` +
-    `holds ${maxBytes}; raise its maxMessageBytes`;
+  const message = `the record at position ${position} takes ${bytes} bytes, but a transport message holds ${maxBytes}; raise maxMessageBytes`;
   return new JournalError('JOURNAL_FAILED', message);
 }

@@ -1,10 +1,10 @@
 /**
- * The journal as the state of a replicated machine: the same commands in the same order make the
- * same journal on every member.
+ * The journal as a replicated state machine: the same command sequence produces the same journal on
+ * every member.
  *
- * What would take long is done in steps, each a command of its own: removing old records, and
- * clearing away those of deleted streams. Whoever asked for it asks for the next step. If that one
- * dies, the next deletion by anybody goes on with what is left; readers pass over it meanwhile.
+ * Retention and the purge of deleted streams run incrementally, one command per step, driven by the
+ * client that requested them. If that client dies, the next deletion by any client resumes the
+ * purge. Readers skip the deleted records in the meantime.
  */
 import { argument, bytes } from '@ds/internal';
 import { type Operation as Change, prefixBounds, type Transaction } from '@ds/storage';
@@ -26,7 +26,7 @@ import {
 
 const IDS_PER_STEP = 1_000;
 
-/** The machine's `apply`: depends on the two arguments alone. What it throws changes nothing. */
+/** The state machine's `apply`. It is deterministic, and a command that throws changes nothing. */
 export function applyJournal(transaction: Transaction, command: Uint8Array): Uint8Array {
   argument('applyJournal: the command', command, bytes);
   try {
@@ -70,22 +70,23 @@ function operate(transaction: Transaction, operation: Operation, now: number): r
   }
 }
 
-/** @returns where the journal ends, if the checkpoint would lie behind that; else 0 */
-function move(transaction: Transaction, follower: string, progress: CheckpointUpdate): number {
-  const { from, to } = progress;
+/** @returns 0 on success, or the last position plus 1 if the checkpoint would be past the end */
+function move(transaction: Transaction, consumer: string, update: CheckpointUpdate): number {
+  const { from, to } = update;
   const { position } = readEnd(transaction);
   if (to > position) return position + 1;
-  const checkpoint = readCheckpoint(transaction, follower);
-  if (checkpoint !== from) throw checkpointConflict(follower, from, checkpoint);
-  const key = nameKey(SPACE.follower, follower);
+  const checkpoint = readCheckpoint(transaction, consumer);
+  if (checkpoint !== from) throw checkpointConflict(consumer, from, checkpoint);
+  const key = nameKey(SPACE.consumer, consumer);
   if (to === 0) transaction.delete(key);
-  else transaction.put(key, encodeCheckpoint(progress));
+  else transaction.put(key, encodeCheckpoint(update));
   return 0;
 }
 
 /**
- * @param from where to look for deletions of long ago
- * @returns 0 when nothing is left to clear away, and where to look the next time
+ * Runs one step of purging or tombstone expiry.
+ * @param from the cursor of the tombstone scan
+ * @returns the number of changes (0 when done), and the next cursor
  */
 function clear(transaction: Transaction, now: number, from: number): readonly number[] {
   for (const { list } of pendingDeletions(transaction, 1)) {

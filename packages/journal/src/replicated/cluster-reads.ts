@@ -1,14 +1,14 @@
-/** The two ways to read the journal of a group: in the machine of this member, or through another. */
+/** Reads of the replicated journal: from the local state machine, or through a member. */
 import type { PageReader, ReadCursor } from '../embedded/page-reader.ts';
 import type { ReadOptions } from '../journal.ts';
 import type { NextPage } from '../pages.ts';
 import { type JournalMachine, MachineReads, type MachineReadsOptions } from './machine-reads.ts';
 import { decodeNumber, decodePage, encodeQuery, type ReadQuery } from './read-messages.ts';
 
-/** Each shows all that was answered before. */
+/** Every read is linearizable: it reflects all previously acknowledged writes. */
 export interface Reads {
   head(stream: string): Promise<number>;
-  checkpoint(follower: string): Promise<number>;
+  checkpoint(consumer: string): Promise<number>;
   open(options: ReadOptions): { readonly next: NextPage; readonly end: () => void };
   close(): void;
 }
@@ -38,9 +38,9 @@ export class LocalReads implements Reads {
     return this.#reads.head(stream);
   }
 
-  async checkpoint(follower: string): Promise<number> {
+  async checkpoint(consumer: string): Promise<number> {
     await this.#readIndex({});
-    return this.#reads.checkpoint(follower);
+    return this.#reads.checkpoint(consumer);
   }
 
   open(options: ReadOptions): ReturnType<Reads['open']> {
@@ -72,8 +72,8 @@ export class RemoteReads implements Reads {
     return this.#number(['head', stream]);
   }
 
-  checkpoint(follower: string): Promise<number> {
-    return this.#number(['checkpoint', follower]);
+  checkpoint(consumer: string): Promise<number> {
+    return this.#number(['checkpoint', consumer]);
   }
 
   open({ limit, ...options }: ReadOptions): ReturnType<Reads['open']> {

@@ -1,17 +1,16 @@
 /**
- * What can be asked of a replicated journal, as bytes that travel through the group's log.
+ * The encoding of journal commands in the replicated log.
  *
- *     append:    0, now varint, how many writes varint, then each:
- *                  stream, expected version (0 any, 1 'exists', else the version and 2) varint,
- *                  how many records varint, then each: type, kind varint, text, data
- *     any other: 1, now varint, a JSON list: the operation's name and what it takes
+ *     append:    0, now varint, write count varint, then for each write:
+ *                  stream, expected version varint (0 any, 1 'exists', else version + 2),
+ *                  record count varint, then for each record: type, kind varint, text, data
+ *     any other: 1, now varint, a JSON array with the operation's name and arguments
  *
- * `now` is the wall time of whoever asks, so that members need not agree on one. Words, texts and
- * data have their length before them; see record-text.ts. Answers are JSON: a list of numbers, or
- * what is wrong with a version.
+ * `now` is the proposer's wall-clock time, so members need no synchronized clocks. Strings and data
+ * are length-prefixed; see encode-record.ts. A result is JSON: an array of numbers, or a conflict.
  *
- * What arrives may have been made up by somebody who was let in. A record that no journal would
- * take must not get into one, or nobody could read it any more: so all is checked here again.
+ * Commands from authenticated clients are still untrusted. One malformed record would make the
+ * journal unreadable, so decoding validates everything again.
  */
 import { argument, assertArgument, checkJson, integer, isPlainObject } from '@ds/internal';
 import { ByteReader, ByteWriter } from '@ds/storage/engine';
@@ -29,10 +28,10 @@ import {
 
 export type Operation =
   | readonly ['delete', stream: string]
-  /** Clears away some of what deleted streams have left, and of what told of them long ago. */
+  /** One step of purging deleted streams and expiring tombstones. */
   | readonly ['clear', from: number]
   | readonly ['retain', stream: string, retention: Retention]
-  | readonly ['move', follower: string, progress: CheckpointUpdate];
+  | readonly ['move', consumer: string, update: CheckpointUpdate];
 
 export type Command = { readonly now: number } & (
   | { readonly writes: readonly PreparedWrite[] }
@@ -41,7 +40,7 @@ export type Command = { readonly now: number } & (
 
 const APPEND = 0;
 const OTHER = 1;
-/** Times take 6 bytes in the store. */
+/** Timestamps are stored in 6 bytes. */
 const MAX_TIME = 2 ** 48;
 const NOTHING = new Uint8Array(0);
 const encoder = new TextEncoder();
@@ -77,24 +76,27 @@ export function encodeOperation(operation: Operation, now: number): Uint8Array {
   return writer.copy();
 }
 
-/** @throws {TypeError} and others, for what no journal asks: then the command does nothing */
+/** @throws {TypeError} among others, for a malformed command, which then has no effect */
 export function decodeCommand(command: Uint8Array): Command {
   const reader = new ByteReader(command, 'a command of a journal');
   const kind = reader.u8();
   const now = reader.varint();
-  assertArgument(kind <= OTHER && now < MAX_TIME, 'a command has a kind and a time');
+  assertArgument(kind <= OTHER && now < MAX_TIME, 'a command must have a valid kind and time');
   if (kind === OTHER) {
     const text = decoder.decode(reader.take(reader.end - reader.at));
     return { now, operation: checkOperation(JSON.parse(text)) };
   }
   const writes = listOf(reader, decodeWrite);
   const streams = new Set(writes.map(({ stream }) => stream));
-  assertArgument(reader.done && streams.size === writes.length, 'an append names a stream once');
+  assertArgument(
+    reader.done && streams.size === writes.length,
+    'an append must name each stream once and have no trailing bytes',
+  );
   return { now, writes };
 }
 
 function checkOperation(given: unknown): Operation {
-  assertArgument(Array.isArray(given), 'an operation is a list');
+  assertArgument(Array.isArray(given), 'an operation must be an array');
   const [name, first, second] = given as unknown[];
   switch (name) {
     case 'clear':
@@ -106,15 +108,15 @@ function checkOperation(given: unknown): Operation {
       return [name, argument('retain: the stream', first, streamName), retention];
     }
     case 'move': {
-      const progress = checkCheckpointUpdate(second as CheckpointUpdate);
-      return [name, argument('move: the follower', first, shortWord), progress];
+      const update = checkCheckpointUpdate(second as CheckpointUpdate);
+      return [name, argument('move: the consumer', first, shortWord), update];
     }
     default:
-      throw new TypeError('a journal does not know this operation');
+      throw new TypeError('unknown journal operation');
   }
 }
 
-/** No room is taken ahead: the count may be made up, and the bytes end before it does. */
+/** Does not preallocate: the count is untrusted, and a false one runs out of bytes first. */
 function listOf<T>(reader: ByteReader, decode: (reader: ByteReader) => T): T[] {
   const items: T[] = [];
   for (let left = reader.varint(); left > 0; left -= 1) items.push(decode(reader));
@@ -145,8 +147,8 @@ function decodeRecord(reader: ByteReader): EncodedRecord {
     data !== undefined &&
     isPlainObject(metadata) &&
     more.length === 0;
-  assertArgument(isRight, 'a record is not what a journal takes');
-  // Text can say more than data may be: what is nested without end could be sent to nobody.
+  assertArgument(isRight, 'malformed journal record');
+  // Valid JSON text can be nested too deeply to be sent to any reader.
   checkJson('data', data);
   checkJson('metadata', metadata);
   const bytes = reader.prefixed();
@@ -157,7 +159,7 @@ export function encodeNumbers(numbers: readonly number[]): Uint8Array {
   return encoder.encode(JSON.stringify(numbers));
 }
 
-/** A decision against the command. It has changed nothing. */
+/** Encodes the result of a command that conflicted and changed nothing. */
 export function encodeConflict({ message, stream, version }: JournalError): Uint8Array {
   return encoder.encode(JSON.stringify({ message, stream, version }));
 }

@@ -1,6 +1,6 @@
 /**
- * Reads the journal that lies in the machine of a member. What a machine has applied is never taken
- * back, so readers see it at once. Nothing is kept here but who waits.
+ * Reads the journal from a member's state machine. Applied entries are never rolled back, so
+ * readers see them immediately. The only state here is the set of waiting readers.
  */
 import { type Clock, systemClock } from '@ds/clock';
 import type { Reader } from '@ds/storage';
@@ -16,11 +16,11 @@ import { closed } from '../errors.ts';
 import type { ReadOptions } from '../journal.ts';
 import { categoryOf } from '../validate.ts';
 
-/** A replicated machine whose `apply` is `applyJournal`, such as a `StoreMachine` of `@ds/raft`. */
+/** A state machine whose `apply` is `applyJournal`, such as `openKvStateMachine` of `@ds/raft`. */
 export interface JournalMachine extends Reader {
-  /** Whether it cannot be read, since a snapshot takes the place of everything. */
+  /** True while a snapshot is being restored, during which it cannot be read. */
   readonly isRestoring: boolean;
-  /** Calls `listener` whenever reads may show something new. */
+  /** Calls `listener` whenever the state may have changed. */
   onApplied(listener: () => void): () => void;
 }
 
@@ -30,7 +30,7 @@ export interface MachineReadsOptions {
   readonly maxPageBytes?: number | undefined;
 }
 
-/** After more new records than that all readers look for themselves. */
+/** With more new records than this, all readers are woken instead of only the affected ones. */
 const MAX_ANNOUNCED = 1_000;
 
 export class MachineReads {
@@ -39,19 +39,19 @@ export class MachineReads {
   readonly #notifier = new AppendNotifier();
   readonly #source: Source;
   readonly #unsubscribe: () => void;
-  /** Up to here readers that wait were told of new records. */
+  /** The position up to which waiting readers have been notified. */
   #announced = 0;
   #closed = false;
 
   constructor({ machine, clock = systemClock, maxPageBytes }: MachineReadsOptions) {
     this.#machine = machine;
-    // A clock that is moved by hand would never let a reader go on.
+    // With a manual clock, a reader that yields to a timer would never resume.
     this.#pace = new Pace(clock === systemClock ? clock : undefined);
     this.#source = {
       store: machine,
       notifier: this.#notifier,
       maxPageBytes,
-      // Between two pages `ready` lets others have their turn.
+      // No pacing here: `ready` yields between pages.
       pace: new Pace(undefined),
       end: () => readEnd(machine),
       get deleted() {
@@ -62,13 +62,13 @@ export class MachineReads {
     this.#unsubscribe = machine.onApplied(() => this.#announce());
   }
 
-  /** Resolves when it is this reader's turn, and the machine can be read. */
+  /** Yields to the event loop if due, and waits until the state machine is readable. */
   async ready(): Promise<void> {
     await this.#pace.due(64);
     while (this.#machine.isRestoring) await restored(this.#machine);
   }
 
-  /** @param place where another reader has ended */
+  /** @param place the cursor of a previous reader */
   pages(options: ReadOptions, place?: ReadCursor): PageReader {
     return new PageReader(this.#source, options, place);
   }
@@ -77,18 +77,18 @@ export class MachineReads {
     return readList(this.#machine, STREAM, stream)?.length ?? 0;
   }
 
-  checkpoint(follower: string): number {
-    return readCheckpoint(this.#machine, follower);
+  checkpoint(consumer: string): number {
+    return readCheckpoint(this.#machine, consumer);
   }
 
-  /** Readers that wait get `JOURNAL_CLOSED`. */
+  /** Waiting readers get `JOURNAL_CLOSED`. */
   close(): void {
     this.#closed = true;
     this.#unsubscribe();
     this.#notifier.end(closed());
   }
 
-  /** Wakes readers whose records have come. */
+  /** Wakes the readers of streams and categories that have new records. */
   #announce(): void {
     if (this.#notifier.isEmpty) return;
     const { position } = readEnd(this.#machine);
@@ -111,7 +111,7 @@ export class MachineReads {
   }
 }
 
-/** Streams whose records are being cleared away, with the position behind the last of them. */
+/** Streams that are being purged, with the position after their last record. */
 function deletedIn(machine: Reader): ReadonlyMap<string, number> {
   const deleted = new Map<string, number>();
   for (const { stream, list } of pendingDeletions(machine)) {

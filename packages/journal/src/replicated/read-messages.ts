@@ -1,12 +1,12 @@
 /**
- * What a client of a group asks a member to read of the journal, and what it is told, as bytes.
+ * The encoding of read queries from a cluster client to a member, and of the responses.
  *
- *     question: a JSON list: 'head', stream | 'checkpoint', follower | 'page', options, place
- *     answer:   length varint, a JSON list; then for 'page' each record:
- *               length varint, a JSON list, and where its data are bytes: length varint, data
+ *     query:    a JSON array: 'head', stream | 'checkpoint', consumer | 'page', options, cursor
+ *     response: length varint, a JSON array; then for 'page', for each record:
+ *               length varint, a JSON array, and for binary data: length varint, data
  *
- * The member keeps nothing of who reads: each question says where the reader is, so any member can
- * answer the next one, and the same one twice.
+ * The protocol is stateless. Each query carries the cursor, so it can be retried or sent to any
+ * member.
  */
 import { argument, assertArgument, integer, isPlainObject } from '@ds/internal';
 import { ByteReader, ByteWriter } from '@ds/storage/engine';
@@ -17,16 +17,16 @@ import { checkReadOptions, shortWord, streamName } from '../validate.ts';
 
 export type ReadQuery =
   | readonly ['head', stream: string]
-  | readonly ['checkpoint', follower: string]
-  /** Without a place it begins. */
+  | readonly ['checkpoint', consumer: string]
+  /** Without a cursor, the read starts. */
   | readonly ['page', options: ReadOptions, place?: ReadCursor | undefined];
 
-/** `later`: nothing has come yet. */
+/** `later`: the long poll found no new records. */
 export type PageState = 'more' | 'later' | 'end';
 
 export interface PageResponse {
   readonly state: PageState;
-  /** Absent where the reader has not begun. */
+  /** The cursor; absent if the read has not started. */
   readonly place?: ReadCursor | undefined;
   readonly records: readonly JournalRecord[];
 }
@@ -39,25 +39,28 @@ export function encodeQuery(question: ReadQuery): Uint8Array {
   return encoder.encode(JSON.stringify(question));
 }
 
-/** @throws {TypeError} and others, for what no client asks */
+/** @throws {TypeError} among others, for a malformed query */
 export function decodeQuery(bytes: Uint8Array): ReadQuery {
   const question: unknown = JSON.parse(decoder.decode(bytes));
-  assertArgument(Array.isArray(question), 'a question is a list');
+  assertArgument(Array.isArray(question), 'a query must be an array');
   const [kind, first, second] = question as unknown[];
   if (kind === 'head') return [kind, argument('head: the stream', first, streamName)];
-  if (kind === 'checkpoint') return [kind, argument('checkpoint: the follower', first, shortWord)];
-  assertArgument(kind === 'page', 'a journal does not know this question');
+  if (kind === 'checkpoint') return [kind, argument('checkpoint: the consumer', first, shortWord)];
+  assertArgument(kind === 'page', 'unknown journal query');
   const place = (second ?? undefined) as ReadCursor | undefined;
   if (place !== undefined) checkCursor(place);
   return ['page', checkReadOptions(first as ReadOptions), place];
 }
 
 function checkCursor(place: ReadCursor): void {
-  assertArgument(isPlainObject(place), 'a place is an object');
+  assertArgument(isPlainObject(place), 'a cursor must be an object');
   const { after = 0, before, until = 0, list = 0, known = { removed: 0, forgotten: 0 } } = place;
-  assertArgument(isPlainObject(known), 'what is known is an object');
+  assertArgument(isPlainObject(known), 'the watermarks of a cursor must be an object');
   const numbers = [after, before, until, list, known.removed, known.forgotten];
-  assertArgument(numbers.every(count.accepts), 'a place is made of whole numbers');
+  assertArgument(
+    numbers.every(count.accepts),
+    'the fields of a cursor must be non-negative integers',
+  );
 }
 
 export function encodeNumber(value: number): Uint8Array {
@@ -68,12 +71,12 @@ export function encodeThrown(error: unknown): Uint8Array {
   return withLength(JSON.stringify(encodeError(error)));
 }
 
-/** @throws what the member has thrown */
+/** @throws the error that the member returned */
 export function decodeNumber(bytes: Uint8Array): number {
-  return readHead(new ByteReader(bytes, 'an answer')) as number;
+  return readHead(new ByteReader(bytes, 'a response')) as number;
 }
 
-/** As many of the records as have room. */
+/** Encodes as many records as fit in `maxBytes`, but at least one. */
 export function encodeRecords(records: readonly JournalRecord[], maxBytes: number): Uint8Array[] {
   const encoded: Uint8Array[] = [];
   let bytes = 0;
@@ -86,7 +89,7 @@ export function encodeRecords(records: readonly JournalRecord[], maxBytes: numbe
   return encoded;
 }
 
-/** @param records as {@link encodeRecords} has made them */
+/** @param records the output of {@link encodeRecords} */
 export function encodePage(
   state: PageState,
   place: ReadCursor | undefined,
@@ -98,9 +101,9 @@ export function encodePage(
   return writer.copy();
 }
 
-/** @throws what the member has thrown */
+/** @throws the error that the member returned */
 export function decodePage(bytes: Uint8Array): PageResponse {
-  const reader = new ByteReader(bytes, 'an answer');
+  const reader = new ByteReader(bytes, 'a response');
   const head = readHead(reader) as Omit<PageResponse, 'records'>;
   const records: JournalRecord[] = [];
   while (!reader.done) records.push(decodeRecord(reader));

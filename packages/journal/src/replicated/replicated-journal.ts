@@ -1,8 +1,7 @@
 /**
- * The journal of a group, in a process that is a member of it or not. It asks the group for
- * whatever changes something. A member reads from its own machine when that has all that was
- * answered before; any other process asks a member to do so. So all have the same journal, and
- * whoever reads on at another member has missed nothing.
+ * The `Journal` of a cluster, for members and outside clients. Writes are proposed to the cluster.
+ * A member reads its own state machine after a ReadIndex, and a client asks a member to do so.
+ * Reads are therefore linearizable, and a reader that switches members misses nothing.
  */
 
 import { type Clock, systemClock } from '@ds/clock';
@@ -46,36 +45,36 @@ interface Waiting {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** `Conditions` are further options of `append` and `moveCheckpoint`, which `propose` gets. */
+/** `Conditions` are extra options of `append` and `moveCheckpoint`, passed on to `propose`. */
 export interface GroupOptions<Conditions = unknown> {
   /**
-   * Has a command applied by the group, once, and resolves with what `applyJournal` has returned.
-   * Whoever appends gets what it rejects with.
+   * Applies a command exactly once in the cluster, and resolves with the result of `applyJournal`.
+   * Its rejections are passed to the caller.
    */
   readonly propose: (command: Uint8Array, options: Waiting & Conditions) => Promise<Uint8Array>;
-  /** The names of further options; `propose` checks what they are. @default none */
+  /** The names of the extra options. `propose` validates their values. @default none */
   readonly conditions?: readonly (keyof Conditions & string)[] | undefined;
-  /** Says when records were appended. @default systemClock */
+  /** Timestamps the records. @default systemClock */
   readonly clock?: Clock | undefined;
 }
 
 export interface ReplicatedJournalOptions<Conditions = unknown> extends GroupOptions<Conditions> {
-  /** That of this member. */
+  /** This member's state machine. */
   readonly machine: JournalMachine;
-  /** Resolves when the machine has all that was answered before. */
+  /** Resolves when the state machine has applied all previously acknowledged writes. */
   readonly readIndex: (options: Waiting) => Promise<unknown>;
 }
 
 export interface ConnectReplicatedJournalOptions<Conditions = unknown>
   extends GroupOptions<Conditions> {
   /**
-   * Has a member answer by its `serveReplicatedJournal`, when that one has all that was answered
-   * before: `query` of a `RaftClient`. Each call may go to another member.
+   * Sends a linearizable query to a member's `serveReplicatedJournal`, as `RaftClient.query` does.
+   * Each call may go to a different member.
    */
   readonly query: (question: Uint8Array, options: Waiting) => Promise<Uint8Array>;
 }
 
-/** All works as in a journal of one process, but for `with`: its function cannot travel. */
+/** Supports everything except `with`, because a function cannot be replicated. */
 export interface ReplicatedJournal<Conditions = unknown> extends Journal<never> {
   readonly isClosed: boolean;
   append(
@@ -83,8 +82,8 @@ export interface ReplicatedJournal<Conditions = unknown> extends Journal<never> 
     options?: AppendOptions<never> & Conditions,
   ): Promise<Appended>;
   moveCheckpoint(
-    follower: string,
-    progress: CheckpointUpdate,
+    consumer: string,
+    update: CheckpointUpdate,
     options?: AppendOptions<never> & Conditions,
   ): Promise<void>;
 }
@@ -105,7 +104,7 @@ const MEMBER: Fields<ReplicatedJournalOptions> = {
 
 const CLIENT: Fields<ConnectReplicatedJournalOptions> = { ...GROUP, query: required(callable) };
 
-/** That of a member. Closing it ends its readers; the machine and the group go on. */
+/** Opens the journal on a member. Closing it ends its readers, but not the state machine. */
 export function openReplicatedJournal<Conditions = unknown>(
   options: ReplicatedJournalOptions<Conditions>,
 ): ReplicatedJournal<Conditions> {
@@ -113,7 +112,7 @@ export function openReplicatedJournal<Conditions = unknown>(
   return new ClusterJournal(given, new LocalReads(given)) as ReplicatedJournal<Conditions>;
 }
 
-/** The same journal in a process that is no member. Closing it ends its readers. */
+/** Opens the journal in a process outside the cluster. Closing it ends its readers. */
 export function connectReplicatedJournal<Conditions = unknown>(
   options: ConnectReplicatedJournalOptions<Conditions>,
 ): ReplicatedJournal<Conditions> {
@@ -131,7 +130,7 @@ class ClusterJournal implements ReplicatedJournal {
   readonly #pace: Pace;
   readonly #readers = new Set<Pages>();
   readonly #inFlight = new Set<Promise<unknown>>();
-  /** Where the next deletion looks for others of long ago. */
+  /** Where the next scan for expired tombstones starts. */
   #tombstoneCursor = 0;
   #closed = false;
 
@@ -142,7 +141,7 @@ class ClusterJournal implements ReplicatedJournal {
     const further = (options.conditions ?? []).map((name) => [name, anything]);
     this.#fields = { with: callable, signal, ...Object.fromEntries(further) };
     this.#clock = clock;
-    // A clock that is moved by hand would never let a deletion go on.
+    // With a manual clock, a deletion that yields to a timer would never resume.
     this.#pace = new Pace(clock === systemClock ? clock : undefined);
   }
 
@@ -191,23 +190,25 @@ class ClusterJournal implements ReplicatedJournal {
     return removed;
   }
 
-  async checkpoint(follower: string): Promise<number> {
-    argument('checkpoint: the follower', follower, shortWord);
+  async checkpoint(consumer: string): Promise<number> {
+    argument('checkpoint: the consumer', consumer, shortWord);
     this.#checkOpen();
-    return this.#track(this.#reads.checkpoint(follower));
+    return this.#track(this.#reads.checkpoint(consumer));
   }
 
   async moveCheckpoint(
-    follower: string,
-    progress: CheckpointUpdate,
+    consumer: string,
+    update: CheckpointUpdate,
     options?: AppendOptions<never>,
   ): Promise<void> {
-    argument('moveCheckpoint: the follower', follower, shortWord);
-    const checked = checkCheckpointUpdate(progress);
+    argument('moveCheckpoint: the consumer', consumer, shortWord);
+    const checked = checkCheckpointUpdate(update);
     const conditions = this.#conditions('moveCheckpoint', options);
-    const [behind = 0] = await this.#operate(['move', follower, checked], conditions);
+    const [behind = 0] = await this.#operate(['move', consumer, checked], conditions);
     if (behind === 0) return;
-    throw new RangeError(`the journal ends at ${behind - 1}, got ${checked.to}`);
+    throw new RangeError(
+      `moveCheckpoint: to must be at most ${behind - 1}, where the journal ends, got ${checked.to}`,
+    );
   }
 
   async close(): Promise<void> {
@@ -238,7 +239,9 @@ class ClusterJournal implements ReplicatedJournal {
     const { with: run, ...conditions } = checkOptions(who, options, this.#fields);
     checkConditions(who, options, this.#options.conditions ?? []);
     if (run === undefined) return conditions;
-    throw new TypeError(`${who}: with works only in a journal of one process: it cannot travel`);
+    throw new TypeError(
+      `${who}: with is not supported by a replicated journal, because a function cannot be sent`,
+    );
   }
 
   #now(): number {
@@ -254,7 +257,7 @@ class ClusterJournal implements ReplicatedJournal {
     return decodeNumbers(await this.#track(this.#options.propose(command, conditions)));
   }
 
-  /** Closing waits for it. */
+  /** Registers an in-flight request, for which `close` waits. */
   #track<T>(promise: Promise<T>): Promise<T> {
     this.#inFlight.add(promise);
     const ended = (): void => void this.#inFlight.delete(promise);

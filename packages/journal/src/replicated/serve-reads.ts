@@ -1,8 +1,7 @@
 /**
- * A member's side of `connectReplicatedJournal`: answers what clients of the group ask to read.
+ * The server side of `connectReplicatedJournal`: handles read queries from cluster clients.
  *
- * Cost: nothing is kept between two questions. A follower that has read everything asks about once
- * a second.
+ * Cost: no state between queries. A live reader that has caught up polls about once a second.
  */
 
 import { type Clock, systemClock } from '@ds/clock';
@@ -19,25 +18,25 @@ import {
 } from './read-messages.ts';
 
 export interface ServeReadsOptions {
-  /** That of this member. */
+  /** This member's state machine. */
   readonly machine: JournalMachine;
-  /** The most bytes of an answer; a record that alone is larger is sent all the same. */
+  /** Response size limit. A single larger record is still sent. */
   readonly maxBytes: number;
   /** @default systemClock */
   readonly clock?: Clock | undefined;
 }
 
 export interface ServedReads extends Disposable {
-  /** Call it when the machine has all that was answered before the question came. */
+  /** Handles a query. Call it after a ReadIndex, so that the read is linearizable. */
   answer(question: Uint8Array): Promise<Uint8Array>;
   close(): void;
 }
 
-/** Well below the time for which a client waits for an answer. */
+/** Duration of a long poll, well below the client's request timeout. */
 const WAIT_MS = 1_000;
-/** What slow connections carry in time. */
+/** Small enough to cross a slow connection within the timeout. */
 const MAX_PAGE_BYTES = 2 ** 17;
-/** For what stands before the records. */
+/** Reserved for the response header. */
 const HEAD_BYTES = 512;
 
 export function serveReplicatedJournal(options: ServeReadsOptions): ServedReads {
@@ -65,7 +64,7 @@ export function serveReplicatedJournal(options: ServeReadsOptions): ServedReads 
       const last = records.length < value.length ? value[records.length - 1] : undefined;
       return encodePage('more', reader.place(last), records);
     } catch (error) {
-      // Another member has the same journal, and tells the rest.
+      // The client continues at another member.
       if (isClosed) return encodePage('later', place, []);
       throw error;
     } finally {

@@ -1,9 +1,9 @@
 /**
- * Services that react to each other's events, and the saga that emerges.
+ * Choreographed sagas: services that react to each other's events, with no orchestrator.
  *
- * Nobody tells them what to do: each declares on which event it acts, and which event it emits when
- * it has. So each can live in a program of its own. What they have in common is this declaration,
- * from which the whole is followed, drawn, and undone when it takes too long.
+ * Each service declares the event it reacts to and the event it emits, so each can run in a
+ * separate worker. From this shared declaration the choreography is tracked, drawn, and compensated
+ * on timeout.
  */
 import {
   argument,
@@ -30,31 +30,31 @@ import { NonRetryableError } from '../non-retryable-error.ts';
 import { type Events, heardBy, STARTED } from './events.ts';
 
 export interface ChoreographyOptions extends SagaOptions {
-  /** When an event is still missing after this long, all services undo what they did. */
+  /** If an event is still missing after this time, all services compensate. */
   readonly timeoutMs: number;
 }
 
-/** What a service does, as a step of a saga; `input` is what the event tells. */
+/** A service's action, in the form of a saga step. `input` is the payload of the event. */
 export interface Reaction<Input, Result> extends ReversibleStepOptions<Input, object, Result> {}
 
-/** When a service acts. */
+/** The events that a service consumes and emits. */
 export interface Trigger<On, Emits> {
-  /** The event on which it acts; `'started'` is the first one. */
+  /** The event it reacts to. The first event is `'started'`. */
   readonly on: On;
-  /** The event that tells what it has returned. No other service emits it. */
+  /** The event that carries its result. No other service may emit it. */
   readonly emits: Emits;
 }
 
-/** A choreography is started, followed and drawn as a saga is. `Heard`: what its events tell. */
+/** Started, awaited and drawn like a saga. `Heard` maps each event to its payload type. */
 export interface Choreography<Input, Heard>
   extends Definition,
     Typed<Input, Omit<Heard, 'started'>> {
-  /** A service that this program runs. */
+  /** Adds a service that this worker runs. */
   service<On extends keyof Heard & string, Emits extends string, Result>(
     name: string,
     options: Trigger<On, Emits> & Reaction<Heard[On], Result>,
   ): Choreography<Input, With<Heard, Emits, Result>>;
-  /** One that another program runs. */
+  /** Declares a service that another worker runs. */
   service<Result = unknown, Emits extends string = string>(
     name: string,
     options: Trigger<keyof Heard & string, Emits>,
@@ -63,20 +63,20 @@ export interface Choreography<Input, Heard>
 
 export interface Service extends Trigger<string, string> {
   readonly name: string;
-  /** Undefined where another program runs it. */
+  /** Undefined if another worker runs it. */
   readonly reaction: Reaction<unknown, unknown> | undefined;
 }
 
-/** How long the sagas of services hold out while the journal does not answer: some forty minutes. */
+/** Retry policy of internal steps while the journal is unavailable: about forty minutes. */
 const JOURNAL_RETRY = { attempts: 20 };
-/** The step of a service's saga that is its own. */
+/** The step of a service's saga that runs the user's function. */
 export const ACT = 'act';
-/** Of the id of a choreography: that of a service's saga has the service's name behind it. */
+/** Limit of a choreography id. It leaves room for the service name in the ids of service sagas. */
 const MAX_ID_BYTES = 130;
 
 /**
- * Begins a choreography; add its services by `service`, and hand it to `openSagas`. `Input` is what
- * it will be started with, and what the event `'started'` tells.
+ * Defines a choreography. Add services with `service`, and pass it to `openSagas`. `Input` is the
+ * type of its input, which is the payload of the event `'started'`.
  */
 export function choreography<Input = void>(
   name: string,
@@ -94,12 +94,12 @@ export function isChoreography(saga: Definition): saga is ChoreographyDefinition
   return 'services' in saga;
 }
 
-/** A choreography as the rest of the package sees it. */
+/** The internal view of a choreography. */
 export interface ChoreographyDefinition extends Definition {
   readonly services: readonly Service[];
-  /** The saga that hears of all events, and ends when each has come. */
+  /** The tracking saga, which receives all events and completes when each has arrived. */
   whole(events: Events): Definition;
-  /** What one service does about one event: a saga of its own, which lasts as long as the whole. */
+  /** The saga of one service for one event. It lasts as long as the tracking saga. */
   part(service: Service, events: Events): Definition;
 }
 
@@ -109,7 +109,7 @@ class Builder implements ChoreographyDefinition {
   readonly timeoutMs: number;
   readonly services: readonly Service[];
   readonly [IS_SAGA] = true;
-  /** So it can be no part of another saga. */
+  /** Prevents including a choreography in another saga. */
   readonly isDecided = true;
 
   constructor(name: string, version: number, timeoutMs: number, services: readonly Service[]) {
@@ -132,7 +132,7 @@ class Builder implements ChoreographyDefinition {
     const isElsewhere = (options as typeof options | undefined)?.run === undefined;
     const { on, emits, ...reaction } = checkOptions(who, options, {
       on: required(
-        validator<string>(`an event that there is: ${heard.join(', ')}`, (event) => {
+        validator<string>(`a declared event (${heard.join(', ')})`, (event) => {
           return heard.includes(event as string);
         }),
       ),
@@ -141,7 +141,7 @@ class Builder implements ChoreographyDefinition {
     } as Fields<Trigger<string, string> & Reaction<unknown, unknown>>);
     const names = this.services.map((service) => service.name);
     if (names.includes(name) || heard.includes(emits)) {
-      throw new TypeError(`${who}: its name and the event '${emits}' have to be new`);
+      throw new TypeError(`${who}: its name and the event '${emits}' must be unique`);
     }
     const service = { name, on, emits, reaction: isElsewhere ? undefined : (reaction as never) };
     return new Builder(this.name, this.version, this.timeoutMs, [...this.services, service]);
@@ -149,8 +149,9 @@ class Builder implements ChoreographyDefinition {
 
   whole(events: Events): Definition {
     const { name, version, timeoutMs, services } = this;
-    if (services.length === 0) throw new TypeError(`choreography '${name}' needs a service`);
-    // The names of the branches are kept with the steps: so all programs declare the same.
+    if (services.length === 0)
+      throw new TypeError(`choreography '${name}' must have at least one service`);
+    // Branch names are part of the stored signature, which forces all workers to declare the same.
     const heard = services.map(({ name, on, emits }) => {
       const listen = (branch: Listener) => branch.signal(emits, { timeoutMs });
       return [`${name} on ${on}`, listen] as const;
@@ -182,14 +183,14 @@ class Builder implements ChoreographyDefinition {
           await events.complete(idempotencyKey.slice(0, idempotencyKey.lastIndexOf('/')));
         },
       });
-    // Each service leaves what it did as it is.
+    // If an operator abandons the choreography, it counts as completed and no service compensates.
     return { ...steps, farewell: (id) => events.completion(id) };
   }
 
   part({ name, emits, reaction }: Service, events: Events): Definition {
     const idOf = (key: string): string => key.slice(0, key.lastIndexOf(`:${name}/`));
     const steps = saga<unknown>(`${this.name}-${name}`, { version: this.version })
-      // Whoever has said so is waited for when all is undone, and nobody else.
+      // Compensation waits only for the services that have recorded this step.
       .step('hear', {
         run: ({ idempotencyKey }) => events.add(idOf(idempotencyKey), heardBy(name)),
         compensate: ({ idempotencyKey }) => events.undo(idOf(idempotencyKey), name),
@@ -203,7 +204,7 @@ class Builder implements ChoreographyDefinition {
       })
       .signal('completed');
     const wholeOf = (id: string): string => idOf(`${id}/`);
-    // The others do not wait for it.
+    // If an operator abandons this service's saga, the others compensate without waiting for it.
     return { ...steps, wholeOf, farewell: (id) => events.undoing(wholeOf(id), name) };
   }
 }

@@ -1,12 +1,11 @@
 /**
- * The events of choreographies: for each that was started a stream of the journal, which all
- * programs read.
+ * The events of choreographies: one journal stream per started choreography, read by all workers.
  *
  * Invariants:
- *  1. One record says how it ends, `COMPLETED` or `UNDONE`: both have the same id, and a stream
- *     holds an id once. So a service that fails and the last event never both win.
- *  2. No event comes after `UNDONE`, and a service acts only when it has said that it heard of one.
- *     So whoever is to undo something knows who has acted on it, and has to go first.
+ *  1. One record decides the outcome, `COMPLETED` or `UNDONE`. Both use the same record id, which
+ *     is unique within a stream, so a failing service and the last event cannot both win.
+ *  2. No event follows `UNDONE`, and a service acts only after recording its intent. A compensating
+ *     service therefore knows which services acted on its event and must compensate first.
  */
 import type { Journal, StreamWrite } from '@ds/journal';
 import type { Definition } from '../definition/steps.ts';
@@ -15,23 +14,23 @@ import { NonRetryableError } from '../non-retryable-error.ts';
 
 export const EVENTS = 'saga-event';
 export const STARTED = 'started';
-/** No event of a user begins with it. */
+/** Prefix of internal events. No user event starts with it. */
 const OWN = '@';
 export const COMPLETED = '@completed';
 export const UNDONE = '@undone';
 const OUTCOME = '@outcome';
 
-/** With this a service says that it is about to act. */
+/** The type of the record with which a service announces its intent to act. */
 export function heardBy(service: string): string {
   return `@heard by ${service}`;
 }
 
-/** What has happened so far. */
+/** The state of a choreography, derived from its stream. */
 export interface ChoreographyState {
   readonly version: number;
   readonly events: ReadonlySet<string>;
   readonly outcome: string | undefined;
-  /** The services that have undone what they did; '' for the whole. */
+  /** The services that have compensated; '' denotes the tracking saga. */
   readonly undoneBy: ReadonlySet<string>;
 }
 
@@ -39,7 +38,7 @@ export class Events<Tx = unknown> {
   readonly #journal: () => Journal<Tx>;
   readonly #metadata: { readonly choreography: string };
 
-  /** @param journal is open when the first event comes */
+  /** @param journal returns the journal, which is open by the time of the first event */
   constructor(journal: () => Journal<Tx>, { name, version }: Pick<Definition, 'name' | 'version'>) {
     this.#journal = journal;
     this.#metadata = { choreography: `${name}/${version}` };
@@ -63,10 +62,11 @@ export class Events<Tx = unknown> {
   async add(id: string, type: string, data: unknown = null): Promise<void> {
     for (;;) {
       const { version, outcome, events } = await this.course(id);
-      // It came before, and only the answer was lost. Others may have acted on it: they undo first.
+      // A retry after a lost response. It succeeds, so services that acted on the event compensate
+      // first.
       if (events.has(type) && !type.startsWith(OWN)) return;
-      // Also when all is completed: whoever begins now did its part before, and has forgotten it.
-      // And when all is forgotten: nothing may begin again from an event that came that late.
+      // Also rejects after completion, when the service has already acted and its saga has expired,
+      // and after the stream was deleted, when a late event must not restart anything.
       if (outcome !== undefined || (type !== STARTED && !events.has(STARTED))) {
         throw new NonRetryableError('all is over, or the others are undoing it');
       }
@@ -89,7 +89,7 @@ export class Events<Tx = unknown> {
     if (outcome === UNDONE) throw new NonRetryableError('a service has failed');
   }
 
-  /** The service `by` has nothing left to undo, and the others are to undo what they did. */
+  /** Records that the service `by` has compensated, and that the others must do so too. */
   async undo(id: string, by: string): Promise<void> {
     await this.#journal().append([this.undoing(id, by)]);
   }

@@ -1,7 +1,7 @@
 /**
- * Listens to the events of choreographies, for each service that this program runs, and for the
- * whole. What follows from an event is done through sagas that have their ids from it: so it does
- * no harm that after a crash, or in two programs, a listener hears the same once more.
+ * Consumes choreography events, for each local service and for the tracking saga. Events act
+ * through sagas with deterministic ids, so redelivery after a crash or to a second worker is
+ * harmless.
  */
 
 import type { Clock, Timer } from '@ds/clock';
@@ -22,7 +22,7 @@ export interface ListenersOptions<Tx> {
   readonly journal: Journal<Tx>;
   readonly clock: Clock;
   readonly sagas: Sagas<Tx>;
-  /** Has a service undo its part, which only the choreography may ask for. */
+  /** Submits an event directly to a service's saga. Only the choreography may cancel one. */
   readonly submit: (id: string, event: () => SagaEvent) => Promise<void>;
   readonly onError: (error: unknown) => void;
 }
@@ -92,7 +92,9 @@ export class Listeners<Tx> {
     }
   }
 
-  /** In the words of the service, whose steps this program need not know. */
+  /**
+   * Reads the failure message from the service's history, which needs no definition of its steps.
+   */
   async #failureOf(id: string, service: string): Promise<string> {
     let why = `${service} has failed`;
     try {
@@ -115,7 +117,7 @@ export class Listeners<Tx> {
     service: string,
     onEvent: EventHandler,
   ): Promise<void> {
-    const { journal, onError: onTrouble } = this.#options;
+    const { journal, onError } = this.#options;
     const { signal } = this.#closing;
     const title = `${name}/${version}`;
     const handle = async (record: JournalRecord): Promise<void> => {
@@ -129,8 +131,8 @@ export class Listeners<Tx> {
         });
       } catch (error) {
         if (signal.aborted) return;
-        // A conflict: another program has the same service, and was quicker.
-        if (!isConflict(error)) onTrouble(error);
+        // A conflict means that another worker runs the same service and has moved the checkpoint.
+        if (!isConflict(error)) onError(error);
         await this.#pause();
       }
     }
@@ -153,8 +155,8 @@ export class Listeners<Tx> {
 }
 
 /**
- * Whether it is a service's turn to undo: after all that have acted on its event. One that has not
- * said that it is about to act never will.
+ * Whether a service may compensate now: after all services that acted on its event. A service that
+ * has not recorded its intent by now will never act.
  */
 async function isNext<Tx>(
   { services }: ChoreographyDefinition,
@@ -171,8 +173,8 @@ async function isNext<Tx>(
 }
 
 /**
- * It has ended meanwhile, was never begun, or is being undone already; or its id belongs to another
- * saga by now. None of this may hold up the events that come after.
+ * Ignores errors of late events: the saga has ended, never started or is already compensating, or
+ * its id was reused. None of these may block later events.
  */
 async function unlessLate(call: Promise<void>): Promise<void> {
   try {

@@ -1,16 +1,16 @@
 /**
- * What a saga can do next: a decision table over the state that its history has led to.
+ * Derives a saga's next actions from its state.
  *
- * The way forward takes the steps in order. The way back takes them in the reverse order, which is
- * the reverse of that in which they have ended; parallel branches go side by side both times.
+ * Forward execution takes the steps in order. Compensation takes them in reverse, which is also the
+ * reverse order of completion. Parallel branches run concurrently in both directions.
  */
 import type { Node, Sequence, StepNode, SubSagaNode } from '../definition/steps.ts';
 import type { Ending, RecordedError } from './history.ts';
 import type { SagaRules } from './safety-rules.ts';
 
-/** A saga, or one within it: what its functions are told. */
+/** The input and results visible to the functions of a saga or sub-saga. */
 export interface Scope {
-  /** What stands before the names of its steps. */
+  /** The prefix of its step names. */
   readonly prefix: string;
   readonly input: unknown;
   readonly results: Readonly<Record<string, unknown>>;
@@ -22,24 +22,24 @@ interface Call {
   readonly scope: Scope;
   /** Attempts so far. */
   readonly attempts: number;
-  /** Not before this time; 0 for at once. */
+  /** The earliest start time; 0 for immediately. */
   readonly atMs: number;
 }
 
-/** A function of the saga's author is to be called. */
+/** A call of a user's step or compensation function. */
 export type Effect = { readonly do: 'run' | 'compensate' } & Call;
 
 export type Action =
   | ({ readonly do: 'run' } & Call)
   | ({ readonly do: 'compensate' } & Call)
-  /** The saga has turned back while this step ran: have it end, and say how. */
+  /** Compensation began while this step was running: abort it and record its outcome. */
   | { readonly do: 'settle'; readonly step: string; readonly node: StepNode }
-  /** Make a choice, enter an inner saga, begin a sleep or a wait that has a timeout. */
+  /** Evaluate a choice, enter a sub-saga, or start a sleep or a signal timeout. */
   | { readonly do: 'begin'; readonly step: string; readonly node: Node; readonly scope: Scope }
-  /** Until then, or until a signal comes. */
+  /** Wait until `atMs` or until a signal arrives. */
   | { readonly do: 'wait'; readonly step: string; readonly atMs: number | undefined }
   | { readonly do: 'receive' | 'leave'; readonly step: string }
-  /** Only an operator can help: with a step, or, where there is none, with the whole saga. */
+  /** Parked: an operator must resolve the step or, if there is no step, the entire saga. */
   | {
       readonly do: 'ask';
       readonly step: string;
@@ -51,7 +51,7 @@ export type Action =
 export interface Attempts {
   readonly attempts: number;
   readonly atMs: number;
-  /** What an operator has to look at. Until then there is no further attempt. */
+  /** The error that parked the step. No attempt is made until an operator resolves it. */
   readonly parked?: RecordedError | undefined;
 }
 
@@ -59,30 +59,30 @@ export type StepState =
   | { readonly status: 'waiting'; readonly atMs: number }
   | { readonly status: 'entered' }
   | { readonly status: 'ended'; readonly branch?: string }
-  /** `isUnclear`: one of the attempts may have had its effect. */
+  /** `isUnclear`: an attempt may have taken effect. */
   | ({ readonly status: 'failed'; readonly isUnclear: boolean } & Attempts)
-  /** The saga turned back while it may have been running. `parked`: it does not stop. */
+  /** Compensation began while the step may have been running. `parked`: it ignores the abort. */
   | {
       readonly status: 'running';
       readonly isUnclear: boolean;
       readonly parked?: RecordedError | undefined;
     }
-  /** Nothing has happened, or what happened is undone. */
+  /** The step had no effect, or has been compensated. */
   | { readonly status: 'undone' };
 
-/** The state of a saga, as far as decisions depend on it. */
+/** The part of a saga's state that determines its next actions. */
 export interface Progress {
   readonly rules: SagaRules;
   readonly steps: ReadonlyMap<string, StepState>;
-  /** Attempts at undoing a step. */
+  /** Compensation attempts by step. */
   readonly undoing: ReadonlyMap<string, Attempts>;
-  /** Of the sagas within, by the step that they are. */
+  /** The scopes of sub-sagas, by the step that includes them. */
   readonly scopes: ReadonlyMap<string, Scope>;
-  /** What came from outside, by the step that it is for. */
+  /** Received signal payloads by step. */
   readonly signals: ReadonlyMap<string, unknown>;
 }
 
-/** Adds what can be done in these steps to `actions`; true when all of them have ended. */
+/** Adds the available forward actions to `actions`. Returns true if all steps have completed. */
 export function forward(
   steps: Sequence,
   scope: Scope,
@@ -142,7 +142,7 @@ function forwardAction(
   return { do: 'begin', step, node, scope };
 }
 
-/** Adds what can be undone now to `actions`; true when nothing of these steps is left. */
+/** Adds the available compensations to `actions`. Returns true if none remains. */
 export function backward(
   steps: Sequence,
   scope: Scope,

@@ -1,4 +1,4 @@
-/** What follows when a step, or its compensation, has failed. */
+/** Decides whether to retry, compensate or park after a step or compensation fails. */
 import { show } from '@ds/internal';
 import { exponentialMs, fullJitterMs } from '@ds/resilience';
 import type { RetryPolicy } from '../definition/steps.ts';
@@ -6,9 +6,9 @@ import { NonRetryableError } from '../non-retryable-error.ts';
 import type { Action, Effect } from './actions.ts';
 import type { Consequence, RecordedError } from './history.ts';
 
-/** Before the pivot there is a way back, so a saga does not insist. */
+/** Default attempts before the pivot. Few, because the saga can still compensate. */
 const ATTEMPTS = 5;
-/** With these waits between them, about forty minutes. */
+/** Attempts for compensations and from the pivot on: about forty minutes with default backoff. */
 const PERSISTENT_ATTEMPTS = 20;
 const INITIAL_MS = 100;
 const MAX_MS = 600_000;
@@ -18,39 +18,39 @@ export interface Failure {
   readonly action: Extract<Action, { readonly do: 'run' | 'compensate' | 'settle' | 'begin' }>;
   readonly error: unknown;
   readonly isPastPivot: boolean;
-  /** Whether transactions take place in a database that is elsewhere. @default false */
+  /** Whether transactions run in a remote database. @default false */
   readonly isRemote?: boolean | undefined;
   readonly nowMs: number;
-  /** In [0, 1). */
+  /** A random number in [0, 1), for jitter. */
   readonly draw: number;
 }
 
 export function decideOnFailure(failure: Failure): Consequence {
-  const { action, error, isPastPivot, isRemote: isElsewhere, nowMs, draw } = failure;
+  const { action, error, isPastPivot, isRemote, nowMs, draw } = failure;
   if (action.do === 'settle') return { verdict: 'compensate' };
   const canCompensate = action.do !== 'compensate' && !isPastPivot;
-  // A choice is a function of what is recorded: it would fail again.
+  // A choice is a pure function of recorded data, so a retry would fail again.
   if (action.do === 'begin' || error instanceof NonRetryableError) {
     return { verdict: canCompensate ? 'compensate' : 'park' };
   }
   const { node, attempts } = action;
   const policy: RetryPolicy = action.do === 'run' ? node.retry : {};
-  if (attempts + 1 < maxAttempts(action, isPastPivot, isElsewhere) && isRetryable(policy, error)) {
+  if (attempts + 1 < maxAttempts(action, isPastPivot, isRemote) && isRetryable(policy, error)) {
     const { initialMs = INITIAL_MS, maxMs = MAX_MS } = policy;
     const boundMs = exponentialMs(initialMs, maxMs, 2, attempts);
     return { verdict: 'retry', atMs: Math.ceil(nowMs + fullJitterMs(boundMs, draw)) };
   }
-  // Of a pivot that failed nobody knows whether the saga is decided: that takes a person.
+  // The outcome of a failed pivot is unknown, so an operator must decide.
   return { verdict: canCompensate && !node.isPivot ? 'compensate' : 'park' };
 }
 
-/** How often this is tried at most, those attempts included that a crash has cut off. */
+/** The attempt limit of an effect. Attempts interrupted by a crash count towards it. */
 export function maxAttempts(action: Effect, isPastPivot: boolean, isRemote = false): number {
   const { node } = action;
   if (action.do === 'compensate') return PERSISTENT_ATTEMPTS;
   const canCompensate = !isPastPivot && !node.isPivot;
-  // What a transaction throws takes all of it back, and would come again. Only in a database that
-  // is elsewhere there are deadlocks, and connections that are lost.
+  // An embedded transaction that throws is rolled back and would throw again. Only a remote
+  // database has transient failures, such as deadlocks and lost connections.
   if (node.kind === 'transaction' && canCompensate && !isRemote) return 1;
   return node.retry.attempts ?? (canCompensate ? ATTEMPTS : PERSISTENT_ATTEMPTS);
 }
@@ -64,12 +64,12 @@ function isRetryable({ when }: RetryPolicy, error: unknown): boolean {
   }
 }
 
-/** A step has had its effect, and returned what no history can hold. */
+/** A step took effect but returned a value that cannot be stored in the history. */
 export class ResultError extends TypeError {
   override readonly name = 'ResultError';
 }
 
-/** An error as a history holds it, whatever was thrown. */
+/** Converts any thrown value to the form stored in a history. */
 export function recorded(error: unknown): RecordedError {
   try {
     const { name } = error instanceof Error ? error : { name: 'Error' };
@@ -79,7 +79,7 @@ export function recorded(error: unknown): RecordedError {
   }
 }
 
-/** With what is behind it: "fetch failed" alone helps nobody. Some throw plain objects. */
+/** Includes the causes, since "fetch failed" alone is useless. Also handles plain objects. */
 function messageOf(error: unknown, depth = 0): string {
   if (typeof error === 'string') return error;
   if (error === null || typeof error !== 'object') return `${show(error)} was thrown`;

@@ -1,13 +1,13 @@
 /**
- * What can happen to a saga. These are the records of its history: the one thing that is stored.
+ * The events of a saga's history, from which its entire state is derived.
  *
- * Every decision that depends on time, chance or the caller's code is recorded with what came of it
- * (`verdict`, `atMs`, `branch`). So a replay asks none of them, and a changed retry policy never
- * changes the past.
+ * Every decision that depends on time, randomness or user code is recorded with its result
+ * (`verdict`, `atMs`, `branch`). Replay is therefore deterministic, and a changed retry policy
+ * never alters the past.
  */
 import { freshFrozenCopy } from '@ds/internal';
 
-/** An error as a history holds it. */
+/** An error as stored in a history. */
 export interface RecordedError {
   readonly name: string;
   readonly message: string;
@@ -15,7 +15,7 @@ export interface RecordedError {
 
 export type Ending = 'completed' | 'compensated' | 'abandoned';
 
-/** What follows from a failed attempt. */
+/** The decision after a failed attempt. */
 export type Consequence =
   | { readonly verdict: 'retry'; readonly atMs: number }
   | { readonly verdict: 'compensate' }
@@ -28,18 +28,18 @@ export type SagaEvent =
       readonly version: number;
       readonly input: unknown;
       readonly atMs: number;
-      /** The program that works on it. */
+      /** The worker that owns the saga. */
       readonly by: string;
       /**
-       * Where a saga has continued as new: which round this is, from 2, and the input of the first.
-       * What it had to say before is cleared away.
+       * After `continueAsNew`: the round number, from 2, and the first round's input. Earlier
+       * events are truncated.
        */
       readonly round?: number;
       readonly firstInput?: unknown;
     }
   /**
-   * A step has had its effect. `kept`: its result came to be in the commit itself, and so lies
-   * beside the history.
+   * A step completed. `kept`: its result was produced inside this commit, and so is stored in the
+   * index instead of the record.
    */
   | {
       readonly type: 'ended';
@@ -47,7 +47,7 @@ export type SagaEvent =
       readonly result?: unknown;
       readonly kept?: true;
     }
-  /** An attempt failed. `refused`: it is known that nothing has happened. */
+  /** An attempt failed. `refused`: it is known to have had no effect. */
   | ({
       readonly type: 'failed';
       readonly step: string;
@@ -61,25 +61,25 @@ export type SagaEvent =
       readonly error: RecordedError;
     } & Consequence)
   | { readonly type: 'chosen'; readonly step: string; readonly branch: string }
-  /** A saga within the saga begins, and ends. */
+  /** A sub-saga starts or ends. */
   | { readonly type: 'entered'; readonly step: string; readonly input: unknown }
   | { readonly type: 'left'; readonly step: string }
-  /** A sleep began, or a wait for a signal that has a timeout. */
+  /** A sleep or a signal timeout started. */
   | { readonly type: 'waiting'; readonly step: string; readonly untilMs: number }
   | { readonly type: 'woke'; readonly step: string }
-  /** A signal came from outside, for the step `name`; the step took it. */
+  /** A signal arrived for the step `name`; the step consumed it. */
   | { readonly type: 'signalled'; readonly name: string; readonly payload?: unknown }
   | { readonly type: 'received'; readonly step: string }
-  /** Somebody wants the saga undone. */
+  /** Compensation was requested from outside. */
   | { readonly type: 'cancelled'; readonly reason: string }
   /**
-   * Another program goes on with it. What ran in the former one, at the latest at `atMs`, may have
-   * had its effect; -1 where that one has let all of its steps end.
+   * Another worker took over. Steps that were due by `atMs` may have taken effect in the previous
+   * worker; -1 if that worker let all its steps finish.
    */
   | { readonly type: 'resumed'; readonly atMs: number; readonly by: string }
-  /** Nobody can go on with it here: its definition is missing, or does not fit the history. */
+  /** The saga cannot run here: its definition is missing or does not match the history. */
   | { readonly type: 'stranded'; readonly reason: string }
-  /** An operator's answers to steps that are parked. */
+  /** An operator's resolutions of parked steps. */
   | { readonly type: 'retried' }
   | { readonly type: 'skipped'; readonly step: string; readonly result?: unknown }
   | { readonly type: 'abandoned'; readonly reason: string; readonly atMs: number }
@@ -99,5 +99,7 @@ export function recordable(subject: string, value: unknown): unknown {
   const copy = freshFrozenCopy(subject, value);
   const isShort = typeof copy === 'number' || typeof copy === 'boolean';
   if (isShort || JSON.stringify(copy).length <= MAX_LENGTH) return copy;
-  throw new RangeError(`${subject} has more than ${MAX_LENGTH} characters; keep it elsewhere`);
+  throw new RangeError(
+    `${subject} has more than ${MAX_LENGTH} characters; store large data elsewhere`,
+  );
 }

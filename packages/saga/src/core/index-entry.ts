@@ -1,12 +1,12 @@
 /**
- * Where a saga stands in the index. It follows from what can be done next, so the index is a
- * function of the histories, and both change in one commit.
+ * A saga's state in the index. It is derived from the next actions, so the index is a function of
+ * the histories, and both change in one commit.
  */
 import type { RunCore } from './run-core.ts';
 
 /**
- * `ready`: somebody works on it, or should. `asleep`: until a time. `waiting`: for a signal.
- * `parked`: for an operator.
+ * `ready`: running or runnable. `asleep`: waits for a time. `waiting`: waits for a signal.
+ * `parked`: waits for an operator.
  */
 export type State = 'ready' | 'asleep' | 'waiting' | 'parked' | 'ended';
 
@@ -14,13 +14,13 @@ export const STATES: readonly State[] = ['ready', 'asleep', 'waiting', 'parked',
 
 export interface IndexState {
   readonly state: State;
-  /** When it started, is to wake up, or ended; 0 where that does not matter. */
+  /** The start, wake-up or end time, depending on the state; otherwise 0. */
   readonly atMs: number;
-  /** The program that works on it. */
+  /** The worker that owns the saga. */
   readonly owner?: string | undefined;
 }
 
-/** A parked step holds up the sleeps of other branches, too: an operator is to look at it first. */
+/** A parked step also suspends the sleeps of other branches until an operator resolves it. */
 export function indexStateOf(core: RunCore): IndexState {
   const { owner } = core;
   if (core.ending !== undefined) return { state: 'ended', atMs: core.endedAtMs, owner };

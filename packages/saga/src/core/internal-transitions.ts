@@ -1,6 +1,6 @@
 /**
- * The events that need no effect outside: choices, waits that begin or are over, inner sagas, the
- * end. They go into the history in the same append as what led to them.
+ * Transitions without side effects: choices, the start and end of waits and sub-sagas, and the end
+ * of the saga. They are written in the same append as the event that caused them.
  */
 import { argument, requireSync } from '@ds/internal';
 import { duration } from '../definition/builder.ts';
@@ -13,7 +13,7 @@ import type { RunCore } from './run-core.ts';
 
 type Begin = Extract<Action, { readonly do: 'begin' }>;
 
-/** Takes the saga as far as it gets without an effect; returns what has happened on the way. */
+/** Advances the saga as far as possible without an effect, and returns the resulting events. */
 export function advance(core: RunCore, nowMs: number): SagaEvent[] {
   const events: SagaEvent[] = [];
   for (;;) {
@@ -29,7 +29,8 @@ export function advance(core: RunCore, nowMs: number): SagaEvent[] {
       core.apply(each);
       events.push(each);
     }
-    // Its history is written first: a saga that never waits would go round here for ever.
+    // Stops so that the round is written. Otherwise a saga that never waits would loop here
+    // forever.
     if (isNewRound) return events;
   }
 }
@@ -66,7 +67,7 @@ function begin(action: Begin, core: RunCore, nowMs: number): SagaEvent {
   }
 }
 
-/** Calls the saga's own functions, which see nothing but what is recorded. */
+/** Calls the user's callbacks, which see only recorded data. */
 function begun({ step, node, scope }: Begin, core: RunCore, nowMs: number): SagaEvent {
   const { input, results } = scope;
   const ask = (callback: (context: never) => unknown): unknown =>

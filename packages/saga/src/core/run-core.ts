@@ -1,18 +1,19 @@
 /**
- * One saga as its history tells it: events in, next actions out. No timer, no promise, no chance.
+ * The pure state machine of one saga: events in, next actions out. It uses no timers, promises or
+ * randomness.
  *
- * `apply()` adds an event if it is one that can follow, and `next()` says what can be done now. So
- * a replay is a fold over the history, and a crash loses nothing but the attempts that ran.
+ * `apply()` validates and applies an event, and `next()` returns the available actions. Replay is a
+ * fold over the history, so a crash loses only the attempts in flight.
  *
  * Invariants:
- *  1. A step runs only when every step before it has ended.
- *  2. Once a saga has turned back, no further step runs.
- *  3. A step is compensated after all steps that followed it, parallel branches side by side. It is
- *     compensated if it has ended, and also if nobody knows whether it took place.
- *  4. A saga does not turn back once its pivot has ended.
- *  5. A step that is running when the saga turns back ends before it is compensated.
+ *  1. A step runs only after all preceding steps have completed.
+ *  2. No step starts after compensation has begun.
+ *  3. A step is compensated after all steps that followed it; parallel branches concurrently. It is
+ *     compensated if it completed or if its outcome is unknown.
+ *  4. Compensation never begins after the pivot has completed.
+ *  5. A step that is running when compensation begins finishes before it is compensated.
  *
- * Cost: a walk over the definition for each event. Memory: a small object for each step reached.
+ * Cost: one walk over the definition per event. Memory: a small object per step reached.
  */
 import { type Definition, isEndless } from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
@@ -30,25 +31,25 @@ import { type SagaRules, sagaRules } from './safety-rules.ts';
 type Event<Type extends SagaEvent['type']> = Extract<SagaEvent, { readonly type: Type }>;
 type Found<Does extends Action['do']> = Extract<Action, { readonly do: Does }>;
 
-/** The saga itself among the scopes; a step has a name. */
+/** The scope key of the top-level saga. Sub-sagas use their step name. */
 const ROOT = '';
 
 export class RunCore {
   definition: Definition;
   readonly id: string;
-  /** How often it has begun: more than once where it continues as new. */
+  /** The round number, incremented by `continueAsNew`. */
   round = 0;
   firstInput: unknown;
   startedAtMs = 0;
-  /** The program that works on it: the one that began it, or took it over. */
+  /** The worker that started the saga or took it over. */
   owner: string | undefined;
   direction: 'forward' | 'backward' = 'forward';
-  /** Why it turned back, or was given up. */
+  /** Why it began compensation or was abandoned. */
   cause: RecordedError | undefined;
   ending: Ending | undefined;
   endedAtMs = 0;
   isPastPivot = false;
-  /** Why nobody could go on with it, until an operator says that somebody can. */
+  /** Why no worker could run it. Cleared when an operator retries. */
   stranded: RecordedError | undefined;
 
   readonly rules: SagaRules;
@@ -56,11 +57,11 @@ export class RunCore {
   readonly undoing: Map<string, Attempts> = new Map();
   readonly scopes: Map<string, Scope> = new Map();
   readonly signals: Map<string, unknown> = new Map();
-  /** The definition with which its next round begins. */
+  /** The definition for the next round. */
   readonly successor: Definition;
-  /** Characters of JSON in the signals of this round, where there are more rounds to come. */
+  /** The JSON length of this round's signals. Counted only for sagas that continue as new. */
   signalLength = 0;
-  /** Signals that came when their step had one already: for the rounds to come. */
+  /** Signals for a step that already had one, buffered for later rounds. */
   #later: Event<'signalled'>[] = [];
   #next: readonly Action[] | undefined;
 
@@ -84,12 +85,12 @@ export class RunCore {
     return this.scopes.get(ROOT)?.input;
   }
 
-  /** What the steps have returned, by their names. */
+  /** The results of the steps, by step name. */
   get results(): Readonly<Record<string, unknown>> {
     return this.scopes.get(ROOT)?.results ?? {};
   }
 
-  /** The signals that no step of this round has taken, in the order in which they came. */
+  /** The signals that this round has not consumed, in arrival order. */
   unread(): readonly SagaEvent[] {
     const signals = [...this.signals].map(([name, payload]) => {
       const isTaken = this.steps.get(name)?.status === 'ended';
@@ -100,7 +101,7 @@ export class RunCore {
     return unread.map(({ event }) => event);
   }
 
-  /** What can be done now. Empty only before the start and after the end. */
+  /** The available actions. Empty only before the start and after the end. */
   next(): readonly Action[] {
     this.#next ??= this.#decide();
     return this.#next;
@@ -119,18 +120,18 @@ export class RunCore {
     return actions;
   }
 
-  /** @throws {SagaError} `SAGA_HISTORY_MISMATCH` when this event cannot follow; nothing changes. */
+  /** @throws {SagaError} `SAGA_HISTORY_MISMATCH` if the event is invalid here; nothing changes */
   apply(event: SagaEvent): void {
     if (this.ending !== undefined) this.#reject(event, `it has ended: ${this.ending}`);
     const isStart = event.type === 'started';
     if (this.hasStarted === isStart && !(isStart && this.#isAtContinueAsNew())) {
-      this.#reject(event, 'a saga starts once, and first of all');
+      this.#reject(event, 'a saga must start exactly once, with its first event');
     }
     this.#change(event);
     this.#next = undefined;
   }
 
-  /** Whether it has come to `continueAsNew`. */
+  /** Whether the saga has reached `continueAsNew`. */
   #isAtContinueAsNew(): boolean {
     return this.next().some((action) => action.do === 'begin' && action.node.kind === 'again');
   }
@@ -176,7 +177,7 @@ export class RunCore {
       case 'finished': {
         const [action] = this.next();
         const isOver = action?.do === 'finish' && action.ending === event.ending;
-        if (!isOver) this.#reject(event, 'there is more to do');
+        if (!isOver) this.#reject(event, 'it has unfinished steps');
         this.ending = event.ending;
         this.endedAtMs = event.atMs;
         return;
@@ -187,7 +188,7 @@ export class RunCore {
     }
   }
 
-  /** For the first time, or as new: then nothing is left of the round before. */
+  /** Starts the first or a new round, discarding the state of the previous one. */
   #start({ version, input, atMs, by, round = 1, firstInput = input }: Event<'started'>): void {
     if (version === this.successor.version) this.definition = this.successor;
     this.startedAtMs = atMs;
@@ -201,7 +202,9 @@ export class RunCore {
     this.scopes.set(ROOT, { prefix: '', input, results: {} });
   }
 
-  /** The first one counts, so that a signal may be sent again; each, where there are more rounds. */
+  /**
+   * The first signal wins, so resending is idempotent. With `continueAsNew`, every signal counts.
+   */
   #receive(event: Event<'signalled'>): void {
     const isAwaited = this.steps.get(event.name)?.status !== 'ended';
     const hasMoreRounds = isEndless(this.definition.steps);
@@ -238,9 +241,9 @@ export class RunCore {
     this.steps.set(step, isUnclear ? failed : { status: 'undone' });
   }
 
-  /** From here on there is only undoing. What may be running has to end first. */
+  /** Switches to compensation. Steps that may be running must finish first. */
   #startCompensation(event: SagaEvent, cause: RecordedError): void {
-    if (this.direction === 'backward') this.#reject(event, 'it is being undone already');
+    if (this.direction === 'backward') this.#reject(event, 'it is already compensating');
     const isPivotRunning = this.next().some((action) => {
       return action.do === 'run' && action.node.isPivot && event.type !== 'failed';
     });
@@ -259,10 +262,10 @@ export class RunCore {
     this.direction = 'backward';
   }
 
-  /** The process that worked on it is gone, and with it what it was running. */
+  /** Handles a takeover: the attempts in flight were lost with the previous worker. */
   #resume(atMs: number): void {
     for (const action of this.next()) {
-      // A transaction that was not recorded has not happened.
+      // An unrecorded transaction was rolled back, so only a plain step has an unknown outcome.
       const isUnclear = 'node' in action && action.node?.kind === 'step';
       if (action.do === 'settle') {
         const lost = { status: 'failed', isUnclear, attempts: 1, atMs: 0 } as const;
@@ -275,7 +278,7 @@ export class RunCore {
     }
   }
 
-  /** What an operator decides about steps that are parked. */
+  /** Applies an operator's resolution of parked steps. */
   #applyOperatorAction(event: Event<'retried' | 'skipped' | 'abandoned'>): void {
     if (event.type === 'abandoned') {
       this.cause = { name: 'Abandoned', message: event.reason };
@@ -283,7 +286,7 @@ export class RunCore {
       this.endedAtMs = event.atMs;
     } else if (event.type === 'skipped') {
       const { node } = this.#expect(event, 'ask');
-      if (node === undefined) this.#reject(event, 'it is not one step that it waits for');
+      if (node === undefined) this.#reject(event, 'it is not parked at a single step');
       if (this.direction === 'backward') this.steps.set(event.step, { status: 'undone' });
       else this.#keep(event.step, event.result);
       if (node.kind === 'step' && node.isPivot) this.isPastPivot = true;
@@ -301,7 +304,7 @@ export class RunCore {
     }
   }
 
-  /** Waits, choices and inner sagas: what has no effect outside. */
+  /** Applies an event without side effects: a wait, a choice or a sub-saga boundary. */
   #applyInternal(
     event: Event<'chosen' | 'entered' | 'left' | 'waiting' | 'woke' | 'received'>,
   ): void {
@@ -340,7 +343,7 @@ export class RunCore {
     }
   }
 
-  /** The step has ended; those after it see its result. */
+  /** Marks a step as completed and makes its result visible to later steps. */
   #keep(step: string, result: unknown): void {
     this.steps.set(step, { status: 'ended' });
     if (result === undefined) return;
@@ -357,14 +360,14 @@ export class RunCore {
   ): Found<Does> {
     const action = this.next().find((each) => 'step' in each && each.step === event.step);
     if (action === undefined || !(does as readonly string[]).includes(action.do)) {
-      this.#reject(event, `that is not what step '${event.step}' is waiting for`);
+      this.#reject(event, `step '${event.step}' does not expect this event`);
     }
     return action as Found<Does>;
   }
 
   #reject(event: SagaEvent, why: string): never {
     const step = 'step' in event ? event.step : undefined;
-    const what = `saga '${this.id}' cannot go on with '${event.type}': ${why}`;
+    const what = `saga '${this.id}' cannot accept '${event.type}': ${why}`;
     throw new SagaError('SAGA_HISTORY_MISMATCH', what, { id: this.id, step });
   }
 }

@@ -1,25 +1,25 @@
 /**
- * The decisions on which the safety of a saga rests, one function each. Tests replace one at a time
- * and have to notice.
+ * The safety conditions of a saga, one function each. Mutation tests replace them one at a time and
+ * must detect it.
  */
 import type { Node, Sequence } from '../definition/steps.ts';
 
 export const sagaRules = {
-  /** Steps that followed one another are undone from the last to the first. */
+  /** Sequential steps are compensated in reverse order. */
   undoOrder: (steps: Sequence): Iterable<Node> => [...steps].reverse(),
 
-  /** Past its pivot a saga only goes forward; and while the pivot runs, nobody knows. */
+  /** Compensation is impossible after the pivot, and while the pivot's outcome is unknown. */
   mayTurnBack: (isPastPivot: boolean, isPivotRunning: boolean): boolean => {
     return !isPastPivot && !isPivotRunning;
   },
 
-  /** A step that failed is undone, too, unless it is known that no attempt had an effect. */
+  /** A failed step is compensated too, unless no attempt can have had an effect. */
   needsUndoing: (isRefused: boolean, isUnclear: boolean): boolean => isUnclear || !isRefused,
 
-  /** A step that is running when the saga turns back has to end before it is undone. */
+  /** A running step must finish before it is compensated. */
   awaitsRunningSteps: (): boolean => true,
 
-  /** Where a saga continues as new, the signals go over that no step has taken. */
+  /** `continueAsNew` carries unconsumed signals over to the next round. */
   goesOver: (isTaken: boolean): boolean => !isTaken,
 };
 

@@ -1,47 +1,47 @@
 /**
- * The programs that share a journal, as its records tell of them: who is alive, and who looks after
- * the sagas of those that are not.
+ * Failure detector for workers that share a journal. Tracks which workers are alive, and which have
+ * taken over the sagas of dead ones.
  *
- * Each program says now and then that it is alive. One takes another for dead when it has said so
- * itself `MISSED` times since it last heard of the other, in the order of the journal. So no clocks
- * are compared, and a program that stood still has to catch up before it can judge.
+ * Each worker appends periodic heartbeats. A worker considers another dead when `MISSED` of its own
+ * heartbeats follow the other's last one in journal order. No clocks are compared, and a worker
+ * that was paused must catch up before it can suspect another.
  *
- * Invariant: a program's sagas have one that looks after them, since to inherit them is a record
- * that expects the version at which the former one was last heard of.
+ * Invariant: a worker's sagas have one owner, because a takeover is a conditional append that
+ * expects the last seen version of the dead worker's stream.
  */
 
-/** What is said of a program, in a stream that has its name. */
+/** A record in a worker's stream. */
 export type MemberEvent =
-  /** Said again now and then, as old records are cleared away. */
+  /** Repeated periodically, because retention removes old records. */
   | { readonly type: 'joined'; readonly sagas: readonly string[] }
   | { readonly type: 'alive' }
   /** `isCutOff`: steps were still running. */
   | { readonly type: 'left'; readonly isCutOff?: boolean }
-  /** Its sagas are those of another program now. */
+  /** Another worker has taken over its sagas. */
   | { readonly type: 'inherited'; readonly by: string }
-  /** Somebody else has added to the history of a saga that it works on. */
+  /** Notification that another worker has appended to the history of a saga that it owns. */
   | { readonly type: 'told'; readonly id: string }
-  /** Nothing is left of it. */
+  /** The worker's stream was deleted. */
   | { readonly type: '$deleted' };
 
 interface Member {
   readonly name: string;
   version: number;
-  /** How often this program had spoken when the other one last did. */
+  /** This worker's heartbeat count at the time of that worker's last heartbeat. */
   heardAt: number;
   hasLeft: boolean;
-  /** Whether all of its steps had ended when it left. */
+  /** Whether all its steps had finished when it left. */
   isIdle: boolean;
   heir: string | undefined;
-  /** The definitions that it works with. */
+  /** The saga definitions that it has registered. */
   sagas: readonly string[];
 }
 
-/** A program speaks three times during a lease, so this is as long as one lease at least. */
+/** There are three heartbeats per lease, so this many span at least one lease. */
 const MISSED = 4;
 /**
- * When a program has been missed so often, its sagas are also inherited by one that does not know
- * all of their definitions. That one parks them, with a sentence, for somebody to see.
+ * After this many missed heartbeats, even a worker that lacks some of the definitions takes over.
+ * It parks those sagas with an error message, so that an operator notices them.
  */
 const LONG_MISSED = 4 * MISSED;
 
@@ -51,7 +51,7 @@ export class WorkerLiveness {
   readonly #members = new Map<string, Member>();
   #heartbeats = 0;
 
-  /** @param sagas the definitions that this program works with */
+  /** @param sagas the saga definitions that this worker has registered */
   constructor(self: string, sagas: readonly string[]) {
     this.self = self;
     this.#sagas = new Set(sagas);
@@ -78,35 +78,35 @@ export class WorkerLiveness {
     }
   }
 
-  /** Whether this program was heard of, and so all that was said before it joined. */
+  /** Whether this worker has read its own join record, and thus all earlier records. */
   get hasJoined(): boolean {
     return this.#heartbeats > 0;
   }
 
-  /** Whether another program has taken this one for dead, and has its sagas now. */
+  /** Whether another worker has declared this one dead and taken over its sagas. */
   get isDisplaced(): boolean {
     const self = this.#members.get(this.self);
     return this.hasJoined && (self === undefined || self.heir !== undefined);
   }
 
-  /** Those whose sagas this program looks after, itself included. */
+  /** The workers whose sagas this one is responsible for, including itself. */
   get names(): readonly string[] {
     const inherited = [...this.#members.values()].filter(({ heir }) => heir === this.self);
     return [this.self, ...inherited.map(({ name }) => name)];
   }
 
-  /** Whether this program has let all of its steps end. */
+  /** Whether the named worker let all its steps finish before it left. */
   isIdle(name: string): boolean {
     return this.#members.get(name)?.isIdle === true;
   }
 
-  /** Who looks after the sagas of this program; undefined when nobody does. */
+  /** The live worker that is responsible for the named worker's sagas, if any. */
   currentOwnerOf(name: string): string | undefined {
     const owner = this.#members.get(name)?.heir ?? name;
     return this.#isAlive(owner) ? owner : undefined;
   }
 
-  /** Those whose sagas nobody looks after, and this program can. */
+  /** The workers whose sagas have no live owner and can be taken over by this one. */
   orphans(): readonly { readonly name: string; readonly version: number }[] {
     return [...this.#members.values()].filter(({ name, heardAt, heir, sagas }) => {
       if (this.currentOwnerOf(name) !== undefined) return false;

@@ -1,6 +1,6 @@
 /**
- * Makes and checks the steps of a saga. Each method returns a new saga, so one can be the beginning
- * of several.
+ * Builds and validates saga definitions. Each method returns a new immutable saga, so several sagas
+ * can share a prefix.
  */
 import {
   argument,
@@ -30,14 +30,14 @@ import {
 
 export interface SagaOptions {
   /**
-   * Raise it when you change the steps. Sagas that run go on with the version they began with, so
-   * keep that one registered until none is left. @default 1
+   * Increment it when you change the steps. A running saga keeps its version, so keep old versions
+   * registered until their sagas have ended. @default 1
    */
   readonly version?: number | undefined;
 }
 
 const DEFAULT_TIMEOUT_MS = 60_000;
-/** The longest wait; a date that JavaScript can still show is further away. */
+/** The longest wait, chosen so that its end is still a valid `Date`. */
 const MAX_MS = 100 * 365 * 86_400_000;
 
 const RETRY: Fields<RetryPolicy> = {
@@ -51,21 +51,21 @@ export const retryKind: Validator<RetryPolicy> = validator<RetryPolicy>(
   (value) => value !== null && typeof value === 'object',
 );
 export const duration: Validator<number> = number(0, MAX_MS);
-/** Not 0, which elsewhere means "for ever": every step would be told to stop as it begins. */
+/** Rejects 0, which other libraries read as "no timeout" and which would abort every step here. */
 const stepTimeout = number(1, MAX_MS);
 export const stepName: Validator<string> = validator<string>(
-  'a name of letters, digits, - and _, beginning with a letter, and none that every object has',
+  'a name of letters, digits, - and _ that starts with a letter and is not a property of every object',
   (value) => {
     return typeof value === 'string' && /^[a-zA-Z][\w-]{0,63}$/.test(value) && !(value in {});
   },
   'string',
 );
 export const undo: Validator<unknown> = validator(
-  'a function that undoes the step, or null when there is nothing to undo',
+  'a compensation function, or null if the step needs none',
   (value) => value === null || typeof value === 'function',
 );
 const pause = validator(
-  'a duration in ms, or a function that returns one at once',
+  'a duration in ms, or a synchronous function that returns one',
   (value) => syncFunction.accepts(value) || duration.accepts(value),
 );
 const branchesKind = recordOf(callable);
@@ -78,8 +78,8 @@ interface GivenStep {
 }
 
 /**
- * Begins a saga; add its steps by `step`, `pivot` and the other methods. `Input` is what it will be
- * started with, and `Tx` what its transactions get: for PostgreSQL a `PoolClient` of `pg`.
+ * Defines a saga. Add steps with `step`, `pivot` and the other methods. `Input` is the type of its
+ * input, and `Tx` that of its transactions: for PostgreSQL, a `PoolClient` of `pg`.
  */
 export function saga<Input = void, Tx = Transaction>(
   name: string,
@@ -90,14 +90,14 @@ export function saga<Input = void, Tx = Transaction>(
   return new Builder(name, version, []) as unknown as Saga<Input, object, Tx>;
 }
 
-/** Not `instanceof`: `require` loads another copy of this package than `import`. */
+/** A brand instead of `instanceof`, because `require` and `import` load different copies. */
 export const IS_SAGA: unique symbol = Symbol.for('@ds/saga');
 
 function isBuilder(value: unknown): value is Builder {
   return (value as Partial<Builder> | null | undefined)?.[IS_SAGA] === true;
 }
 
-/** In what kind of branch steps are; the outermost `parallel` counts. */
+/** The kind of enclosing branch. Any enclosing `parallel` takes precedence. */
 type Within = 'parallel' | 'choice' | undefined;
 
 class Builder implements Definition {
@@ -105,7 +105,7 @@ class Builder implements Definition {
   readonly version: number;
   readonly steps: Sequence;
   readonly [IS_SAGA] = true;
-  /** Whether these are steps after a pivot. */
+  /** Whether the saga is past its pivot. */
   readonly isDecided: boolean;
   readonly #within: Within;
 
@@ -133,10 +133,14 @@ class Builder implements Definition {
   pivot(name: string, options: GivenStep): Builder {
     checkName(name);
     if (this.isDecided) {
-      throw new TypeError(`pivot '${name}': a saga has one pivot, and '${this.name}' has it`);
+      throw new TypeError(
+        `pivot '${name}': saga '${this.name}' already has a pivot, and only one pivot is allowed`,
+      );
     }
     if (this.#within) {
-      throw new TypeError(`pivot '${name}': a pivot cannot stand in a branch; put it behind them`);
+      throw new TypeError(
+        `pivot '${name}': a pivot must not be in a branch; put it after the branches`,
+      );
     }
     return this.#addStep('step', name, options, true);
   }
@@ -172,21 +176,27 @@ class Builder implements Definition {
 
   include(name: string, saga: Builder, input: () => unknown): Builder {
     const who = `include '${checkName(name)}'`;
-    if (!isBuilder(saga)) throw new TypeError(`${who}: the second argument is a saga`);
-    argument(`${who}: the function that gives its input`, input, syncFunction);
+    if (!isBuilder(saga)) throw new TypeError(`${who}: the second argument must be a saga`);
+    argument(`${who}: the input function`, input, syncFunction);
     if (this.isDecided || saga.isDecided) {
-      throw new TypeError(`${who}: a saga is included before the pivot, and has none itself`);
+      throw new TypeError(
+        `${who}: an included saga must come before the pivot and must not have a pivot itself`,
+      );
     }
     if (isEndless(saga.steps)) {
-      throw new TypeError(`${who}: a saga that continues as new has no end to wait for; start it`);
+      throw new TypeError(
+        `${who}: a saga that continues as new never ends and cannot be included; start it separately`,
+      );
     }
     return this.#add({ kind: 'saga', name, input, saga: saga.name, steps: saga.steps });
   }
 
   continueAsNew(input: () => unknown): Builder {
-    argument('continueAsNew: the function that gives the next input', input, syncFunction);
+    argument('continueAsNew: the input function', input, syncFunction);
     if (this.#within === 'parallel') {
-      throw new TypeError('continueAsNew cannot stand in a parallel branch; put it behind them');
+      throw new TypeError(
+        'continueAsNew must not be in a parallel branch; put it after the branches',
+      );
     }
     return this.#add({ kind: 'again', name: 'continue as new', input });
   }
@@ -201,7 +211,7 @@ class Builder implements Definition {
     const who = `${isPivot ? 'pivot' : kind} '${checkName(name)}'`;
     if (isDecided && (given as GivenStep | undefined)?.compensate !== undefined) {
       const where = isPivot ? 'is the pivot' : 'comes after the pivot';
-      throw new TypeError(`${who} ${where}, so it is never undone: leave out compensate`);
+      throw new TypeError(`${who} ${where}, so it is never compensated; remove compensate`);
     }
     const { run, compensate, retry, timeoutMs } = checkOptions<GivenStep>(who, given, {
       run: required(callable),
@@ -225,7 +235,7 @@ class Builder implements Definition {
 
   #add(node: Node, isDecided = this.isDecided): Builder {
     if (this.steps.at(-1)?.kind === 'again') {
-      throw new TypeError('continueAsNew begins the saga again: no step can come after it');
+      throw new TypeError('continueAsNew restarts the saga, so no step can come after it');
     }
     const steps = [...this.steps, node];
     const names = new Set<string>();
@@ -252,11 +262,14 @@ class Builder implements Definition {
       const empty = new Builder(this.name, this.version, [], options);
       const branch = (build as (branch: Builder) => unknown)(empty);
       if (!isBuilder(branch)) {
-        throw new TypeError(`${who}: branch '${name}' has to return its last step, as in b.step()`);
+        throw new TypeError(
+          `${who}: branch '${name}' must return its last step, as in (b) => b.step(...)`,
+        );
       }
       built[name] = branch.steps;
     }
-    if (Object.keys(built).length === 0) throw new TypeError(`${who} needs a branch`);
+    if (Object.keys(built).length === 0)
+      throw new TypeError(`${who} must have at least one branch`);
     return built;
   }
 }
@@ -265,7 +278,7 @@ function checkName(name: string): string {
   return argument("a step's name", name, stepName);
 }
 
-/** Steps of the branches are among them: a saga's results lie side by side. */
+/** Yields the step names, including those in branches, since all results share one namespace. */
 function* namesIn(steps: Sequence): Generator<string> {
   for (const node of steps) {
     if (node.kind !== 'parallel' && node.kind !== 'again') yield node.name;
@@ -274,8 +287,8 @@ function* namesIn(steps: Sequence): Generator<string> {
   }
 }
 
-/** What `openSagas` and `start` take. */
+/** Validates a definition passed to `openSagas` or `start`. */
 export const sagaKind: Validator<Definition> = validator<Definition>(
-  'a saga, as saga() makes it',
+  'a saga created by saga()',
   isBuilder,
 );

@@ -1,16 +1,16 @@
 /**
- * A saga as a Mermaid flowchart, which GitHub and most wikis draw. With the status of one that was
- * started, each step shows how far it has come.
+ * Renders a saga as a Mermaid flowchart, which GitHub and most wikis display. Given a saga's
+ * status, it colours each step by its progress.
  */
 import { argument, validator } from '@ds/internal';
 import { isChoreography, type Service } from '../choreography/choreography.ts';
 import { sagaKind } from './builder.ts';
 import type { Definition, Node, Sequence } from './steps.ts';
 
-/** How far a step has come. */
+/** The progress of a step. */
 export type StepProgress = 'ended' | 'running' | 'waiting' | 'failed' | 'parked' | 'undone';
 
-/** What `toMermaid` needs of `sagas.show(id)`. */
+/** The part of `sagas.describe(id)` that `toMermaid` needs. */
 export interface SagaProgress {
   readonly steps: Readonly<Record<string, StepProgress>>;
   readonly direction?: 'forward' | 'backward' | undefined;
@@ -25,7 +25,7 @@ const STYLES: Readonly<Record<StepProgress, string>> = {
   undone: 'fill:#e0e0e0,stroke:#707070,color:#000',
 };
 
-/** A step's outline tells what it is: these stand before and after its label. */
+/** The Mermaid delimiters of the node shape for each kind of step. */
 const SHAPES: Readonly<Record<Exclude<Node['kind'], 'parallel'>, readonly [string, string]>> = {
   step: ['["', '"]'],
   transaction: ['[("', '")]'],
@@ -36,13 +36,13 @@ const SHAPES: Readonly<Record<Exclude<Node['kind'], 'parallel'>, readonly [strin
   again: ['("', '")'],
 };
 
-const progressKind = validator<SagaProgress>('what sagas.show() gives', (value) => {
+const progressKind = validator<SagaProgress>('the result of sagas.describe()', (value) => {
   const { steps } = (value ?? {}) as Partial<SagaProgress>;
   const isKnown = (state: unknown): boolean => typeof state === 'string' && state in STYLES;
   return typeof steps === 'object' && steps !== null && Object.values(steps).every(isKnown);
 });
 
-/** Where a drawing goes on: an arrow from each of these boxes, with its label. */
+/** The dangling edges of the flowchart so far: a source node and a label each. */
 type Ends = readonly { readonly from: string; readonly label: string }[];
 
 export function toMermaid(saga: Definition, status?: SagaProgress): string {
@@ -86,7 +86,7 @@ class Drawing {
     return steps.reduce((ends, node) => this.#node(node, prefix, ends), start);
   }
 
-  /** Each service behind the one on whose event it acts; its box shows how far that has come. */
+  /** Draws each service after the one whose event it consumes, coloured by its progress. */
   services(services: readonly Service[], isUndone: boolean): Ends {
     const emitters = new Map([['started', 'start']]);
     for (const { name, on, emits } of services) {

@@ -1,9 +1,9 @@
 /**
- * A saga as its author writes it: a list of steps, each typed by those before it.
+ * The typed builder API of a saga: a list of steps, each typed by the results of earlier ones.
  *
- * Before the pivot each step says how it is undone. The pivot is the step with which the saga is
- * decided. After it there is only the way forward, and so no `compensate`: the types know, and for
- * plain JavaScript the same is checked here.
+ * Each step before the pivot declares its compensation. The pivot is the point of no return, so it
+ * and later steps have no `compensate`. The types enforce this, and builder.ts checks it at run
+ * time.
  */
 import type { Transaction } from '@ds/storage';
 import type {
@@ -17,19 +17,19 @@ import type {
 
 export interface StepOptions<Input, Results, Result> {
   /**
-   * Has an effect elsewhere: calls a service, writes to a database, sends mail. Returns what JSON
-   * can hold. It may run more than once: see `idempotencyKey`. Throw a `Refusal` when nothing has
-   * happened and trying again is useless.
+   * Performs an external effect, such as a service call, and returns JSON data. It runs at least
+   * once: see `idempotencyKey`. Throw a `NonRetryableError` if it had no effect and a retry is
+   * pointless.
    */
   readonly run: (context: StepContext<Input, Results>) => Result | Promise<Result>;
   readonly retry?: RetryPolicy | undefined;
-  /** After this long the step's signal is aborted, and the attempt has failed. @default 60_000 */
+  /** After this time the attempt's signal is aborted. @default 60_000 */
   readonly timeoutMs?: number | undefined;
 }
 
 export interface ReversibleStepOptions<Input, Results, Result>
   extends StepOptions<Input, Results, Result> {
-  /** Undoes the step. Null says that there is nothing to undo. */
+  /** Reverses the step. Null declares that it needs no compensation. */
   readonly compensate: ((context: StepContext<Input, Results> & Outcome<Result>) => unknown) | null;
 }
 
@@ -38,15 +38,15 @@ type InTime<Tx, Result> = Tx extends Transaction ? never : Promise<Result>;
 
 export interface TransactionOptions<Input, Results, Result, Tx> {
   /**
-   * Reads and changes your own data, in one commit with the saga's history: exactly once. In an
-   * embedded store it is synchronous. What it throws takes all of it back, and the saga turns back.
+   * Reads and writes your data atomically with the saga's history, and so exactly once. Must be
+   * synchronous in an embedded store. If it throws, it is rolled back and the saga compensates.
    */
   readonly run: (context: TransactionContext<Input, Results, Tx>) => Result | InTime<Tx, Result>;
 }
 
 export interface ReversibleTransactionOptions<Input, Results, Result, Tx>
   extends TransactionOptions<Input, Results, Result, Tx> {
-  /** Undoes the step, also exactly once. Null says that there is nothing to undo. */
+  /** Reverses the step, also exactly once. Null declares that it needs no compensation. */
   readonly compensate:
     | ((
         context: TransactionContext<Input, Results, Tx> & Outcome<Result>,
@@ -55,13 +55,13 @@ export interface ReversibleTransactionOptions<Input, Results, Result, Tx>
 }
 
 export interface SignalOptions<Payload> {
-  /** After this long the saga goes on without the signal. @default never */
+  /** After this time the saga continues without the signal. @default no timeout */
   readonly timeoutMs?: number | undefined;
-  /** Refuses a payload by throwing, at whoever sent it; returns what the step results in. */
+  /** Validates a payload and returns the step's result. An exception is passed to the sender. */
   readonly check?: ((payload: unknown) => Payload) | undefined;
 }
 
-/** `Results` and what a step of this name returns. */
+/** `Results` extended with the result of the step `Name`. */
 export type With<Results, Name extends string, Result> = Results & {
   readonly [Key in Name]: Result;
 };
@@ -76,31 +76,31 @@ type ResultsOf<B> = {
     : never;
 }[keyof B];
 
-/** Only for the compiler: what a saga takes, and what comes of it. */
+/** Phantom type that carries a saga's input and result types. */
 export interface Typed<Input, Results> {
   readonly types?: { readonly input: (input: Input) => void; readonly results: Results };
 }
 
-/** A saga that has no pivot yet: all that it has done can be undone. */
+/** A saga before its pivot, whose steps can all be compensated. */
 export interface Saga<Input = void, Results = object, Tx = Transaction>
   extends Definition,
     Typed<Input, Results> {
-  /** A step with an effect elsewhere. */
+  /** Adds a step with an external effect. */
   step<Name extends string, Result>(
     name: Name,
     options: ReversibleStepOptions<Input, Results, Result>,
   ): Saga<Input, With<Results, Name, Result>, Tx>;
-  /** A step that changes your own data in the store of the journal. */
+  /** Adds a step that changes your data in the journal's store. */
   transaction<Name extends string, Result>(
     name: Name,
     options: ReversibleTransactionOptions<Input, Results, Result, Tx>,
   ): Saga<Input, With<Results, Name, Result>, Tx>;
-  /** The step with which the saga is decided: once it has ended, there is no way back. */
+  /** Adds the point of no return. Once it has completed, the saga is never compensated. */
   pivot<Name extends string, Result>(
     name: Name,
     options: StepOptions<Input, Results, Result>,
   ): DecidedSaga<Input, With<Results, Name, Result>, Tx>;
-  /** Goes on after this long, over any number of restarts. */
+  /** Adds a durable timer, which survives restarts. */
   sleep(
     name: string,
     durationMs: number | ((context: Context<Input, Results>) => number),
@@ -110,11 +110,11 @@ export interface Saga<Input = void, Results = object, Tx = Transaction>
     name: Name,
     options?: SignalOptions<Payload>,
   ): Saga<Input, With<Results, Name, Payload | undefined>, Tx>;
-  /** Branches side by side. The saga goes on when all have ended. */
+  /** Runs branches concurrently, and continues when all have completed. */
   parallel<B extends Branches<Saga<Input, Results, Tx>, Saga<Input, object, Tx>>>(
     branches: B,
   ): Saga<Input, Results & Union<ResultsOf<B>>, Tx>;
-  /** One branch of several: the one that `choose` names. */
+  /** Runs the branch whose name `choose` returns. */
   choice<
     Name extends string,
     B extends Branches<Saga<Input, Results, Tx>, Saga<Input, object, Tx>>,
@@ -123,20 +123,20 @@ export interface Saga<Input = void, Results = object, Tx = Transaction>
     choose: (context: Context<Input, Results>) => keyof B & string,
     branches: B,
   ): Saga<Input, With<Results, Name, keyof B & string> & Partial<Union<ResultsOf<B>>>, Tx>;
-  /** Another saga as a part of this one. When it turns back, so does this one. */
+  /** Includes another saga as a sub-saga. If that one compensates, so does this one. */
   include<Name extends string, InnerInput, InnerResults>(
     name: Name,
     saga: Saga<InnerInput, InnerResults, Tx>,
     input: (context: Context<Input, Results>) => InnerInput,
   ): Saga<Input, With<Results, Name, InnerResults>, Tx>;
   /**
-   * Begins again for ever, each time with the input that this function gives and a fresh history.
-   * Signals that no step has taken yet go over. To end, put it into one branch of a `choice`.
+   * Restarts the saga with the returned input and a fresh history. Unconsumed signals carry over.
+   * To let the saga end, put this in one branch of a `choice`.
    */
   continueAsNew(input: (context: Context<Input, Results>) => Input): Saga<Input, Results, Tx>;
 }
 
-/** A saga past its pivot: it goes forward, as often as it takes. */
+/** A saga past its pivot. Failed steps are retried or parked, never compensated. */
 export interface DecidedSaga<Input, Results, Tx = Transaction>
   extends Definition,
     Typed<Input, Results> {
@@ -167,7 +167,7 @@ export interface DecidedSaga<Input, Results, Tx = Transaction>
     choose: (context: Context<Input, Results>) => keyof B & string,
     branches: B,
   ): DecidedSaga<Input, With<Results, Name, keyof B & string> & Partial<Union<ResultsOf<B>>>, Tx>;
-  /** As before the pivot. The next round can be undone again, until its own pivot. */
+  /** As in {@link Saga}. The next round can be compensated until it reaches its own pivot. */
   continueAsNew(
     input: (context: Context<Input, Results>) => Input,
   ): DecidedSaga<Input, Results, Tx>;

@@ -1,61 +1,60 @@
 /**
- * What a saga is made of. These are the parts as the core sees them; `saga.ts` gives them their
- * types and checks them.
+ * The nodes of a saga definition as the core sees them. `saga.ts` types them and `builder.ts`
+ * validates them.
  */
 import type { StreamWrite } from '@ds/journal';
 
-/** What every function of a saga is told. */
+/** The argument of every saga callback. */
 export interface Context<Input, Results> {
   readonly input: Input;
-  /** What the steps before have returned, by their names. */
+  /** The results of earlier steps, by step name. */
   readonly results: Results;
 }
 
-/** What a step is told that has its effect elsewhere. */
+/** The argument of a step with an external effect. */
 export interface StepContext<Input, Results> extends Context<Input, Results> {
-  /** Aborted when the step has taken longer than its `timeoutMs`, and when the saga turns back. */
+  /** Aborted when the attempt exceeds `timeoutMs`, or when the saga begins compensation. */
   readonly signal: AbortSignal;
   /**
-   * The same at every attempt, and different for each step of each saga, and of each of its rounds.
-   * Hand it to the service that you call: after a crash nobody knows whether the last attempt has
-   * reached it.
+   * Stable across attempts, and unique per saga, step and round. Pass it to the service that you
+   * call, because after a crash the outcome of the last attempt is unknown.
    */
   readonly idempotencyKey: string;
-  /** From 1. */
+  /** The attempt number, from 1. */
   readonly attempt: number;
 }
 
-/** What a step is told that commits with the saga's history. */
+/** The argument of a step that commits with the saga's history. */
 export interface TransactionContext<Input, Results, Tx> extends Context<Input, Results> {
-  /** Reads and changes your own data. All of it counts together with the end of the step. */
+  /** Reads and writes your data, atomically with the step's completion. */
   readonly tx: Tx;
 }
 
-/** What a compensation is told besides. */
+/** The additional argument of a compensation. */
 export interface Outcome<Result> {
-  /** What the step returned; undefined where nobody knows whether it took place. */
+  /** The step's result; undefined if its outcome is unknown. */
   readonly result: Result | undefined;
 }
 
 export interface RetryPolicy {
-  /** How often a step is tried, the first time included. @default 5; 20 after the pivot */
+  /** Maximum attempts, including the first. @default 5; 20 from the pivot on */
   readonly attempts?: number | undefined;
-  /** The first wait is up to this long; each further one up to twice as long. @default 100 */
+  /** Upper bound of the first backoff, doubled for each retry, with full jitter. @default 100 */
   readonly initialMs?: number | undefined;
-  /** No wait is longer. @default 600_000 */
+  /** Upper bound of any backoff. @default 600_000 */
   readonly maxMs?: number | undefined;
-  /** Whether it is worth trying again after this error. @default always */
+  /** Returns whether an error is retryable. @default always */
   readonly when?: ((error: unknown) => boolean) | undefined;
 }
 
 type Callback = (context: never) => unknown;
 
-/** A step has its effect elsewhere, a transaction in the store of the journal. */
+/** A `step` has an external effect; a `transaction` changes the journal's store. */
 export interface StepNode {
   readonly kind: 'step' | 'transaction';
   readonly name: string;
   readonly run: Callback;
-  /** Undefined where there is nothing to undo. */
+  /** Undefined if the step needs no compensation. */
   readonly compensate: Callback | undefined;
   readonly isPivot: boolean;
   readonly retry: RetryPolicy;
@@ -87,7 +86,7 @@ export interface ParallelNode {
   readonly branches: Readonly<Record<string, Sequence>>;
 }
 
-/** Another saga as a part of this one: with its own input and results, in the same history. */
+/** A sub-saga: it has its own input and results, but shares the parent's history. */
 export interface SubSagaNode {
   readonly kind: 'saga';
   readonly name: string;
@@ -96,10 +95,10 @@ export interface SubSagaNode {
   readonly steps: Sequence;
 }
 
-/** The saga begins again, with this input and a fresh history. Nothing comes after it. */
+/** `continueAsNew`: restarts the saga with a fresh history. Always the last node. */
 export interface AgainNode {
   readonly kind: 'again';
-  /** No other step can have this name. */
+  /** Not a valid step name, so it cannot collide with one. */
   readonly name: 'continue as new';
   readonly input: Callback;
 }
@@ -113,10 +112,10 @@ export type Node =
   | SubSagaNode
   | AgainNode;
 
-/** Parts that follow one another. */
+/** Nodes that run in order. */
 export type Sequence = readonly Node[];
 
-/** Whether a saga of these steps may begin again. */
+/** Whether the steps contain `continueAsNew`. */
 export function isEndless(steps: Sequence): boolean {
   return steps.some((node) => {
     return node.kind === 'choice'
@@ -125,13 +124,13 @@ export function isEndless(steps: Sequence): boolean {
   });
 }
 
-/** A saga as the core sees it. */
+/** The untyped definition of a saga. */
 export interface Definition {
   readonly name: string;
   readonly version: number;
   readonly steps: Sequence;
-  /** What others are told, in the same commit, when an operator gives this saga up. */
+  /** A write that notifies other sagas, in the same commit, when an operator abandons this one. */
   readonly farewell?: ((id: string) => StreamWrite) | undefined;
-  /** Of a service's part in a choreography: the id of the whole. */
+  /** For a service's saga: returns the id of its choreography. */
   readonly wholeOf?: ((id: string) => string) | undefined;
 }

@@ -115,7 +115,7 @@ export class ActiveRun<Tx> implements AttemptListener {
     return this.#state === 'idle' && core && indexState ? { core, indexState } : undefined;
   }
 
-  /** Whether steps may have run of which the history does not tell. */
+  /** Whether steps may have run that the history does not record. */
   get mayHaveRun(): boolean {
     return this.#core !== undefined;
   }
@@ -190,7 +190,7 @@ export class ActiveRun<Tx> implements AttemptListener {
     this.#wakeIn(1);
   }
 
-  /** Ends what is running as a crash would: it runs again when the saga is opened again. */
+  /** Stops the run as a crash would. Its attempts are repeated when the sagas are reopened. */
   halt(reason: unknown): void {
     this.#state = 'unloaded';
     this.#timer?.cancel();
@@ -202,11 +202,11 @@ export class ActiveRun<Tx> implements AttemptListener {
     return this.#core!.owner === this.#deps.ownership.name;
   }
 
-  /** Reads the history, and goes on from where it ends. */
+  /** Replays the history and resumes from its end. */
   async #load(): Promise<void> {
     if (this.#state === 'unloaded') return;
     const { histories } = this.#deps;
-    // Who has only asked can ask again. What has begun here must not be lost.
+    // A first load may fail, since its caller can retry. A reload must not lose pending results.
     const isAgain = this.#core !== undefined;
     this.#state = 'loading';
     let read: Awaited<ReturnType<typeof histories.replay>> | undefined;
@@ -227,7 +227,7 @@ export class ActiveRun<Tx> implements AttemptListener {
     this.#report(READY);
   }
 
-  /** What has come of this program's own work; that of a former owner does not count any more. */
+  /** Queues the result of local work. It is dropped if this worker no longer owns the saga. */
   #enqueueIfOwner(event: () => SagaEvent | undefined): void {
     const produce = (): readonly SagaEvent[] => {
       const produced = this.#isOwn ? event() : undefined;
@@ -282,7 +282,7 @@ export class ActiveRun<Tx> implements AttemptListener {
   /** @param applied produced again after the history has been reloaded */
   #fail(error: unknown, applied: readonly PendingEvent[] = []): void {
     this.#pending.unshift(...applied);
-    // Nor is it known whether an append has counted whose answer was lost. The history tells.
+    // After a conflict or an append with an unknown outcome, the history is the source of truth.
     if (this.#state !== 'writing') this.#stop(error);
     else if (isConflict(error)) void this.#load();
     else if (isTransient(error)) void this.#deps.histories.pause(error).then(() => this.#load());
@@ -318,9 +318,9 @@ export class ActiveRun<Tx> implements AttemptListener {
   #unload(wakeAtMs: number): RunOutcome {
     this.#state = 'unloaded';
     this.#timer?.cancel();
-    // Only where there is one to tell: making an error costs as much as a step.
+    // Creates the error only if an attempt needs it, because that costs as much as a step.
     if (this.#attempts.size > 0) {
-      const what = this.#isOwn ? 'the saga has ended' : 'another program goes on with the saga';
+      const what = this.#isOwn ? 'the saga has ended' : 'another worker has taken over the saga';
       this.#forgetAttempts(new DOMException(what, 'AbortError'));
     }
     return { type: 'unloaded', wakeAtMs };
@@ -330,7 +330,7 @@ export class ActiveRun<Tx> implements AttemptListener {
     for (const attempt of this.#attempts.values()) attempt.forget(reason);
   }
 
-  /** The saga turned back while this step was running. */
+  /** Aborts a step that was running when compensation began. */
   #settle(action: Extract<Action, { readonly do: 'settle' }>): void {
     const reason = new DOMException('the saga has turned back', 'AbortError');
     const attempt = this.#attempts.get(keyOf(this.#core!.round, { do: 'run', step: action.step }));
@@ -364,7 +364,7 @@ export class ActiveRun<Tx> implements AttemptListener {
     this.#enqueueForAttempt(attempt, event);
   }
 
-  /** An operator may have skipped a step that hangs: the next round has a call of its own. */
+  /** Ignores results from an earlier round, whose hanging step an operator may have skipped. */
   #enqueueForAttempt({ round }: Attempt, event: () => SagaEvent | undefined): void {
     this.#enqueueIfOwner(() => (round === this.#core!.round ? event() : undefined));
     this.#report(READY);
@@ -381,7 +381,7 @@ export class ActiveRun<Tx> implements AttemptListener {
       core.apply(result === undefined ? kept : { ...kept, result });
       indexState = indexStateOf(core);
       const moved = index.move(tx, this.id, this.#indexState, indexState);
-      // That of an earlier round is not to stay.
+      // Also overwrites the result of an earlier round.
       const isKept = result !== undefined || core.round > 1;
       return isKept ? [moved, index.keepResult(tx, this.id, step, result)] : [moved];
     });
@@ -392,7 +392,7 @@ export class ActiveRun<Tx> implements AttemptListener {
       this.#indexState = indexState;
     } catch (error) {
       if (transaction.thrown === undefined) {
-        // The core is ahead of the history then, which is read again.
+        // The core is now ahead of the history, so it must be reloaded.
         const fault = faultOf(error);
         if (fault === undefined) return this.#fail(error);
         this.#enqueueIfOwner(() => this.#failure(step, fault));
@@ -404,7 +404,7 @@ export class ActiveRun<Tx> implements AttemptListener {
     this.#afterWrite(READY);
   }
 
-  /** What a failed attempt comes to, as things stand now. */
+  /** Builds the event for a failed attempt from the current state. */
   #failure(step: string, error: unknown): SagaEvent | undefined {
     const action = this.#core!.next().find((each) => 'step' in each && each.step === step);
     if (action?.do !== 'run' && action?.do !== 'compensate' && action?.do !== 'settle') {
@@ -413,12 +413,12 @@ export class ActiveRun<Tx> implements AttemptListener {
     const { isPastPivot } = this.#core!;
     const nowMs = this.#deps.clock.now();
     const draw = this.#deps.random();
-    const isElsewhere = this.#deps.index.isAsynchronous;
+    const isRemote = this.#deps.index.isAsynchronous;
     const what = decideOnFailure({
       action,
       error,
       isPastPivot,
-      isRemote: isElsewhere,
+      isRemote,
       nowMs,
       draw,
     });

@@ -1,25 +1,25 @@
 /**
- * One call of a step's function, or of its compensation.
+ * One call of a step's function or of its compensation.
  *
- * An attempt ends when its function does, and not before: a step that is told to stop and goes on
- * is still running, and would otherwise run twice at once. When it does not listen at all, its saga
- * is parked, and the attempt stays known.
+ * An attempt ends only when its function settles. A step that ignores its abort signal still counts
+ * as running, or a retry would run concurrently with it. If it never settles, the saga is parked
+ * and the attempt stays registered.
  */
 import type { Timer } from '@ds/clock';
 import type { Effect } from '../core/actions.ts';
 import type { Deadlines } from './deadlines.ts';
 
-/** Hears how an attempt goes. */
+/** Receives the outcome of an attempt. */
 export interface AttemptListener {
   ended(attempt: Attempt, result: unknown): void;
   failed(attempt: Attempt, error: unknown): void;
-  /** It was told to stop, has had as long again as it had before, and is still running. */
+  /** The attempt is still running `timeoutMs` after it was aborted. */
   stuck(attempt: Attempt): void;
 }
 
 export class Attempt {
   readonly action: Effect;
-  /** Of a saga that continues as new: the one that began this attempt. */
+  /** The round in which the attempt started. */
   readonly round: number;
   readonly #listener: AttemptListener;
   readonly #deadlines: Deadlines;
@@ -42,7 +42,7 @@ export class Attempt {
     void this.#call(keyOf(id, round, action));
   }
 
-  /** Aborts the signal that the function was given. */
+  /** Aborts the function's signal. */
   stop(reason: unknown): void {
     if (this.#stopped) return;
     this.#deadline.cancel();
@@ -51,7 +51,7 @@ export class Attempt {
     this.#abort(reason);
   }
 
-  /** Nobody waits for it any more. */
+  /** Aborts the attempt and stops monitoring it. */
   forget(reason: unknown): void {
     this.#deadline.cancel();
     this.#abort(reason);
@@ -70,7 +70,7 @@ export class Attempt {
     this.#listener.ended(this, result);
   }
 
-  /** Asynchronous also for a function that throws at once: nobody hears of it during the call. */
+  /** Async, so that even a synchronous throw reaches the listener in a later tick. */
   async #run(idempotencyKey: string): Promise<unknown> {
     const { do: what, node, scope, attempts } = this.action;
     const attempt = this;
@@ -79,7 +79,7 @@ export class Attempt {
       results: scope.results,
       idempotencyKey,
       attempt: attempts + 1,
-      // Made when it is asked for, which most steps never do.
+      // Created lazily, because most steps never use it.
       get signal(): AbortSignal {
         return attempt.#signal();
       },

@@ -1,8 +1,8 @@
-/** How soon to try again what a full disk, or a database that is away, has refused. */
+/** Retry delay while the disk is full or the database is unavailable. */
 export const RETRY_MS = 1_000;
 
 /**
- * No timer is longer. Sleeps end by the wall clock, which may jump: after a laptop has slept, or
- * when it is set. This is how late that is noticed.
+ * Upper bound of any timer. Sleeps end by the wall clock, which can jump after a suspend or an
+ * adjustment. This bounds the delay until a jump is noticed.
  */
 export const MAX_TIMER_MS = 600_000;

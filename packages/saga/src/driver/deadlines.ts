@@ -1,9 +1,10 @@
 /**
- * Many deadlines by one timer: nearly every step ends long before its own.
+ * Multiplexes many deadlines onto one timer. Optimized for steps that finish long before their
+ * timeout.
  *
- * The timer follows the next deadline. If that is cancelled, the timer stays: it fires, finds
- * nothing due, and is set again. Without any deadline there is no timer, so none keeps a program
- * alive. Cost: O(1) to set and cancel one, O(n) each time that the timer fires.
+ * The timer tracks the earliest deadline. If that is cancelled, the timer fires anyway and is
+ * rearmed. With no deadlines there is no timer, so the process can exit. Cost: O(1) to set or
+ * cancel, O(n) when the timer fires.
  */
 
 import type { Clock, Timer } from '@ds/clock';

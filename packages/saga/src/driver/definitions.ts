@@ -1,9 +1,8 @@
 /**
- * Which sagas this program can work on, by name and version.
+ * The registry of this worker's saga definitions, by name and version.
  *
- * The steps of each version are kept in the journal. A version that has other steps today than
- * when it was first used is refused, with the difference: the histories of its sagas would no
- * longer fit.
+ * The step structure of each version is stored in the journal on first use. A version whose steps
+ * have changed since is rejected with a diff, because existing histories would no longer replay.
  */
 import type { Journal } from '@ds/journal';
 import type { Definition, Node, Sequence } from '../definition/steps.ts';
@@ -16,17 +15,18 @@ export class Definitions {
     for (const each of sagas) {
       const title = titleOf(each);
       if (this.#known.has(title)) {
-        throw new TypeError(`openSagas: ${title} stands twice among the sagas`);
+        throw new TypeError(`openSagas: ${title} is listed twice in sagas`);
       }
       if (each.steps.length === 0) {
-        const advice = 'step() gives a new saga, so go on with that: saga(...).step(...).step(...)';
+        const advice =
+          'step() returns a new saga, so chain the calls: saga(...).step(...).step(...)';
         throw new TypeError(`openSagas: ${title} has no steps; ${advice}`);
       }
       this.#known.set(title, each);
     }
   }
 
-  /** Of each the name and the version. */
+  /** The name and version of each definition. */
   get titles(): readonly string[] {
     return [...this.#known.keys()];
   }
@@ -37,12 +37,12 @@ export class Definitions {
     if (found !== undefined) return found;
     const versions = [...this.#known.values()].filter((each) => each.name === name);
     const known = versions.map((each) => each.version).join(', ');
-    const others = known === '' ? 'no version of it' : `version ${known}`;
-    const message = `${titleOf({ name, version })} is not among the sagas of openSagas, ${others} is`;
+    const others = known === '' ? 'none' : `version ${known}`;
+    const message = `${titleOf({ name, version })} was not passed to openSagas; registered: ${others}`;
     throw new SagaError('SAGA_UNKNOWN_DEFINITION', message, { id });
   }
 
-  /** Of this one its highest version: with that a saga goes on that continues as new. */
+  /** Returns the highest registered version of a saga, which `continueAsNew` switches to. */
   newest(definition: Definition): Definition {
     return [...this.#known.values()].reduce((newest, each) => {
       return each.name === newest.name && each.version > newest.version ? each : newest;
@@ -60,14 +60,14 @@ async function checkSignature<Tx>(journal: Journal<Tx>, definition: Definition):
   const now = signatureOf(definition.steps);
   const record = { type: 'outlined', data: { steps: now }, id: 'outline' };
   const before = await storedSignature(journal, stream);
-  // Under one id, so that of two programs that begin together one is the first.
+  // The fixed record id makes the first of two concurrent workers win.
   if (before === undefined) await journal.append([{ stream, records: [record] }]);
   const kept = before ?? (await storedSignature(journal, stream)) ?? now;
   const difference = differenceOf(kept, now);
   if (difference === '') return;
   const title = titleOf(definition);
   const advice = `give the new steps version ${definition.version + 1}, and keep the old ones`;
-  const message = `${title} has other steps than when it was first used; ${advice}:\n${difference}`;
+  const message = `${title} has different steps than when it was first used; ${advice}:\n${difference}`;
   throw new SagaError('SAGA_DEFINITION_CHANGED', message);
 }
 
@@ -81,7 +81,7 @@ async function storedSignature<Tx>(
   return undefined;
 }
 
-/** The lines that are not in both, each with a sign, in the order of the steps. */
+/** A line diff: the differing lines in step order, prefixed with `-` or `+`. */
 export function differenceOf(before: readonly string[], after: readonly string[]): string {
   if (before.join('\n') === after.join('\n')) return '';
   let start = 0;

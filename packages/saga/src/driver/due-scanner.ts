@@ -1,10 +1,10 @@
 /**
- * Finds the sagas that are due: those that have slept for long enough, and those that nobody works
- * on. They wait in the index, and are taken up as soon as there is room.
+ * Finds due sagas in the index, those whose sleep has ended and those that are ready but not
+ * running, and resumes them as slots become free.
  *
- * It goes through the index from its beginning to its end, and stands still while there is no room.
- * Whoever may have been passed over says so by `missed()`: then it goes through once more. So each
- * saga is looked at once for each time that it had to wait, however many there are.
+ * A scan runs through the index once and pauses while there is no free slot. `missed()` requests
+ * another scan for a saga that may have been passed over. Each saga is therefore examined once per
+ * wait, regardless of the total number.
  */
 import type { Clock, Timer } from '@ds/clock';
 import { MAX_TIMER_MS, RETRY_MS } from './constants.ts';
@@ -13,22 +13,22 @@ import type { Entry, RunIndex } from './run-index.ts';
 export interface DueSagaScannerOptions<Tx> {
   readonly index: RunIndex<Tx>;
   readonly clock: Clock;
-  /** The programs whose sagas count; undefined for all. */
+  /** The workers whose sagas are scanned; undefined for all. */
   readonly owners: () => readonly string[] | undefined;
-  /** How many more sagas may be taken up now. */
+  /** How many more sagas may be resumed now. */
   readonly freeSlots: () => number;
   readonly isWorkedOn: (id: string) => boolean;
-  /** Resolves when the saga takes up room, or has turned out to need none. */
+  /** Resolves when the saga occupies a slot or turns out to need none. */
   readonly resume: (entry: Entry) => Promise<void>;
   readonly onError: (error: unknown) => void;
 }
 
-/** Entries that are read in one go. */
+/** Index entries per read. */
 const PAGE = 1_000;
 
 export class DueSagaScanner<Tx> {
   readonly #options: DueSagaScannerOptions<Tx>;
-  /** The way through the index, as far as it has come. */
+  /** The scan in progress. */
   #scan: AsyncIterator<Entry> | undefined;
   #hasMissed = true;
   #filling: Promise<void> | undefined;
@@ -40,12 +40,12 @@ export class DueSagaScanner<Tx> {
     this.#options = options;
   }
 
-  /** Some saga could not be taken up when it was due. */
+  /** Requests another scan, because a due saga could not be resumed. */
   missed(): void {
     this.#hasMissed = true;
   }
 
-  /** There may be room again. */
+  /** Resumes due sagas if there are free slots. */
   fill(): void {
     if (this.#shouldScan()) this.#filling ??= this.#fill();
   }
@@ -55,11 +55,11 @@ export class DueSagaScanner<Tx> {
     return mayBeDue && !this.#isClosed && this.#options.freeSlots() > 0;
   }
 
-  /** Looks for sagas that are due, now and whenever a sleep ends. */
+  /** Scans for due sagas now, and sets the timer for the next sleep that ends. */
   async wake(): Promise<void> {
     const { index, clock, owners } = this.#options;
     this.#wakeAtMs = Number.POSITIVE_INFINITY;
-    // First of all: whoever is due until now is found on the way that begins after it.
+    // Must come first, so that the next scan covers every saga that is due by now.
     this.missed();
     const soon: Entry = { state: 'asleep', atMs: Math.floor(clock.now()) + 1, id: '' };
     try {
@@ -71,7 +71,7 @@ export class DueSagaScanner<Tx> {
     this.fill();
   }
 
-  /** A saga is to be woken at that time. */
+  /** Schedules a scan for `atMs` at the latest. */
   wakeBy(atMs: number): void {
     if (atMs >= this.#wakeAtMs || this.#isClosed) return;
     this.#wakeAtMs = atMs;
@@ -87,7 +87,7 @@ export class DueSagaScanner<Tx> {
   #setTimer(): void {
     const { clock } = this.#options;
     this.#timer?.cancel();
-    // A whole one: what is left of a millisecond may be too short for a timer to notice.
+    // Rounded up, because a timer may ignore a fraction of a millisecond.
     const leftMs = Math.max(0, Math.ceil(this.#wakeAtMs - clock.now()));
     this.#timer = clock.setTimer(Math.min(MAX_TIMER_MS, leftMs), () => {
       if (clock.now() < this.#wakeAtMs) this.#setTimer();
@@ -101,20 +101,20 @@ export class DueSagaScanner<Tx> {
   }
 
   async #fill(): Promise<void> {
-    const { freeSlots: room, resume } = this.#options;
+    const { freeSlots, resume } = this.#options;
     try {
       while (this.#shouldScan()) {
-        await Promise.all((await this.#next(room())).map(resume));
+        await Promise.all((await this.#next(freeSlots())).map(resume));
       }
     } catch (error) {
       this.#scan = undefined;
       this.#reportError(error);
     }
-    // In the same turn as the last look at the flags, or a call in between would be lost.
+    // Cleared in the same tick as the last check of the flags, or a wake-up could be lost.
     this.#filling = undefined;
   }
 
-  /** At most so many; fewer at the end of the way. */
+  /** Returns up to `count` entries; fewer at the end of the scan. */
   async #next(count: number): Promise<readonly Entry[]> {
     if (this.#scan === undefined) {
       this.#hasMissed = false;

@@ -32,7 +32,7 @@ export interface SagaExecutorOptions<Tx> {
   readonly random: () => number;
   readonly maxRunning: number;
   readonly retentionMs: number;
-  /** Where other programs may work with the same journal. */
+  /** Set if other workers may share the journal. */
   readonly shared?: Pick<MembershipOptions<Tx>, 'journal' | 'leaseMs' | 'sagas'> | undefined;
 }
 
@@ -108,7 +108,7 @@ export class SagaExecutor<Tx> {
     await this.#scanner.wake();
   }
 
-  /** Writes the first record of a saga's history, and goes on. False when the id is taken. */
+  /** Writes the first event of a saga and starts it. Returns false if the id is taken. */
   async begin(definition: Definition, id: string, started: SagaEvent): Promise<boolean> {
     await this.#retention.freed(id);
     for (;;) {
@@ -122,19 +122,19 @@ export class SagaExecutor<Tx> {
         return isNew;
       } catch (error) {
         if (!(error instanceof SagaError) || this.#isClosing) throw error;
-        // Somebody had just asked for it when there was none. All else is wrong with an old one.
+        // NOT_FOUND comes from a concurrent lookup, so retry. Other errors imply an existing saga.
         if (error.code !== 'SAGA_NOT_FOUND') return false;
       }
     }
   }
 
-  /** Adds to a saga's history what somebody outside has decided. */
+  /** Appends an external event, such as a signal, to a saga's history. */
   submit(id: string, event: (core: RunCore) => SagaEvent): Promise<void> {
     const run = this.find(id) ?? this.#load(id);
     return this.#submitTo(run, (core) => [...this.#takingOver(core), event(core)]);
   }
 
-  /** What its steps have returned, wherever it is worked on. */
+  /** Waits for the results of a saga, on whichever worker it runs. */
   result(id: string, signal: AbortSignal | undefined): Promise<unknown> {
     const result = this.#waiters.wait(id, signal);
     const run = this.find(id);
@@ -143,7 +143,9 @@ export class SagaExecutor<Tx> {
     return result;
   }
 
-  /** Begins no step, lets those that run end for so long, and stops the others as a crash would. */
+  /**
+   * Starts no more steps, waits `graceMs` for running ones, and stops the rest as a crash would.
+   */
   async close(graceMs: number): Promise<void> {
     this.#isClosing = true;
     const filled = this.#scanner.close();
@@ -158,7 +160,7 @@ export class SagaExecutor<Tx> {
       });
     }
     this.histories.close();
-    const closed = new SagaError('SAGA_CLOSED', 'these sagas are closed; open them again');
+    const closed = new SagaError('SAGA_CLOSED', 'the sagas are closed; reopen them with openSagas');
     const isCutOff = this.#hasLost || this.#runs.size > 0;
     for (const run of this.#runs.values()) run.halt(closed);
     this.#runs.clear();
@@ -225,7 +227,7 @@ export class SagaExecutor<Tx> {
     if (this.#runs.size === 0) this.#emptied?.();
   }
 
-  /** @param blank of a saga that may be new; else its history is read first */
+  /** @param blank the core of a possibly new saga; without it, the history is read first */
   #load(id: string, blank?: RunCore): ActiveRun<Tx> {
     const run: ActiveRun<Tx> = new ActiveRun(
       this.#deps,
@@ -259,10 +261,10 @@ export class SagaExecutor<Tx> {
     return false;
   }
 
-  /** Before anything else: from here on the appends of the former owner are refused. */
+  /** Returns the takeover event, if needed. It comes first and fences off the previous owner. */
   #takingOver({ owner, ending, stranded }: RunCore): readonly SagaEvent[] {
     if (owner === this.name || ending !== undefined) return [];
-    // Where its owner cannot go on with it, whoever can is welcome.
+    // Any worker may take over a stranded saga, even from a live owner.
     if (!stranded && this.#ownership.currentOwnerOf(owner)) return [];
     return [{ type: 'resumed', atMs: this.#ownership.ranUntilMs(owner), by: this.name }];
   }
@@ -278,10 +280,10 @@ export class SagaExecutor<Tx> {
     }
   }
 
-  /** Nobody here can go on with it: leaves it to an operator, with a sentence. */
+  /** Parks a saga that this worker cannot run, with the reason for the operator. */
   async #parkUnrunnable(entry: Entry, { message, code }: SagaError): Promise<void> {
     const { id } = entry;
-    // It has ended and was forgotten since the index was read.
+    // It has ended and expired since the index was read.
     if (code === 'SAGA_NOT_FOUND') return;
     const version = await this.histories.version(id);
     await this.histories.append(id, version, [{ type: 'stranded', reason: message }], {
@@ -290,8 +292,8 @@ export class SagaExecutor<Tx> {
   }
 
   /**
-   * Gives up a saga of which nobody knows the steps any more.
-   * @returns false when it was not left for that reason
+   * Abandons a saga whose definition is no longer available.
+   * @returns false if the saga is not stranded
    */
   async abandonStranded(
     id: string,

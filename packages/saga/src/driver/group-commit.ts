@@ -1,9 +1,9 @@
 /**
- * On a database that is elsewhere, an append that changes other tables is a transaction of its own,
- * and one comes after the other. So sagas that wait go together: one transaction for all of them.
+ * Group commit for remote databases. There, each append with `with` is its own transaction and
+ * commits are serialized, so waiting sagas share one transaction.
  *
- * When one of them is refused, so are all, and each is tried by itself. That is rare: somebody else
- * has written to its history.
+ * If one append conflicts, the transaction fails and each is retried separately. That is rare: it
+ * requires another worker to have written to the same history.
  */
 import type { Journal, StreamWrite } from '@ds/journal';
 
@@ -16,7 +16,7 @@ interface Waiting<Tx> {
   readonly reject: (error: unknown) => void;
 }
 
-/** More would be too long for one statement, if each saga wrote what a saga may at most. */
+/** Keeps a statement within its size limit, even if each saga writes the maximum. */
 const MAX_GROUP = 200;
 
 export class GroupCommit<Tx> {
@@ -28,7 +28,7 @@ export class GroupCommit<Tx> {
     this.#journal = journal;
   }
 
-  /** Resolves with the version that the stream has then. No two that wait write to the same one. */
+  /** Resolves with the stream's new version. Waiting appends must be for distinct streams. */
   append(write: StreamWrite, together?: Together<Tx>): Promise<number> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ write, together, resolve, reject });
@@ -38,7 +38,7 @@ export class GroupCommit<Tx> {
 
   async #commitAll(): Promise<void> {
     this.#isBusy = true;
-    // Whoever appends in the same turn joins.
+    // Lets appends from the same tick join the group.
     await undefined;
     while (this.#waiting.length > 0) {
       const group = this.#waiting.splice(0, MAX_GROUP);

@@ -1,6 +1,6 @@
 /**
- * The histories of sagas, each a stream of the journal. Every append expects the version that the
- * saga is known to have, so of two programs that work on one saga only one goes on.
+ * Stores each saga's history as a journal stream. Every append expects the known version, so if two
+ * workers run one saga, only one can proceed.
  */
 
 import type { Clock } from '@ds/clock';
@@ -23,35 +23,35 @@ export interface HistoryStoreOptions<Tx> {
   readonly definitions: Definitions;
   readonly clock: Clock;
   readonly rules: SagaRules;
-  /** The services of all choreographies: those have their events beside the histories. */
+  /** The service names of all choreographies, whose events have separate streams. */
   readonly services: ReadonlySet<string>;
 }
 
-/** What goes into the same commit as some events. */
+/** Changes that commit atomically with the events. */
 export interface TogetherWith<Tx> {
-  /** What it throws, the append rejects with. */
+  /** If it throws, the append rejects with that error. */
   readonly with?: Together<Tx> | undefined;
-  /** What others are told by it. */
+  /** Notifications for other workers and sagas. */
   readonly notifications?: readonly StreamWrite[] | undefined;
-  /** Whether `with` must not be called a second time, should the journal be away. */
+  /** Disables retries after a transient failure, so that `with` is not called again. */
   readonly once?: boolean | undefined;
 }
 
 const IDLE = 'saga-idle';
 
-/** One event, and where it lies. */
+/** An event and its journal record. */
 export interface RecordedEvent {
   readonly event: SagaEvent;
   readonly record: JournalRecord;
 }
 
 export class HistoryStore<Tx> {
-  /** What the journal said last, if it does not take what has happened. */
+  /** The latest background error. Cleared by the next successful append. */
   lastError: unknown;
-  /** Nobody waits any more: what the journal does not take now is given up. */
+  /** Once set, failed appends are not retried. */
   #isClosed = false;
   readonly #options: HistoryStoreOptions<Tx>;
-  /** An embedded journal has them itself. */
+  /** Undefined for an embedded journal, which has its own group commit. */
   readonly #commits: GroupCommit<Tx> | undefined;
 
   constructor(options: HistoryStoreOptions<Tx>) {
@@ -70,25 +70,25 @@ export class HistoryStore<Tx> {
     this.#isClosed = true;
   }
 
-  /** A saga to which nothing has happened yet. */
+  /** Creates the core of a saga with an empty history. */
   blank(definition: Definition, id: string): RunCore {
     const { rules, definitions } = this.#options;
     return new RunCore(definition, id, rules, definitions.newest(definition));
   }
 
-  /** The last record of all, or of one stream. */
+  /** Returns the last record of the journal or of one stream. */
   async last(stream?: string): Promise<JournalRecord | undefined> {
     const last = this.#options.journal.read({ stream, reverse: true, limit: 1 });
     for await (const [record] of last) return record;
     return undefined;
   }
 
-  /** The program that has closed its sagas last, and let all of their steps end. */
+  /** Returns the last worker that shut down cleanly, with no step interrupted. */
   async lastIdle(): Promise<string | undefined> {
     return ((await this.last(IDLE))?.data as { readonly by: string } | undefined)?.by;
   }
 
-  /** Has the next program know that no step of this one was cut off. */
+  /** Writes the clean-shutdown record for the next worker. */
   async leaveIdle(by: string): Promise<void> {
     const { journal } = this.#options;
     await journal.append([{ stream: IDLE, records: [{ type: 'idle', data: { by } }] }]);
@@ -100,8 +100,8 @@ export class HistoryStore<Tx> {
   }
 
   /**
-   * Adds events; resolves with the new version when they are durable. While the journal is out of
-   * reach or out of room, it tries again.
+   * Appends events, and resolves with the new version when they are durable. Retries while the
+   * journal is unreachable or the disk is full.
    */
   async append(
     id: string,
@@ -142,34 +142,34 @@ export class HistoryStore<Tx> {
     return versions[0]!;
   }
 
-  /** What led to a saga's present round is not needed any more. */
+  /** Truncates the history before the current round. */
   #clearBefore(id: string, fromVersion: number): void {
-    // Where this fails, it is done after the next round.
+    // If this fails, the next round truncates instead.
     this.#options.journal.retain(streamOf(id), { fromVersion }).catch(() => {});
   }
 
-  /** Waits before something is tried again that this has kept from happening. */
+  /** Records a transient error and waits for the retry delay. */
   pause(error: unknown): Promise<void> {
     this.lastError = error;
     return new Promise((resolve) => this.#options.clock.setTimer(RETRY_MS, resolve));
   }
 
-  /** When the schedule `name` was heard of for the first time. */
+  /** Returns the time at which the schedule `name` was first registered. */
   async scheduledSince(name: string): Promise<number> {
     const { journal } = this.#options;
     const stream = `saga-schedule/${name}`;
     const records = [{ type: 'begun', id: 'begun' }];
-    // Of two programs that begin together one is the first.
+    // The fixed record id makes the first of two concurrent workers win.
     await journal.append([{ stream, records }]);
     for await (const [record] of journal.read({ stream, limit: 1 })) return record!.recordedAt;
-    throw new Error(`the stream '${stream}' was deleted meanwhile`);
+    throw new Error(`the stream '${stream}' was deleted concurrently`);
   }
 
   /**
-   * Forgets a saga, and its id is free again. Not so a choreography of which a service still has
-   * its part: that may have something to undo, however late, and learns from the events when it is
-   * its turn. So whoever is given the id finds nothing of the former one.
-   * @returns false when it has to stay
+   * Deletes a saga's history and frees its id. A choreography is kept while any of its service
+   * sagas exists, because that saga may still have to compensate and reads the order from the
+   * events. A reused id therefore never meets old data.
+   * @returns false if the saga must be kept
    */
   async remove(id: string): Promise<boolean> {
     const { journal, services } = this.#options;
@@ -185,8 +185,8 @@ export class HistoryStore<Tx> {
   }
 
   /**
-   * All that has happened to a saga; where it has continued as new, since then.
-   * @param after leaves out so many events; where there are fewer, it is another saga by now
+   * Yields the history of a saga's current round.
+   * @param after skips this many events; a shorter history belongs to a different saga
    */
   async *read(id: string, after = 0): AsyncGenerator<RecordedEvent> {
     let seen = after;
@@ -201,7 +201,7 @@ export class HistoryStore<Tx> {
     } catch (error) {
       if (!isRemoved(error)) throw error;
       const first = await this.#firstVersion(id);
-      // A fresh history has begun meanwhile: the reader goes on with that.
+      // A new round has truncated the history, so continue with that round.
       if (first > seen) return yield* this.read(id, first - 1);
       seen = 0;
     }
@@ -224,7 +224,7 @@ export class HistoryStore<Tx> {
     return { core: core!, version };
   }
 
-  /** A saga as it stands, and again each time that something has happened to it. */
+  /** Yields the saga's current state, and again after each change. */
   async *follow(id: string, signal: AbortSignal): AsyncGenerator<RunCore> {
     let core: RunCore | undefined;
     const options = { stream: streamOf(id), follow: true, signal };
@@ -240,7 +240,7 @@ export class HistoryStore<Tx> {
           if (core!.ending !== undefined) return;
         }
       } catch (error) {
-        // A fresh history has begun before this one was read.
+        // A new round truncated the history before it was read.
         if (!isRemoved(error)) throw error;
       }
     }
@@ -263,8 +263,8 @@ export class HistoryStore<Tx> {
 }
 
 /**
- * Without a category, unless the id has one: the journal keeps a list of each category, and that
- * of all sagas would cost a tenth of the speed. Sagas named `order/17` are in `saga:order`.
+ * The name has no category unless the id has one, because a category index of all sagas would cost
+ * 10% of throughput. Saga `order/17` is in the category `saga:order`.
  */
 function streamOf(id: string): string {
   return `saga:${id}`;
@@ -274,7 +274,7 @@ function notFound(id: string): SagaError {
   return new SagaError('SAGA_NOT_FOUND', `there is no saga '${id}'`, { id });
 }
 
-/** Somebody else has written to the history. */
+/** Whether another writer has appended to the stream. */
 export function isConflict(error: unknown): boolean {
   return error instanceof JournalError && error.code === 'JOURNAL_CONFLICT';
 }
@@ -283,10 +283,10 @@ function isRemoved(error: unknown): boolean {
   return error instanceof JournalError && error.code === 'JOURNAL_REMOVED';
 }
 
-/** Worth trying again: a full disk, or whatever comes between a program and its database. */
+/** Whether a retry may succeed, as after a full disk or a network failure. */
 export function isTransient(error: unknown): boolean {
   if (error instanceof JournalError) {
-    // An engine that has failed stays so until it is opened again; a database comes back.
+    // A failed storage engine stays failed until it is reopened, but a database can recover.
     const isAway = error.code === 'JOURNAL_FAILED' && !(error.cause instanceof StorageError);
     return isAway || isShortage(error.cause);
   }

@@ -1,6 +1,6 @@
 /**
- * This program among those that share the journal: it says that it is alive, hears of the others,
- * and inherits the sagas of those that are not. See `core/worker-liveness.ts`.
+ * Membership of the workers that share a journal: sends heartbeats, reads those of other workers,
+ * and takes over the sagas of dead ones. See `core/worker-liveness.ts`.
  */
 import type { Clock, Timer } from '@ds/clock';
 import type { Journal, JournalRecord, StreamWrite } from '@ds/journal';
@@ -65,32 +65,32 @@ export class SoleOwnership<Tx> implements Ownership {
 export interface MembershipOptions<Tx> {
   readonly journal: Journal<Tx>;
   readonly clock: Clock;
-  /** After so long without a word a program is taken for dead. */
+  /** A worker is considered dead after this long without a heartbeat. */
   readonly leaseMs: number;
-  /** The definitions that this program works with. */
+  /** The saga definitions that this worker has registered. */
   readonly sagas: readonly string[];
-  /** A name that no program has had. */
+  /** Returns a worker name that has never been used. */
   readonly newName: () => Promise<string>;
-  /** It looks after the sagas of other programs than before, or has another name. */
+  /** Called when this worker's name or its set of inherited workers changes. */
   readonly onChange: () => void;
-  /** Somebody else has added to the history of a saga that this program looks after. */
+  /** Called when another worker has appended to the history of a saga that this one owns. */
   readonly onNotified: (id: string) => void;
-  /** Whether any saga still belongs to the program of this name. */
+  /** Whether the named worker still owns any saga. */
   readonly isNeeded: (name: string) => Promise<boolean>;
   readonly onError: (error: unknown) => void;
 }
 
 const CATEGORY = 'saga-program';
-/** How many leases long it is kept what programs have said. */
+/** Retention of worker records, in lease periods. */
 const KEPT_LEASES = 20;
-/** After how many words it introduces itself again, and clears away what is old. */
+/** After this many heartbeats, a worker repeats its join record and prunes old records. */
 const CLEAR_EVERY = 30;
 
 export class Membership<Tx> implements Ownership {
   readonly #options: MembershipOptions<Tx>;
   readonly #closing = new AbortController();
   #members: WorkerLiveness;
-  /** When each program has last said that it is alive. */
+  /** The time of each worker's last heartbeat. */
   readonly #heardAtMs = new Map<string, number>();
   #names = '';
   #following: Promise<void> | undefined;
@@ -139,11 +139,11 @@ export class Membership<Tx> implements Ownership {
     this.#closing.abort();
     this.#timer?.cancel();
     await this.#following;
-    // Who does not hear it finds out later, so this waits for no database that is away.
-    const { clock, onError: onTrouble } = this.#options;
+    // Best effort, with a timeout: without this record the others wait for the lease to expire.
+    const { clock, onError } = this.#options;
     const timeout = new AbortController();
     const timer = clock.setTimer(RETRY_MS, () => timeout.abort());
-    await this.#publish({ type: 'left', isCutOff }, 'exists', timeout.signal).catch(onTrouble);
+    await this.#publish({ type: 'left', isCutOff }, 'exists', timeout.signal).catch(onError);
     timer.cancel();
   }
 
@@ -163,18 +163,18 @@ export class Membership<Tx> implements Ownership {
   }
 
   #scheduleHeartbeat(): void {
-    const { clock, leaseMs, onError: onTrouble, sagas } = this.#options;
+    const { clock, leaseMs, onError, sagas } = this.#options;
     this.#timer = clock.setTimer(leaseMs / 3, async () => {
       try {
         this.#heartbeats += 1;
         const isLong = this.#heartbeats % CLEAR_EVERY === 0;
         await this.#publish(isLong ? { type: 'joined', sagas } : { type: 'alive' });
         if (isLong) await this.#prune();
-        // One that is not dead after all may have left new ones, before it heard of that.
+        // A worker that was wrongly declared dead may have started sagas before it noticed.
         if (this.names.length > 1) this.#options.onChange();
       } catch (error) {
-        // A conflict says that this program was buried: it will hear of that.
-        if (!isConflict(error)) onTrouble(error);
+        // A conflict means that this worker's stream was deleted. The consumer loop handles that.
+        if (!isConflict(error)) onError(error);
       }
       if (!this.#closing.signal.aborted) this.#scheduleHeartbeat();
     });
@@ -189,12 +189,12 @@ export class Membership<Tx> implements Ownership {
   }
 
   async #follow(onJoined: () => void): Promise<void> {
-    const { journal, clock, onError: onTrouble, sagas } = this.#options;
+    const { journal, clock, onError, sagas } = this.#options;
     const { signal } = this.#closing;
     while (!signal.aborted) {
       try {
         if (this.#members.isDisplaced) await this.#enrol();
-        // From the beginning: there is little, and what is known may have a gap.
+        // Rereads from the beginning: the category is small, and the local view may have a gap.
         else this.#members = new WorkerLiveness(this.name, sagas);
         for await (const page of journal.read({ category: CATEGORY, follow: true, signal })) {
           for (const record of page) this.#applyRecord(record);
@@ -206,7 +206,7 @@ export class Membership<Tx> implements Ownership {
         }
       } catch (error) {
         if (signal.aborted) return;
-        onTrouble(error);
+        onError(error);
         await new Promise<void>((resolve) => clock.setTimer(RETRY_MS, resolve));
       }
     }
@@ -235,7 +235,7 @@ export class Membership<Tx> implements Ownership {
       try {
         await this.#options.journal.append([write]);
       } catch (error) {
-        // Another program was quicker, or this one lives after all.
+        // Another worker took over first, or the suspected worker is alive.
         if (!isConflict(error)) throw error;
       }
     }

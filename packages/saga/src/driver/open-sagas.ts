@@ -26,36 +26,36 @@ import { Sagas } from './sagas.ts';
 
 export interface SagasOptions<Tx = Transaction> {
   /**
-   * Where the sagas live. Your own data may lie beside them, and then changes in one commit with
-   * them; keys that begin with the byte `ff` are not yours. It stays open when the sagas close.
+   * Holds the sagas and, optionally, your own data, which transactions change atomically with them.
+   * Keys that start with the byte `ff` or with `00 6a` are reserved. The store stays open on close.
    */
   readonly store?: KeyValueStore | undefined;
-  /** Every saga that this program works on, also the versions that are still running. */
+  /** All definitions that this worker runs, including old versions with unfinished sagas. */
   readonly sagas: readonly Definition[];
-  /** A journal that you have opened already. @default the one that is embedded in `store` */
+  /** An already open journal. @default one embedded in `store` */
   readonly journal?: Journal<Tx> | undefined;
   /**
-   * Finds sagas beside a journal that is not embedded in `store`. Any number of programs may work
-   * with both at the same time: each saga has one that works on it.
+   * The saga index for a journal that is not embedded in `store`. Any number of workers may share
+   * the journal and the index; each saga has one owner.
    */
   readonly index?: RunIndex<Tx> | undefined;
   /**
-   * Without a `store`: how long a program may be silent until the others take over its sagas.
+   * Without a `store`: how long a worker may miss heartbeats before others take over its sagas.
    * @default 15_000
    */
   readonly leaseMs?: number | undefined;
-  /** How many sagas run steps at the same time; the others wait their turn. @default 1_000 */
+  /** Maximum number of sagas that run steps concurrently. Others wait. @default 1_000 */
   readonly maxRunning?: number | undefined;
   /**
-   * How long sagas are kept that have ended. Then they are removed, when others are at work or the
-   * program begins again, and their ids are free. @default 30 days
+   * How long ended sagas are kept. After that they are removed, on startup or during other saga
+   * activity, and their ids can be reused. @default 30 days
    */
   readonly retentionMs?: number | undefined;
   /** @deprecated Use `retentionMs`. */
   readonly keepEndedMs?: number | undefined;
   /** @default systemClock */
   readonly clock?: Clock | undefined;
-  /** Spreads retries: a number in [0, 1). @default Math.random */
+  /** Returns a number in [0, 1), for retry jitter and worker names. @default Math.random */
   readonly random?: (() => number) | undefined;
 }
 
@@ -79,21 +79,21 @@ export const SAGAS_FIELDS: Fields<SagasOptions> = {
   random: callable,
 };
 
-/** Journals whose sagas are open. Another opening would take them over, and run their steps again. */
+/** Journals with open sagas. A second instance would take them over and repeat their steps. */
 const inUse = new WeakSet<object>();
 
 /**
- * Opens the sagas that a store holds, and goes on with those that have not ended.
- * @throws {SagaError} `SAGA_DEFINITION_CHANGED` when a version has other steps than it had
- * @throws {TypeError} when this program has them open already
+ * Opens the sagas in a store and resumes the unfinished ones.
+ * @throws {SagaError} `SAGA_DEFINITION_CHANGED` if the steps of a version have changed
+ * @throws {TypeError} if this process already has them open
  */
 export function openSagas<Tx = Transaction>(options: SagasOptions<Tx>): Promise<Sagas<Tx>> {
   return openWith(options, sagaRules);
 }
 
 /**
- * @param rules a test may have replaced them
- * @param release called when the sagas have closed
+ * @param rules the safety rules, which mutation tests replace
+ * @param release called after the sagas have closed
  */
 export async function openWith<Tx>(
   options: SagasOptions<Tx>,
@@ -107,11 +107,13 @@ export async function openWith<Tx>(
   const choreographies = sagas.filter(isChoreography);
   const definitions = new Definitions(sagas.flatMap((each) => partsOf(each, () => journal)));
   if (store === undefined && (given.journal === undefined || given.index === undefined)) {
-    throw new TypeError('openSagas needs a store, or a journal and an index');
+    throw new TypeError('openSagas requires a store, or a journal and an index');
   }
   checkJournal(given);
   if (given.journal && inUse.has(given.journal)) {
-    throw new TypeError('openSagas: the sagas of this journal are open; share or close them first');
+    throw new TypeError(
+      'openSagas: the sagas of this journal are already open; share them or close them first',
+    );
   }
   const journal: Journal = given.journal ?? (await openJournal({ store: store!, clock }));
   inUse.add(journal);
@@ -141,22 +143,21 @@ export async function openWith<Tx>(
   return opened as unknown as Sagas<Tx>;
 }
 
-/** Histories and index change in one commit. Apart, a saga would be forgotten by a restart. */
+/** History and index must commit atomically, or a restart could lose track of a saga. */
 function checkJournal({ journal, store }: SagasOptions): void {
   if (journal?.store === null) {
     throw new TypeError(
-      'openSagas: this journal belongs to a cluster or to another process, and sagas cannot keep ' +
-        'their own data there; give a store of this process and no journal, or use openPostgresSagas',
+      'openSagas: this journal belongs to a cluster or another process and cannot hold the saga index; pass a local store and no journal, or use openPostgresSagas',
     );
   }
   if (store !== undefined && journal?.store !== undefined && journal.store !== store) {
     throw new TypeError(
-      'openSagas: the journal lies in another store; give the store that it was opened with',
+      'openSagas: the journal is in a different store; pass the store that it was opened with',
     );
   }
 }
 
-/** A choreography is a saga for the whole, and one for each service that this program runs. */
+/** Expands a choreography into its tracking saga and one saga per local service. */
 function partsOf(saga: Definition, journal: () => Journal): readonly Definition[] {
   if (!isChoreography(saga)) return [saga];
   const events = new Events(journal, saga);

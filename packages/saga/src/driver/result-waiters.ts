@@ -1,6 +1,6 @@
 /**
- * Those who wait for the end of a saga, by its id. While it is in the memory, it tells them itself.
- * Otherwise its history is followed for them: another program may bring it to its end.
+ * Callers that wait for the result of a saga, by id. A saga in memory notifies them directly.
+ * Otherwise its history is tailed, because another worker may finish it.
  */
 import { offAbort, onAbort } from '@ds/internal';
 import { type IndexState, indexStateOf } from '../core/index-entry.ts';
@@ -22,7 +22,7 @@ export class ResultWaiters<Tx> {
     this.#histories = histories;
   }
 
-  /** Resolves with the results of the saga's steps; rejects when it was undone, or is parked. */
+  /** Resolves with the step results. Rejects if the saga is compensated, abandoned or parked. */
   wait(id: string, signal?: AbortSignal): Promise<unknown> {
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();
@@ -45,7 +45,7 @@ export class ResultWaiters<Tx> {
     });
   }
 
-  /** The saga leaves the memory, or was not there: from now on its history tells of its end. */
+  /** Starts tailing the history of a saga that is not in memory, if it has waiters. */
   follow(id: string): void {
     if (!this.#waiting.has(id) || this.#followed.has(id)) return;
     const following = new AbortController();
@@ -66,14 +66,14 @@ export class ResultWaiters<Tx> {
     }
   }
 
-  /** Who comes after this is given a reader of his own. */
+  /** Drops the waiters and their reader. A later waiter gets a new reader. */
   #forget(id: string): void {
     this.#waiting.delete(id);
     this.#followed.get(id)?.abort();
     this.#followed.delete(id);
   }
 
-  /** Answers them if the saga has come to an end, or to a stop. */
+  /** Settles the waiters if the saga has ended or is parked. */
   notify(core: RunCore, indexState: IndexState): void {
     const waiters = this.#waiting.get(core.id);
     if (waiters === undefined || (core.ending === undefined && indexState.state !== 'parked'))
@@ -100,8 +100,8 @@ function stopOf(core: RunCore): SagaError {
   const { id } = core;
   if (core.ending !== undefined) {
     const isUndone = core.ending === 'compensated';
-    const what = isUndone ? 'was undone' : 'was given up by an operator';
-    const why = core.cause?.message ?? 'no reason is known';
+    const what = isUndone ? 'was undone' : 'was abandoned by an operator';
+    const why = core.cause?.message ?? 'unknown cause';
     const code = isUndone ? 'SAGA_COMPENSATED' : 'SAGA_ABANDONED';
     return new SagaError(code, `saga '${id}' ${what}: ${why}`, { id });
   }

@@ -1,4 +1,4 @@
-/** Forgets sagas that ended long ago: some at a time, now and then. Their ids are free again. */
+/** Removes sagas that ended more than `retentionMs` ago, in batches, and frees their ids. */
 import type { Clock } from '@ds/clock';
 import type { HistoryStore } from './history-store.ts';
 import type { Entry, RunIndex } from './run-index.ts';
@@ -8,11 +8,11 @@ export interface RetentionOptions<Tx> {
   readonly index: RunIndex<Tx>;
   readonly clock: Clock;
   readonly retentionMs: number;
-  /** The programs whose sagas it forgets; undefined for all. */
+  /** The workers whose sagas are removed; undefined for all. */
   readonly owners: () => readonly string[] | undefined;
 }
 
-/** How many are removed in one go, and how long the next go waits. */
+/** Sagas removed per sweep, and the minimum interval between sweeps. */
 const BATCH_SIZE = 1_000;
 const EVERY_MS = 10_000;
 
@@ -25,15 +25,15 @@ export class Retention<Tx> {
     this.#options = options;
   }
 
-  /** Resolves when nothing of the old saga is in the way of a new one with its id. */
+  /** Waits for an in-flight removal of the saga with this id. */
   async freed(id: string): Promise<void> {
-    // A new one would lose its results together with the old one.
+    // Otherwise the removal could delete the results of a new saga with the same id.
     if (this.#removals.has(id)) await this.#removals.get(id);
   }
 
   /**
-   * Removes what is due. There is no timer for it: that would keep a program alive which has
-   * nothing else to do.
+   * Removes expired sagas. It is driven by saga activity, because a timer would keep an idle
+   * process alive.
    */
   async sweep(): Promise<void> {
     const { index, clock, retentionMs, histories } = this.#options;
@@ -44,7 +44,7 @@ export class Retention<Tx> {
     try {
       const options = { ...ended, untilMs: nowMs - retentionMs, limit: BATCH_SIZE };
       let old = await index.list(options);
-      // Those behind them have their turn, too, where all of these have to stay.
+      // If an entire batch must be kept, moves on to the next one.
       while (old.length > 0 && (await this.#removeAll(old)) === 0) {
         old = await index.list({ ...options, after: old.at(-1) });
       }
@@ -55,10 +55,10 @@ export class Retention<Tx> {
     }
   }
 
-  /** @returns how many are gone */
+  /** @returns the number of removed sagas */
   async #removeAll(entries: readonly Entry[]): Promise<number> {
     const kept = await this.#tryAll(entries);
-    // A choreography goes after its services.
+    // Second pass: a choreography can be removed only after its service sagas.
     const left = kept.length < entries.length ? await this.#tryAll(kept) : kept;
     return entries.length - left.length;
   }
@@ -71,14 +71,14 @@ export class Retention<Tx> {
   async #remove(entry: Entry): Promise<boolean> {
     const { histories, index } = this.#options;
     const { id } = entry;
-    // First the history: whatever is cut off after that is found in the index again.
+    // The history goes first, so that an interrupted removal is found again through the index.
     const removal = histories.remove(id).then(async (isGone) => {
       if (isGone) await index.remove(entry);
       return isGone;
     });
     this.#removals.set(id, removal);
     const isGone = await removal;
-    // Not when it has failed: it is tried again, and must not meet a new saga.
+    // Skipped on failure: the removal will be retried and must not hit a new saga with this id.
     this.#removals.delete(id);
     return isGone;
   }

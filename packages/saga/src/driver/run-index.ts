@@ -1,9 +1,9 @@
 /**
- * Which sagas need attention, without reading their histories.
+ * The saga index: finds sagas by state without reading their histories.
  *
- * A saga has one place: it is ready, asleep until a time, waiting for a signal, parked, or ended.
- * The place changes in the same commit as the history, so the two never disagree. To find the next
- * sleeper is to read one key, however many there are.
+ * Each saga has one entry: ready, asleep until a time, waiting for a signal, parked or ended. It
+ * changes atomically with the history, so the two always agree. Finding the next saga to wake reads
+ * one key, regardless of the number of sagas.
  */
 import type { KeyValueStore, Transaction } from '@ds/storage';
 import { type IndexState, STATES, type State } from '../core/index-entry.ts';
@@ -14,42 +14,42 @@ export interface Entry extends IndexState {
 
 export interface ListOptions {
   readonly state: State;
-  /** Only those whose time is not later. @default all */
+  /** Only entries with a time up to this one. @default all */
   readonly untilMs?: number | undefined;
-  /** Only those behind this one. */
+  /** Only entries after this one. */
   readonly after?: Entry | undefined;
   readonly limit: number;
-  /** Only those on which these programs work. @default all */
+  /** Only sagas owned by these workers. @default all */
   readonly owners?: readonly string[] | undefined;
 }
 
 /**
- * What sagas keep beside their histories. On another database than a `KeyValueStore` this is what
- * has to be written; there it may take its time, and return promises.
+ * The data that sagas keep beside their histories. Implement it to run sagas on a database other
+ * than a `KeyValueStore`. Its methods may then return promises.
  */
 export interface RunIndex<Tx> {
-  /** Whether its transactions take their time, so that those of sagas may, too. @default false */
+  /** Whether transactions are asynchronous, which allows saga transactions to be. @default false */
   readonly isAsynchronous?: boolean | undefined;
   /**
-   * Called within the commit of what has happened to the saga.
-   * @param from where it stood; undefined when it has just begun
+   * Updates a saga's entry, inside the commit of its events.
+   * @param from the previous state; undefined for a new saga
    */
   move(tx: Tx, id: string, from: IndexState | undefined, to: IndexState): void | Promise<void>;
-  /** Forgets a saga that has ended, and what its transactions have returned. */
+  /** Removes the entry of an ended saga and the results of its transactions. */
   remove(entry: Entry): Promise<void>;
   /**
-   * Keeps what a transaction has returned: its record is made before it runs. Undefined forgets
-   * what was kept for this step before.
+   * Stores a transaction's result, which cannot be in its record because the record is built first.
+   * `undefined` deletes an earlier result of the step.
    */
   keepResult(tx: Tx, id: string, step: string, result: unknown): void | Promise<void>;
   result(id: string, step: string): unknown;
-  /** Those of one state, in the order of their times. */
+  /** Lists the sagas in one state, ordered by time. */
   list(options: ListOptions): readonly Entry[] | Promise<readonly Entry[]>;
 }
 
-/** Keys of sagas begin with these bytes; no text begins with the first. */
+/** The prefix of saga keys. No UTF-8 text starts with `ff`. */
 const PREFIX = [0xff, 0x73];
-/** Behind the states in the keys: what transactions have returned. */
+/** The key space of transaction results, which sorts after those of the states. */
 const RESULT = 100;
 const TIME_AT = 3;
 const ID_AT = 10;
@@ -59,10 +59,10 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
 /**
- * Beside an embedded journal, in the same store:
+ * The index in the same store as an embedded journal:
  *
- *     ff 73 <state> <time> <id>   a saga in that state; the time is 7 bytes, the highest first
- *     ff 73 64 <id> 00 <step>     what a transaction has returned, as JSON
+ *     ff 73 <state> <time> <id>   a saga in that state; the time is 7 bytes, big-endian
+ *     ff 73 64 <id> 00 <step>     the result of a transaction, as JSON
  */
 export class StoreIndex implements RunIndex<Transaction> {
   readonly #store: KeyValueStore;

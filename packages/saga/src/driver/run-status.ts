@@ -1,4 +1,4 @@
-/** A saga as people see it, and what a history would lead to. */
+/** The public status of a saga, and offline replay of a history. */
 import { argument, validator } from '@ds/internal';
 import type { Action } from '../core/actions.ts';
 import type { Ending, RecordedError, SagaEvent } from '../core/history.ts';
@@ -8,27 +8,27 @@ import { sagaKind } from '../definition/builder.ts';
 import type { StepProgress } from '../definition/mermaid.ts';
 import type { Definition } from '../definition/steps.ts';
 
-/** A saga as it stands. */
+/** The current status of a saga. */
 export interface RunStatus {
   readonly id: string;
   readonly saga: string;
   readonly version: number;
   readonly state: State;
-  /** Whether it does its steps, or undoes them. */
+  /** `backward` once compensation has begun. */
   readonly direction: 'forward' | 'backward';
-  /** How it ended, if it has. */
+  /** The outcome, if it has ended. */
   readonly ending: Ending | undefined;
-  /** Why it turned back, or was given up. */
+  /** Why it began compensation or was abandoned. */
   readonly cause: RecordedError | undefined;
-  /** How often it has begun: more than once where it continues as new. */
+  /** The round number, from 1, incremented by `continueAsNew`. */
   readonly round: number;
-  /** When this round began. */
+  /** The start time of this round. */
   readonly startedAtMs: number;
   readonly input: unknown;
   readonly results: Readonly<Record<string, unknown>>;
-  /** How far each step has come that was reached; also for `toMermaid`. */
+  /** The progress of each step reached so far. Also used by `toMermaid`. */
   readonly steps: Readonly<Record<string, StepProgress>>;
-  /** What an operator has to look at. */
+  /** The steps that need an operator. */
   readonly parked: readonly { readonly step: string; readonly error: RecordedError }[];
 }
 
@@ -48,9 +48,9 @@ export function statusOf(core: RunCore): RunStatus {
 }
 
 /**
- * Where a history leads with these steps; nothing runs. Keep the histories of some sagas, and a
- * test of this finds the change of steps that would strand them.
- * @throws {SagaError} `SAGA_HISTORY_MISMATCH` at the first event that does not fit
+ * Replays a history against a definition without running any step. Use it in a test with saved
+ * histories, to detect changes that would break existing sagas.
+ * @throws {SagaError} `SAGA_HISTORY_MISMATCH` at the first event that does not match
  */
 export function replay(saga: Definition, history: readonly SagaEvent[]): RunStatus {
   argument('replay: the saga', saga, sagaKind);
@@ -61,7 +61,7 @@ export function replay(saga: Definition, history: readonly SagaEvent[]): RunStat
 }
 
 const historyKind = validator<readonly SagaEvent[]>(
-  'what sagas.history() gives, as an array',
+  'an array of the events from sagas.history()',
   (value) => {
     const isEvent = (event: unknown): boolean => {
       return typeof (event as Partial<SagaEvent> | null)?.type === 'string';
@@ -82,7 +82,7 @@ const KNOWN = { running: 'running', ended: 'ended', failed: 'failed', undone: 'u
 
 function progressOf(core: RunCore): Readonly<Record<string, StepProgress>> {
   const progress: Record<string, StepProgress> = {};
-  // On the way back nobody waits any more.
+  // Compensation cancels all waits.
   const waiting: StepProgress = core.direction === 'backward' ? 'undone' : 'waiting';
   const entered: StepProgress = core.ending === 'compensated' ? 'undone' : 'running';
   for (const [step, { status }] of core.steps) {

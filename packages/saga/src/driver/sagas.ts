@@ -1,4 +1,4 @@
-/** What a program does with its sagas, from outside. */
+/** The public API for starting, inspecting and administering sagas. */
 import {
   argument,
   callable,
@@ -30,7 +30,7 @@ import type { Entry, RunIndex } from './run-index.ts';
 import { type RunStatus, statusOf } from './run-status.ts';
 import { type NextTime, Schedule } from './schedule.ts';
 
-/** A saga that was started. */
+/** A handle to a started saga. */
 export interface Run<Results> {
   readonly id: string;
   /** See {@link Sagas.result}. */
@@ -38,41 +38,41 @@ export interface Run<Results> {
 }
 
 export interface WaitOptions {
-  /** Gives up waiting; the saga goes on. */
+  /** Aborts the wait. The saga continues. */
   readonly signal?: AbortSignal | undefined;
 }
 
 export interface CloseOptions {
-  /** How long running steps may take to end. @default 5_000 */
+  /** How long to wait for running steps. @default 5_000 */
   readonly graceMs?: number | undefined;
 }
 
-/** One thing that has happened to a saga. */
+/** One event of a saga's history. */
 export type HistoryEntry = SagaEvent & {
-  /** Its place among all that has happened to the saga, from 1. */
+  /** Its sequence number in the history, from 1. */
   readonly number: number;
   readonly recordedAt: number;
 };
 
 export interface HistoryOptions {
-  /** Leaves out the events up to this `number`. @default 0 */
+  /** Skips the events up to this `number`. @default 0 */
   readonly after?: number | undefined;
 }
 
 export interface ListOptions {
   readonly state: State;
-  /** Goes on behind this entry of the list before. */
+  /** Continues after this entry of the previous page. */
   readonly after?: Entry | undefined;
   /** @default 100 */
   readonly limit?: number | undefined;
 }
 
-/** Each round writes again what it has not read. */
+/** Limits the signal backlog, which every round has to rewrite. */
 const MAX_UNREAD = 1_000;
 const MAX_UNREAD_LENGTH = 2 ** 20;
 const MAX_ID_BYTES = 200;
 const idKind: Validator<string> = validator(
-  `a string of 1 to ${MAX_ID_BYTES} bytes, of whole characters and without a zero byte`,
+  `a well-formed string of 1 to ${MAX_ID_BYTES} bytes without a NUL character`,
   (value) =>
     typeof value === 'string' &&
     value !== '' &&
@@ -83,9 +83,9 @@ const idKind: Validator<string> = validator(
   'string',
 );
 
-/** Room is left for a time. */
+/** Leaves room for the timestamp in the id. */
 const scheduleName: Validator<string> = validator(
-  'a string that begins ids, of 1 to 175 bytes',
+  'an id prefix of 1 to 175 bytes',
   (value) =>
     typeof value === 'string' && value !== '' && idKind.accepts(`${value}/${' '.repeat(24)}`),
   'string',
@@ -94,7 +94,7 @@ const scheduleName: Validator<string> = validator(
 const WAIT: Fields<WaitOptions> = { signal: signalKind };
 const LIST: Fields<ListOptions> = {
   state: { ...oneOf('ready', 'asleep', 'waiting', 'parked', 'ended'), needed: true },
-  after: validator<Entry>('an entry of the list before', (value) => {
+  after: validator<Entry>('an entry of the previous page', (value) => {
     const { id, atMs } = (value ?? {}) as Partial<Entry>;
     return idKind.accepts(id) && number(0).accepts(atMs);
   }),
@@ -123,10 +123,10 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   }
 
   /**
-   * Starts a saga; resolves when it will end whatever happens to this program. The same call again
-   * starts nothing, and gives the same saga: so call it again when you do not know.
-   * @param id yours, such as the number of an order
-   * @throws {SagaError} `SAGA_ID_TAKEN` when another saga or another input has this id
+   * Starts a saga, and resolves when the start is durable. Idempotent: repeating the call returns
+   * the same saga, so retry it after an unknown outcome.
+   * @param id chosen by the caller, such as an order number
+   * @throws {SagaError} `SAGA_ID_TAKEN` if the id is in use with a different saga or input
    */
   async start<Input, Results>(
     saga: Definition & Typed<Input, Results>,
@@ -148,11 +148,11 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   }
 
   /**
-   * Starts a saga each time that `next` says: call it whenever your program begins. Ids are `name`
-   * and the time, as in `'report/2030-01-31T03:00:00.000Z'`. Of the times that have passed while no
-   * program ran, the last one is made up for.
-   * @param next the first time after the given one, in ms; a library for cron tells it
-   * @returns stops it, for this program
+   * Starts a saga on a schedule. Call it on every startup. Ids consist of `name` and the time, as
+   * in `'report/2030-01-31T03:00:00.000Z'`. Of the times missed while no worker ran, only the last
+   * is started.
+   * @param next returns the first scheduled time after the given one, in ms, as cron libraries do
+   * @returns a function that stops the schedule in this worker
    */
   async schedule<Input>(
     saga: Definition & Typed<Input, unknown>,
@@ -163,7 +163,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     argument('schedule: the saga', saga, sagaKind);
     argument('schedule: the name', name, scheduleName);
     argument('schedule: next', next, callable);
-    // What `start` would refuse is refused now, and not at night when the time has come.
+    // Validates now, so that an error does not first appear at the scheduled time.
     const copy = [recordable('schedule: the input', input[0])] as typeof input;
     this.#checkOpen();
     this.#definitions.get(saga.name, saga.version);
@@ -171,7 +171,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
       try {
         await this.start(saga, `${name}/${new Date(atMs).toISOString()}`, ...copy);
       } catch (error) {
-        // Started before, by a program that had another input for it.
+        // Another worker has already started it with a different input.
         if ((error as SagaError).code !== 'SAGA_ID_TAKEN') throw error;
       }
     };
@@ -193,18 +193,19 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     for await (const { event } of this.#executor.histories.read(id)) {
       if (event.type !== 'started' || event.saga !== name) break;
       const { firstInput = event.input } = event;
-      // One that continues as new takes the newest version by itself.
+      // A saga that continues as new upgrades to the newest version automatically.
       const isSameVersion = event.version === version || isEndless(steps);
       if (isSameVersion && jsonEqual(firstInput, input)) return;
       break;
     }
-    const message = `the id '${id}' belongs to another saga, or to one with another input`;
+    const message = `the id '${id}' is in use by a different saga or with a different input; choose another id`;
     throw new SagaError('SAGA_ID_TAKEN', message, { id });
   }
 
   /**
-   * What the steps of a saga have returned, by their names, when all have ended.
-   * @throws {SagaError} `SAGA_COMPENSATED`, `SAGA_ABANDONED`, or `SAGA_PARKED` when it needs help
+   * Waits for a saga to complete, and returns its results by step name.
+   * @throws {SagaError} `SAGA_COMPENSATED`, `SAGA_ABANDONED`, or `SAGA_PARKED` if it needs an
+   *   operator
    */
   async result(id: string, options?: WaitOptions): Promise<unknown> {
     argument('result: the id', id, idKind);
@@ -214,10 +215,10 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   }
 
   /**
-   * Hands a saga what its step `signal(name)` waits for; of several the first one counts. Where a
-   * saga continues as new each of them counts, one in each round. Where several sagas within have
-   * such a step, say which: `'manager/approve'`.
-   * @throws {SagaError} `SAGA_NOT_POSSIBLE` also when the saga has gone on without it
+   * Delivers a payload to the step `signal(name)`. The first signal wins, except that a saga with
+   * `continueAsNew` consumes one per round. If several sub-sagas have such a step, qualify the
+   * name: `'manager/approve'`.
+   * @throws {SagaError} `SAGA_NOT_POSSIBLE`, for example if the saga has continued without it
    */
   async signal(id: string, name: string, payload?: unknown): Promise<void> {
     argument('signal: the name', name, text);
@@ -234,8 +235,8 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   }
 
   /**
-   * Has a saga undone. Steps that run are told to stop by their signal; compensations are not.
-   * @throws {SagaError} `SAGA_NOT_POSSIBLE` once its pivot has begun
+   * Starts compensation. Running steps are aborted through their signal; compensations never are.
+   * @throws {SagaError} `SAGA_NOT_POSSIBLE` once the pivot has started
    */
   async cancel(id: string, reason = 'cancelled'): Promise<void> {
     argument('cancel: the reason', reason, text);
@@ -245,24 +246,26 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
         return action.do === 'ask' && action.node?.kind === 'step' && action.node.isPivot;
       });
       if (!isUndecided) return { type: 'cancelled', reason };
-      const message = `whether the pivot of saga '${id}' took place is not known; see compensate()`;
+      const message = `the outcome of the pivot of saga '${id}' is unknown; call compensate() if it had no effect`;
       throw new SagaError('SAGA_NOT_POSSIBLE', message, { id });
     });
   }
 
-  /** For an operator: tries what is parked again. */
+  /** Operator action: retries the parked steps. */
   async retry(id: string): Promise<void> {
     await this.#resolveParked('retry', id, () => ({ type: 'retried' }));
   }
 
-  /** For an operator: a parked step has been seen to by hand, and `result` is what it returns. */
+  /** Operator action: marks a parked step as done manually, with `result` as its result. */
   async skip(id: string, step: string, result?: unknown): Promise<void> {
     argument('skip: the step', step, text);
     const copy = recordable('skip: the result', result);
     await this.#resolveParked('skip', id, () => ({ type: 'skipped', step, result: copy }));
   }
 
-  /** For an operator: undoes a parked saga. Of a parked pivot this says that it did not happen. */
+  /**
+   * Operator action: compensates a parked saga. For a parked pivot, asserts that it had no effect.
+   */
   async compensate(id: string, reason = 'an operator had it undone'): Promise<void> {
     argument('compensate: the reason', reason, text);
     await this.#resolveParked('compensate', id, (core) => {
@@ -271,9 +274,9 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     });
   }
 
-  /** For an operator: ends a parked saga as it is, with nothing more done or undone. */
+  /** Operator action: ends a parked saga without running or compensating any more steps. */
   async abandon(id: string, reason = 'an operator gave it up'): Promise<void> {
-    argument('giveUp: the reason', reason, text);
+    argument('abandon: the reason', reason, text);
     const atMs = Math.floor(this.#executor.clock.now());
     const event = { type: 'abandoned', reason, atMs } as const;
     try {
@@ -285,15 +288,15 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     }
   }
 
-  /** How a saga stands. Looking leaves no trace. */
+  /** Returns the status of a saga. Read-only. */
   async describe(id: string): Promise<RunStatus> {
-    argument('show: the id', id, idKind);
+    argument('describe: the id', id, idKind);
     this.#checkOpen();
-    // Not from memory: another program may have gone on with it.
+    // Not from memory, because another worker may have advanced it.
     return statusOf((await this.#executor.histories.replay(id)).core);
   }
 
-  /** All that has happened to a saga, or what is new of it. */
+  /** Yields a saga's history, or the part after `after`. */
   async *history(id: string, options?: HistoryOptions): AsyncGenerator<HistoryEntry> {
     argument('history: the id', id, idKind);
     const { after = 0 } = checkOptions('history', options, { after: integer(0) });
@@ -303,22 +306,22 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     }
   }
 
-  /** Sagas of one state; parked ones are the dead letters. */
+  /** Lists the sagas in one state. The parked ones form the dead-letter queue. */
   async list(options: ListOptions): Promise<readonly Entry[]> {
     const { state, after, limit = 100 } = checkOptions('list', options, LIST);
     this.#checkOpen();
     return this.#index.list({ state, after, limit });
   }
 
-  /** For people and tests. `trouble`: why histories cannot be written at the moment. */
+  /** Returns the number of running sagas and, as `trouble`, any error that blocks progress. */
   status(): { readonly running: number; readonly trouble: unknown } {
     const { running, histories } = this.#executor;
     return { running, trouble: histories.lastError };
   }
 
   /**
-   * Begins no further step, and lets those that run end. After `graceMs` it stops the others as a
-   * crash would: they run again when the sagas are opened again.
+   * Starts no more steps and waits for the running ones. After `graceMs` it stops them as a crash
+   * would, and they are repeated when the sagas are reopened.
    */
   async close(options?: CloseOptions): Promise<void> {
     const { graceMs = 5_000 } = checkOptions('close', options, { graceMs: number(0) });
@@ -362,38 +365,38 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
 
   #checkOpen(): void {
     if (this.#closing === undefined) return;
-    throw new SagaError('SAGA_CLOSED', 'these sagas are closed; open them again');
+    throw new SagaError('SAGA_CLOSED', 'the sagas are closed; reopen them with openSagas');
   }
 }
 
-/** A service that has acted undoes that after all who build on it: the choreography sees to it. */
+/** Rejects cancelling a service that has acted: only its choreography knows the right order. */
 function checkAlone({ id, definition, direction, steps }: RunCore): void {
   const whole = definition.wholeOf?.(id);
   const hasActed = direction === 'forward' && steps.get(ACT)?.status === 'ended';
   if (whole === undefined || !hasActed) return;
-  const message = `saga '${id}' has done its part of '${whole}': cancel that one`;
+  const message = `saga '${id}' has done its part of choreography '${whole}'; cancel the choreography instead`;
   throw new SagaError('SAGA_NOT_POSSIBLE', message, { id });
 }
 
 function checkInTime(step: string, core: RunCore): void {
   const { id, direction, definition, signals, steps } = core;
   const hasMoreRounds = isEndless(definition.steps);
-  // What the saga may be waiting for is never held up by what it reads later.
+  // The backlog for later rounds never blocks a signal that this round is waiting for.
   const isForLater = hasMoreRounds && (signals.has(step) || steps.get(step)?.status === 'ended');
   const isPast =
     direction === 'backward' || (!hasMoreRounds && steps.get(step)?.status === 'ended');
   let why: string | undefined;
   if (isPast && (hasMoreRounds || !signals.has(step))) {
-    why = `comes too late: saga '${id}' has gone on without it`;
+    why = `is too late: saga '${id}' has continued without it`;
   } else if (isForLater && core.unread().length >= MAX_UNREAD) {
-    why = `has to wait: saga '${id}' has ${MAX_UNREAD} others to read`;
+    why = `was rejected: saga '${id}' has a backlog of ${MAX_UNREAD} signals; retry later`;
   } else if (isForLater && core.signalLength >= MAX_UNREAD_LENGTH) {
-    why = `has to wait: saga '${id}' has others with ${MAX_UNREAD_LENGTH} characters to read`;
+    why = `was rejected: saga '${id}' has a signal backlog of ${MAX_UNREAD_LENGTH} characters; retry later`;
   }
   if (why) throw new SagaError('SAGA_NOT_POSSIBLE', `the signal '${step}' ${why}`, { id });
 }
 
-/** The step that waits for this signal: of the saga itself, else of the one within that has it. */
+/** Finds the step for a signal: by its full name, or else in the only sub-saga that has it. */
 function signalNamed(name: string, { id, definition }: RunCore): readonly [string, SignalNode] {
   const found: (readonly [string, SignalNode])[] = [];
   for (const [step, node] of stepsIn(definition.steps)) {
@@ -403,6 +406,7 @@ function signalNamed(name: string, { id, definition }: RunCore): readonly [strin
   }
   if (found.length === 1) return found[0]!;
   const steps = found.map(([step]) => `'${step}'`).join(' or ');
-  const advice = steps === '' ? `has no signal '${name}'` : `has several: say ${steps}`;
+  const advice =
+    steps === '' ? `has no signal '${name}'` : `has several signals of that name; use ${steps}`;
   throw new SagaError('SAGA_NOT_POSSIBLE', `saga '${definition.name}' ${advice}`, { id });
 }

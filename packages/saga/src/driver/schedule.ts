@@ -1,23 +1,23 @@
 /**
- * Starts a saga again and again. Each start has its time in its id, so it happens once, whatever
- * happens to the program, and nothing has to be remembered but when the schedule began.
+ * Starts a saga on a recurring schedule. Each id contains the scheduled time, so each start happens
+ * once despite crashes, and only the schedule's creation time is stored.
  */
 import type { Clock, Timer } from '@ds/clock';
 import { MAX_TIMER_MS, RETRY_MS } from './constants.ts';
 
-/** The first time after `afterMs`, by the wall clock; null when there is none. */
+/** Returns the first wall-clock time after `afterMs`, or null if there is none. */
 export type NextTime = (afterMs: number) => number | Date | null | undefined;
 
 export interface ScheduleOptions {
   readonly clock: Clock;
   readonly next: NextTime;
-  /** When the schedule began: no time before it counts. */
+  /** The schedule's creation time. Earlier times are ignored. */
   readonly sinceMs: number;
   readonly start: (atMs: number) => Promise<void>;
   readonly onError: (error: unknown) => void;
 }
 
-/** How far back to look first for a time that was missed: there may be one each second. */
+/** Widening windows in which to search for a missed time, since there may be one per second. */
 const WINDOWS_MS = [60_000, 3_600_000, 86_400_000, Number.POSITIVE_INFINITY];
 
 export class Schedule {
@@ -31,15 +31,14 @@ export class Schedule {
     this.#afterMs = options.sinceMs;
   }
 
-  /** @throws what `next` throws, or a TypeError when it does not give the first later time */
+  /** @throws any error of `next`, or a TypeError if it does not return the first later time */
   begin(): void {
     const { next, sinceMs } = this.#options;
     const firstMs = timeAfter(next, sinceMs);
-    // With times that depend on the question, each program would have its own, and its own ids.
+    // Times relative to the argument would differ between workers, and so would the ids.
     if (firstMs !== undefined && timeAfter(next, Math.max(sinceMs, firstMs - 1)) !== firstMs) {
       throw new TypeError(
-        'schedule: next has to give the same times whenever it is asked; for each hour ' +
-          '(ms) => (Math.floor(ms / 3_600_000) + 1) * 3_600_000, and not (ms) => ms + 3_600_000',
+        'schedule: next must return fixed times; for an hourly schedule use (ms) => (Math.floor(ms / 3_600_000) + 1) * 3_600_000, not (ms) => ms + 3_600_000',
       );
     }
     this.#tick();
@@ -58,20 +57,20 @@ export class Schedule {
   }
 
   async #start(atMs: number): Promise<void> {
-    const { start, onError: onTrouble } = this.#options;
+    const { start, onError } = this.#options;
     try {
       await start(atMs);
       this.#afterMs = atMs;
       if (!this.#isStopped) this.#tick();
     } catch (error) {
-      onTrouble(error);
+      onError(error);
       this.#wait(RETRY_MS);
     }
   }
 
   #wait(delayMs: number): void {
     if (this.#isStopped) return;
-    // A whole one: what is left of a millisecond may be too short for a timer to notice.
+    // Rounded up, because a timer may ignore a fraction of a millisecond.
     const waitMs = Math.min(MAX_TIMER_MS, Math.max(0, Math.ceil(delayMs)));
     this.#timer = this.#options.clock.setTimer(waitMs, () => {
       try {
@@ -84,7 +83,7 @@ export class Schedule {
   }
 }
 
-/** Of the times after `afterMs` the last one that is over, and the first that is still to come. */
+/** Among the times after `afterMs`, returns the last past one and the first future one. */
 function around(
   next: NextTime,
   afterMs: number,
@@ -100,12 +99,12 @@ function around(
     }
     if (missedMs !== undefined || fromMs === afterMs) return { missedMs, nextMs };
   }
-  throw new Error('the last window has no end');
+  throw new Error('unreachable: the last window is unbounded');
 }
 
 function timeAfter(next: NextTime, afterMs: number): number | undefined {
   const given = next(afterMs) ?? undefined;
   const timeMs = given instanceof Date ? given.getTime() : given;
   if (timeMs === undefined || timeMs > afterMs) return timeMs;
-  throw new TypeError(`schedule: next has to give a time after ${afterMs}, in ms, got ${timeMs}`);
+  throw new TypeError(`schedule: next must return a time after ${afterMs}, in ms, got ${timeMs}`);
 }

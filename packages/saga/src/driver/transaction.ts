@@ -1,20 +1,19 @@
 /**
- * Calls a saga's transaction within the commit of its record: both happen, or neither.
+ * Runs a transaction step inside the commit of its record, so that both are atomic.
  *
- * In an embedded store a commit takes no time, and so the transaction is synchronous. On a database
- * that is elsewhere it may wait for what it asks.
+ * The step is synchronous in an embedded store, and may be asynchronous on a remote database.
  */
 import { requireSync } from '@ds/internal';
 import type { Effect } from '../core/actions.ts';
 import { recordable } from '../core/history.ts';
 
 export interface Transacting<Tx> {
-  /** What the transaction itself has thrown. */
+  /** Set if the user's function threw. */
   thrown: { readonly error: unknown } | undefined;
   readonly run: (tx: Tx) => void | Promise<void>;
 }
 
-/** @param keep takes what it has returned, in the same commit */
+/** @param keep stores the step's result in the same commit */
 export function transacting<Tx>(
   { do: what, node, scope }: Effect,
   isAsynchronous: boolean,
@@ -55,12 +54,12 @@ export function transacting<Tx>(
   return transaction;
 }
 
-/** SQLSTATE of what a database refuses whenever it is asked: a rule that is broken, a wrong query. */
+/** SQLSTATE classes that a retry cannot fix, such as a constraint violation or an invalid query. */
 const PERMANENT_SQLSTATE = /^(2[1-8]|4[24]|P0)[0-9A-Z]{3}$/;
 
 /**
- * What is wrong with a transaction that came to its end and could not be committed; undefined where
- * the database may take it the next time.
+ * Returns the permanent error of a transaction that ran but failed to commit, or `undefined` if a
+ * retry may succeed.
  */
 export function faultOf(error: unknown): Error | undefined {
   if (error instanceof TypeError || error instanceof RangeError) return error;

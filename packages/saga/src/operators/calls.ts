@@ -1,8 +1,8 @@
-/** What operators can ask of a program's sagas from outside; the page and the command line do. */
+/** The operator API, used by the operator page and the `ds-saga` command. */
 import type { HistoryEntry, ListOptions, Sagas } from '../driver/sagas.ts';
 import { SagaError } from '../errors.ts';
 
-/** A call as it travels: as JSON. */
+/** The JSON body of a request. */
 export interface Call extends Partial<ListOptions> {
   readonly do: string;
   readonly id?: string;
@@ -11,7 +11,7 @@ export interface Call extends Partial<ListOptions> {
   readonly reason?: string;
   readonly name?: string;
   readonly payload?: unknown;
-  /** For `history`: the `number` of the last event that is known. */
+  /** For `history`: the `number` of the last event that the client has. */
   readonly seen?: number;
 }
 
@@ -22,7 +22,10 @@ export interface Answer {
 
 type Operators = Pick<Sagas, keyof Sagas>;
 
-/** The sagas check what they are given, so nothing is checked here: a wrong type ends in a 400. */
+/**
+ * `Sagas` validates the arguments (400 on error). `show` and `giveUp` are called by their wire
+ * names, so that wrappers written for those names keep working.
+ */
 const CALLS: Readonly<Record<string, (sagas: Operators, call: Call) => Promise<unknown>>> = {
   list: (sagas, { state, after, limit }) => sagas.list({ state, after, limit } as ListOptions),
   show: (sagas, { id }) => sagas.show(id!),
@@ -41,12 +44,12 @@ const STATUS: Readonly<Record<string, number>> = {
   SAGA_CLOSED: 503,
 };
 
-/** @param text the call as JSON */
+/** @param text the JSON body of the request */
 export async function answerTo(sagas: Operators, text: string): Promise<Answer> {
   try {
     const call = JSON.parse(text) as Call | null;
     const perform = Object.hasOwn(CALLS, `${call?.do}`) && CALLS[call!.do];
-    if (!perform) throw new TypeError(`do has to be one of ${Object.keys(CALLS).join(', ')}`);
+    if (!perform) throw new TypeError(`do must be one of ${Object.keys(CALLS).join(', ')}`);
     return { status: 200, body: { result: (await perform(sagas, call!)) ?? null } };
   } catch (error) {
     const { message } = error as Error;

@@ -1,4 +1,4 @@
-/** A page and an interface for whoever looks after sagas. */
+/** HTTP handlers for the operator page and its API. */
 import {
   checkOptions,
   type Fields,
@@ -13,11 +13,11 @@ import { PAGE } from './page.ts';
 
 export interface OperatorOptions {
   readonly sagas: Pick<Sagas, keyof Sagas>;
-  /** A secret of at least 16 ASCII characters: whoever has it can undo any saga. */
+  /** A bearer token of at least 16 ASCII characters. Its holder can cancel any saga. */
   readonly token: string;
 }
 
-/** The parts of a request of `node:http`, and of what is built on it. */
+/** The required subset of a `node:http` or Express request. */
 export interface IncomingRequest extends AsyncIterable<Uint8Array> {
   readonly method?: string | undefined;
   readonly headers: { readonly authorization?: string | undefined };
@@ -30,19 +30,21 @@ export interface OutgoingResponse {
 
 const MAX_BODY_BYTES = 2 ** 20;
 
-/** A header holds nothing else: with a line's end, as files have it, no token would be right. */
+/**
+ * Must be valid in a header. A token read from a file with a trailing newline would never match.
+ */
 const secret: Validator<string> = validator(
-  'a secret of at least 16 characters, all ASCII, without spaces or line ends around it',
+  'a secret of at least 16 ASCII characters, without surrounding spaces or line breaks',
   (value) => typeof value === 'string' && /^[!-~][ -~]{14,}[!-~]$/.test(value),
 );
 const FIELDS: Fields<OperatorOptions> = {
-  sagas: required(object<OperatorOptions['sagas']>('what openSagas() gives', 'show', 'list')),
+  sagas: required(object<OperatorOptions['sagas']>('the result of openSagas()', 'show', 'list')),
   token: required(secret),
 };
 
 const HEADERS = {
   'Cache-Control': 'no-store',
-  // Nothing is loaded from elsewhere, and no other page can hold this one.
+  // Forbids external resources and framing.
   'Content-Security-Policy':
     "default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; " +
     "connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; " +
@@ -51,8 +53,8 @@ const HEADERS = {
 };
 
 /**
- * For `node:http` and Express, as in
- * `createServer(operatorPage({ sagas, token })).listen(7300, '127.0.0.1')`.
+ * Returns a request handler for `node:http` and Express: `createServer(operatorPage({ sagas, token
+ * })).listen(7300, '127.0.0.1')`.
  */
 export function operatorPage(
   options: OperatorOptions,
@@ -68,7 +70,7 @@ export function operatorPage(
   };
 }
 
-/** The same for handlers from a `Request` to a `Response`: Hono, Bun, Deno. */
+/** Like `operatorPage`, for Fetch API handlers: Hono, Bun, Deno. */
 export function operatorFetch(options: OperatorOptions): (request: Request) => Promise<Response> {
   const answer = responder('operatorFetch', options);
   return async (request) => {
@@ -93,16 +95,18 @@ function responder(who: string, options: OperatorOptions) {
     authorization: string | null | undefined,
     body: () => Promise<string | undefined>,
   ): Promise<Reply> => {
-    // The page itself holds nothing: it asks for the token, and then calls.
+    // The page needs no authentication: it contains no data, and prompts for the token.
     if (method === 'GET') return { status: 200, type: 'text/html; charset=utf-8', text: PAGE };
-    if (method !== 'POST') return refuse(405, 'GET the page, or POST a call');
-    if (!isSame(authorization ?? '', `Bearer ${token}`)) return refuse(401, 'a wrong token');
+    if (method !== 'POST') return refuse(405, 'method not allowed: GET the page, or POST a call');
+    if (!isSame(authorization ?? '', `Bearer ${token}`))
+      return refuse(401, 'authentication failed: wrong token');
     try {
       const text = await body();
-      if (text === undefined) return refuse(413, `a call has at most ${MAX_BODY_BYTES} bytes`);
+      if (text === undefined)
+        return refuse(413, `the request body must have at most ${MAX_BODY_BYTES} bytes`);
       return json(await answerTo(sagas, text));
     } catch {
-      return refuse(400, 'the call broke off');
+      return refuse(400, 'the request body was cut off');
     }
   };
 }
@@ -111,7 +115,7 @@ function json({ status, body }: Answer): Reply {
   return { status, type: 'application/json', text: JSON.stringify(body) };
 }
 
-/** Takes as long for a guess that is nearly right as for any other of its length. */
+/** Constant-time comparison. */
 function isSame(guess: string, secret: string): boolean {
   let difference = guess.length ^ secret.length;
   for (let i = 0; i < secret.length; i += 1)
@@ -119,14 +123,14 @@ function isSame(guess: string, secret: string): boolean {
   return difference === 0;
 }
 
-/** Undefined when it is too long. */
+/** Returns `undefined` if the body is too large. */
 async function textOf(chunks: AsyncIterable<Uint8Array>): Promise<string | undefined> {
   const decoder = new TextDecoder('utf-8', { ignoreBOM: false });
   let text = '';
   let bytes = 0;
   for await (const chunk of chunks) {
     bytes += chunk.length;
-    // The rest is read, too: a server that stops reading cannot answer.
+    // Drains the rest of the body, because otherwise the response cannot be delivered.
     if (bytes <= MAX_BODY_BYTES) text += decoder.decode(chunk, { stream: true });
   }
   return bytes > MAX_BODY_BYTES ? undefined : text + decoder.decode();

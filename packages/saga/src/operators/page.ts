@@ -1,6 +1,6 @@
 /**
- * The page for operators: one text, without anything to build or to load from elsewhere. Whatever
- * comes from a saga is shown as text, never as HTML.
+ * The operator page: one self-contained HTML string that needs no build step. Saga data is always
+ * inserted as text, never as HTML.
  */
 const STYLE = `
 :root {
@@ -169,7 +169,7 @@ pre {
 
 const SCRIPT = `
 const STATES = {
-  parked: 'need help',
+  parked: 'parked',
   ready: 'running',
   asleep: 'asleep',
   waiting: 'waiting',
@@ -182,7 +182,7 @@ const make = (name, properties = {}, ...children) => {
   return element;
 };
 const drawn = {};
-/** Only what has changed is drawn anew: who is about to click or to copy something keeps it. */
+/** Re-renders only changed sections, to preserve pending clicks and text selections. */
 const draw = (id, from, children) => {
   const text = JSON.stringify(from);
   if (drawn[id] === text) return;
@@ -203,7 +203,7 @@ if (location.hash.length > 1) {
   token = location.hash.slice(1);
   try {
     token = decodeURIComponent(token);
-  } catch {} // a token with a percent sign, as it is
+  } catch {} // a token with a literal percent sign is used unchanged
   sessionStorage.token = token;
   history.replaceState(null, '', location.pathname + location.search);
 }
@@ -216,7 +216,7 @@ async function call(what, more) {
     body: JSON.stringify({ do: what, ...more }),
     headers: { authorization: 'Bearer ' + token },
   });
-  at('door').hidden = response.status !== 401;
+  at('login').hidden = response.status !== 401;
   const { result, error } = await response.json();
   if (error) throw new Error(error);
   return result;
@@ -259,7 +259,7 @@ async function show() {
   if (chosen !== undefined) await showOne(chosen);
 }
 
-/** What is known of the chosen saga: of its history only what is new is asked for. */
+/** Cached state of the selected saga. Its history is fetched incrementally. */
 let known = {};
 async function showOne(id) {
   if (known.id !== id) known = { id, events: [] };
@@ -269,10 +269,10 @@ async function showOne(id) {
   try {
     const news = await call('history', { id, seen });
     const status = news.length > 0 || !known.status ? await call('show', { id }) : known.status;
-    // Somebody has clicked meanwhile.
+    // A concurrent refresh has superseded this one.
     if (known.events !== events || last() !== seen) return;
     for (const event of news) {
-      // It continues as new: what was before is cleared away.
+      // A new round replaces the earlier history.
       if (event.type === 'started') events.length = 0;
       events.push(event);
     }
@@ -307,10 +307,10 @@ async function showOne(id) {
         ': ' + error.message + ' ',
         step
           ? action(
-              'Done by hand',
+              'Mark as done',
               'skip',
               { id, step },
-              'What does the step return, as JSON?',
+              'Result of the step, as JSON:',
               'result',
             )
           : '',
@@ -322,18 +322,18 @@ async function showOne(id) {
       ? []
       : parked.length > 0
         ? [
-            action('Try again', 'retry', { id }),
-            action('Undo it', 'compensate', { id }, 'Why?', 'reason'),
-            action('Give up', 'giveUp', { id }, 'It stays as it is. Why?', 'reason'),
+            action('Retry', 'retry', { id }),
+            action('Compensate', 'compensate', { id }, 'Reason:', 'reason'),
+            action('Abandon', 'giveUp', { id }, 'Nothing will be compensated. Reason:', 'reason'),
           ]
-        : [action('Cancel', 'cancel', { id }, 'It will be undone. Why?', 'reason')],
+        : [action('Cancel', 'cancel', { id }, 'The saga will be compensated. Reason:', 'reason')],
   );
   draw('data', [input, results], () => [JSON.stringify({ input, results }, null, 2)]);
   draw('events', [id, last()], () => [events.map((event) => JSON.stringify(event)).join('\\n')]);
   at('one').hidden = false;
 }
 
-/** A row for each step: a bar from when it could begin to what came of it. */
+/** One timeline row per step, with a bar from the previous event to each of its own. */
 function lanes(events, parked) {
   const first = events[0].recordedAt;
   const all = Math.max(1, events.at(-1).recordedAt - first);
@@ -370,7 +370,7 @@ function action(label, what, more, question, field) {
         try {
           if (answer !== '') given[field] = field === 'result' ? JSON.parse(answer) : answer;
         } catch {
-          return tell(new Error('that is no JSON; a text needs quotes'));
+          return tell(new Error('invalid JSON; a string needs quotes'));
         }
       }
       await call(what, { ...more, ...given }).then(refresh, tell);
@@ -385,7 +385,7 @@ const refresh = () =>
   show().then(() => {
     at('trouble').textContent = '';
   }, tell);
-at('door').onsubmit = (event) => {
+at('login').onsubmit = (event) => {
   event.preventDefault();
   token = sessionStorage.token = at('token').value;
   refresh();
@@ -402,13 +402,13 @@ export const PAGE: string = `<!doctype html>
 <title>Sagas</title><link rel="icon" href="data:,">
 <style>${STYLE}</style>
 <header><h1>Sagas</h1><nav id="states"></nav><span id="trouble" role="status"></span></header>
-<form id="door" hidden><p>The token of this page:
+<form id="login" hidden><p>Operator token:
 <input id="token" type="password" autocomplete="off"> <button>Enter</button></p></form>
 <main><section><ul id="sagas"></ul><p id="none" class="quiet" hidden>None.</p></section>
 <section id="one" hidden><h2 id="title"></h2><div id="state" class="quiet"></div>
 <div id="problems"></div><div id="actions"></div><div id="lanes"></div>
 <details><summary>Input and results</summary><pre id="data"></pre></details>
-<details><summary>Everything that happened</summary><pre id="events"></pre></details></section>
+<details><summary>History</summary><pre id="events"></pre></details></section>
 </main>
 <script type="module">${SCRIPT}</script></html>
 `;

@@ -8,25 +8,24 @@ import { openPostgresIndex, schemaName } from './postgres-index.ts';
 
 export interface PostgresSagasOptions<Client extends PostgresClient = PostgresClient>
   extends Omit<SagasOptions<Client>, 'store' | 'index'> {
-  /** A `Pool` of `pg` for at least 3 connections. It stays open when the sagas close. */
+  /** A `pg` Pool of at least 3 connections. It stays open when the sagas close. */
   readonly pool: PostgresPool<Client>;
-  /** Where the tables lie; they are made when they are not there. @default 'saga' */
+  /** The schema of the tables, which are created if missing. @default 'saga' */
   readonly schema?: string | undefined;
-  /** One of the same database that you have opened already. @default one in `schema` */
+  /** An already open journal in the same database. @default one in `schema` */
   readonly journal?: Journal<Client> | undefined;
 }
 
 const { store: _, index: __, ...COMMON } = SAGAS_FIELDS;
 const FIELDS = {
   ...COMMON,
-  pool: required(object<PostgresPool>('a Pool of pg', 'connect')),
+  pool: required(object<PostgresPool>('a pg Pool', 'connect')),
   schema: schemaName,
 } as unknown as Fields<PostgresSagasOptions<never>>;
 
 /**
- * Opens the sagas that lie in a PostgreSQL, and works on them together with all other programs that
- * do the same.
- * @throws {SagaError} `SAGA_DEFINITION_CHANGED` when a version has other steps than it had
+ * Opens the sagas in a PostgreSQL database and joins the workers that share it.
+ * @throws {SagaError} `SAGA_DEFINITION_CHANGED` if the steps of a version have changed
  */
 export async function openPostgresSagas<Client extends PostgresClient = PostgresClient>(
   options: PostgresSagasOptions<Client>,

@@ -1,9 +1,9 @@
 /**
- * Which sagas need attention, in tables beside a journal in the same PostgreSQL:
+ * The saga index in PostgreSQL, in the same database as the journal:
  *
- * - `runs`: where each saga stands, and which program works on it. `SELECT state, count(*) FROM
- *   saga.runs GROUP BY state` is yours.
- * - `results`: what transactions have returned.
+ * - `runs`: the state and owner of each saga. Users may query it: `SELECT state, count(*) FROM
+ *   saga.runs GROUP BY state`.
+ * - `results`: the results of transactions.
  */
 import { type Validator, validator } from '@ds/internal';
 import type { PostgresClient, PostgresPool } from '@ds/journal/postgres';
@@ -11,17 +11,17 @@ import type { IndexState } from '../core/index-entry.ts';
 import type { Entry, ListOptions, RunIndex } from '../driver/run-index.ts';
 
 export const schemaName: Validator<string> = validator(
-  'a name of 1 to 63 small letters, digits and _, beginning with a letter',
+  'a name of 1 to 63 lowercase letters, digits and _, starting with a letter',
   (value) => typeof value === 'string' && /^[a-z][a-z0-9_]{0,62}$/.test(value),
   'string',
 );
 
-/** Makes the tables where they are not there. */
+/** Creates the tables if they are missing. */
 export async function openPostgresIndex<Client extends PostgresClient>(
   pool: PostgresPool<Client>,
   schema: string,
 ): Promise<RunIndex<Client>> {
-  // Two who create the same at once would hinder each other, also with IF NOT EXISTS.
+  // Concurrent creation can conflict, even with IF NOT EXISTS.
   await ask(
     pool,
     `BEGIN;
@@ -55,7 +55,7 @@ class PostgresIndex implements RunIndex<PostgresClient> {
   readonly isAsynchronous = true;
   readonly #pool: PostgresPool;
   readonly #schema: string;
-  /** Transactions in which sagas are about to move. */
+  /** Pending index updates by transaction. */
   readonly #moving = new WeakMap<object, Moving>();
 
   constructor(pool: PostgresPool, schema: string) {
@@ -63,7 +63,7 @@ class PostgresIndex implements RunIndex<PostgresClient> {
     this.#schema = schema;
   }
 
-  /** Those of one transaction that come in the same turn share a statement. */
+  /** Updates from the same tick and transaction share one statement. */
   move(tx: PostgresClient, id: string, _: IndexState | undefined, to: IndexState): Promise<void> {
     let moving = this.#moving.get(tx);
     if (moving === undefined) {
@@ -103,7 +103,7 @@ class PostgresIndex implements RunIndex<PostgresClient> {
   }
 
   async keepResult(tx: PostgresClient, id: string, step: string, result: unknown): Promise<void> {
-    // One statement at a time: what a client does with others is deprecated.
+    // Waits for the pending update, because `pg` deprecates concurrent queries on one client.
     await this.#moving.get(tx)?.done;
     if (result === undefined) {
       const forget = `DELETE FROM ${this.#schema}.results WHERE id = $1 AND step = $2`;
@@ -144,10 +144,10 @@ class PostgresIndex implements RunIndex<PostgresClient> {
   }
 }
 
-/** A connection that is lost also fails the query under way, and that says more. */
+/** A lost connection also fails the in-flight query, with a more useful error. */
 const ignore = (): void => {};
 
-/** On any connection. One on which something went wrong is closed. */
+/** Runs one query on any pooled connection, and closes the connection after an error. */
 async function ask<Row extends object>(
   pool: PostgresPool,
   text: string,
