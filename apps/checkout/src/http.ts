@@ -22,7 +22,7 @@ export class ServiceError extends Error {
   }
 }
 
-/** @throws {NonRetryableError} when the service refuses; any other error may hide that it was done */
+/** @throws {NonRetryableError} on a rejection; after any other error the outcome is unknown */
 export async function ask(url: string, body: unknown, signal?: AbortSignal): Promise<unknown> {
   const request = { method: 'POST', body: JSON.stringify(body) };
   const response = await fetch(url, signal ? { ...request, signal } : request);

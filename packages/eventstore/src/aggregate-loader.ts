@@ -70,7 +70,9 @@ export class AggregateLoader {
       record.version <= version && record.recordedAt <= atMs;
     const versioned = await this.#readOn(aggregate, stream, beginning(aggregate), isPast);
     if (versioned!.version >= version || version === Number.POSITIVE_INFINITY) return versioned!;
-    throw new RangeError(`'${stream}' has version ${versioned!.version}, and not yet ${version}`);
+    throw new RangeError(
+      `load: version must be at most ${versioned!.version}, the current version of '${stream}', got ${version}`,
+    );
   }
 
   /** Caches a state, and writes a snapshot when one is due. */

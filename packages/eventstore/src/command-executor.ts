@@ -131,7 +131,7 @@ export class CommandExecutor {
     return this.#pause === undefined && !inline.some(({ isBehind }) => isBehind);
   }
 
-  /** Resolves when all that was asked for is answered, and nobody is {@link exclusively}. */
+  /** Resolves when all commands have settled and no {@link exclusively} call is running. */
   async idle(): Promise<void> {
     await Promise.all(this.#serving);
     while (this.#pause !== undefined) await this.#pause;

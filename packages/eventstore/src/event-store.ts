@@ -49,7 +49,7 @@ export interface ProjectionStatus {
 
 const anyId = word(128);
 const facts: Validator<Readonly<Record<string, unknown>>> = validator(
-  "a plain object with no key that starts with '$'",
+  "a plain object without the reserved key '$shape'",
   (value) =>
     Object.prototype.toString.call(value) === '[object Object]' && !(SHAPE in Object(value)),
 );

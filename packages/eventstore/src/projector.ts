@@ -136,8 +136,8 @@ export class Projector<Value> {
   }
 
   /**
-   * Makes the read model anew beside the running one, which then gives way.
-   * @param exclusively calls a function while no event is being committed
+   * Builds a new generation beside the current one, and then switches to it.
+   * @param exclusively calls a function while commits are paused
    */
   async rebuild(
     exclusively: <T>(run: () => Promise<T>) => Promise<T>,

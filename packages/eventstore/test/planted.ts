@@ -1,6 +1,6 @@
 /**
- * Event stores with one plausible mistake each: the simulation, which sees what tellers are told
- * and what the journal has, must notice. `npm run planted -- eventstore` prints the table.
+ * Mutation tests: event stores with one planted bug each, which the simulation must detect from
+ * responses and the journal alone. `npm run planted -- eventstore` prints the table.
  */
 import type { Appended, AppendOptions, Journal, JournalError, StreamWrite } from '@ds/journal';
 import { type CaughtBug, hunt, type SoakOptions } from '@ds/sim';
@@ -10,7 +10,7 @@ import { type Plant, runBank } from './simulation/scenario.ts';
 
 type Append = (writes: readonly StreamWrite[], options?: AppendOptions) => Promise<Appended>;
 
-/** The sound one, with other methods. */
+/** Wraps a correct object and overrides some methods. */
 function altered<T extends object>(sound: T, methods: Partial<T>): T {
   return new Proxy(sound, {
     get(target, name) {
@@ -33,7 +33,7 @@ function appending(
   };
 }
 
-/** What the event store writes beside the journal goes in two steps, the second after a sync. */
+/** Splits the event store's own batches in two, with a sync in between. */
 function inTwo(isFirst: (operation: Operation) => boolean): Pick<Plant, 'wrapStore'> {
   return {
     wrapStore: (sound) => {
@@ -66,7 +66,7 @@ const withoutIds = (writes: readonly StreamWrite[]): StreamWrite[] =>
 const unexpected = (writes: readonly StreamWrite[]): StreamWrite[] =>
   writes.map((write) => ({ ...write, expectedVersion: undefined }));
 
-/** A commit of its own, between others that take their time. */
+/** Commits `with` separately, with a delay before and after. */
 async function commitApart(journal: Journal, options?: AppendOptions): Promise<void> {
   const pause = async (): Promise<void> => {
     await journal.append([{ stream: 'pause', records: [{ type: 'paused' }] }]);
@@ -76,7 +76,7 @@ async function commitApart(journal: Journal, options?: AppendOptions): Promise<v
   await pause();
 }
 
-/** Whether the store only asks for an id. */
+/** Whether the append only probes for a command id. */
 const isQuestion = (writes: readonly StreamWrite[]): boolean =>
   writes[0]?.expectedVersion === Number.MAX_SAFE_INTEGER;
 
@@ -106,7 +106,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
       return append(writes);
     };
   }),
-  'a command that was sent again counts again': appending((append) => (writes, options) => {
+  'a resent command is executed again': appending((append) => (writes, options) => {
     return append(isQuestion(writes) ? writes : withoutIds(writes), options);
   }),
   'a command is acknowledged before it is durable': {
@@ -149,7 +149,7 @@ export function huntBug(name: string, plant: Plant, options: SoakOptions): Promi
       await runBank(seed, plant);
       return undefined;
     } catch (error) {
-      // The same run without the mistake has to pass: else it says nothing about the mistake.
+      // The same seed must pass without the bug, or the failure proves nothing.
       const { events } = await runBank(seed);
       return { events, message: (error as Error).message };
     }

@@ -1,4 +1,4 @@
-/** The long simulations: `npm run soak -- eventstore`. Each seed is a bank's whole life. */
+/** Soak test: `npm run soak -- eventstore`. Each seed is one complete run of the bank. */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { runBank } from './simulation/scenario.ts';
 

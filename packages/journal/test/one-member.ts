@@ -1,4 +1,4 @@
-/** A group of one without a log: what a replicated journal asks of the machine of a member. */
+/** A single-member cluster without a log: the minimal state machine for a replicated journal. */
 import type { Bounds } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { WriteSet } from '../src/embedded/write-set.ts';
@@ -21,7 +21,7 @@ export class OneMember implements JournalMachine {
     return { machine: this, propose, readIndex: async () => {} };
   }
 
-  /** For a process that is no member, and finds another server with each question. */
+  /** Options for an outside client that reaches a new server with each query. */
   get clientOptions(): ConnectReplicatedJournalOptions {
     const { propose } = this.options;
     const serve = (): ServedReads => serveReplicatedJournal({ machine: this, maxBytes: 2 ** 20 });
@@ -43,7 +43,7 @@ export class OneMember implements JournalMachine {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Whole or not at all, as in a replicated machine. */
+  /** Applies a command atomically, as a replicated state machine does. */
   async apply(command: Uint8Array): Promise<Uint8Array> {
     const changes = new WriteSet(this.store);
     const answer = applyJournal(changes, command);

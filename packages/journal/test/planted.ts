@@ -1,6 +1,6 @@
 /**
- * Journals with one plausible mistake each: the simulation, which sees what clients and followers
- * see, has to notice. `npm run planted -- journal` prints the table.
+ * Mutation tests: journals with one planted bug each, which the simulation must detect from the
+ * view of clients and consumers. `npm run planted -- journal` prints the table.
  */
 import { type CaughtBug, hunt, type SoakOptions } from '@ds/sim';
 import type { Batch, KeyValueStore, Operation } from '@ds/storage';
@@ -13,7 +13,7 @@ import { type Plant, runJournal } from './simulation/scenario.ts';
 
 type Write = KeyValueStore['write'];
 
-/** A store in front of the sound one, with another `write`. */
+/** Wraps a correct store and replaces `write`. */
 function writing(write: (sound: KeyValueStore) => Write): Pick<Plant, 'wrapStore'> {
   return {
     wrapStore: (sound) =>
@@ -27,7 +27,7 @@ function writing(write: (sound: KeyValueStore) => Write): Pick<Plant, 'wrapStore
   };
 }
 
-/** Leaves out what is written to one space of the journal's keys. */
+/** Drops all writes to one key space of the journal. */
 function without(space: Space): Pick<Plant, 'wrapStore'> {
   const isKept = (operation: Operation): boolean =>
     operation.type !== 'put' || !isReservedKey(operation.key) || operation.key[2] !== space;
@@ -54,7 +54,7 @@ class ReadsWhatIsNotDurable extends EmbeddedJournal {
 
 export const PLANTS: Readonly<Record<string, Plant>> = {
   'an append is acknowledged before its sync': writing((sound) => (batch) => sound.write(batch)),
-  'readers see what is not durable': {
+  'readers see records that are not durable': {
     open: async (options) => {
       await options.store.sync();
       const journal = new ReadsWhatIsNotDurable(options);
@@ -66,12 +66,12 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     const middle = batch.length >> 1;
     return [batch.slice(0, middle), batch.slice(middle)];
   }),
-  'own data is committed after the records': inTwo((batch) => {
+  'user data is committed after the records': inTwo((batch) => {
     const isOwn = (operation: Operation): boolean =>
       operation.type !== 'deleteRange' && !isReservedKey(operation.key);
     return [batch.filter((each) => !isOwn(each)), batch.filter(isOwn)];
   }),
-  'own data is committed before the records': inTwo((batch) => {
+  'user data is committed before the records': inTwo((batch) => {
     const isOwn = (operation: Operation): boolean =>
       operation.type !== 'deleteRange' && !isReservedKey(operation.key);
     return [batch.filter(isOwn), batch.filter((each) => !isOwn(each))];
@@ -83,14 +83,14 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
       operation.key[2] === SPACE.follower;
     return [batch.filter(isCheckpoint), batch.filter((each) => !isCheckpoint(each))];
   }),
-  'the version is checked apart from the append': {
+  'the version is checked separately from the append': {
     open: async (options) => new ChecksVersionsApartFromAppending(await openJournal(options)),
   },
   'ids are not kept': without(SPACE.id),
   'the last position is not kept': without(SPACE.journal),
-  'older records of a stream are not found again': without(SPACE.streamBlock),
-  'older records of a category are not found again': without(SPACE.categoryBlock),
-  'a crash ends the clearing away of a deleted stream': without(SPACE.deletion),
+  'older records of a stream are not indexed': without(SPACE.streamBlock),
+  'older records of a category are not indexed': without(SPACE.categoryBlock),
+  'a crash ends the purge of a deleted stream': without(SPACE.deletion),
 };
 
 export async function run(options: SoakOptions): Promise<{ bugs: CaughtBug[] }> {
@@ -106,7 +106,7 @@ export function huntBug(name: string, plant: Plant, options: SoakOptions): Promi
       await runJournal(seed, plant);
       return undefined;
     } catch (error) {
-      // The same run without the mistake has to pass: else it says nothing about the mistake.
+      // The same seed must pass without the bug, or the failure proves nothing.
       const { events } = await runJournal(seed);
       return { events, message: (error as Error).message };
     }

@@ -1,4 +1,4 @@
-/** The long simulations: `npm run soak -- journal`. Each seed is a journal's whole life. */
+/** Soak test: `npm run soak -- journal`. Each seed is one complete run. */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { runJournal } from './simulation/scenario.ts';
 

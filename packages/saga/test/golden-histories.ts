@@ -1,6 +1,6 @@
-/** Sagas whose histories are kept: `golden/histories-1.json` was written by `play`. */
+/** The sagas of `golden/histories-1.json`, which `play` generated. */
 import { type Definition, type HistoryEntry, NonRetryableError, saga } from '../src/index.ts';
-import { Workplace } from './unit/fixture.ts';
+import { Fixture } from './unit/fixture.ts';
 
 const step = { run: (): string => 'done', compensate: (): void => {} };
 const inner = saga<number>('inner').step('reserve', step).sleep('pause', 5);
@@ -33,9 +33,9 @@ function fail(): never {
   throw new Error('no reply');
 }
 
-/** Runs each of them to its end, and gives their histories. */
+/** Runs each saga to its end and returns the histories. */
 export async function play(): Promise<Record<string, HistoryEntry[]>> {
-  const place = new Workplace({ sagas: Object.values(golden) });
+  const place = new Fixture({ sagas: Object.values(golden) });
   const sagas = await place.open();
   const histories: Record<string, HistoryEntry[]> = {};
   for (const [id, definition] of Object.entries(golden)) {

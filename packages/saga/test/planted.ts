@@ -1,6 +1,6 @@
 /**
- * The package with one mistake each: the simulations, which see it from outside, have to notice.
- * `npm run planted -- saga` prints the table.
+ * Mutation tests: one planted bug each, which the simulations must detect from outside. `npm run
+ * planted -- saga` prints the table.
  */
 import { type Journal, openJournal } from '@ds/journal';
 import { type CaughtBug, hunt, type SoakOptions } from '@ds/sim';
@@ -14,20 +14,20 @@ import { SagaExecutor } from '../src/driver/executor.ts';
 import { Membership } from '../src/driver/membership.ts';
 import type { RunIndex } from '../src/driver/run-index.ts';
 import type { SagasOptions } from '../src/index.ts';
-import { runEnsemble } from './simulation/choreography.ts';
+import { runChoreography } from './simulation/choreography.ts';
 import { runCrashes } from './simulation/crashes.ts';
-import { runHandOver, runTogether } from './simulation/failover.ts';
+import { runFailover, runTogether } from './simulation/failover.ts';
 import type { Outcome, Planted } from './simulation/harness.ts';
 import { runRounds } from './simulation/rounds.ts';
 
 interface Plant extends Planted {
-  /** Replaces a method for as long as the hunt takes; returns what puts it back. */
+  /** Replaces a method for the duration of the search, and returns a function that restores it. */
   readonly patch?: () => () => void;
-  /** Whether it takes two programs to notice. */
+  /** Whether detection needs two workers. */
   readonly isOfTwo?: true;
-  /** Whether it takes a saga that continues as new. */
+  /** Whether detection needs a saga that continues as new. */
   readonly isOfRounds?: true;
-  /** Whether it takes a choreography. */
+  /** Whether detection needs a choreography. */
   readonly isOfMany?: true;
 }
 
@@ -35,28 +35,28 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   'a step begins before the end of the last one is durable': {
     options: (options) => ({ ...options, journal: options.journal ?? early(options) }),
   },
-  'steps are undone in the order in which they were done': {
+  'steps are compensated in forward order': {
     rules: { undoOrder: (steps) => steps },
   },
-  'a step that failed is taken for one that did nothing': {
+  'a failed step is assumed to have had no effect': {
     rules: { needsUndoing: () => false },
   },
-  'a saga turns back past its pivot': {
+  'a saga compensates after its pivot': {
     rules: { mayTurnBack: () => true },
   },
-  'a step is undone while it is running': {
+  'a step is compensated while it is running': {
     rules: { awaitsRunningSteps: () => false },
   },
   'a sleeping saga is forgotten': {
     index: (index) => misplaced(index, 'asleep'),
   },
-  'a saga that was cut off is forgotten': {
+  'an interrupted saga is never resumed': {
     index: (index) => misplaced(index, 'ready'),
   },
   'the result of a transaction is lost': {
     index: (index) => altered(index, { keepResult: () => {} }),
   },
-  'two who ask for a saga at the same time are each given their own': {
+  'concurrent requests for a saga each get a separate run': {
     patch: () =>
       replaced(SagaExecutor.prototype, 'submit', (submit) => {
         return function (this: SagaExecutor<Transaction>, id, event) {
@@ -69,7 +69,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
         };
       }),
   },
-  'a sleeping saga that was only asked something never wakes up': {
+  'a sleeping saga never wakes after it was loaded for a request': {
     patch: () =>
       replaced(ActiveRun.prototype, 'suspend', (suspend) => {
         return function (this: ActiveRun<Transaction>, wakeAtMs) {
@@ -79,18 +79,18 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
         };
       }),
   },
-  'sagas that wait for room are forgotten': {
+  'sagas that wait for a slot are never resumed': {
     patch: () => replaced(DueSagaScanner.prototype, 'missed', () => () => {}),
   },
-  'a program takes over the sagas of another one that lives': {
+  'a worker takes over the sagas of a live worker': {
     patch: () => replaced(WorkerLiveness.prototype, 'currentOwnerOf', () => () => undefined),
     isOfTwo: true,
   },
-  'nobody inherits the sagas of a program that died': {
+  'no worker takes over the sagas of a dead worker': {
     patch: () => replaced(WorkerLiveness.prototype, 'orphans', () => () => []),
     isOfTwo: true,
   },
-  'who works on a saga is not told that somebody else has written to it': {
+  'the owner of a saga is not notified of an append by another worker': {
     patch: () => replaced(Membership.prototype, 'notificationFor', () => () => undefined),
     isOfTwo: true,
   },
@@ -102,22 +102,22 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     rules: { goesOver: () => true },
     isOfRounds: true,
   },
-  'a service that fails tells nobody': {
+  'a failing service does not notify the others': {
     patch: () => replaced(Events.prototype, 'undo', () => async () => {}),
     isOfMany: true,
   },
-  'a service undoes what others still build on': {
+  'a service compensates before the services that depend on it': {
     patch: () =>
       replaced(Events.prototype, 'course', (course) => {
         return async function (this: Events, id) {
-          // Each of them is taken for one that has undone its part.
+          // Treats every service as already compensated.
           const undoneBy = { has: () => true } as unknown as ReadonlySet<string>;
           return { ...(await course.call(this, id)), undoneBy };
         };
       }),
     isOfMany: true,
   },
-  'a service acts on an event of which all is undone already': {
+  'a service acts on an event after compensation has begun': {
     patch: () =>
       replaced(Events.prototype, 'course', (course) => {
         return async function (this: Events, id) {
@@ -127,12 +127,12 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
       }),
     isOfMany: true,
   },
-  'an old program goes on with a saga that was taken over': {
+  'a previous owner continues a saga after a takeover': {
     options: (options) => ({ ...options, journal: options.journal && unfenced(options.journal) }),
   },
 };
 
-/** Answers at once, and writes later. Only transactions have to wait for their result. */
+/** Acknowledges appends before writing them. Only transactions wait for their result. */
 function early({ store, clock }: SagasOptions): Journal {
   const opened = openJournal({ store: store!, clock });
   let last: Promise<unknown> = opened;
@@ -166,7 +166,7 @@ function early({ store, clock }: SagasOptions): Journal {
   return journal as Journal;
 }
 
-/** Takes sagas of one state for such that wait for a signal. */
+/** Indexes the sagas of one state as waiting for a signal. */
 function misplaced(index: RunIndex<Transaction>, state: State): RunIndex<Transaction> {
   const change = (place: IndexState): IndexState =>
     place.state === state ? { state: 'waiting', atMs: 0 } : place;
@@ -175,7 +175,7 @@ function misplaced(index: RunIndex<Transaction>, state: State): RunIndex<Transac
   });
 }
 
-/** Expects no version, except of a saga that is to begin. */
+/** Drops the expected version, except for a new saga. */
 function unfenced(journal: Journal): Journal {
   return altered(journal, {
     append: (writes, options) => {
@@ -187,7 +187,7 @@ function unfenced(journal: Journal): Journal {
   });
 }
 
-/** Replaces a method of every object; returns what puts it back. */
+/** Replaces a prototype method, and returns a function that restores it. */
 function replaced<T extends object, Name extends keyof T>(
   prototype: T,
   name: Name,
@@ -200,7 +200,7 @@ function replaced<T extends object, Name extends keyof T>(
   };
 }
 
-/** The same object, but for some of its methods. */
+/** Wraps an object and overrides some methods. */
 function altered<T extends object>(inner: T, changes: Partial<T>): T {
   return new Proxy(inner, {
     get: (target, name) => {
@@ -210,7 +210,7 @@ function altered<T extends object>(inner: T, changes: Partial<T>): T {
   });
 }
 
-/** Every moment of a seed's run, and a hand-over. */
+/** Tries every crash point of a seed, and a failover. */
 export async function huntSagaBug(name: string, options: SoakOptions): Promise<CaughtBug> {
   const planted = PLANTS[name]!;
   const putBack = planted.patch?.();
@@ -218,12 +218,12 @@ export async function huntSagaBug(name: string, options: SoakOptions): Promise<C
     return await hunt(name, options, async (seed) => {
       if (planted.isOfRounds || planted.isOfMany) {
         const message = await faultOf(
-          (planted.isOfMany ? runEnsemble : runRounds)({ seed, planted }),
+          (planted.isOfMany ? runChoreography : runRounds)({ seed, planted }),
         );
         return message === undefined ? undefined : { events: 0, message };
       }
       const moments = planted.isOfTwo ? 0 : (await runCrashes({ seed })).moments;
-      let message = await faultOf(runHandOver(seed, planted));
+      let message = await faultOf(runFailover(seed, planted));
       message ??= await faultOf(runTogether(seed, planted));
       for (let crashAt = 1; message === undefined && crashAt <= moments; crashAt += 1) {
         message = await faultOf(runCrashes({ seed, crashAt, planted }));
@@ -235,7 +235,7 @@ export async function huntSagaBug(name: string, options: SoakOptions): Promise<C
   }
 }
 
-/** An error that nobody catches gives a mistake away as well. */
+/** An uncaught error also counts as detection. */
 function faultOf(run: Promise<Outcome>): Promise<string | undefined> {
   return run.then(
     ({ faults }) => faults[0],

@@ -1,4 +1,4 @@
-/** An index in a store that several programs reach, as a database would keep it. */
+/** An index in a store that several workers share, standing in for a database. */
 import type { KeyValueStore, Transaction } from '@ds/storage';
 import type { IndexState } from '../src/core/index-entry.ts';
 import { type Entry, type ListOptions, StoreIndex } from '../src/driver/run-index.ts';

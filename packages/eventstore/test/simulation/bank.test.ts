@@ -3,12 +3,12 @@ import { expect, it } from 'vitest';
 import { type BankRun, runBank } from './scenario.ts';
 
 simulation(
-  'whatever the machine does, no decision is stale, and read models are what the events say',
+  'under crashes and disk faults, no decision is stale and read models match the events',
   { seeds: 60, evidence: metEnough },
   (seed) => runBank(seed),
 );
 
-/** A search that met nothing proves nothing. */
+/** Checks that the runs covered enough faults to be meaningful. */
 function metEnough(runs: readonly BankRun[]): void {
   const sum = (count: (run: BankRun) => number): number =>
     runs.reduce((total, run) => total + count(run), 0);

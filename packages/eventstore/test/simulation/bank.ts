@@ -1,6 +1,6 @@
 /**
- * Accounts whose events say on what they were decided, so that the journal alone tells whether a
- * decision rested on anything but the events before it.
+ * Accounts whose events record the state they were decided on, so that a stale decision is
+ * detectable from the journal alone.
  */
 import {
   type Aggregate,
@@ -14,20 +14,20 @@ import {
 export interface Moved {
   readonly type: 'moved';
   readonly amount: number;
-  /** The balance and the number of events when it was decided. */
+  /** The balance and event count at the time of the decision. */
   readonly balance: number;
   readonly count: number;
 }
 
 export interface Account {
-  /** In the unit of the program that made this state. */
+  /** In the unit of the application version that produced this state. */
   readonly sum: number;
   readonly count: number;
 }
 
 export type AccountKind = Aggregate<Account, number, Moved>;
 
-/** A refusal that says on what it rests. */
+/** A rejection that records the state it was based on. */
 export class TooLittle extends Error {
   readonly balance: number;
   readonly count: number;
@@ -46,12 +46,12 @@ const decideIn =
     if (amount === 0) return [];
     if (balance + amount < 0) throw new TooLittle({ balance, count });
     const moved: Moved = { type: 'moved', amount, balance, count };
-    // Some commands lead to two events.
+    // Some commands produce two events.
     if (amount % 5 !== 0) return [moved];
     return [moved, { type: 'moved', amount: 1, balance: balance + amount, count: count + 1 }];
   };
 
-/** Two versions of the program, whose states do not mean the same. */
+/** Two application versions with incompatible states. */
 const VERSIONS: readonly Pick<
   AggregateOptions<Account, number, readonly Moved[]>,
   'decide' | 'evolve'
@@ -71,7 +71,7 @@ export function accountOf(name: string, version: number): AccountKind {
   return aggregate(name, { initialState, ...VERSIONS[version]!, snapshotEvery: 3 });
 }
 
-/** What a read model has of an account. */
+/** The read model entry of an account. */
 export interface Entry {
   readonly sum: number;
   readonly count: number;

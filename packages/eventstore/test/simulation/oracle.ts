@@ -1,4 +1,4 @@
-/** Holds the journal against what tellers were told, and the read models against the journal. */
+/** Checks the journal against the tellers' responses, and the read models against the journal. */
 import { eachRecord, type Journal, type JournalRecord } from '@ds/journal';
 import type { ReadModel } from '../../src/index.ts';
 import type { Entry, Moved } from './bank.ts';
@@ -7,7 +7,7 @@ import { FLEETING, insist, type Teller, type Told } from './teller.ts';
 export interface Evidence {
   readonly journal: Journal;
   readonly tellers: readonly Teller[];
-  /** Each read model, and which streams it has. */
+  /** Each read model and the streams that it covers. */
   readonly models: readonly { readonly model: ReadModel<Entry>; readonly of: RegExp }[];
 }
 
@@ -48,10 +48,10 @@ function checkTold(
 ): void {
   const mine = history?.records.filter((record) => record.id === id) ?? [];
   if (refusal !== undefined) {
-    insist(mine.length === 0, `${id} was refused, and is in ${stream}`);
-    insist(refusal.count >= known, `${id} was refused on what was old`);
+    insist(mine.length === 0, `${id} was rejected, but is in ${stream}`);
+    insist(refusal.count >= known, `${id} was rejected on a stale state`);
     const balance = history?.balances[refusal.count] ?? 0;
-    insist(balance === refusal.balance, `${id} was refused on a balance that never was`);
+    insist(balance === refusal.balance, `${id} was rejected on a balance that never existed`);
     return;
   }
   insist(mine.length === (amount === 0 ? 0 : 1), `${id} is ${mine.length} times in ${stream}`);
@@ -60,7 +60,7 @@ function checkTold(
   for (const [at, event] of events.entries()) {
     const record = history?.records[version - events.length + at];
     const data = record?.data as Moved | undefined;
-    insist(data?.amount === event.amount, `${id} was told of other events`);
+    insist(data?.amount === event.amount, `${id} was acknowledged with different events`);
   }
 }
 

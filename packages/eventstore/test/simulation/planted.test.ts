@@ -8,11 +8,11 @@ const OPTIONS = {
   progress: (): void => {},
 };
 
-describe('tellers and the journal notice when', () => {
+describe('the oracle detects that', () => {
   for (const [name, plant] of Object.entries(PLANTS)) {
     it(name, async () => {
       const { caught, message } = await huntBug(name, plant, OPTIONS);
-      // Not by using what the simulator forbids.
+      // The failure must not come from the simulator's determinism guard.
       expect(message).not.toMatch(/its port in the environment/);
       expect(caught).toBe(true);
     }, 240_000);

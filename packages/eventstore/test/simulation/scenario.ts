@@ -1,7 +1,7 @@
 /**
- * One seeded run of a bank whose machine loses its power and whose disk fails or is full, while
- * tellers give commands, others write to the same journal, read models are rebuilt, and each start
- * may be that of another version of the program. Then all is well again, and all is compared.
+ * One seeded run of a bank under power loss, disk errors and a full disk. Tellers send commands,
+ * other writers share the journal, read models are rebuilt, and any restart may switch the
+ * application version. Then the faults stop and the oracle checks the result.
  */
 import { sleep } from '@ds/clock';
 import { type Journal, openJournal } from '@ds/journal';
@@ -21,7 +21,7 @@ import {
   drawStore,
   drawWorld,
   type Faults,
-  weather,
+  injectFaults,
 } from '../../../journal/test/simulation/machine.ts';
 import { type EventStore, openEventStore } from '../../src/index.ts';
 import { openWith } from '../../src/open-event-store.ts';
@@ -30,7 +30,7 @@ import { type AccountKind, accountOf, entriesOf } from './bank.ts';
 import { judge } from './oracle.ts';
 import { type Branch, isFailure, Teller } from './teller.ts';
 
-/** What is planted: a port that does not do as it is told, or another decision. */
+/** A planted bug: a faulty port or a replaced safety rule. */
 export interface Plant {
   wrapStore?(store: KeyValueStore): KeyValueStore;
   wrapJournal?(journal: Journal): Journal;
@@ -70,7 +70,7 @@ class Scenario {
   readonly #openStore: (environment: NodeEnvironment) => Promise<KeyValueStore>;
   readonly #tellers: readonly Teller[];
   readonly #cachedStates: number;
-  /** What the event stores have told. */
+  /** The errors passed to `onProblem`. */
   readonly #problems: unknown[] = [];
   #isCalm = false;
 
@@ -87,7 +87,7 @@ class Scenario {
   async run(faults: Faults): Promise<BankRun> {
     const world = this.#world;
     const node = world.addNode('bank', (environment) => this.#open(environment));
-    await weather(world, faults, 'bank');
+    await injectFaults(world, faults, 'bank');
     this.#isCalm = true;
     await world.runUntil(() => this.#isAtRest(), { withinMs: SETTLE_MS });
     const records = await complete(world, this.#judge(node.handle), SETTLE_MS);
@@ -119,7 +119,7 @@ class Scenario {
     return judge({ journal, tellers: this.#tellers, models });
   }
 
-  /** The disk may fail also while they open: then they are opened again, as any program would. */
+  /** Opens the event stores, and retries if the disk fails during startup. */
   async #open(environment: NodeEnvironment): Promise<Life> {
     for (;;) {
       const opened: { close(): Promise<void> }[] = [];
@@ -156,7 +156,7 @@ class Scenario {
     };
     const events = await openWith(options, { ...eventRules, ...rules });
     opened.push(events);
-    // Somebody else who decides on the same accounts, with a memory of his own.
+    // A competing writer for the same accounts, with a separate cache.
     const other = await openEventStore({ store: new MemoryStore(), journal, clock });
     const life = { journal, events, account, purse, inline, late, all };
     for (const teller of this.#tellers) void this.#run(teller, life, environment);
@@ -164,7 +164,7 @@ class Scenario {
     return life;
   }
 
-  /** Attempt after attempt, for as long as this life of the machine lasts. */
+  /** Drives a teller until this incarnation of the node ends. */
   async #run(teller: Teller, life: Life, { clock, random }: NodeEnvironment): Promise<void> {
     for (;;) {
       await teller.step(life, !this.#isCalm);
@@ -186,7 +186,7 @@ class Scenario {
   }
 }
 
-/** A projection here can only fail because the disk does. */
+/** The only acceptable cause of a projection failure is the disk. */
 function checkProblem(problem: unknown): void {
   if (!isFailure(problem)) throw problem;
 }

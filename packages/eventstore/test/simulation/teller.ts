@@ -1,6 +1,6 @@
 /**
- * Gives commands and never gives up: it lives outside the machine, and what became of a command it
- * only knows from its answer. So it repeats the same command, by its id, until it has one.
+ * A client outside the simulated node. It learns the outcome of a command only from the response,
+ * so it retries with the same id until it gets one.
  */
 import type { JournalError } from '@ds/journal';
 import { drawInteger, drawOne, type Random } from '@ds/sim';
@@ -13,21 +13,21 @@ import {
 } from '../../src/index.ts';
 import { type Account, type AccountKind, type Entry, type Moved, TooLittle } from './bank.ts';
 
-/** A command, and what its teller was told. */
+/** A command and its response. */
 export interface Told {
   readonly stream: string;
   readonly id: string;
   readonly amount: number;
-  /** The version of the account that the teller had heard of before. */
+  /** The last version of the account that the teller had seen. */
   readonly known: number;
   readonly executed: Executed<Account, Moved> | undefined;
   readonly refusal: TooLittle | undefined;
 }
 
-/** One life of the machine, as tellers see it. */
+/** One incarnation of the node, as the tellers see it. */
 export interface Branch {
   readonly events: EventStore;
-  /** Shared with others who write to the journal, and ours alone. */
+  /** The aggregate types: one shared with other writers, and one exclusive. */
   readonly account: AccountKind;
   readonly purse: AccountKind;
   readonly inline: Projection<Entry>;
@@ -35,7 +35,7 @@ export interface Branch {
   readonly all: Projection<Entry>;
 }
 
-/** A read model that was looked at. */
+/** An observation of a read model. */
 interface Seen {
   readonly branch: Branch;
   readonly model: ReadModel<Entry>;
@@ -47,7 +47,7 @@ interface Pending extends Pick<Told, 'stream' | 'id' | 'amount' | 'known'> {
   attempts: number;
 }
 
-/** Deleted now and then. */
+/** Deleted from time to time. */
 export const FLEETING = 'purse/fleeting';
 
 export class Teller {
@@ -71,7 +71,7 @@ export class Teller {
     return this.#pending === undefined;
   }
 
-  /** One attempt. Rejects with what an event store may not say. */
+  /** Makes one attempt. Rejects if the event store's response is invalid. */
   async step(branch: Branch, mayBegin: boolean): Promise<void> {
     this.#checkSeen(branch);
     if (this.#pending === undefined) {
@@ -109,7 +109,7 @@ export class Teller {
     }
   }
 
-  /** What was acknowledged is in the read models: at once in one, soon in the other. */
+  /** An acknowledged event is in the inline model immediately, and in the other after waiting. */
   async #look(branch: Branch, stream: string, { version, position }: Executed<Account, Moved>) {
     const { events, inline, all } = branch;
     if (stream.startsWith('purse')) {
@@ -123,7 +123,7 @@ export class Teller {
     this.#checkSeen(branch);
   }
 
-  /** A read model never goes back, except when the machine has forgotten what it had not synced. */
+  /** A read model never regresses, except when a crash loses unsynced writes. */
   #checkSeen(branch: Branch): void {
     if (this.#seen?.branch !== branch) return;
     const { model, stream, version } = this.#seen;
@@ -136,7 +136,7 @@ export class Teller {
       await orFailure(events.rebuild(which));
       this.rebuilt += 1;
     } catch (error) {
-      if (!String(error).includes('is being rebuilt already')) throw error;
+      if (!String(error).includes('is already being rebuilt')) throw error;
     }
   }
 
@@ -162,7 +162,7 @@ export class Teller {
   }
 }
 
-/** `undefined` when nobody knows what became of it, or when the machine is closing. */
+/** Returns `undefined` if the outcome is unknown or the node is shutting down. */
 async function orFailure<T>(promise: Promise<T>): Promise<T | undefined> {
   try {
     return await promise;
@@ -173,7 +173,7 @@ async function orFailure<T>(promise: Promise<T>): Promise<T | undefined> {
   }
 }
 
-/** How many events of `stream` a read model has; `Infinity` when the disk does not say. */
+/** The number of events of `stream` in a read model; `Infinity` if the read fails. */
 function countIn(model: ReadModel<Entry> | undefined, stream: string): number {
   try {
     return model === undefined ? Number.POSITIVE_INFINITY : (model.get(stream)?.count ?? 0);
@@ -183,7 +183,7 @@ function countIn(model: ReadModel<Entry> | undefined, stream: string): number {
   }
 }
 
-/** Whether it says that the machine failed, which any program has to live with. */
+/** Whether the error comes from an injected fault. */
 export function isFailure(error: unknown): boolean {
   const { code = '' } = error as JournalError;
   return code === 'JOURNAL_FAILED' || code.startsWith('STORAGE_');

@@ -18,7 +18,7 @@ const account = aggregate('account', {
   },
 });
 
-it('a command without a type needs none', async () => {
+it('a command needs no type field', async () => {
   const cart = aggregate('cart', {
     initialState: { items: 0 },
     decide: ({ count }) => ({ type: 'added', count }),
@@ -30,7 +30,7 @@ it('a command without a type needs none', async () => {
   await events.close();
 });
 
-it('a command is decided on all that happened before it', async () => {
+it('a command is decided on all earlier events', async () => {
   const store = new MemoryStore();
   const events = await openEventStore({ store });
   const first = await events.execute(account, 'ada', { amount: 40 });
@@ -55,7 +55,7 @@ it('a command is decided on all that happened before it', async () => {
   await events.close();
 });
 
-it('a command that lost against somebody else is decided again', async () => {
+it('a command is decided again after a version conflict', async () => {
   const store = new MemoryStore();
   const journal = await openJournal({ store });
   const events = await openEventStore({ store, journal });
@@ -76,7 +76,7 @@ it('a command that lost against somebody else is decided again', async () => {
   await journal.close();
 });
 
-it('the compiler knows commands and events from decide alone', async () => {
+it('command and event types are inferred from decide', async () => {
   const events = await openEventStore({ store: new MemoryStore() });
   // @ts-expect-error: an account takes an amount
   await expect(events.execute(account, 'ada', { sum: 1 })).rejects.toThrow(TypeError);

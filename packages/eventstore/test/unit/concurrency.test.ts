@@ -1,4 +1,4 @@
-/** What is asked for at the same time, with a disk that takes a while. */
+/** Concurrent calls on a slow store. */
 import { setImmediate as turn } from 'node:timers/promises';
 import { ManualClock } from '@ds/clock/memory';
 import { openJournal } from '@ds/journal';
@@ -19,7 +19,7 @@ function slowStore(): MemoryStore {
 }
 
 for (const parts of [1, 2]) {
-  it(`a command that is sent twice at once happens once, with all of its ${parts}`, async () => {
+  it(`a command sent twice concurrently takes effect once, with all of its ${parts}`, async () => {
     const parcel = aggregate('parcel', {
       initialState: 0,
       decide: (_: null) => Array.from({ length: parts }, () => ({ type: 'sent' })),
@@ -42,7 +42,7 @@ for (const parts of [1, 2]) {
   });
 }
 
-it('whoever waits for a position finds its event, however late the read model is', async () => {
+it('waiting for a position returns its event, however far the read model lags', async () => {
   const events = await openEventStore({ store: slowStore(), projections: [sales] });
   for (let sum = 1; sum < 5; sum += 1) {
     const { position } = await events.execute(order, `${sum}`, place(1));
@@ -51,7 +51,7 @@ it('whoever waits for a position finds its event, however late the read model is
   await events.close();
 });
 
-it('whoever waits is told when the projection fails meanwhile', async () => {
+it('a waiting caller is rejected if the projection fails', async () => {
   const store = new MemoryStore();
   const write = store.write.bind(store);
   const failing = projection('sum', {
@@ -79,7 +79,7 @@ it('whoever waits is told when the projection fails meanwhile', async () => {
   await events.close();
 });
 
-it('the journal hears what a read model has seen only when that is on disk', async () => {
+it('the retention checkpoint moves only after the read model is synced', async () => {
   const calls: string[] = [];
   const clock = new ManualClock();
   const bookmark = new RetentionCheckpoint('sales', 'order', {
@@ -99,7 +99,7 @@ it('the journal hears what a read model has seen only when that is on disk', asy
   expect(clock.pendingTimers).toBe(0);
 });
 
-it('no command comes between a deletion and the read models', async () => {
+it('no command runs between a deletion and the update of the read models', async () => {
   const store = new MemoryStore();
   const gone = projection('gone', {
     of: order,
@@ -120,7 +120,7 @@ it('no command comes between a deletion and the read models', async () => {
   await events.close();
 });
 
-it('read models that are rebuilt at the same time stay apart', async () => {
+it('concurrent rebuilds do not interfere', async () => {
   const events = await openEventStore({ store: slowStore(), projections: [sales, till] });
   await events.execute(order, '1', place(5));
   await events.execute(payment, '1', { amount: 3 });
@@ -136,7 +136,7 @@ it('read models that are rebuilt at the same time stay apart', async () => {
   await events.close();
 });
 
-it('closing lets a deletion end, which each read model hears of once', async () => {
+it('close lets a deletion finish, and each read model sees it once', async () => {
   const store = slowStore();
   const journal = await openJournal({ store });
   const gone = projection('gone', {
@@ -160,7 +160,7 @@ it('closing lets a deletion end, which each read model hears of once', async () 
   await journal.close();
 });
 
-it('a disk that fails while a read model is opened is named, and can be tried again', async () => {
+it('a disk error while opening a read model is reported, and opening can be retried', async () => {
   const store = new MemoryStore();
   const write = store.write.bind(store);
   store.write = async () => Promise.reject(new Error('the disk is full'));

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { openEventStore } from '../../src/index.ts';
 import { details, order, place, sales } from './shop.ts';
 
-/** Keys as hexadecimal numbers where they are no text. */
+/** Dumps the store, with the binary part of each key in hexadecimal. */
 function contentOf(store: MemoryStore): string[] {
   const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
   const hex = (bytes: Uint8Array) =>
@@ -15,7 +15,7 @@ function contentOf(store: MemoryStore): string[] {
   });
 }
 
-it('what an older version has written is what this one reads (docs/format.md)', async () => {
+it('reads the data of an older version (docs/format.md)', async () => {
   const store = new MemoryStore();
   const events = await openEventStore({ store, projections: [details, sales] });
   const { position } = await events.execute(order, '17', place(40));

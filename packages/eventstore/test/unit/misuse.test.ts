@@ -1,4 +1,4 @@
-/** What a hasty user gets wrong in his own functions: each is a sentence, and changes nothing. */
+/** Common mistakes in user functions. Each causes a clear error and changes nothing. */
 import { ManualClock } from '@ds/clock/memory';
 import { type Journal, JournalError, openJournal } from '@ds/journal';
 import { MemoryStore } from '@ds/storage/memory';
@@ -28,14 +28,14 @@ async function refusalOf(options: Partial<Record<keyof Loose, unknown>>): Promis
   return message;
 }
 
-it('an asynchronous decide is refused, and its failure reported once', async () => {
+it('an asynchronous decide is rejected, and its failure is reported once', async () => {
   const decide = async () => Promise.reject(new Error('away'));
   expect(await refusalOf({ decide })).toMatch(
     /^TypeError: decide of 'thing' has to be synchronous/,
   );
 });
 
-it('what decide returns has to be events', async () => {
+it('decide must return events', async () => {
   const wrong = [undefined, null, 'done', { kind: 'done' }, [{ type: 'done' }, undefined]];
   for (const returned of wrong) {
     const message = await refusalOf({ decide: () => returned });
@@ -44,7 +44,7 @@ it('what decide returns has to be events', async () => {
   expect(await refusalOf({ decide: () => [] })).toBe('taken');
 });
 
-it('events and states are what JSON can hold', async () => {
+it('events and states must be JSON data', async () => {
   const at = new Date(0);
   expect(await refusalOf({ decide: () => ({ type: 'done', in: [{ at }] }) })).toBe(
     "TypeError: decide of 'thing': the event.in[0].at has to be what JSON can hold, " +
@@ -54,7 +54,7 @@ it('events and states are what JSON can hold', async () => {
   expect(() => aggregate('a', { initialState: new Map() } as never)).toThrow(TypeError);
 });
 
-it('evolve returns a state, and leaves the old one as it is', async () => {
+it('evolve must return a state and must not mutate the old one', async () => {
   expect(await refusalOf({ evolve: () => undefined })).toMatch(/has returned nothing for 'done'/);
   const evolve = (state: { n: number }) => {
     state.n += 1;
@@ -65,7 +65,7 @@ it('evolve returns a state, and leaves the old one as it is', async () => {
   );
 });
 
-it('a state that grows deeper with each event is refused before it cannot be read', async () => {
+it('a state that nests deeper with each event is rejected before it becomes unreadable', async () => {
   const store = new MemoryStore();
   const diary = aggregate('diary', {
     initialState: {} as object,
@@ -81,7 +81,7 @@ it('a state that grows deeper with each event is refused before it cannot be rea
   await again.close();
 });
 
-it('events of no size are kept, and too large ones refused alone', async () => {
+it('empty events are stored, and an oversized one fails only its own command', async () => {
   const store = new MemoryStore({ maxValueBytes: 1_000 });
   const note = aggregate('note', {
     initialState: 0,
@@ -100,7 +100,7 @@ it('events of no size are kept, and too large ones refused alone', async () => {
   await events.close();
 });
 
-it('two that share a name are told apart', async () => {
+it('duplicate names are rejected', async () => {
   const store = new MemoryStore();
   const options = { of: payment, initialValue: 0, project: () => {} };
   const twice = [projection('sum', options), projection('sum', options)];
@@ -109,12 +109,14 @@ it('two that share a name are told apart', async () => {
   await events.execute(payment, '1', { amount: 1 });
   const other = aggregate('payment', { initialState: 0, decide: () => [], evolve: (s) => s });
   await expect(events.load(other, '1')).rejects.toThrow("two aggregates are named 'payment'");
-  await expect(openEventStore({ store })).rejects.toThrow('share or close them');
-  await expect(events.model(twice[0]!)).rejects.toThrow('in its list of projections');
+  await expect(openEventStore({ store })).rejects.toThrow('share it or close it');
+  await expect(events.model(twice[0]!)).rejects.toThrow(
+    'pass it in the projections of openEventStore',
+  );
   await events.close();
 });
 
-it('what its caller does to a command afterwards changes no decision', async () => {
+it('mutating a command after execute does not affect the decision', async () => {
   const store = new MemoryStore();
   const journal = await openJournal({ store });
   const lists = aggregate('list', {
@@ -126,7 +128,7 @@ it('what its caller does to a command afterwards changes no decision', async () 
   const command = { items: ['a'] };
   const executing = events.execute(lists, '1', command);
   command.items.push('b');
-  // Somebody else is faster, so that it is decided a second time.
+  // A competing append forces a second decision.
   await journal.append([
     { stream: 'list/1', records: [{ type: 'added', data: { items: ['x'] } }] },
   ]);
@@ -145,7 +147,7 @@ it('what its caller does to a command afterwards changes no decision', async () 
   await journal.close();
 });
 
-it('an onProblem that throws ends nothing', async () => {
+it('an onProblem that throws stops nothing', async () => {
   const warnings = vi.spyOn(console, 'warn').mockImplementation(() => {});
   const clock = new ManualClock();
   let isBroken = true;
@@ -181,7 +183,7 @@ it('an onProblem that throws ends nothing', async () => {
   warnings.mockRestore();
 });
 
-it('a command whose event the journal refuses is refused alone', async () => {
+it('an event that the journal rejects fails only its own command', async () => {
   const store = new MemoryStore();
   const sound = await openJournal({ store });
   const append: Journal['append'] = async (writes, options) => {
@@ -207,7 +209,7 @@ it('a command whose event the journal refuses is refused alone', async () => {
   await sound.close();
 });
 
-it('after closing, nobody waits for ever', async () => {
+it('no call hangs after close', async () => {
   const events = await openEventStore({ store: new MemoryStore() });
   const last = events.execute(order, '1', place(1));
   const closing = events.close();
@@ -219,11 +221,11 @@ it('after closing, nobody waits for ever', async () => {
   await events.close();
 });
 
-it('names are measured as they are stored, so that none is refused later', async () => {
+it('names are measured in stored bytes, so that none is rejected later', async () => {
   const longest = 'ü'.repeat(50);
   const make = (name: string) =>
     aggregate(name, { initialState: 0, decide: () => ({ type: 'done' }), evolve: (n) => n + 1 });
-  expect(() => make(`${longest}x`)).toThrow('aggregate: the name has to be');
+  expect(() => make(`${longest}x`)).toThrow('aggregate: the name must be');
   const project = () => {};
   const all = make(longest);
   const named = projection(longest, { of: all, initialValue: 0, project });
@@ -236,14 +238,14 @@ it('names are measured as they are stored, so that none is refused later', async
   const { position } = await events.execute(all, id, {}, { id });
   await events.model(named, { after: position });
   for (const bad of [`${id}x`, 'a\0', '\ud800']) {
-    await expect(events.execute(all, bad, {})).rejects.toThrow('execute: the id has to be');
-    await expect(events.execute(all, id, {}, { id: bad })).rejects.toThrow('execute: id has to be');
+    await expect(events.execute(all, bad, {})).rejects.toThrow('execute: the id must be');
+    await expect(events.execute(all, id, {}, { id: bad })).rejects.toThrow('execute: id must be');
   }
   await events.close();
   expect(problems).toEqual([]);
 });
 
-it('an inline read model is refused where it would be written into another store', async () => {
+it('an inline projection is rejected if the journal is in another store', async () => {
   const all = aggregate('a', {
     initialState: 0,
     decide: () => ({ type: 'done' }),
@@ -254,9 +256,9 @@ it('an inline read model is refused where it would be written into another store
   await using journal = await openJournal({ store: new MemoryStore() });
   const inline = projection('inline', { ...named, inline: true });
   await expect(openEventStore({ store, journal, projections: [inline] })).rejects.toThrow(
-    "'inline' is inline, and so needs a journal that lies in the same store",
+    "inline projection 'inline' requires a journal in the same store",
   );
-  // One that follows may lie anywhere.
+  // An asynchronous projection may use any store.
   const later = projection('later', named);
   await (await openEventStore({ store, journal, projections: [later] })).close();
 });

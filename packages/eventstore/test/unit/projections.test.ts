@@ -10,7 +10,7 @@ function contentOf<Value>(model: ReadModel<Value>): Record<string, Value> {
   return Object.fromEntries(Array.from(model.entries(), ({ key, value }) => [key, value]));
 }
 
-it('somebody reads what he has just written', async () => {
+it('a caller reads its own writes', async () => {
   const events = await openEventStore({ store: new MemoryStore(), projections: [sales, details] });
   for (let id = 1; id <= 50; id += 1) {
     const { position } = await events.execute(order, `${id}`, place(id));
@@ -25,18 +25,20 @@ it('a read model of several aggregates has the events of each', async () => {
   const events = await openEventStore({ store: new MemoryStore(), projections: [till, sales] });
   const first = await events.execute(order, '1', place(10));
   const second = await events.execute(payment, '1', { amount: 7 });
-  // Of what follows, one projection takes nothing, and nobody waits for ever.
+  // The later events are irrelevant to one projection, and waiting for them must not hang.
   expect((await events.model(sales, { after: second.position })).get('monday')).toBe(10);
   expect(contentOf(await events.model(till, { after: second.position }))).toEqual({
     order: 10,
     payment: 7,
   });
   expect(first.position).toBeLessThan(second.position);
-  await expect(events.model(sales, { after: 99 })).rejects.toThrow('ends at 2, got 99');
+  await expect(events.model(sales, { after: 99 })).rejects.toThrow(
+    'at most 2, where the journal ends, got 99',
+  );
   await events.close();
 });
 
-it('entries come in order, and those that are asked for', async () => {
+it('entries yields the requested range in order', async () => {
   const events = await openEventStore({ store: new MemoryStore(), projections: [sales] });
   let after = 0;
   for (const day of ['01-30', '01-31', '02-01', '02-02']) {
@@ -51,7 +53,7 @@ it('entries come in order, and those that are asked for', async () => {
   await events.close();
 });
 
-it('an inline projection sees what was appended while the program did not know it', async () => {
+it('an inline projection catches up on events appended while it was not registered', async () => {
   const store = new MemoryStore();
   const before = await openEventStore({ store });
   await before.execute(order, '1', place(10));
@@ -72,14 +74,14 @@ it('an inline projection sees what was appended while the program did not know i
   await again.close();
 });
 
-it('a disk that fails under a projection is not the fault of the projection', async () => {
+it('a disk error is not reported as a projection failure', async () => {
   let disk: StorageError | undefined = new StorageError('STORAGE_IO', 'the disk does not answer');
   const counting = projection('orders', {
     of: order,
     inline: true,
     initialValue: 0,
     project: (model) => {
-      // As the model's own reading does.
+      // Fails like a read of the model would.
       if (disk !== undefined) throw disk;
       model.update('all', (count) => count + 1);
     },
@@ -92,7 +94,7 @@ it('a disk that fails under a projection is not the fault of the projection', as
   await events.close();
 });
 
-it('an inline projection that throws refuses the command, and only that one', async () => {
+it('an inline projection that throws rejects only that command', async () => {
   const picky = projection('picky', {
     of: payment,
     inline: true,
@@ -119,7 +121,7 @@ it('an inline projection that throws refuses the command, and only that one', as
   await events.close();
 });
 
-it('a projection that throws goes no further, says so, and goes on when it can', async () => {
+it('a projection that throws stops, reports the error, and resumes when it can', async () => {
   let isBroken = true;
   const problems: unknown[] = [];
   const clock = new ManualClock();
@@ -165,7 +167,7 @@ it('a deleted aggregate is gone from the read models, and from the disk', async 
   };
   expect(nameIn().length).toBeGreaterThan(2);
   await events.delete(order, 'ada-lovelace');
-  // What is left is the record that says so to those who follow the journal.
+  // Only the tombstone for the journal's consumers remains.
   expect(nameIn().length).toBe(1);
   expect(contentOf(await events.model(details))).toEqual({ 2: { total: 20, isCancelled: false } });
   expect((await events.load(order, 'ada-lovelace')).state).toBe('new');

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { openEventStore, type Projection, projection } from '../../src/index.ts';
 import { order, payment } from './shop.ts';
 
-/** Counts by another unit in each version of the program. */
+/** A projection that sums in a different unit per application version. */
 function sumOf(unit: number, inline: boolean): Projection<number> {
   return projection('sum', {
     of: payment,
@@ -35,7 +35,7 @@ for (const inline of [false, true]) {
     await events.rebuild(sum, {
       onProgress: ({ position, end }) => {
         seen.push([position, end, model.get('sum')! >= 5_000 && model.get('sum')! < 500_000]);
-        // While it works, others write.
+        // Commands run during the rebuild.
         commands.push(events.execute(payment, `${position}`, { amount: 1 }));
       },
     });
@@ -49,14 +49,14 @@ for (const inline of [false, true]) {
 
     const again = await openEventStore({ store, journal, projections: [sum] });
     expect((await again.model(sum)).get('sum')).toBe(total);
-    // Of the old one nothing is left.
+    // The old generation is removed.
     expect([...store.range({ prefix: Uint8Array.of(0xff, 0x65, 4) })].length).toBe(1);
     await again.close();
     await journal.close();
   });
 }
 
-it('a rebuilding that fails, or is broken off, leaves the running one alone', async () => {
+it('a failed or aborted rebuild leaves the current read model intact', async () => {
   const store = new MemoryStore();
   let isBroken = false;
   const fragile = projection('fragile', {
@@ -79,14 +79,14 @@ it('a rebuilding that fails, or is broken off, leaves the running one alone', as
     signal: controller.signal,
     onProgress: () => controller.abort(new Error('enough')),
   });
-  await expect(events.rebuild(fragile)).rejects.toThrow('is being rebuilt already');
+  await expect(events.rebuild(fragile)).rejects.toThrow('is already being rebuilt');
   await expect(broken).rejects.toThrow('enough');
   expect(model.get('sum')).toBe(7);
   expect([...store.range({ prefix: Uint8Array.of(0xff, 0x65, 4) })].length).toBe(1);
   await events.close();
 });
 
-it('events that retention has removed are not lost by a rebuilding', async () => {
+it('a rebuild does not lose events that retention has removed', async () => {
   const store = new MemoryStore();
   const journal = await openJournal({ store });
   const sum = sumOf(1, false);
@@ -103,7 +103,7 @@ it('events that retention has removed are not lost by a rebuilding', async () =>
   await journal.close();
 });
 
-it('a deletion of long ago hinders no rebuilding', async () => {
+it('an expired tombstone does not prevent a rebuild', async () => {
   const store = new MemoryStore();
   const clock = new ManualClock({ wallMs: 1_000 });
   const journal = await openJournal({ store, clock });
@@ -129,7 +129,7 @@ it('a deletion of long ago hinders no rebuilding', async () => {
   await journal.close();
 });
 
-it('a projection that the program no longer has is dropped, and holds back nothing', async () => {
+it('a dropped projection no longer holds back retention', async () => {
   const store = new MemoryStore();
   const journal = await openJournal({ store });
   const sum = sumOf(1, false);

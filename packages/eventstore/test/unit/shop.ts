@@ -56,7 +56,7 @@ export interface Details {
   readonly isCancelled: boolean;
 }
 
-/** One entry for each order, in the commit of its events. */
+/** One entry per order, updated inline. */
 export const details: Projection<Details> = projection('order-details', {
   of: order,
   inline: true,

@@ -1,4 +1,4 @@
-/** Snapshots, states of the past, and events that have changed their shape. */
+/** Snapshots, historical states and upcasting. */
 import { ManualClock } from '@ds/clock/memory';
 import { type Journal, openJournal } from '@ds/journal';
 import { MemoryStore } from '@ds/storage/memory';
@@ -16,7 +16,7 @@ import { payment } from './shop.ts';
 
 type Counted = { readonly type: 'counted' };
 
-/** `calls` tells how many events `evolve` has seen. */
+/** `calls` counts the events that `evolve` has applied. */
 function counter(
   unit: number,
   { calls = [0], revision = 0 }: { calls?: number[]; revision?: number } = {},
@@ -48,7 +48,7 @@ async function execute(
   for (let i = 0; i < times; i += 1) await events.execute(kind, 'a', undefined);
 }
 
-it('a snapshot spares the events before it, and a changed evolve throws it away', async () => {
+it('a snapshot skips the events before it, and a changed evolve invalidates it', async () => {
   const store = new MemoryStore();
   const first = await openEventStore({ store });
   await execute(first, counter(1), 25);
@@ -72,7 +72,7 @@ it('a snapshot spares the events before it, and a changed evolve throws it away'
   await fourth.close();
 });
 
-it('so many states are kept in memory as was said, those that were used last', async () => {
+it('the cache keeps the cachedStates most recently used states', async () => {
   const calls = [0];
   const kind = counter(1, { calls });
   const events = await openEventStore({ store: new MemoryStore(), cachedStates: 2 });
@@ -87,7 +87,7 @@ it('so many states are kept in memory as was said, those that were used last', a
   await events.close();
 });
 
-it('a snapshot on demand counts at once', async () => {
+it('an explicit snapshot is used immediately', async () => {
   const store = new MemoryStore();
   const calls = [0];
   const kind = counter(1, { calls });
@@ -103,7 +103,7 @@ it('a snapshot on demand counts at once', async () => {
   await second.close();
 });
 
-it('a state is not used for another stream that has its name', async () => {
+it('a cached state is not used for a recreated stream', async () => {
   const store = new MemoryStore();
   const journal = await openJournal({ store });
   const kind = counter(1);
@@ -113,7 +113,7 @@ it('a state is not used for another stream that has its name', async () => {
   const other = await openEventStore({ store: otherStore, journal });
   await other.snapshot(kind, 'a');
   await other.close();
-  // Behind the back of the event store, and to the same version.
+  // Recreates the stream with the same version, bypassing the event store.
   await journal.deleteStream('counter/a');
   const records = Array.from({ length: 12 }, () => ({ type: 'other' }));
   await journal.append([{ stream: 'counter/a', records }]);
@@ -130,7 +130,7 @@ it('a state is not used for another stream that has its name', async () => {
   expect((await strict.load(listing, 'a')).version).toBe(12);
   expect(new Set(types)).toEqual(new Set(['other']));
   expect(await events.load(kind, 'a')).toMatchObject({ state: 12, version: 12, position: 25 });
-  // Who does not look at the position does not notice.
+  // Without the position check, the stale state goes undetected.
   const rules = { ...eventRules, isLastEventOf: () => true };
   const trusting = await openWith({ store: otherStore, journal }, rules);
   expect((await trusting.load(kind, 'a')).position).toBe(12);
@@ -140,7 +140,7 @@ it('a state is not used for another stream that has its name', async () => {
   await journal.close();
 });
 
-it('a history without its beginning is an error, unless a snapshot stands for it', async () => {
+it('a truncated history is an error unless a snapshot covers it', async () => {
   const store = new MemoryStore();
   const journal = await openJournal({ store });
   const kind = counter(1);
@@ -161,7 +161,7 @@ it('a history without its beginning is an error, unless a snapshot stands for it
   await journal.close();
 });
 
-it('an aggregate is seen as of any version or time, also when the clock went back', async () => {
+it('an aggregate loads as of any version or time, even if the clock went backwards', async () => {
   const clock = new ManualClock({ wallMs: 1_000_000 });
   const events = await openEventStore({ store: new MemoryStore(), clock });
   const at = async (wallMs: number, amount: number) => {
@@ -179,14 +179,16 @@ it('an aggregate is seen as of any version or time, also when the clock went bac
   ]);
   expect(await paid({ atMs: 999_999 })).toBe(0);
   expect(await paid({ atMs: 1_999_999 })).toBe(1);
-  // What was appended after a time is never seen before it.
+  // An event is never visible as of a time before its append.
   expect(await paid({ atMs: 2_000_000 })).toBe(111);
   expect(await paid({ atMs: 9_000_000 })).toBe(1_111);
-  await expect(paid({ version: 5 })).rejects.toThrow("'payment/a' has version 4, and not yet 5");
+  await expect(paid({ version: 5 })).rejects.toThrow(
+    "version must be at most 4, the current version of 'payment/a', got 5",
+  );
   await events.close();
 });
 
-it('old events are read in the shape of today', async () => {
+it('old events are upcast to the current schema', async () => {
   const store = new MemoryStore();
   const total = (state: number, event: { readonly total?: number }): number => {
     if (event.total === undefined) throw new Error('no total');
@@ -225,7 +227,7 @@ it('old events are read in the shape of today', async () => {
     upcast: { 'order-placed': renamed, placed: [toCents, toTotal] },
   });
   expect(await opened(third, { type: 'placed', total: 7 })).toBe(112);
-  // An older program refuses what it does not know, and does not guess.
+  // An older application rejects an unknown schema version instead of guessing.
   const events = await openEventStore({ store });
   const newer = { code: 'EVENTSTORE_UNREADABLE_EVENT', version: 3 };
   await expect(events.load(second, '17')).rejects.toMatchObject(newer);
@@ -233,7 +235,7 @@ it('old events are read in the shape of today', async () => {
   await events.close();
 });
 
-it('one event that cannot be read hides no other, and is not passed over', async () => {
+it('an unreadable event is not skipped, and affects no other aggregate', async () => {
   const store = new MemoryStore();
   const journal: Journal = await openJournal({ store });
   for (const stream of ['order/a', 'order/b']) {

@@ -164,8 +164,8 @@ export interface Run {
 }
 
 /**
- * The records at some places, each batch read once; `undefined` for one that is gone.
- * @param addresses growing, or falling
+ * Resolves addresses to runs, reading each batch once. Yields `undefined` for a removed record.
+ * @param addresses in ascending or descending order
  */
 export function* runsAt(
   store: Pick<Reader, 'get'>,

@@ -70,9 +70,9 @@ export class GroupCommit {
   }
 
   /**
-   * Commits what `run` does to a group, whole or not at all; it changes nothing when it throws. It
-   * is called again when the store had no room for the whole group.
-   * @param isExclusive for a step that reads or changes what other steps of a group would change
+   * Commits the changes of `run` atomically. If `run` throws, it must have changed nothing. It is
+   * called again if the store had no space for the entire group.
+   * @param isExclusive runs the step in its own group, because it would conflict with other steps
    */
   commit<T>(run: (group: Group) => T, isExclusive = false): Promise<T> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);

@@ -78,7 +78,7 @@ export class PoolSemaphore {
 
 function deadlocked(): JournalError {
   const message =
-    'all clients of the pool are held by functions that were given as `with`, and none has ended ' +
-    `for ${DEADLOCK_TIMEOUT_MS / 1_000} s, so nothing has changed; begin no second one within the first`;
+    'all connections of the pool are held by `with` callbacks, and none has finished ' +
+    `for ${DEADLOCK_TIMEOUT_MS / 1_000} s, so nothing has changed; do not nest one in another`;
   return new JournalError('JOURNAL_FAILED', message);
 }

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { brokenJournals } from './broken-journals.ts';
 import { inMemory, onDisk, onLsm } from './journals.ts';
 
-describe('the suite of a journal', () => {
+describe('the journal conformance suite', () => {
   it.each(brokenJournals)('fails at $breaks one that $bug', async (broken) => {
     const { breaks, open, needsCrash } = broken;
     const subject = needsCrash ? onDisk(onLsm, open) : inMemory(open);
@@ -16,7 +16,7 @@ describe('the suite of a journal', () => {
     expect(results.some(({ error }) => error !== undefined)).toBe(true);
   });
 
-  it('has for every rule one that breaks it', () => {
+  it('has a mutant for every rule', () => {
     const broken = new Set(brokenJournals.map(({ breaks }) => breaks.split(':')[0]));
     for (let rule = 1; rule <= 11; rule += 1) expect(broken).toContain(`rule ${rule}`);
   });

@@ -1,13 +1,13 @@
-/** Journals that break one rule each. A suite that lets one of them pass proves nothing. */
+/** Mutants that break one rule each. The conformance suite must fail every one. */
 import {
   type Appended,
   type AppendOptions,
+  type CheckpointUpdate,
   type Journal,
   JournalError,
+  type JournalRecord,
   openJournal,
-  type Progress,
   type ReadOptions,
-  type Recorded,
   type Retention,
   type StreamWrite,
 } from '@ds/journal';
@@ -15,17 +15,17 @@ import type { KeyValueStore, WriteOptions } from '@ds/storage';
 import type { OpenJournal } from './journals.ts';
 
 export interface BrokenJournal {
-  /** How the title of the test that must fail begins. */
+  /** The prefix of the title of the test that must fail. */
   readonly breaks: string;
   readonly bug: string;
   readonly open: OpenJournal;
-  /** Only a power cut shows it. */
+  /** Detectable only by power loss. */
   readonly needsCrash?: true;
 }
 
-type Pages = AsyncIterable<readonly Recorded[]>;
+type Pages = AsyncIterable<readonly JournalRecord[]>;
 
-/** Passes everything on to a sound journal. */
+/** Delegates every call to a correct journal. */
 class Delegate implements Journal {
   protected readonly sound: Journal;
 
@@ -57,7 +57,11 @@ class Delegate implements Journal {
     return this.sound.checkpoint(follower);
   }
 
-  moveCheckpoint(follower: string, progress: Progress, options?: AppendOptions): Promise<void> {
+  moveCheckpoint(
+    follower: string,
+    progress: CheckpointUpdate,
+    options?: AppendOptions,
+  ): Promise<void> {
     return this.sound.moveCheckpoint(follower, progress, options);
   }
 
@@ -75,8 +79,8 @@ const before =
   async (store) =>
     new Broken(await openJournal({ store }));
 
-/** Changes each record on its way to the reader; `undefined` leaves it out. */
-function mapped(pages: Pages, change: (record: Recorded) => Recorded | undefined): Pages {
+/** Maps each record that is read; `undefined` drops it. */
+function mapped(pages: Pages, change: (record: JournalRecord) => JournalRecord | undefined): Pages {
   return {
     async *[Symbol.asyncIterator]() {
       for await (const page of pages) {
@@ -105,7 +109,7 @@ class CountsVersionsFromZero extends Delegate {
   }
 }
 
-/** The trap of journals on databases: numbers are taken before the commit. */
+/** The classic bug of database-backed journals: positions are assigned before the commit. */
 class ShowsSomeRecordsAfterLaterOnes extends Delegate {
   #newest = 0;
   override async append(writes: readonly StreamWrite[], options?: AppendOptions) {
@@ -165,7 +169,7 @@ class AnswersRetriesWithTheNewestVersion extends Delegate {
   }
 }
 
-/** What `with` writes goes to the store by itself, before or after the records. */
+/** Commits the writes of `with` separately, before or after the records. */
 class CommitsOwnDataApart extends Delegate {
   readonly #store: KeyValueStore;
   constructor(sound: Journal, store: KeyValueStore) {
@@ -271,7 +275,11 @@ class PassesOverWhatIsRemoved extends Delegate {
 }
 
 class MovesCheckpointsFromAnywhere extends Delegate {
-  override async moveCheckpoint(follower: string, { to }: Progress, options?: AppendOptions) {
+  override async moveCheckpoint(
+    follower: string,
+    { to }: CheckpointUpdate,
+    options?: AppendOptions,
+  ) {
     const from = await super.checkpoint(follower);
     await super.moveCheckpoint(follower, { from, to }, options);
   }
@@ -322,19 +330,19 @@ export const brokenJournals: readonly BrokenJournal[] = [
     open: before(AppendsStreamByStream),
   },
   {
-    breaks: 'rule 1: what an append resolved for',
+    breaks: 'rule 1: an acknowledged append',
     bug: 'does not wait for the sync',
     open: (store) => openJournal({ store: withoutSync(store) }),
     needsCrash: true,
   },
   { breaks: 'rule 2', bug: 'counts from zero', open: before(CountsVersionsFromZero) },
   {
-    breaks: 'rule 3: whoever follows',
+    breaks: 'rule 3: a reader that resumes',
     bug: 'shows some records after later ones',
     open: before(ShowsSomeRecordsAfterLaterOnes),
   },
   {
-    breaks: 'rule 4: of several',
+    breaks: 'rule 4: of concurrent',
     bug: 'checks versions apart from appending',
     open: before(ChecksVersionsApartFromAppending),
   },
@@ -346,18 +354,18 @@ export const brokenJournals: readonly BrokenJournal[] = [
     open: before(AnswersRetriesWithTheNewestVersion),
   },
   {
-    breaks: 'rule 6: own data changes',
-    bug: 'commits own data apart',
+    breaks: 'rule 6: with sees',
+    bug: 'commits user data separately',
     open: async (store) => new CommitsOwnDataApart(await openJournal({ store }), store),
   },
   {
-    breaks: 'rule 6: what with throws',
-    bug: 'keeps own data of refused appends',
+    breaks: 'rule 6: if with throws',
+    bug: 'keeps user data of rejected appends',
     open: before(KeepsOwnDataOfRefusedAppends),
   },
   {
-    breaks: 'rule 7: reading gives',
-    bug: 'reads what comes meanwhile',
+    breaks: 'rule 7: a read yields',
+    bug: 'includes records appended during the read',
     open: before(ReadsWhatComesMeanwhile),
   },
   {
@@ -365,16 +373,20 @@ export const brokenJournals: readonly BrokenJournal[] = [
     bug: 'takes any prefix for a category',
     open: before(ReadsCategoriesByAnyPrefix),
   },
-  { breaks: 'rule 7: a follower waits', bug: 'ends followers', open: before(FollowersEnd) },
+  { breaks: 'rule 7: a live reader waits', bug: 'ends live reads', open: before(FollowersEnd) },
   {
-    breaks: 'rule 7: a follower waits',
-    bug: 'gives followers their last record again',
+    breaks: 'rule 7: a live reader waits',
+    bug: 'redelivers the last record to live readers',
     open: before(FollowersGetTheirLastRecordAgain),
   },
-  { breaks: 'rule 8: a deleted', bug: 'deletes in silence', open: before(DeletesInSilence) },
+  {
+    breaks: 'rule 8: a deleted',
+    bug: 'deletes without a tombstone',
+    open: before(DeletesInSilence),
+  },
   {
     breaks: 'rule 8: a reader',
-    bug: 'passes over what is removed',
+    bug: 'skips removed records',
     open: before(PassesOverWhatIsRemoved),
   },
   {
@@ -384,13 +396,13 @@ export const brokenJournals: readonly BrokenJournal[] = [
   },
   {
     breaks: 'rule 9: retention',
-    bug: 'forgets who has still to read',
+    bug: 'ignores checkpoints in retention',
     open: before(ForgetsWhoHasStillToRead),
   },
-  { breaks: 'rule 10: bad input', bug: 'makes do with bad input', open: before(TakesBadInput) },
+  { breaks: 'rule 10: invalid input', bug: 'accepts invalid input', open: before(TakesBadInput) },
   {
-    breaks: 'rule 10: what the caller',
-    bug: 'appends what is there later',
+    breaks: 'rule 10: mutating the arguments',
+    bug: 'does not copy its arguments',
     open: before(AppendsWhatIsThereLater),
   },
   { breaks: 'rule 11', bug: 'leaves readers waiting', open: before(CloseLeavesReadersWaiting) },

@@ -6,7 +6,7 @@ const rulesOf = (titles: readonly string[]) => [...new Set(titles.map((t) => t.s
 
 describe('in memory', () => {
   const { uncovered } = journalConformance({ describe, it, expect, ...inMemory() });
-  it('cannot crash, and is not asked to', () => {
+  it('skips only the tests that it has no capability for', () => {
     expect(rulesOf(uncovered)).toEqual(['rule 1', 'rule 6', 'rule 3', 'rule 9']);
   });
 });
@@ -14,7 +14,7 @@ describe('in memory', () => {
 for (const [name, open] of Object.entries({ 'an LSM tree': onLsm, 'a B+tree': onBtree })) {
   describe(`on ${name}`, () => {
     const { uncovered } = journalConformance({ describe, it, expect, ...onDisk(open) });
-    it('is put through all but what only an asynchronous with can show', () => {
+    it('runs all tests except the one that needs an asynchronous with', () => {
       expect(uncovered).toEqual(['rule 3: a slow append hides nothing from readers']);
     });
   });

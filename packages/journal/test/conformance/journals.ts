@@ -1,4 +1,4 @@
-/** Journals to be judged: in memory, and on the simulated disk of two engines. */
+/** Journals under test: in memory, and on both storage engines over a simulated disk. */
 import { type Journal, openJournal } from '@ds/journal';
 import type { JournalAbilities, JournalUnderTest, OwnNumbers } from '@ds/journal/conformance';
 import { SimDisk, seededRandom } from '@ds/sim';

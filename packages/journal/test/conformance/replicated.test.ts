@@ -11,8 +11,9 @@ interface Subject {
 }
 
 const KINDS = {
-  'over a replicated machine': (member: OneMember) => openReplicatedJournal(member.options),
-  'asked by who is no member, each time another one': (member: OneMember) =>
+  'on a member of a replicated state machine': (member: OneMember) =>
+    openReplicatedJournal(member.options),
+  'on a client that reaches a different member with each query': (member: OneMember) =>
     connectReplicatedJournal(member.clientOptions),
 };
 

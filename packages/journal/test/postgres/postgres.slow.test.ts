@@ -15,7 +15,7 @@ import program from '../../../../scripts/build/program.ts';
 import { describeWithPostgres, type PostgresServer, startPostgres } from './server.ts';
 import { openSubject, newPool as poolOf, type Subject } from './subject.ts';
 
-// A server that has lost its power takes long to start again where the machine is busy.
+// Crash recovery of the server is slow on a busy machine.
 vi.setConfig({ testTimeout: 240_000 });
 
 describeWithPostgres('in PostgreSQL', () => {
@@ -45,7 +45,7 @@ describeWithPostgres('in PostgreSQL', () => {
     awaitsWith: true,
     ownNumbers: {
       add: async (client, name, amount) => {
-        // The table of the schema whose journal has opened the transaction.
+        // Uses the table in the schema of the journal that opened the transaction.
         await client.query(
           `INSERT INTO journal_${schemas}.numbers VALUES ($1, $2)
            ON CONFLICT (name) DO UPDATE SET value = numbers.value + $2`,
@@ -73,11 +73,11 @@ describeWithPostgres('in PostgreSQL', () => {
     },
   });
 
-  it('is put through everything', () => {
+  it('runs the entire conformance suite', () => {
     expect(uncovered).toEqual([]);
   });
 
-  /** Three processes append, slow ones among them; somebody reads on from what they have seen. */
+  /** Three writers append, some slowly, while a reader resumes from its last position. */
   async function readBesideMany(
     change: (pool: pg.Pool) => PostgresPool<pg.PoolClient>,
   ): Promise<{ seen: number[]; all: number[] }> {
@@ -123,13 +123,13 @@ describeWithPostgres('in PostgreSQL', () => {
     return { seen, all };
   }
 
-  it('whoever reads on skips nothing that many processes append', async () => {
+  it('a resuming reader skips no record of concurrent writers', async () => {
     const { seen, all } = await readBesideMany((pool) => pool);
     expect(all).toEqual(Array.from({ length: 600 }, (_, i) => i + 1));
     expect(seen).toEqual(all);
   });
 
-  it('it would, if positions were taken before the commit: the test sees it', async () => {
+  it('the same test fails if positions are assigned before the commit', async () => {
     const takeEarly = (text: string): string =>
       text
         .replace(
@@ -153,7 +153,7 @@ describeWithPostgres('in PostgreSQL', () => {
     expect(seen.length).toBeLessThan(all.length);
   });
 
-  it('an error that was caught in with is no reason to say that all is well', async () => {
+  it('an append fails if with has swallowed a query error', async () => {
     const subject = await create();
     const { journal } = subject;
     const { position } = await journal.append([{ stream: 'a', records: [{ type: 'noted' }] }]);
@@ -167,7 +167,7 @@ describeWithPostgres('in PostgreSQL', () => {
     await subject.close();
   });
 
-  it('with leaves the transaction and its client to the journal, or nothing is appended', async () => {
+  it('nothing is appended if with ends the transaction or releases the client', async () => {
     const subject = await create();
     const { journal } = subject;
     const write = [{ stream: 'a', records: [{ type: 'noted' }] }];
@@ -185,13 +185,13 @@ describeWithPostgres('in PostgreSQL', () => {
     await subject.close();
   });
 
-  it('takes a pool, not a client', async () => {
+  it('requires a pool, not a client', async () => {
     const client = new pg.Client({ host: server.folder, user: 'postgres' });
     const opening = openPostgresJournal({ pool: client as never });
     await expect(opening).rejects.toThrow(/pool has to be a Pool of pg/);
   });
 
-  it('says whether a commit that failed may have taken effect', async () => {
+  it('reports whether a failed commit may have taken effect', async () => {
     const subject = await create();
     const { journal, pool, schema } = subject;
     let isOpen = false;
@@ -225,12 +225,12 @@ describeWithPostgres('in PostgreSQL', () => {
     await subject.close();
   });
 
-  it('a connection that is lost while somebody reads is an error, and not the end', async () => {
+  it('a connection lost during a read is an error, not the end of the records', async () => {
     const subject = await create();
     const { schema } = subject;
     const pool = newPool();
     const journal = await openPostgresJournal({ pool, schema });
-    // The only idle connection, and so the one that is used next.
+    // The only idle connection, which is therefore used next.
     const client = (await pool.connect()) as pg.PoolClient & {
       readonly connection: { readonly stream: Socket };
     };
@@ -245,7 +245,7 @@ describeWithPostgres('in PostgreSQL', () => {
     await subject.close();
   });
 
-  it('depends on no default of the database', async () => {
+  it('does not depend on database defaults', async () => {
     const subject = await create();
     const { schema } = subject;
     const options = '-c default_transaction_isolation=serializable -c synchronous_commit=off';
@@ -270,7 +270,7 @@ describeWithPostgres('in PostgreSQL', () => {
     await subject.close();
   });
 
-  it('retention waits for a follower that is about to have a checkpoint', async () => {
+  it('retention waits for a consumer that is creating its checkpoint', async () => {
     const subject = await create();
     const { journal } = subject;
     const records = Array.from({ length: 5 }, () => ({ type: 'noted' }));
@@ -285,7 +285,7 @@ describeWithPostgres('in PostgreSQL', () => {
     await subject.close();
   });
 
-  it('a stream that begins again under its name keeps what tells of the deletion', async () => {
+  it('a recreated stream keeps the tombstone of its predecessor', async () => {
     const subject = await create();
     const { journal } = subject;
     const append = () => journal.append([{ stream: 'a/1', records: [{ type: 'noted' }] }]);
@@ -299,7 +299,7 @@ describeWithPostgres('in PostgreSQL', () => {
     await subject.close();
   });
 
-  it('a reader notices another stream of the same name, also where pg gives numbers', async () => {
+  it('a reader detects a recreated stream, also if pg parses bigints as numbers', async () => {
     const subject = await create();
     const { schema } = subject;
     const types = {
@@ -320,7 +320,7 @@ describeWithPostgres('in PostgreSQL', () => {
     await subject.close();
   });
 
-  it('pages that are asked for at once come one after the other, and waiting can be ended', async () => {
+  it('concurrent page requests are served in order, and can be aborted', async () => {
     const subject = await create();
     const { journal, pool } = subject;
     const records = Array.from({ length: 1_500 }, () => ({ type: 'noted' }));
@@ -350,7 +350,7 @@ describeWithPostgres('in PostgreSQL', () => {
     rmSync(folder, { recursive: true });
   });
 
-  it('what tells of deletions is gone after a time, when followers have read it', async () => {
+  it('tombstones expire after consumers have read them', async () => {
     const subject = await create();
     const { journal, pool, schema } = subject;
     const comeAndGo = async (stream: string): Promise<void> => {
@@ -371,7 +371,7 @@ describeWithPostgres('in PostgreSQL', () => {
     await comeAndGo('a/3');
     expect(await positions()).toEqual([4, 6]);
     await expect(positions(1)).rejects.toMatchObject({ code: 'JOURNAL_REMOVED' });
-    // Who begins at the first record misses nothing by it.
+    // A reader that starts at the beginning is unaffected.
     expect(await positions(0)).toEqual([4, 6]);
     await journal.moveCheckpoint('slow', { from: 2, to: 6 });
     await comeAndGo('a/4');

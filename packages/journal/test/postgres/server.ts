@@ -1,7 +1,7 @@
 /**
- * A PostgreSQL of the tests' own: in a temporary folder, reached by a socket in it. It is looked
- * for on the path and where Debian keeps it. Tests that need it are skipped where it is absent,
- * except with `CI=true`.
+ * A private PostgreSQL server in a temporary directory, reached through a Unix socket. The binaries
+ * are looked up on the PATH and in Debian's location. Without them the tests are skipped, or fail
+ * if `CI=true`.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { chownSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -22,11 +22,11 @@ export function describeWithPostgres(name: string, tests: () => void): void {
 }
 
 export interface PostgresServer {
-  /** Where its socket lies: what `pg` takes as `host`. */
+  /** The socket directory, which `pg` takes as `host`. */
   readonly folder: string;
-  /** Ends it at once, as a crash would, and starts it on what the disk has. */
+  /** Kills the server as a crash would, and restarts it from its data directory. */
   crash(): Promise<void>;
-  /** Another one, which follows this one and can only be read. It ends with `stop`. */
+  /** Starts a read-only streaming replica, which `stop` also ends. */
   startReplica(): Promise<{ readonly folder: string }>;
   stop(): Promise<void>;
 }
@@ -78,11 +78,11 @@ export async function startPostgres(): Promise<PostgresServer> {
 
 type End = (signal: NodeJS.Signals) => Promise<void>;
 
-/** The server notes its state in a file of its own. */
+/** Reads the server's status from its pid file. */
 function isReady(data: string): boolean {
   const file = join(data, 'postmaster.pid');
   const state = existsSync(file) ? readFileSync(file, 'utf8').split('\n')[7]?.trim() : undefined;
-  // The second is what a replica says.
+  // A replica reports `standby`.
   return state === 'ready' || state === 'standby';
 }
 

@@ -1,4 +1,4 @@
-/** What callers share, and must not feel: a commit, a pool, a page, a replica. */
+/** Isolation between callers that share a commit, a pool, a page or a replica. */
 import { setTimeout } from 'node:timers/promises';
 import { ManualClock } from '@ds/clock/memory';
 import type { ReadOptions } from '@ds/journal';
@@ -22,7 +22,7 @@ describeWithPostgres('in PostgreSQL', () => {
     return openSubject(server.folder, `journal_${schemas}`);
   };
 
-  it('a page is bounded by what it takes in memory, and not compressed on the disk', async () => {
+  it('a page is bounded by its uncompressed size', async () => {
     const subject = await create();
     const { journal } = subject;
     const record = { type: 'noted', data: 'x'.repeat(200_000) };
@@ -34,7 +34,7 @@ describeWithPostgres('in PostgreSQL', () => {
     await subject.close();
   });
 
-  it('what the database refuses of one caller it does not refuse of others', async () => {
+  it('a rejected append does not fail others in the same commit', async () => {
     const subject = await create();
     const { journal, pool, schema } = subject;
     await pool.query(`ALTER TABLE ${schema}.records ADD CHECK (type <> 'refused')`);
@@ -49,7 +49,7 @@ describeWithPostgres('in PostgreSQL', () => {
     await subject.close();
   });
 
-  it('who asks for something else in with gets an answer, however many do', async () => {
+  it('any number of with callbacks can query the journal without deadlock', async () => {
     const subject = await create();
     const { schema } = subject;
     const clock = new ManualClock();
@@ -61,7 +61,7 @@ describeWithPostgres('in PostgreSQL', () => {
     const streams = ['b', 'c', 'd', 'e', 'f'];
     await Promise.all(streams.map((stream) => journal.append(write(stream), { with: ask })));
     expect(heads).toEqual([0, 0, 0, 0, 0]);
-    // One that waits for another one of its kind would wait for ever.
+    // Nested `with` calls would wait for each other indefinitely.
     const ends = ['g', 'h', 'i'].map((stream) =>
       journal.append(write(stream), {
         with: async () => {
@@ -71,7 +71,7 @@ describeWithPostgres('in PostgreSQL', () => {
         },
       }),
     );
-    // Whoever is first called is refused, and the third one with it; then there is room.
+    // The first and third calls are rejected, which frees a permit.
     const refused = (await Promise.allSettled(ends)).filter(({ status }) => status === 'rejected');
     expect(refused.length).toBeGreaterThanOrEqual(2);
     for (const end of refused) expect(end).toMatchObject({ reason: { code: 'JOURNAL_FAILED' } });
@@ -80,7 +80,7 @@ describeWithPostgres('in PostgreSQL', () => {
     await subject.close();
   }, 15_000);
 
-  it('a replica that lags is no reason to say that records were removed', async () => {
+  it('a lagging replica is not reported as removed records', async () => {
     const subject = await create();
     const { journal, schema } = subject;
     const append = () => journal.append([{ stream: 'a', records: [{ type: 'noted' }] }]);
@@ -106,7 +106,7 @@ describeWithPostgres('in PostgreSQL', () => {
     await pool.query('SELECT pg_wal_replay_resume()');
     await Promise.all(reading);
     expect(found).toEqual([[4], [4], [4], [4]]);
-    // Whether they will come or were removed, this server does not know.
+    // The replica cannot know whether the records are delayed or removed.
     const clock = new ManualClock();
     const patient = await openPostgresJournal({ pool, schema, clock });
     const waiting = patient.read({ stream: 'a', after: 9 })[Symbol.asyncIterator]().next();
@@ -122,7 +122,7 @@ describeWithPostgres('in PostgreSQL', () => {
     await subject.close();
   }, 30_000);
 
-  it('bytes count as much as JSON, for pages and for what is kept', async () => {
+  it('binary data counts like JSON towards page and retention limits', async () => {
     const subject = await create();
     const { journal } = subject;
     const record = { type: 'noted', data: new Uint8Array(300_000) };
@@ -134,7 +134,7 @@ describeWithPostgres('in PostgreSQL', () => {
     await subject.close();
   });
 
-  it('long records do not make one statement of all that wait', async () => {
+  it('large records are not grouped into one statement', async () => {
     const subject = await create();
     const { journal, pool, schema } = subject;
     const data = new Uint8Array(5 * 2 ** 20);

@@ -1,4 +1,4 @@
-/** A journal in a schema of its own, on a private server. */
+/** A journal in a dedicated schema on a private server. */
 import type { Journal } from '@ds/journal';
 import { openPostgresJournal } from '@ds/journal/postgres';
 import pg from 'pg';
@@ -12,7 +12,7 @@ export interface Subject {
 
 export function newPool(host: string, max = 20): pg.Pool {
   const pool = new pg.Pool({ host, user: 'postgres', max });
-  // A crash of the server ends connections that nobody uses.
+  // A server crash fails the idle connections.
   pool.on('error', () => {});
   return pool;
 }

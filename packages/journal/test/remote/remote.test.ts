@@ -55,7 +55,7 @@ for (const [name, connect] of Object.entries({ inMemory, overSockets })) {
   });
 }
 
-it('pages come in parts that a message holds, and what no message holds is said', async () => {
+it('pages are split to fit messages, and an oversized record is reported', async () => {
   const network = new MemoryNetwork({ maxMessageBytes: 20_000 });
   const served = await openJournal({ store: new MemoryStore() });
   using _ = serveJournal({ journal: served, transport: network.join('near') });
@@ -77,7 +77,7 @@ it('pages come in parts that a message holds, and what no message holds is said'
   await journal.close();
 });
 
-it('a peer has so many readers at most, whatever numbers it gives them, and none when it is gone', async () => {
+it('the readers of a peer are limited, regardless of their ids, and end when it disconnects', async () => {
   const network = new MemoryNetwork();
   const journal = await openJournal({ store: new MemoryStore() });
   let open = 0;
@@ -109,7 +109,7 @@ it('a peer has so many readers at most, whatever numbers it gives them, and none
   await journal.close();
 });
 
-it('appends come in their order, also those that wait until there is room', async () => {
+it('appends keep their order under backpressure', async () => {
   const network = new MemoryNetwork({ maxMessageBytes: 10_000, maxQueuedBytes: 20_000 });
   const served = await openJournal({ store: new MemoryStore() });
   using _ = serveJournal({ journal: served, transport: network.join('near') });
@@ -131,7 +131,7 @@ it('appends come in their order, also those that wait until there is room', asyn
   await served.close();
 });
 
-it('a reader that loses the connection is told, and leaves nothing behind', async () => {
+it('a reader that loses the connection gets an error and leaks nothing', async () => {
   const network = new MemoryNetwork();
   const served = await openJournal({ store: new MemoryStore() });
   const serving = serveJournal({ journal: served, transport: network.join('near') });
@@ -149,7 +149,7 @@ it('a reader that loses the connection is told, and leaves nothing behind', asyn
   serving.close();
 });
 
-it('what is imported goes in parts that a message holds', async () => {
+it('an import is split to fit messages', async () => {
   const network = new MemoryNetwork();
   const served = await openJournal({ store: new MemoryStore() });
   using _ = serveJournal({ journal: served, transport: network.join('near') });

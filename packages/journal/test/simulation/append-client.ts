@@ -1,13 +1,12 @@
 /**
- * A client that appends and never gives up: it lives outside the machine, and what became of an
- * append it only knows from its answer. So it repeats the same records, by their ids, until it has
- * one.
+ * A client outside the simulated node. It learns the outcome of an append only from the response,
+ * so it retries with the same record ids until it gets one.
  */
 import { drawInteger, drawOne, type Random } from '@ds/sim';
 import type { Reader, Transaction } from '@ds/storage';
 import type { Appended, Journal, NewRecord, StreamWrite } from '../../src/index.ts';
 
-/** An append that was answered. */
+/** An acknowledged append. */
 export interface Acknowledged {
   readonly writes: readonly StreamWrite[];
   readonly appended: Appended;
@@ -18,12 +17,12 @@ interface Pending {
   attempts: number;
 }
 
-/** The follower that counts records, in the clients' own data. */
+/** The name of the consumer that counts records in the user data. */
 export const COUNTER = 'counter';
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value);
 
-/** How many records a stream has, as the clients' own data say. */
+/** The record count of a stream according to the user data. */
 export function ownCount(store: Pick<Reader, 'get'>, stream: string): number {
   const value = store.get(text(`count ${stream}`));
   return value === undefined ? 0 : Number(new TextDecoder().decode(value));
@@ -35,7 +34,7 @@ export function addToCount(own: Transaction, name: string, amount: number): void
 
 export class AppendClient {
   readonly acknowledged: Acknowledged[] = [];
-  /** Writes that were refused, and must not be there. */
+  /** Rejected writes, which must not be in the journal. */
   readonly refused: StreamWrite[] = [];
   uncertain = 0;
   conflicts = 0;
@@ -43,7 +42,7 @@ export class AppendClient {
   readonly #name: number;
   readonly #random: Random;
   #pending: Pending | undefined;
-  /** It deletes, or looks what to append. */
+  /** True while it deletes a stream or prepares the next append. */
   #isBeginning = false;
   #made = 0;
 
@@ -56,15 +55,15 @@ export class AppendClient {
     return this.#pending === undefined && !this.#isBeginning;
   }
 
-  /** One attempt. Rejects with what a journal may not say. */
+  /** Makes one attempt. Rejects if the journal's response is invalid. */
   async step(journal: Journal, mayBegin: boolean): Promise<void> {
-    // Also when the machine has died meanwhile: what was only begun is not repeated.
+    // Also after a crash: an unfinished preparation is not retried.
     this.#isBeginning = false;
     if (this.#pending === undefined) {
       if (!mayBegin) return;
       this.#isBeginning = true;
       if (this.#random() < 0.03) {
-        // Only this client writes to it, so nobody else counts its records.
+        // Only this client writes to the stream, so no other client counts its records.
         await this.#orFailure(journal.deleteStream(`t/${this.#name}`));
         this.#isBeginning = false;
         this.deletions += 1;
@@ -94,7 +93,7 @@ export class AppendClient {
     } else this.acknowledged.push({ writes, appended });
   }
 
-  /** `undefined` when nobody knows what became of it. */
+  /** Returns `undefined` if the outcome is unknown. */
   async #orFailure<T>(promise: Promise<T>): Promise<T | 'conflict' | undefined> {
     try {
       return await promise;

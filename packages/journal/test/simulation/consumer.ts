@@ -1,20 +1,20 @@
-/** Reads on from what it has seen, life after life of the machine that has the journal. */
-import type { Journal, ReadOptions, Recorded } from '../../src/index.ts';
+/** A reader that resumes from its last position across restarts of the journal's node. */
+import type { Journal, JournalRecord, ReadOptions } from '../../src/index.ts';
 
-export class Follower {
+export class Consumer {
   readonly category: string | undefined;
-  readonly seen: Recorded[] = [];
+  readonly seen: JournalRecord[] = [];
 
   constructor(category: string | undefined) {
     this.category = category;
   }
 
-  /** @param pause before it asks again when the disk could not be read */
+  /** @param pause the backoff after a failed disk read */
   async follow(journal: Journal, pause: () => Promise<void>): Promise<void> {
     while (!(await this.#read(journal, { follow: true }))) await pause();
   }
 
-  /** Asks again and again, also while an append is under way. */
+  /** Polls repeatedly, including while appends are in flight. */
   async poll(journal: Journal, pause: () => Promise<void>): Promise<void> {
     for (;;) {
       await this.#read(journal, {});
@@ -22,7 +22,7 @@ export class Follower {
     }
   }
 
-  /** False when the disk could not be read: then it goes on from what it has. */
+  /** Returns false if a disk read failed. The next call resumes from the last record. */
   async #read(journal: Journal, options: ReadOptions): Promise<boolean> {
     const { category, seen } = this;
     const after = seen.at(-1)?.position;
@@ -31,7 +31,7 @@ export class Follower {
       return true;
     } catch (error) {
       const { code } = error as { code?: string };
-      // The store has failed: more comes only in the machine's next life.
+      // The store has failed, so no records arrive until the node restarts.
       if (code === 'JOURNAL_FAILED') return true;
       if (code !== 'STORAGE_IO') throw error;
       return false;

@@ -3,12 +3,12 @@ import { expect, it } from 'vitest';
 import { type JournalRun, runJournal } from './scenario.ts';
 
 simulation(
-  'whatever the machine and the disk do, nothing acknowledged is lost, doubled or skipped',
+  'under crashes and disk faults, no acknowledged record is lost, duplicated or skipped',
   { seeds: 60, evidence: metEnough },
   (seed) => runJournal(seed),
 );
 
-/** A search that met nothing proves nothing. */
+/** Checks that the runs covered enough faults to be meaningful. */
 function metEnough(runs: readonly JournalRun[]): void {
   const sum = (count: (run: JournalRun) => number): number =>
     runs.reduce((total, run) => total + count(run), 0);

@@ -1,6 +1,6 @@
 /**
- * The machine that a journal has in simulations, of this package and of those that stand on it: it
- * loses its power, its disk fails or is full, and its engine is either of ours.
+ * The simulated node for this package and its dependents. It suffers power loss, disk errors and a
+ * full disk, and runs either storage engine.
  */
 import {
   chaos,
@@ -20,7 +20,7 @@ const CHAOS_MS = 2_000;
 
 export type Faults = ReturnType<typeof drawFaults>;
 
-/** A world, its faults, and the chance for whatever else is drawn. */
+/** A world, its faults, and the RNG for other random choices. */
 export interface Draw {
   readonly world: World;
   readonly faults: Faults;
@@ -30,14 +30,14 @@ export interface Draw {
 export function drawWorld(seed: number): Draw {
   const faults = drawFaults(seededRandom(seed, 'faults'), { staleTails: true, failingDisks: true });
   const random = seededRandom(seed, 'scenario');
-  // A slow disk has something under way whenever the power fails.
+  // With a slow disk, power loss is likely to hit an in-flight write.
   const sync = random() < 0.6 ? { minMs: 2, meanMs: 20, maxMs: 100 } : faults.disk.sync;
   const world = new World({ seed, disk: { ...faults.disk, ...(sync && { sync }) } });
   return { world, faults, random };
 }
 
-/** Lets the faults have their way with the one node of a world; then all is well. */
-export async function weather(world: World, faults: Faults, node: string): Promise<void> {
+/** Injects faults into the world's only node, and then heals it. */
+export async function injectFaults(world: World, faults: Faults, node: string): Promise<void> {
   skewClocks(world, faults.clocks);
   const storm = chaos(world, {
     ...faults.chaos,
@@ -51,7 +51,7 @@ export async function weather(world: World, faults: Faults, node: string): Promi
   storm.stop();
 }
 
-/** Lets the world go on until `promise` has settled. */
+/** Runs the world until `promise` settles. */
 export async function complete<T>(world: World, promise: Promise<T>, withinMs: number): Promise<T> {
   let isSettled = false;
   const settled = (): void => {
@@ -62,11 +62,11 @@ export async function complete<T>(world: World, promise: Promise<T>, withinMs: n
   return promise;
 }
 
-/** Either engine, with small limits, so that short runs reach them. */
+/** Picks a storage engine, with limits small enough for short runs to reach. */
 export function drawStore(
   random: Random,
 ): (environment: NodeEnvironment) => Promise<KeyValueStore> {
-  // Each opening reads its logs to their ends, with what was allocated ahead.
+  // Kept small, because each open scans the preallocated part of the WAL.
   const files = { directory: 'store', logPreallocateBytes: 32 * 1_024 };
   if (random() < 0.5) return ({ fileSystem }) => openBtreeStore({ fileSystem, ...files });
   const memtableBytes = drawOne(random, [4_096, 65_536, 2 ** 20]);

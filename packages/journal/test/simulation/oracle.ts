@@ -1,14 +1,14 @@
-/** Holds a journal against what its clients and followers were told. */
+/** Checks a journal against the observations of its clients and consumers. */
 import type { Reader } from '@ds/storage';
-import { DELETED, type Journal, type ReadOptions, type Recorded } from '../../src/index.ts';
+import { DELETED, type Journal, type JournalRecord, type ReadOptions } from '../../src/index.ts';
 import { type AppendClient, COUNTER, ownCount } from './append-client.ts';
-import type { Follower } from './consumer.ts';
+import type { Consumer } from './consumer.ts';
 
 export interface Evidence {
   readonly journal: Journal;
   readonly store: Reader;
   readonly clients: readonly AppendClient[];
-  readonly followers: readonly Follower[];
+  readonly followers: readonly Consumer[];
 }
 
 const keyOf = ({ stream, id }: { stream: string; id?: string | undefined }): string =>
@@ -30,17 +30,23 @@ export async function judge(evidence: Evidence): Promise<{ records: number }> {
       `${stream} has gaps`,
     );
     insist((await journal.head(stream)) === own.length, `${stream} has another head`);
-    insist(areSame(await readAll(journal, { stream }), own), `${stream} is read otherwise`);
+    insist(
+      areSame(await readAll(journal, { stream }), own),
+      `${stream} differs when read as a stream`,
+    );
     const count = ownCount(store, stream);
     const isRight = stream.startsWith('t/') ? count >= own.length : count === own.length;
-    insist(isRight, `own data counted ${count} of the ${own.length} records of ${stream}`);
+    insist(isRight, `user data counted ${count} of the ${own.length} records of ${stream}`);
   }
   for (const { category, seen } of followers) {
     const wanted = all.filter(
       ({ stream }) => category === undefined || inCategory(stream, category),
     );
-    insist(areSame(await readAll(journal, { category }), wanted), `${category} is read otherwise`);
-    checkFollower(seen, wanted);
+    insist(
+      areSame(await readAll(journal, { category }), wanted),
+      `${category} differs when read as a category`,
+    );
+    checkConsumer(seen, wanted);
   }
   await checkCounter(journal, lives);
   return { records: all.length };
@@ -48,7 +54,7 @@ export async function judge(evidence: Evidence): Promise<{ records: number }> {
 
 const inCategory = (stream: string, category: string): boolean => stream.startsWith(`${category}/`);
 
-function checkOrder(all: readonly Recorded[]): void {
+function checkOrder(all: readonly JournalRecord[]): void {
   for (const [i, { position, recordedAt }] of all.entries()) {
     const last = all[i - 1];
     insist(last === undefined || last.position < position, 'positions do not grow');
@@ -56,8 +62,8 @@ function checkOrder(all: readonly Recorded[]): void {
   }
 }
 
-/** The follower that counts has counted each record up to its checkpoint once. */
-async function checkCounter(journal: Journal, lives: readonly Recorded[]): Promise<void> {
+/** The counting consumer has counted each record up to its checkpoint exactly once. */
+async function checkCounter(journal: Journal, lives: readonly JournalRecord[]): Promise<void> {
   for (let isSettled = false; !isSettled; ) {
     const at = await journal.checkpoint(COUNTER);
     let counted = 0;
@@ -70,7 +76,7 @@ async function checkCounter(journal: Journal, lives: readonly Recorded[]): Promi
         },
       },
     );
-    // Refused while it is still at work.
+    // Conflicts while the consumer is still running.
     isSettled = await look.then(
       () => true,
       () => false,
@@ -78,16 +84,16 @@ async function checkCounter(journal: Journal, lives: readonly Recorded[]): Promi
     const wanted = lives.filter(
       ({ stream, position }) => inCategory(stream, 's') && position <= at,
     );
-    const message = `a follower counted ${counted} of ${wanted.length} records`;
+    const message = `a consumer counted ${counted} of ${wanted.length} records`;
     insist(!isSettled || counted === wanted.length, message);
   }
 }
 
-/** What was acknowledged is there, where the client was told, and what was refused is not. */
-function checkClient(client: AppendClient, byId: ReadonlyMap<string, Recorded>): void {
+/** Acknowledged records are at their reported versions, and rejected ones are absent. */
+function checkClient(client: AppendClient, byId: ReadonlyMap<string, JournalRecord>): void {
   for (const { writes, appended } of client.acknowledged) {
     for (const [i, { stream, records, expectedVersion }] of writes.entries()) {
-      // These are deleted now and then.
+      // These streams are deleted from time to time.
       if (stream.startsWith('t/')) continue;
       const last = appended.versions[i]!;
       for (const [j, { id }] of records.entries()) {
@@ -102,16 +108,16 @@ function checkClient(client: AppendClient, byId: ReadonlyMap<string, Recorded>):
   }
   for (const { stream, records } of client.refused) {
     const isThere = records.some(({ id }) => byId.has(keyOf({ stream, id })));
-    insist(!isThere, `${records[0]!.id} was refused and is in ${stream}`);
+    insist(!isThere, `${records[0]!.id} was rejected but is in ${stream}`);
   }
 }
 
-/** It has seen each record once, and nothing that never was, but for what was deleted since. */
-function checkFollower(seen: readonly Recorded[], all: readonly Recorded[]): void {
+/** The consumer saw each record once, and no others except those deleted since. */
+function checkConsumer(seen: readonly JournalRecord[], all: readonly JournalRecord[]): void {
   checkOrder(seen);
   const positions = new Set(seen.map(({ position }) => position));
   const skipped = all.find(({ position }) => !positions.has(position));
-  insist(skipped === undefined, `a follower skipped position ${skipped?.position}`);
+  insist(skipped === undefined, `a consumer skipped position ${skipped?.position}`);
   const kept = new Map(all.map((record) => [record.position, record]));
   for (const record of seen) {
     const now = kept.get(record.position);
@@ -121,24 +127,24 @@ function checkFollower(seen: readonly Recorded[], all: readonly Recorded[]): voi
         ({ type, stream, position }) =>
           type === DELETED && stream === record.stream && position > record.position,
       );
-      insist(isDeleted, `a follower saw position ${record.position}, which never was`);
+      insist(isDeleted, `a consumer saw position ${record.position}, which does not exist`);
     }
   }
 }
 
-async function readAll(journal: Journal, options: ReadOptions): Promise<Recorded[]> {
-  const found: Recorded[] = [];
+async function readAll(journal: Journal, options: ReadOptions): Promise<JournalRecord[]> {
+  const found: JournalRecord[] = [];
   for await (const page of journal.read(options)) found.push(...page);
   return found;
 }
 
-function areSame(a: readonly Recorded[], b: readonly Recorded[]): boolean {
+function areSame(a: readonly JournalRecord[], b: readonly JournalRecord[]): boolean {
   return a.length === b.length && a.every((record, at) => isSame(record, b[at]!));
 }
 
-/** Field by field, since all fields of these records are texts and numbers. */
-function isSame(a: Recorded, b: Recorded): boolean {
-  return (Object.keys(a) as (keyof Recorded)[]).every((name) => a[name] === b[name]);
+/** A shallow comparison suffices, since all fields are strings or numbers. */
+function isSame(a: JournalRecord, b: JournalRecord): boolean {
+  return (Object.keys(a) as (keyof JournalRecord)[]).every((name) => a[name] === b[name]);
 }
 
 function insist(holds: boolean, otherwise: string): void {

@@ -1,7 +1,7 @@
 /**
- * One seeded run of a journal whose machine loses its power, whose process dies and whose disk
- * fails or is full, while clients append and followers read. Then all is well again, and what is
- * there is held against what clients and followers were told.
+ * One seeded run of a journal under power loss, process crashes, disk errors and a full disk, while
+ * clients append and consumers read. Then the faults stop, and the oracle checks the journal
+ * against their observations.
  */
 import { sleep } from '@ds/clock';
 import {
@@ -21,11 +21,11 @@ import {
   openJournal,
 } from '../../src/index.ts';
 import { AppendClient, addToCount, COUNTER } from './append-client.ts';
-import { Follower } from './consumer.ts';
-import { complete, drawStore, drawWorld, type Faults, weather } from './machine.ts';
+import { Consumer } from './consumer.ts';
+import { complete, drawStore, drawWorld, type Faults, injectFaults } from './machine.ts';
 import { judge } from './oracle.ts';
 
-/** What is planted: a store that does not do as it is told, or a journal with a mistake. */
+/** A planted bug: a faulty store or a faulty journal. */
 export interface Plant {
   wrapStore?(store: KeyValueStore): KeyValueStore;
   open?(options: JournalOptions): Promise<Journal>;
@@ -63,8 +63,8 @@ class Scenario {
   readonly #plant: Plant;
   readonly #openStore: (environment: NodeEnvironment) => Promise<KeyValueStore>;
   readonly #clients: readonly AppendClient[];
-  readonly #followers = [new Follower(undefined), new Follower('s'), new Follower('t')];
-  readonly #asker = new Follower(undefined);
+  readonly #followers = [new Consumer(undefined), new Consumer('s'), new Consumer('t')];
+  readonly #asker = new Consumer(undefined);
   #isCalm = false;
 
   constructor(world: World, random: Random, plant: Plant) {
@@ -80,10 +80,10 @@ class Scenario {
   async run(faults: Faults): Promise<JournalRun> {
     const world = this.#world;
     const node = world.addNode('journal', (environment) => this.#open(environment));
-    await weather(world, faults, 'journal');
+    await injectFaults(world, faults, 'journal');
     this.#isCalm = true;
     await world.runUntil(() => this.#isAtRest(), { withinMs: SETTLE_MS });
-    // Whoever asks now and then has asked once more.
+    // Gives the polling consumers time for one more poll.
     await world.runFor(100);
     const evidence = {
       ...node.handle,
@@ -123,7 +123,7 @@ class Scenario {
     return { journal, store };
   }
 
-  /** The disk may fail also while they open: then they are opened again, as any program would. */
+  /** Opens the store and the journal, and retries if the disk fails during startup. */
   async #openAtLast(environment: NodeEnvironment): Promise<Opened> {
     const { clock } = environment;
     const { open = openJournal, wrapStore = (sound: KeyValueStore) => sound } = this.#plant;
@@ -140,7 +140,7 @@ class Scenario {
     }
   }
 
-  /** Attempt after attempt, for as long as this life of the machine lasts. */
+  /** Drives a client until this incarnation of the node ends. */
   async #run(client: AppendClient, journal: Journal, { clock, random }: NodeEnvironment) {
     for (;;) {
       await client.step(journal, !this.#isCalm);

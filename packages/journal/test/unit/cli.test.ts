@@ -12,7 +12,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const source = (path: string): string => new URL(path, import.meta.url).pathname;
 
-/** A project that has the engine installed. */
+/** Creates a project with the storage engine installed. */
 beforeAll(async () => {
   const engine = join(folder, 'node_modules/@ds/storage-lsm');
   mkdirSync(engine, { recursive: true });
@@ -24,7 +24,7 @@ beforeAll(async () => {
 const run = (args: readonly string[], input = ''): string =>
   execFileSync(process.execPath, [join(folder, 'bin.mjs'), ...args], {
     ...{ cwd: folder, encoding: 'utf8', stdio: ['pipe', 'pipe', 'pipe'], input },
-    // Without NODE_PATH, by which other projects' packages would be found.
+    // Omits NODE_PATH, which would expose the packages of other projects.
     env: { PATH: process.env.PATH },
   });
 
@@ -35,7 +35,7 @@ const LINES = [
   { stream: 'order/2', type: '$deleted', data: null },
 ];
 
-it('what was exported can be imported, and exported again as it was', () => {
+it('export and import round-trip', () => {
   run(['import', 'a'], LINES.map((line) => JSON.stringify(line)).join('\n'));
   const exported = run(['export', 'a']);
   const records = exported.trim().split('\n');
@@ -53,16 +53,18 @@ it('what was exported can be imported, and exported again as it was', () => {
   expect(run(['read', 'b', '--since', '2099-01-01'])).toBe('');
 });
 
-it('says in a sentence what is wrong', () => {
+it('reports each error with a clear message', () => {
   expect(() => run(['read', 'nowhere'])).toThrow('there is no store in nowhere');
-  expect(() => run(['import', 'a'], '{}')).toThrow('import fills an empty journal');
-  expect(() => run(['import', 'c'], '{}')).toThrow('line 1: a line needs');
+  expect(() => run(['import', 'a'], '{}')).toThrow('import requires an empty journal');
+  expect(() => run(['import', 'c'], '{}')).toThrow('line 1: a line must have');
   const many = Array.from({ length: 1_001 }, () => JSON.stringify(LINES[0]));
   const halfway = /line 1002: a line needs.*The first 1000 lines are in the journal/;
   expect(() => run(['import', 'e'], [...many, '{}'].join('\n'))).toThrow(halfway);
   expect(() => run(['read'])).toThrow('usage: ds-journal');
-  expect(() => run(['read', 'a', '--limit', 'many'])).toThrow('limit has to be');
-  expect(() => run(['read', 'a', '--since', 'yesterday'])).toThrow('--since takes a time');
+  expect(() => run(['read', 'a', '--limit', 'many'])).toThrow('limit must be');
+  expect(() => run(['read', 'a', '--since', 'yesterday'])).toThrow(
+    '--since must be a date or time',
+  );
   expect(() => run(['import', 'd', 'missing'])).toThrow('no such file');
   expect(() => run(['read', 'postgres://localhost/none'])).toThrow('npm i pg');
 });

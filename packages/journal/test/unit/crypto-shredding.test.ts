@@ -5,7 +5,7 @@ import { openKeyVault } from '@ds/journal/crypto-shredding';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 
-it('who was erased is gone from every record, and nobody else is', async () => {
+it('erasing a person affects all of their records and no others', async () => {
   const store = new MemoryStore();
   const journal = await openJournal({ store });
   const people = openKeyVault({ store, randomBytes });
@@ -22,7 +22,7 @@ it('who was erased is gone from every record, and nobody else is', async () => {
   const buyers = async (): Promise<unknown[]> => {
     const found: unknown[] = [];
     for await (const { data } of eachRecord(journal.read())) {
-      // What is sealed is text in base64, which by chance holds any name without a blank.
+      // The names contain a space, so they cannot occur in the base64 ciphertext by chance.
       expect(JSON.stringify(data)).not.toMatch(/Ada L|Bob M/);
       const { total, notes, buyer } = people.open<Record<string, unknown>>(data);
       expect([total, notes]).toEqual([40, ['quick']]);
@@ -33,14 +33,14 @@ it('who was erased is gone from every record, and nobody else is', async () => {
   expect(await buyers()).toEqual([{ name: 'Ada L' }, { name: 'Bob M' }, { name: 'A.' }]);
   await people.erase('p-1');
   expect(await buyers()).toEqual([null, { name: 'Bob M' }, null]);
-  // They come back as somebody new.
+  // A returning person gets a new key.
   await journal.append([{ stream: 'order/2', records: [await order('p-1', 'Ada L again')] }]);
   expect(await buyers()).toEqual([null, { name: 'Bob M' }, null, { name: 'Ada L again' }]);
 });
 
-it('two who begin with a person at once have one key, also when each has opened the keys', async () => {
+it('concurrent first seals for a person share one key, even across vaults', async () => {
   const memory = new MemoryStore();
-  // As a store does that is holding writers back.
+  // Simulates a write stall.
   const write: MemoryStore['write'] = async (batch, options) => {
     await setImmediate();
     await memory.write(batch, options);
@@ -57,7 +57,7 @@ it('two who begin with a person at once have one key, also when each has opened 
   expect(openKeyVault({ store, randomBytes }).open(sealed)).toEqual(['a', 'b']);
 });
 
-it('what was changed is not taken for what was erased', async () => {
+it('tampering is not mistaken for erasure', async () => {
   const people = openKeyVault({ store: new MemoryStore(), randomBytes });
   const sealed = await people.seal('p-1', 'secret');
   const bytes = Buffer.from(sealed.$sealed, 'base64');

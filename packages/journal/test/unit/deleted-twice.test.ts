@@ -2,7 +2,7 @@ import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 import { DELETED, openJournal } from '../../src/index.ts';
 
-it('who reads while a stream is cleared away hears of its earlier deletion, too', async () => {
+it('a read during a purge also sees the earlier tombstone of the stream', async () => {
   await using journal = await openJournal({ store: new MemoryStore() });
   const firstDeletion = async (): Promise<number | undefined> => {
     for await (const page of journal.read()) {
@@ -24,7 +24,7 @@ it('who reads while a stream is cleared away hears of its earlier deletion, too'
   await deleting;
 });
 
-it('who reads while a stream is cleared away finds what lies behind it', async () => {
+it('a read during a purge sees the records after the purged ones', async () => {
   await using journal = await openJournal({ store: new MemoryStore() });
   const records = Array.from({ length: 5_000 }, () => ({ type: 'added' }));
   await journal.append([{ stream: 'cart/1', records }]);

@@ -1,4 +1,4 @@
-/** What tells of a deletion goes after 30 days: who must hear of it does, and nothing grows. */
+/** Tombstones expire after 30 days: consumers still see them, and storage stays bounded. */
 import { ManualClock } from '@ds/clock/memory';
 import { type Journal, openJournal, type ReadOptions } from '@ds/journal';
 import { MemoryStore } from '@ds/storage/memory';
@@ -23,7 +23,7 @@ it.each([
   { what: 'in one category', daysBetween: 0.5, streamOf: (i: number) => `cart/${i}` },
   { what: 'each in its own category', daysBetween: 0.5, streamOf: (i: number) => `${i}/cart` },
   { what: 'one in a month', daysBetween: 31, streamOf: (i: number) => `cart/${i}` },
-])('streams that come and go leave nothing, $what', async ({ daysBetween, streamOf }) => {
+])('short-lived streams leave no data behind, $what', async ({ daysBetween, streamOf }) => {
   const store = new MemoryStore();
   const journal = await openJournal({ store, clock });
   const live = async (from: number): Promise<number> => {
@@ -35,11 +35,11 @@ it.each([
   };
   const keys = await live(0);
   await live(100);
-  // Blocks of a category are not always as full.
+  // The fill of a category's index blocks varies.
   expect(await live(200)).toBeLessThanOrEqual(keys + 5);
 });
 
-it('a follower that is gone holds back its own category, and no other', async () => {
+it('an abandoned consumer holds back only its own category', async () => {
   const store = new MemoryStore();
   let journal = await openJournal({ store, clock });
   await journal.append([{ stream: 'old/0', records: [{ type: 'noted' }] }]);
@@ -47,19 +47,19 @@ it('a follower that is gone holds back its own category, and no other', async ()
   for (let i = 1; i <= 150; i += 1) await comeAndGo(journal, `old/${i}`);
   for (let i = 1; i <= 10; i += 1) await comeAndGo(journal, `cart/${i}`);
   clock.advance(31 * DAY_MS);
-  // Each deletion looks at some, so that none of them takes long.
+  // Each deletion examines a bounded number of tombstones.
   for (let i = 11; i <= 13; i += 1) await comeAndGo(journal, `cart/${i}`);
   expect(await streamsIn(journal, { category: 'cart' })).toEqual(['cart/11', 'cart/12', 'cart/13']);
   expect(await streamsIn(journal, { category: 'old', after: 1 })).toHaveLength(150);
   clock.advance(31 * DAY_MS);
   await journal.close();
   journal = await openJournal({ store, clock });
-  // A program that runs for a moment only gets round as well.
+  // A short-lived process also completes the scan.
   expect(await streamsIn(journal, { category: 'cart' })).toEqual([]);
   expect(await streamsIn(journal, { category: 'old', after: 1 })).toHaveLength(150);
 });
 
-it('who begins at the first record misses nothing by a deletion that is forgotten', async () => {
+it('a reader that starts at the beginning is unaffected by expired tombstones', async () => {
   const journal = await openJournal({ store: new MemoryStore(), clock });
   await comeAndGo(journal, 'cart/1');
   await journal.append([{ stream: 'cart/2', records: [{ type: 'noted' }] }]);
@@ -67,14 +67,14 @@ it('who begins at the first record misses nothing by a deletion that is forgotte
   await comeAndGo(journal, 'other');
   for (const options of [{ category: 'cart' }, {}]) {
     expect(await streamsIn(journal, { ...options, after: 0 })).toContain('cart/2');
-    // This one may have read what was deleted, and would never hear of it.
+    // This reader may have seen the deleted records, and would miss the tombstone.
     const later = streamsIn(journal, { ...options, after: 1 });
     await expect(later).rejects.toMatchObject({ code: 'JOURNAL_REMOVED' });
     expect(await streamsIn(journal, { ...options, after: 2 })).toContain('cart/2');
   }
 });
 
-it('a category that was all removed begins again, also for its followers', async () => {
+it('an emptied category can be reused, also by its consumers', async () => {
   const journal = await openJournal({ store: new MemoryStore(), clock });
   const waiting = journal.read({ category: 'cart', follow: true })[Symbol.asyncIterator]();
   const first = waiting.next();
@@ -87,7 +87,7 @@ it('a category that was all removed begins again, also for its followers', async
   clock.advance(31 * DAY_MS);
   await comeAndGo(journal, 'other/3');
   expect(await streamsIn(journal, { category: 'cart' })).toEqual([]);
-  // What has seen the first record, and not the deletion, is told so.
+  // A reader that saw the first record but not the tombstone gets an error.
   const early = (): Promise<string[]> => streamsIn(journal, { category: 'cart', after: 5 });
   await expect(early()).rejects.toMatchObject({ code: 'JOURNAL_REMOVED' });
   await journal.append([{ stream: 'cart/2', records: [{ type: 'noted' }] }]);

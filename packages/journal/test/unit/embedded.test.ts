@@ -1,12 +1,12 @@
 import { ManualClock } from '@ds/clock/memory';
-import { eachRecord, openJournal, type ReadOptions, type Recorded } from '@ds/journal';
+import { eachRecord, type JournalRecord, openJournal, type ReadOptions } from '@ds/journal';
 import { type Batch, StorageError } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value);
 
-it('the keys of the caller and those of the journal never meet', async () => {
+it('user keys and journal keys are isolated', async () => {
   const store = new MemoryStore();
   const journal = await openJournal({ store });
   const own = [Uint8Array.of(0), Uint8Array.of(0, 0x6b), text('a'), text('z')];
@@ -30,7 +30,7 @@ it('the keys of the caller and those of the journal never meet', async () => {
   expect(await journal.head('a/1')).toBe(2);
 });
 
-it('many streams of many records are read from any place, either way', async () => {
+it('many large streams can be read from any point, in both directions', async () => {
   const journal = await openJournal({ store: new MemoryStore() });
   const appends = Array.from({ length: 400 }, (_, i) =>
     journal.append([{ stream: `s/${i % 7}`, records: [{ type: 'n', data: i }] }]),
@@ -57,7 +57,7 @@ it('many streams of many records are read from any place, either way', async () 
   }
 });
 
-it('whatever neighbours a record has, also removed ones, it is read as it was written', async () => {
+it('a record is read back unchanged, even after others in its batch are removed', async () => {
   const store = new MemoryStore({ maxValueBytes: 600 });
   const journal = await openJournal({ store });
   const words = ['a', 'ä', '日本', '🙂', '"\\\u0001', 'x'.repeat(90)];
@@ -96,7 +96,7 @@ it('a store has one journal open at a time', async () => {
   await (await openJournal({ store })).close();
 });
 
-it('reading begins with the first record of a time, be it one of many or one of none', async () => {
+it('a read by time starts at the first record at or after that time', async () => {
   const clock = new ManualClock({ wallMs: 1_000 });
   const journal = await openJournal({ store: new MemoryStore(), clock });
   const records = [{ type: 'n' }, { type: 'n' }];
@@ -106,10 +106,10 @@ it('reading begins with the first record of a time, be it one of many or one of 
   }
   await journal.retain('s/1', { maxRecords: 5 });
   for (const options of [{}, { category: 's' }, { stream: 's/1' }, { stream: 's/2' }]) {
-    const all: Recorded[] = [];
+    const all: JournalRecord[] = [];
     for await (const record of eachRecord(journal.read(options))) all.push(record);
     for (const sinceMs of [0, 1_000, 1_001, 1_030, 1_035, 1_090, 1_091]) {
-      const found: Recorded[] = [];
+      const found: JournalRecord[] = [];
       for await (const record of eachRecord(journal.read({ ...options, sinceMs }))) {
         found.push(record);
       }
@@ -118,7 +118,7 @@ it('reading begins with the first record of a time, be it one of many or one of 
   }
 });
 
-it('what tells of deletions is gone after a time, and not before followers have read it', async () => {
+it('tombstones expire, but not before consumers have read them', async () => {
   const clock = new ManualClock({ wallMs: 1_000 });
   const store = new MemoryStore();
   const journal = await openJournal({ store, clock });
@@ -155,7 +155,7 @@ it('what tells of deletions is gone after a time, and not before followers have 
   expect([...store.range()].length).toBeLessThan(keys / 4);
 });
 
-it('who asks for more room than there is pays alone', async () => {
+it('an append that exceeds the free space fails alone', async () => {
   const store = new MemoryStore();
   const small = new Proxy(store, {
     get(target, name) {
@@ -185,12 +185,12 @@ it('who asks for more room than there is pays alone', async () => {
   await journal.close();
 });
 
-it('a store whose keys are too short is refused before it fails', async () => {
+it('a store with a small key limit is rejected on open', async () => {
   const opening = openJournal({ store: new MemoryStore({ maxKeyBytes: 100 }) });
   await expect(opening).rejects.toThrow('raise its maxKeyBytes');
 });
 
-it('a page has about a megabyte at most, however long its records are', async () => {
+it('a page has at most about a megabyte, regardless of record size', async () => {
   const journal = await openJournal({ store: new MemoryStore() });
   const records = Array.from({ length: 20 }, () => ({ type: 'n', data: new Uint8Array(200_000) }));
   await journal.append([{ stream: 'a/1', records }]);
@@ -202,7 +202,7 @@ it('a page has about a megabyte at most, however long its records are', async ()
   await journal.close();
 });
 
-it('who waits for records hears that the store has failed', async () => {
+it('a waiting reader is notified of a store failure', async () => {
   const store = new MemoryStore();
   const journal = await openJournal({ store });
   const append = () => journal.append([{ stream: 's', records: [{ type: 'n' }] }]);
@@ -219,7 +219,7 @@ it('who waits for records hears that the store has failed', async () => {
   };
   await expect(append()).rejects.toMatchObject(failed);
   await waiting;
-  // Who comes later reads what there is, and then does not wait in vain either.
+  // A later reader gets the existing records and then the failure.
   await expect(follow()).rejects.toMatchObject(failed);
   await journal.close();
 });

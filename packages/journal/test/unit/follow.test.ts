@@ -1,4 +1,4 @@
-import { follow, type Journal, openJournal, type Recorded } from '@ds/journal';
+import { follow, type Journal, type JournalRecord, openJournal } from '@ds/journal';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 
@@ -10,12 +10,12 @@ async function filled(count: number): Promise<{ journal: Journal; store: MemoryS
   return { journal, store };
 }
 
-it('a follower goes on with the record that it could not handle', async () => {
+it('a consumer resumes at the record that it failed to process', async () => {
   const { journal } = await filled(5);
   const done: unknown[] = [];
   let isDown = true;
   const controller = new AbortController();
-  const handle = async ({ data }: Recorded): Promise<void> => {
+  const handle = async ({ data }: JournalRecord): Promise<void> => {
     if (data === 3 && isDown) throw new Error('the mail server is down');
     done.push(data);
     if (data === 4) controller.abort(new Error('enough'));
@@ -30,11 +30,11 @@ it('a follower goes on with the record that it could not handle', async () => {
   expect(await journal.checkpoint('mailer')).toBe(5);
 });
 
-it('a crash makes few records come a second time, not a whole page of them', async () => {
+it('a crash redelivers a few records, not an entire page', async () => {
   const { journal } = await filled(100);
   let most = 0;
   const controller = new AbortController();
-  const handle = async ({ position }: Recorded): Promise<void> => {
+  const handle = async ({ position }: JournalRecord): Promise<void> => {
     most = Math.max(most, position - 1 - (await journal.checkpoint('mailer')));
     if (position === 100) controller.abort(new Error('enough'));
   };
@@ -44,7 +44,7 @@ it('a crash makes few records come a second time, not a whole page of them', asy
   expect(await journal.checkpoint('mailer')).toBe(100);
 });
 
-it('of two that send mails under one name, one stops before the page ends', async () => {
+it('of two consumers with one name, one stops before the end of the page', async () => {
   const { journal } = await filled(100);
   const sent: unknown[] = [];
   const controller = new AbortController();
@@ -65,7 +65,7 @@ it('of two that send mails under one name, one stops before the page ends', asyn
   expect(sent.length).toBeLessThan(20);
 });
 
-it('what a follower writes by update is there exactly once', async () => {
+it('the writes of update take effect exactly once', async () => {
   const { journal, store } = await filled(50);
   const key = Uint8Array.of(1);
   const run = (signal: AbortSignal): Promise<never> =>
@@ -77,7 +77,7 @@ it('what a follower writes by update is there exactly once', async () => {
       },
     });
   const controller = new AbortController();
-  // Two by mistake: one of them is refused.
+  // Two consumers share a name, so one of them conflicts.
   const both = [run(controller.signal), run(controller.signal)];
   await expect(Promise.race(both)).rejects.toMatchObject({ code: 'JOURNAL_CONFLICT' });
   controller.abort(new Error('enough'));
@@ -86,7 +86,7 @@ it('what a follower writes by update is there exactly once', async () => {
   expect(await journal.checkpoint('count')).toBe(50);
 });
 
-it('a store without room refuses an append, and takes the next one when there is some', async () => {
+it('a full store rejects an append, and accepts the next after space is freed', async () => {
   const store = new MemoryStore({ maxBytes: 3_000 });
   const journal = await openJournal({ store });
   const write = (bytes: number, id: string) => [
@@ -99,7 +99,7 @@ it('a store without room refuses an append, and takes the next one when there is
   expect(await journal.head('a')).toBe(2);
 });
 
-it('a record that is longer than the store takes is refused alone', async () => {
+it('an oversized record fails only its own append', async () => {
   const journal = await openJournal({ store: new MemoryStore({ maxValueBytes: 1_000 }) });
   const write = (bytes: number) => [
     { stream: `a/${bytes}`, records: [{ type: 'noted', data: 'x'.repeat(bytes) }] },

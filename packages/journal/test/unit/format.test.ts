@@ -4,7 +4,7 @@ import type { Operation } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 
-/** Keys and values of a small journal, as docs/format.md draws them. */
+/** The keys and values of a small journal, as specified in docs/format.md. */
 const WRITTEN = [
   '006a0000000000000001 e80300000000020900000' +
     '00f00001000000000000400000000000000100000110000000000090000000000000022632f31222c2274222c' +
@@ -36,7 +36,7 @@ it('a journal is written in the format that is documented', async () => {
   expect(written).toEqual(WRITTEN);
 });
 
-it('a journal that was written so before is read', async () => {
+it('a journal in the documented format is readable', async () => {
   const store = new MemoryStore();
   const puts = WRITTEN.map((line): Operation => {
     const [key, value] = line.split(' ').map((part) => Buffer.from(part, 'hex'));
@@ -56,15 +56,15 @@ it('a journal that was written so before is read', async () => {
   expect(await journal.checkpoint('f')).toBe(17);
 });
 
-it('a journal of another format is refused by a sentence, and the store is left as it is', async () => {
-  // Formats 1 and 2 had it elsewhere.
+it('an unknown format is rejected with a clear error, and the store is unchanged', async () => {
+  // Formats 1 and 2 used a different key.
   for (const key of [Uint8Array.of(0, 0x6a, 1), Uint8Array.of(0xff, 0x6a, 0)]) {
     const store = new MemoryStore();
     await store.write([{ type: 'put', key, value: Uint8Array.of(2, 1, 1, 0) }]);
     for (const _ of ['once', 'again']) {
       await expect(openJournal({ store })).rejects.toMatchObject({
         code: 'JOURNAL_CORRUPT',
-        message: expect.stringContaining('export it with the version that has written it'),
+        message: expect.stringContaining('export it with the version that wrote it'),
       });
     }
     expect([...store.range()]).toHaveLength(1);

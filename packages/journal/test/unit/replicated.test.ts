@@ -1,7 +1,7 @@
-/** What a journal of a group has to be safe from: its clients, long deletions, and snapshots. */
+/** The replicated journal under malformed commands, long deletions and snapshot restores. */
 import { ByteWriter } from '@ds/storage/engine';
 import { describe, expect, it } from 'vitest';
-import type { Recorded } from '../../src/index.ts';
+import type { JournalRecord } from '../../src/index.ts';
 import { openReplicatedJournal } from '../../src/machine.ts';
 import { encodeAppend, encodeOperation } from '../../src/replicated/commands.ts';
 import { OneMember } from '../one-member.ts';
@@ -9,14 +9,14 @@ import { OneMember } from '../one-member.ts';
 const noted = (count: number) =>
   Array.from({ length: count }, (_, i) => ({ type: 'n', id: `${i}` }));
 
-async function readAll(pages: AsyncIterable<readonly Recorded[]>): Promise<Recorded[]> {
-  const found: Recorded[] = [];
+async function readAll(pages: AsyncIterable<readonly JournalRecord[]>): Promise<JournalRecord[]> {
+  const found: JournalRecord[] = [];
   for await (const page of pages) found.push(...page);
   return found;
 }
 
 describe('a replicated journal', () => {
-  it('takes nothing that could not be read again, whoever has made it up', async () => {
+  it('accepts no malformed command that would make it unreadable', async () => {
     const member = new OneMember();
     const write = { stream: 'a/1', records: [{ type: 'noted', data: 'text', id: 'one' }] };
     const sound = encodeAppend([write], 5);
@@ -31,25 +31,20 @@ describe('a replicated journal', () => {
           refused += 1;
           expect([...other.range()].length).toBe(before);
         });
-        // Whatever was taken, everybody can read.
+        // Every accepted command leaves the journal readable.
         await readAll(openReplicatedJournal(other.options).read());
       }
     }
     expect(refused).toBeGreaterThan(sound.length);
     const unknown = encodeOperation(['drop'] as never, 5);
-    await expect(member.apply(unknown)).rejects.toThrow('does not know');
+    await expect(member.apply(unknown)).rejects.toThrow('unknown journal operation');
   });
 
   it.each([
-    [
-      'deeper than anybody could send it on',
-      1,
-      `${'['.repeat(10_000)}${']'.repeat(10_000)}`,
-      'deep',
-    ],
-    ['of a number that JSON has not', 1, '1e999', 'Infinity'],
-    ['in a list that is longer than all memory', 2 ** 40, '1', 'end too early'],
-  ])('takes no record %s', async (_what, count, text, why) => {
+    ['nested too deeply to be sent', 1, `${'['.repeat(10_000)}${']'.repeat(10_000)}`, 'deep'],
+    ['with a number outside the range of JSON', 1, '1e999', 'Infinity'],
+    ['with a count that exceeds the input', 2 ** 40, '1', 'end too early'],
+  ])('rejects a record %s', async (_what, count, text, why) => {
     const writer = new ByteWriter();
     const name = new TextEncoder().encode('name');
     writer.u8(0);
@@ -65,12 +60,12 @@ describe('a replicated journal', () => {
     expect([...member.range()]).toEqual([]);
   });
 
-  it('shows nothing of a deleted stream that is still being cleared away', async () => {
+  it('hides a deleted stream while it is being purged', async () => {
     const member = new OneMember();
     const journal = openReplicatedJournal(member.options);
     await journal.append([{ stream: 'a/1', records: noted(3_000) }]);
     await journal.append([{ stream: 'a/2', records: noted(1) }]);
-    // Whoever deletes dies before the next step.
+    // The deleting client dies before the next step.
     await member.apply(encodeOperation(['delete', 'a/1'], 5));
     await journal.append([{ stream: 'a/1', records: noted(2) }]);
     for (const options of [{}, { category: 'a' }]) {
@@ -79,12 +74,12 @@ describe('a replicated journal', () => {
     }
     const held = [...member.range()].length;
     await journal.deleteStream('none');
-    // The next deletion by anybody goes on with it: 3000 ids and their records are gone.
+    // The next deletion resumes the purge, which removes 3000 ids and their records.
     expect([...member.range()].length).toBeLessThan(held - 3_000);
     expect((await readAll(journal.read({ stream: 'a/1' }))).length).toBe(2);
   });
 
-  it('waits with reading while a snapshot takes the place of everything', async () => {
+  it('delays reads while a snapshot is being restored', async () => {
     const member = new OneMember();
     const journal = openReplicatedJournal(member.options);
     await journal.append([{ stream: 'a/1', records: noted(1) }]);

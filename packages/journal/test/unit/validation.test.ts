@@ -29,7 +29,7 @@ sweepValidation(journal, {
       }),
     args: async () => {
       const opened = await journal.openJournal({ store: new MemoryStore() });
-      // Or a right call would go on for ever.
+      // Otherwise a valid call would never return.
       await opened.close();
       const { signal } = new AbortController();
       return [opened, { name: 'mailer', category: 'a', handle: () => {}, signal }];
@@ -76,7 +76,7 @@ const replicated = {
 } as const;
 
 sweepValidation(machine, {
-  applyJournal: 'called by the machine alone, with what the journal has asked',
+  applyJournal: 'called only by the state machine, with commands from the journal',
   openReplicatedJournal: {
     args: () => [new OneMember().options],
     anyKey: ['0.machine'],

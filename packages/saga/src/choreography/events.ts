@@ -45,9 +45,9 @@ export class Events<Tx = unknown> {
   }
 
   /**
-   * The first event. On the first attempt there can be none: what is there belongs to another
-   * choreography, which had this id before, and of which a service still has its part.
-   * @throws {NonRetryableError} then
+   * Appends the first event. On the first attempt the stream must be empty. Existing events belong
+   * to an earlier choreography with this id, for which a service saga still exists.
+   * @throws {NonRetryableError} in that case
    */
   async begin(id: string, attempt: number, input: unknown): Promise<void> {
     if (attempt === 1 && (await this.#journal().head(streamOf(id))) > 0) {
@@ -58,7 +58,7 @@ export class Events<Tx = unknown> {
     await this.add(id, STARTED, input);
   }
 
-  /** @throws {NonRetryableError} when it is known how all ends */
+  /** @throws {NonRetryableError} if the outcome is already decided */
   async add(id: string, type: string, data: unknown = null): Promise<void> {
     for (;;) {
       const { version, outcome, events } = await this.course(id);
@@ -82,7 +82,7 @@ export class Events<Tx = unknown> {
     }
   }
 
-  /** @throws {NonRetryableError} when a service was quicker to undo it */
+  /** @throws {NonRetryableError} if a service has already started compensation */
   async complete(id: string): Promise<void> {
     await this.#journal().append([this.completion(id)]);
     const { outcome } = await this.course(id);

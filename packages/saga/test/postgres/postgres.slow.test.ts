@@ -1,4 +1,4 @@
-/** Sagas in a real PostgreSQL, on which several programs work. */
+/** Sagas on a real PostgreSQL server, shared by several workers. */
 import pg from 'pg';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 // @boundaries-ignore the journal's tests know how to start a server
@@ -38,7 +38,7 @@ describeWithPostgres('in PostgreSQL', () => {
 
   const newPool = (): pg.Pool => {
     const made = new pg.Pool({ host: server.folder, user: 'postgres', max: 20 });
-    // A crash of the server ends connections that nobody uses.
+    // A server crash fails the idle connections.
     made.on('error', () => {});
     return made;
   };
@@ -89,7 +89,7 @@ describeWithPostgres('in PostgreSQL', () => {
     await expect(poor.result()).rejects.toThrow('no money');
     expect(await countOf('tea')).toBe(1);
     expect((await sagas.list({ state: 'ended' })).map(({ id }) => id)).toEqual(['o1', 'o2']);
-    // What PostgreSQL refuses, the saga takes for a failure of the step.
+    // A constraint violation counts as a failure of the step.
     await (await sagas.start(order, 'o3', 'tea'))
       .result({ signal: AbortSignal.timeout(50) })
       .catch(() => {});
@@ -99,7 +99,7 @@ describeWithPostgres('in PostgreSQL', () => {
     expect(await countOf('tea')).toBe(1);
   });
 
-  it('a saga has one program that works on it, and another when that is silent', async () => {
+  it('a saga has one owner, and fails over when its heartbeats stop', async () => {
     const calls: string[] = [];
     const slowBy = (program: string) =>
       saga<void, pg.PoolClient>('slow')
@@ -121,13 +121,13 @@ describeWithPostgres('in PostgreSQL', () => {
     const run = await first.start(slowBy('first'), 's1');
     await second.signal('s1', 'go');
     await expect.poll(() => calls).toEqual(['first']);
-    // From now on the others hear nothing of it.
+    // From here on the other workers see no heartbeat from it.
     isAway = true;
     expect(await second.result(run.id)).toMatchObject({ one: 'second' });
     expect(calls).toEqual(['first', 'second']);
   });
 
-  it('a saga without end reads each signal once, from whichever program it comes', async () => {
+  it('an endless saga consumes each signal once, regardless of the sending worker', async () => {
     await pool.query('CREATE TABLE readings (reading int)');
     const meter = saga<number, pg.PoolClient>('meter')
       .signal('reading', { check: Number })
@@ -161,7 +161,7 @@ describeWithPostgres('in PostgreSQL', () => {
       item text, UNIQUE (item) DEFERRABLE INITIALLY DEFERRED
     )`);
     const queries: Readonly<Record<string, (tx: pg.PoolClient) => Promise<unknown>>> = {
-      // Nothing more is taken in a transaction of which a query has failed.
+      // After a failed query, PostgreSQL rejects the rest of the transaction.
       caught: (tx) => tx.query('SELECT 1 / 0').catch(() => {}),
       // This is checked at the commit.
       twice: (tx) => tx.query("INSERT INTO once VALUES ('tea'), ('tea')"),
@@ -181,7 +181,7 @@ describeWithPostgres('in PostgreSQL', () => {
     }
   });
 
-  it('a transaction takes place after a deadlock (dbos-inc/dbos-transact-java#417)', async () => {
+  it('a transaction is retried after a deadlock (dbos-inc/dbos-transact-java#417)', async () => {
     let calls = 0;
     const definition = saga<void, pg.PoolClient>('victim').transaction('one', {
       run: async ({ tx }) => {
@@ -195,7 +195,7 @@ describeWithPostgres('in PostgreSQL', () => {
     expect(await (await sagas.start(definition, 'v1')).result()).toEqual({ one: 2 });
   });
 
-  it('services in two programs react to each other, and undo what they did', async () => {
+  it('services in two workers react to each other, and compensate', async () => {
     const deeds: string[] = [];
     const act = (name: string) => ({
       run: ({ input }: { input: string }) => {

@@ -10,7 +10,7 @@ import { build, drawPlan, wayOf } from '../simulation/plan.ts';
 const step = { run: (): void => {} };
 const error = { name: 'Error', message: 'no reply' };
 
-/** One thing that may come of an action. */
+/** Picks a possible outcome of an action. */
 function outcomeOf(action: Action, core: RunCore, random: () => number): SagaEvent | undefined {
   if (!('step' in action)) return undefined;
   const at = { step: action.step };
@@ -38,7 +38,7 @@ function outcomeOf(action: Action, core: RunCore, random: () => number): SagaEve
   }
 }
 
-it('whatever comes of its steps, a saga ends, in order, and as its history says', () => {
+it('for any step outcomes, a saga terminates, keeps its order and matches its replay', () => {
   const property = fc.property(fc.integer({ min: 0 }), (seed) => {
     const random = seededRandom(seed);
     const plan = drawPlan(random);
@@ -61,7 +61,7 @@ it('whatever comes of its steps, a saga ends, in order, and as its history says'
       for (const action of actions) {
         if (action.do !== 'run') continue;
         expect(core.direction).toBe('forward');
-        // All that stands before it has ended: it has a result, or was begun and is no action now.
+        // Each predecessor has finished: it has a result, or has started and has no pending action.
         for (const { path } of way.find(({ path }) => path === action.step)!.before) {
           expect(
             begun.has(path) && !actions.some((each) => 'step' in each && each.step === path),

@@ -1,6 +1,6 @@
 /**
- * A choreography whose program crashes at a chosen moment, and whose services lose replies, refuse,
- * or are too slow. All of them do their part, or none has done anything in the end.
+ * A choreography whose worker crashes at a chosen point, and whose services lose responses, reject
+ * requests or time out. In the end all services have acted, or all have compensated.
  */
 import { World } from '@ds/sim';
 import type { Transaction } from '@ds/storage';
@@ -8,19 +8,19 @@ import { MemoryStore } from '@ds/storage/memory';
 import { sagaRules } from '../../src/core/safety-rules.ts';
 import { openWith } from '../../src/driver/open-sagas.ts';
 import { choreography, type Sagas } from '../../src/index.ts';
-import { type Crash, type CrashOutcome, Doom, ShakenStore } from './crashes.ts';
+import { type Crash, CrashInjector, CrashingStore, type CrashOutcome } from './crashes.ts';
 import type { StepPlan } from './plan.ts';
 import { type Life, Services } from './services.ts';
 
-/** Who acts on whose event: two go side by side, and one comes behind them. */
+/** The service whose event each one consumes. Two run in parallel, and one follows. */
 const CAST = { stock: 'started', payment: 'stock', mail: 'stock', parcel: 'payment' } as const;
 const STEP: StepPlan = { kind: 'step', name: 'act', undo: 'possible' };
 
-export async function runEnsemble({ seed, crashAt }: Crash): Promise<CrashOutcome> {
+export async function runChoreography({ seed, crashAt }: Crash): Promise<CrashOutcome> {
   const world = new World({ seed });
   const random = world.fork('stage');
   const medium = new MemoryStore();
-  const doom = new Doom(world, 'program', crashAt);
+  const doom = new CrashInjector(world, 'program', crashAt);
   const services = new Services(world.fork('services'), () => world.now);
   const timeoutMs = random() < 0.3 ? 60 : 30_000;
   const castOf = (life: Life) => {
@@ -36,7 +36,7 @@ export async function runEnsemble({ seed, crashAt }: Crash): Promise<CrashOutcom
     const life = doom.lifeOf(environment);
     const { clock } = life;
     const all = castOf(life);
-    const store = new ShakenStore(medium, life);
+    const store = new CrashingStore(medium, life);
     const options = { store, clock, random: life.random, sagas: [all] };
     const sagas = await openWith<Transaction>(options, sagaRules);
     await sagas.start(all, 'all', null);

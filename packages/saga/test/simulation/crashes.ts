@@ -1,38 +1,38 @@
 /**
- * A program that crashes at a chosen moment: before or after any write to the store, and before or
- * after any effect. Then it starts again, and all of its sagas have to end as if nothing had been.
+ * Crashes a worker at a chosen point: before or after any store write or effect. After the restart,
+ * all its sagas must end correctly.
  */
 import type { NodeEnvironment, World } from '@ds/sim';
 import type { Batch, Bounds, EntryRange } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { StoreIndex } from '../../src/driver/run-index.ts';
 import type { Sagas } from '../../src/index.ts';
-import { type Outcome, type Planted, Stage, unlessLate } from './harness.ts';
+import { Harness, type Outcome, type Planted, unlessLate } from './harness.ts';
 import { type Life, never } from './services.ts';
 
 export interface Crash {
   readonly seed: number;
-  /** The number of the moment, counted from the start of the world; none for a calm run. */
+  /** The number of the crash point, counted from the start; undefined for no crash. */
   readonly crashAt?: number | undefined;
   readonly planted?: Planted | undefined;
 }
 
 export interface CrashOutcome extends Outcome {
-  /** How many moments there were at which it could have crashed. */
+  /** The number of crash points in the run. */
   readonly moments: number;
   readonly crashes: number;
 }
 
-/** A second crash comes so many moments after the first, and meets the recovery. */
+/** A second crash follows this many points after the first, to hit the recovery. */
 const AGAIN = 7;
 
 export async function runCrashes({ seed, crashAt, planted = {} }: Crash): Promise<CrashOutcome> {
-  const stage = new Stage(seed, planted);
+  const stage = new Harness(seed, planted);
   const { world, medium } = stage;
-  const doom = new Doom(world, 'program', crashAt);
+  const doom = new CrashInjector(world, 'program', crashAt);
   const program = world.addNode('program', async (environment): Promise<Sagas> => {
     const life = doom.lifeOf(environment);
-    const store = new ShakenStore(medium, life);
+    const store = new CrashingStore(medium, life);
     const index = planted.index?.(new StoreIndex(store));
     return stage.open(life, { store, ...(index && { index }) });
   });
@@ -51,8 +51,8 @@ export async function runCrashes({ seed, crashAt, planted = {} }: Crash): Promis
   }
 }
 
-/** Ends the lives of a program at the chosen moment, and soon after it. */
-export class Doom {
+/** Crashes the worker at the chosen point, and again shortly afterwards. */
+export class CrashInjector {
   moments = 0;
   crashes = 0;
   readonly #world: World;
@@ -83,8 +83,8 @@ export class Doom {
   }
 }
 
-/** The store as the program sees it. What is written outlives every crash. */
-export class ShakenStore extends MemoryStore {
+/** A store with crash points around each write. Completed writes survive every crash. */
+export class CrashingStore extends MemoryStore {
   readonly #medium: MemoryStore;
   readonly #life: Life;
 

@@ -1,20 +1,20 @@
-/** Two programs and one journal, which lies elsewhere. */
+/** Two workers that share a remote journal. */
 import { type Journal, openJournal } from '@ds/journal';
 import type { NodeEnvironment } from '@ds/sim';
 import { SharedIndex } from '../shared-index.ts';
-import { type Outcome, type Planted, Stage } from './harness.ts';
+import { Harness, type Outcome, type Planted } from './harness.ts';
 import type { Life } from './services.ts';
 
 const LEASE_MS = 1_500;
-/** Programs that share a journal never rest, so there is an end to their simulation. */
+/** Heartbeats never stop, so the simulation needs a time limit. */
 const WITHIN_MS = 3_600_000;
 
 /**
- * The first program stands still for a while, which may be longer than its lease; the second takes
- * over its sagas. Then the first is dead, or goes on where it stood, and must not get far.
+ * Pauses the first worker, possibly for longer than its lease, so that the second takes over. The
+ * first then dies, or resumes and must be fenced off.
  */
-export async function runHandOver(seed: number, planted: Planted = {}): Promise<Outcome> {
-  const stage = new Stage(seed, planted);
+export async function runFailover(seed: number, planted: Planted = {}): Promise<Outcome> {
+  const stage = new Harness(seed, planted);
   const { world, random } = stage;
   const join = await database(stage);
   join('first', 1);
@@ -36,14 +36,14 @@ export async function runHandOver(seed: number, planted: Planted = {}): Promise<
 }
 
 /**
- * Both programs live, and are asked for the same sagas; or everybody turns to the one that does not
- * work on them. Each saga has one that works on it.
+ * Both workers are alive. Requests go to both, or only to the one that does not own the sagas. Each
+ * saga must have a single owner.
  */
 export async function runTogether(seed: number, planted: Planted = {}): Promise<Outcome> {
-  const stage = new Stage(seed, planted);
+  const stage = new Harness(seed, planted);
   const { world, random } = stage;
   const join = await database(stage);
-  // To the judge they are one: what both do at the same time is a mistake.
+  // The oracle treats them as one worker, so any concurrent execution is a violation.
   join('first', 1, random() < 0.5);
   await world.runFor(random() * 500);
   join('second', 1);
@@ -54,9 +54,9 @@ export async function runTogether(seed: number, planted: Planted = {}): Promise<
   }
 }
 
-/** Opens the journal; returns what adds a program that uses it. */
+/** Opens the journal, and returns a function that adds a worker. */
 async function database(
-  stage: Stage,
+  stage: Harness,
 ): Promise<(id: string, boot: number, isRemote?: boolean) => void> {
   const { world, medium } = stage;
   const node = world.addNode('database', ({ clock }) => openJournal({ store: medium, clock }));
@@ -73,7 +73,7 @@ async function database(
   };
 }
 
-/** The journal as a program sees it that is not on the same machine. */
+/** Adds network latency to a journal. */
 function distant(journal: Journal, { clock, random }: NodeEnvironment): Journal {
   const travel = (): Promise<void> => {
     return new Promise((resolve) => clock.setTimer(random() * 5, resolve));

@@ -1,6 +1,6 @@
 /**
- * What the simulations have in common: some random sagas, the services that they call, the people
- * who start them and help them, and the judge at the end.
+ * The shared harness of the simulations: random sagas, the services they call, the clients and
+ * operators that drive them, and the final oracle check.
  */
 import { type Random, World } from '@ds/sim';
 import type { Transaction } from '@ds/storage';
@@ -20,7 +20,7 @@ import { judge } from './oracle.ts';
 import { build, drawPlan, type Plans, type StepPlan, signalsOf, wayOf } from './plan.ts';
 import { type Life, Services } from './services.ts';
 
-/** One mistake, for the judge to find. */
+/** A planted bug for the oracle to detect. */
 export interface Planted {
   readonly rules?: Partial<SagaRules>;
   readonly options?: (options: SagasOptions) => SagasOptions;
@@ -35,8 +35,7 @@ export interface Outcome {
 
 interface EndOptions {
   /**
-   * The program that may have made calls which it could not know to be too late. Their effects
-   * count all the same.
+   * The worker that may have made calls before it learned of a takeover. Their effects still count.
    */
   readonly forgives?: number;
   readonly withinMs?: number;
@@ -45,20 +44,20 @@ interface EndOptions {
 const SAGAS = 3;
 const STORM_MS = 20_000;
 const OPERATOR_MS = 60_000;
-/** How often several people want something of one saga in the same moment. */
+/** The number of bursts of concurrent calls to one saga. */
 const CROWDS = 5;
 
-export class Stage {
+export class Harness {
   readonly world: World;
   readonly random: Random;
   readonly services: Services;
-  /** What the programs have written, whatever becomes of them. */
+  /** The durable state, which survives worker crashes. */
   readonly medium: MemoryStore = new MemoryStore();
   readonly #plans: ReadonlyMap<string, Plans>;
   readonly #ended = new Map<string, RunStatus>();
   readonly #planted: Planted;
   #isOver = false;
-  /** What was asked and has no answer yet, with the life of the program that was asked. */
+  /** Calls without a response yet, with the incarnation of the called worker. */
   readonly #open = new Set<{ readonly title: string; readonly life: Life }>();
 
   constructor(seed: number, planted: Planted) {
@@ -73,7 +72,7 @@ export class Stage {
     });
   }
 
-  /** Opens the sagas in a program, and has people start them and look after them. */
+  /** Opens the sagas in a worker, and starts the clients and operators. */
   async open(life: Life, options: Omit<SagasOptions, 'sagas'>): Promise<Sagas> {
     const { services } = this;
     const definitions = [...this.#plans].map(([id, plan]) => {
@@ -99,8 +98,8 @@ export class Stage {
   }
 
   /**
-   * Calls that come in the same moment, from people who do not know of each other. Some of it comes
-   * too late, and is refused; but each of them gets an answer.
+   * Makes a burst of concurrent calls from independent clients. Late ones may be rejected, but each
+   * must get a response.
    */
   #crowd(sagas: Sagas, definition: Definition, plan: Plans, life: Life, crowd: number): void {
     if (this.#isOver) return;
@@ -125,16 +124,16 @@ export class Stage {
     }
   }
 
-  /** Lets time pass until all sagas have ended, and judges them. */
+  /** Runs until all sagas have ended, and checks them. */
   async end({ forgives, withinMs = 86_400_000 }: EndOptions = {}): Promise<Outcome> {
     const { world, medium, services } = this;
     const isOver = await world.reaches(() => this.#ended.size === SAGAS, { withinMs });
-    // Nobody asks any more, and whoever has asked is to be answered by now.
+    // Stops new calls. All earlier calls must have settled by now.
     this.#isOver = true;
     await world.runFor(1_000);
     const faults = isOver ? [] : [`of ${SAGAS} sagas only ${[...this.#ended.keys()].join()} ended`];
     for (const { title, life } of this.#open) {
-      if (life.isAlive()) faults.push(`nobody answers the call: ${title}`);
+      if (life.isAlive()) faults.push(`a call got no response: ${title}`);
     }
     const endings = { completed: 0, compensated: 0, abandoned: 0 };
     for (const [id, status] of this.#ended) {
@@ -150,7 +149,7 @@ export class Stage {
   }
 }
 
-/** Starts a saga, or finds it again; helps it as people would; and waits for its end. */
+/** Starts or rejoins a saga, acts as its operator, and waits for its end. */
 async function follow(
   sagas: Sagas,
   definition: Definition,
@@ -173,7 +172,7 @@ async function follow(
   }
 }
 
-/** Others may have decided in the meantime. */
+/** Ignores the errors of a call that lost a race. */
 export function unlessLate(error: unknown): void {
   const late = ['SAGA_NOT_POSSIBLE', 'SAGA_NOT_FOUND', 'SAGA_PARKED', 'SAGA_COMPENSATED'];
   if (!late.includes(String((error as SagaError).code))) throw error;

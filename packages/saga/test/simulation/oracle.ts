@@ -1,6 +1,6 @@
 /**
- * Judges a saga by what could be seen from outside: which services were called in which order, what
- * transactions left in the store, and how the saga says it ended.
+ * Checks a saga from external observations: the order of service calls, the data that transactions
+ * left in the store, and the reported outcome.
  */
 import type { RunStatus } from '../../src/index.ts';
 import type { Stop } from './plan.ts';
@@ -11,11 +11,11 @@ export interface Evidence {
   readonly way: readonly Stop[];
   readonly notes: readonly Note[];
   readonly status: RunStatus;
-  /** How often a transaction was committed, and how often it was undone. */
+  /** How often a transaction was committed and compensated. */
   readonly committed: (path: string) => { readonly run: number; readonly undone: number };
 }
 
-/** What is wrong; nothing when all is well. */
+/** Returns the violations. */
 export function judge(evidence: Evidence): string[] {
   return [
     ...orderFaults(evidence),
@@ -27,7 +27,7 @@ export function judge(evidence: Evidence): string[] {
 
 type Find = (what: Note['what'], path: string, undoes: boolean) => readonly number[];
 
-/** Where in the notes something stands. */
+/** Returns a function that finds matching notes by index. */
 function finder(notes: readonly Note[]): Find {
   return (what, path, undoes) =>
     notes.flatMap((note, at) => {
@@ -35,7 +35,7 @@ function finder(notes: readonly Note[]): Find {
     });
 }
 
-/** Forward in order, backward in reverse; what a crash cuts off is not begun out of turn. */
+/** Steps run in order and are compensated in reverse, also after a crash. */
 function orderFaults({ way, notes }: Evidence): string[] {
   const faults: string[] = [];
   const find = finder(notes);
@@ -75,7 +75,7 @@ function overlapFaults({ notes }: Evidence): string[] {
   const faults: string[] = [];
   for (const { what, path, undoes, boot } of notes) {
     if (what === 'effect') continue;
-    // A step and its compensation must not run at once either.
+    // A step and its compensation must not overlap either.
     const isBusy = running.get(path) === boot;
     if (what === 'begin' && isBusy) {
       faults.push(`${path} was ${undoes ? 'undone' : 'begun'} while it was running`);

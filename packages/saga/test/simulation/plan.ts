@@ -1,4 +1,4 @@
-/** Sagas drawn at random: what they are made of, and what their judge has to know about them. */
+/** Generates random sagas, with the metadata that the oracle needs. */
 import { type Definition, saga } from '../../src/index.ts';
 
 export interface StepPlan {
@@ -23,13 +23,13 @@ export type Plan =
 
 export type Plans = readonly Plan[];
 
-/** A step on the way of a saga. */
+/** A step on a saga's execution path. */
 export interface Stop extends StepPlan {
-  /** Its name, with those of the sagas that it is in. */
+  /** Its name, prefixed with those of the enclosing sub-sagas. */
   readonly path: string;
-  /** The stops that have to end before it begins. */
+  /** The steps that must complete before it starts. */
   readonly before: readonly Stop[];
-  /** How long the saga sleeps before it, after all of these. */
+  /** The sleep time between those steps and this one. */
   readonly sleptMs: number;
 }
 
@@ -74,7 +74,7 @@ export function signalsOf(plans: Plans): string[] {
   });
 }
 
-/** The steps that a saga takes when all goes well. */
+/** The steps of a saga's successful path. */
 export function wayOf(plans: Plans): Stop[] {
   const stops: Stop[] = [];
   walk(plans, '', { before: [], sleptMs: 0 }, stops);
@@ -96,7 +96,7 @@ function walk(plans: Plans, prefix: string, start: Past, stops: Stop[]): Past {
     } else if (plan.kind === 'parallel') {
       const ends = plan.branches.map((branch) => walk(branch, prefix, past, stops));
       const before = [...new Set(ends.flatMap((end) => end.before))];
-      // The branch that slept least says how long all of them have slept at least.
+      // The shortest sleep of any branch is the lower bound for all.
       past = { before, sleptMs: Math.min(...ends.map((end) => end.sleptMs)) };
     } else {
       const stop = { ...plan, ...past, path: prefix + plan.name };
@@ -107,14 +107,14 @@ function walk(plans: Plans, prefix: string, start: Past, stops: Stop[]): Past {
   return past;
 }
 
-/** Any saga or branch, without the types that tell one from another. */
+/** An untyped saga or branch builder. */
 type Untyped = Definition & {
   readonly [Method in Plan['kind'] | 'include']: (...args: readonly unknown[]) => Untyped;
 };
 
 /**
- * The same as a saga of the package.
- * @param optionsOf what a step does
+ * Builds the saga definition for a plan.
+ * @param optionsOf returns the functions of a step
  */
 export function build(
   name: string,

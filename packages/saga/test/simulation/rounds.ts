@@ -1,6 +1,6 @@
 /**
- * A saga without end, whose program crashes at a chosen moment, and people who send it signals and
- * write down which ones it has accepted. Each of these counts once, in their order.
+ * An endless saga whose worker crashes at a chosen point, while clients send signals and record the
+ * accepted ones. Each of those must be consumed once, in order.
  */
 import { World } from '@ds/sim';
 import type { Transaction } from '@ds/storage';
@@ -8,7 +8,7 @@ import { MemoryStore } from '@ds/storage/memory';
 import { sagaRules } from '../../src/core/safety-rules.ts';
 import { openWith } from '../../src/driver/open-sagas.ts';
 import { type SagaError, type Sagas, saga } from '../../src/index.ts';
-import { type Crash, type CrashOutcome, Doom, ShakenStore } from './crashes.ts';
+import { type Crash, CrashInjector, CrashingStore, type CrashOutcome } from './crashes.ts';
 
 const SIGNALS = 12;
 const LAST = -1;
@@ -17,8 +17,8 @@ export async function runRounds({ seed, crashAt, planted = {} }: Crash): Promise
   const world = new World({ seed });
   const random = world.fork('people');
   const medium = new MemoryStore();
-  const doom = new Doom(world, 'program', crashAt);
-  /** What each round has read, by its number: a crash may make it read the same again. */
+  const doom = new CrashInjector(world, 'program', crashAt);
+  /** The signal of each round, which a crash may make the round read again. */
   const read = new Map<string, unknown>();
   const faults: string[] = [];
   const counter = saga<number>('counter')
@@ -40,7 +40,7 @@ export async function runRounds({ seed, crashAt, planted = {} }: Crash): Promise
   const program = world.addNode('program', async (environment): Promise<Sagas> => {
     const life = doom.lifeOf(environment);
     const { clock } = life;
-    const store = new ShakenStore(medium, life);
+    const store = new CrashingStore(medium, life);
     const sagas = await openWith<Transaction>(
       { store, clock, random: life.random, sagas: [counter] },
       { ...sagaRules, ...planted.rules },

@@ -1,12 +1,12 @@
 /**
- * The world outside: services that the steps call. They outlive every crash, answer the same key in
- * the same way, lose replies, and note all that happens to them.
+ * Simulated external services. They survive crashes, deduplicate by idempotency key, lose
+ * responses, and log every call.
  */
 import type { Clock } from '@ds/clock';
 import { NonRetryableError, type StepContext } from '../../src/index.ts';
 import type { StepPlan } from './plan.ts';
 
-/** What is seen of a saga from outside. */
+/** An external observation of a saga. */
 export interface Note {
   readonly what: 'begin' | 'effect' | 'end';
   readonly path: string;
@@ -15,28 +15,28 @@ export interface Note {
   readonly atMs: number;
 }
 
-/** One life of the program that the sagas run in. */
+/** One incarnation of a worker. */
 export interface Life {
   readonly clock: Clock;
   readonly boot: number;
   readonly random: () => number;
-  /** Nobody sends signals to this program, nor any operator's commands. */
+  /** This worker receives no signals or operator commands. */
   readonly isRemote?: boolean;
   isAlive(): boolean;
-  /** A moment at which the program may crash; false when it has. */
+  /** A crash point. Returns false if the worker has crashed. */
   survives(): boolean;
 }
 
 type Call = StepContext<unknown, unknown>;
 
 export class Services {
-  /** By saga, in the order in which it happened. */
+  /** Observations by saga, in order. */
   readonly notes: Map<string, Note[]> = new Map();
   readonly #random: () => number;
   readonly #now: () => number;
   readonly #done = new Set<string>();
   readonly #refused = new Set<string>();
-  /** From now on all goes well. */
+  /** Disables fault injection. */
   isCalm = false;
 
   constructor(random: () => number, now: () => number) {
@@ -50,7 +50,7 @@ export class Services {
     notes.push({ what, path, undoes, boot, atMs: this.#now() });
   }
 
-  /** Calls the service behind a step, or the one that undoes it. */
+  /** Calls the service of a step or of its compensation. */
   async call(
     life: Life,
     path: string,
@@ -87,7 +87,7 @@ export class Services {
       this.#refused.add(key);
       throw new NonRetryableError('the service refuses');
     }
-    // A request may arrive after the one that undid it.
+    // A request may arrive after its compensation.
     if (this.#done.has(`${key}/compensate`)) throw new NonRetryableError('this has been undone');
     if (this.#fails(0.05)) throw new Error('the service is away');
     this.#done.add(key);
@@ -103,7 +103,7 @@ export class Services {
   }
 }
 
-/** What waits in a program that has crashed. */
+/** A promise that never settles, for calls in a crashed worker. */
 export function never<T>(): Promise<T> {
   return new Promise(() => {});
 }

@@ -1,9 +1,9 @@
-/** Services that react to each other's events. */
+/** Choreographed sagas. */
 import { openJournal } from '@ds/journal';
 import { describe, expect, it } from 'vitest';
 import { choreography, NonRetryableError, saga, toMermaid } from '../../src/index.ts';
 import { SharedIndex } from '../shared-index.ts';
-import { errorOf, Workplace } from './fixture.ts';
+import { errorOf, Fixture } from './fixture.ts';
 
 const DAY_MS = 86_400_000;
 let deeds: string[] = [];
@@ -23,14 +23,14 @@ const order = choreography<string>('order', { timeoutMs: DAY_MS })
   .service('payment', { on: 'reserved', emits: 'paid', ...act('payment', 40) })
   .service('parcel', { on: 'paid', emits: 'sent', ...act('parcel', undefined) });
 
-function place(sagas = [order]): Workplace {
+function place(sagas = [order]): Fixture {
   deeds = [];
   refuses = '';
-  return new Workplace({ sagas });
+  return new Fixture({ sagas });
 }
 
 describe('a choreography', () => {
-  it('ends when each service has done its part, with what their events tell', async () => {
+  it('completes when every service has acted, with the payloads of their events', async () => {
     const work = place();
     const sagas = await work.open();
     const run = await work.until(sagas.start(order, 'o1', 'tea'));
@@ -39,14 +39,14 @@ describe('a choreography', () => {
     expect(deeds).toEqual(['stock', 'payment', 'parcel']);
     await work.clock.run(10);
     expect(await work.until(sagas.list({ state: 'waiting' }))).toEqual([]);
-    // Nobody is called twice, whoever hears of it again.
+    // Redelivered events call no service twice.
     const again = await work.open();
     await work.until(again.start(order, 'o1', 'tea'));
     await work.clock.run(DAY_MS);
     expect(deeds).toHaveLength(3);
   });
 
-  it('is undone from the last service to the first when one of them refuses', async () => {
+  it('compensates in reverse order when a service fails', async () => {
     const work = place();
     const sagas = await work.open();
     refuses = 'parcel';
@@ -58,7 +58,7 @@ describe('a choreography', () => {
     expect(deeds).toEqual(['stock', 'payment', 'no payment', 'no stock']);
   });
 
-  it('is undone as one when an event does not come in time, or somebody cancels it', async () => {
+  it('compensates entirely after a timeout or a cancellation', async () => {
     const absent = choreography<string>('order', { timeoutMs: DAY_MS })
       .service('stock', { on: 'started', emits: 'reserved', ...act('stock', 'shelf 3') })
       .service('payment', { on: 'reserved', emits: 'paid' });
@@ -75,7 +75,7 @@ describe('a choreography', () => {
     expect(deeds).toEqual(['stock', 'no stock', 'stock', 'no stock']);
   });
 
-  it('is cancelled as one, and not a service alone on which others build', async () => {
+  it('can be cancelled only entirely, not at a service that others depend on', async () => {
     const absent = choreography<string>('order', { timeoutMs: DAY_MS })
       .service('stock', { on: 'started', emits: 'reserved', ...act('stock', 'shelf 3') })
       .service('payment', { on: 'reserved', emits: 'paid' });
@@ -92,7 +92,7 @@ describe('a choreography', () => {
     expect(deeds).toEqual(['stock', 'no stock']);
   });
 
-  it('is undone where a saga of a stranger has the id of a service, and leaves that alone', async () => {
+  it('compensates if an unrelated saga has the id of a service, and leaves that saga alone', async () => {
     const stranger = saga('stranger').signal('go');
     const work = place([order, stranger as never]);
     const sagas = await work.open();
@@ -104,7 +104,7 @@ describe('a choreography', () => {
     expect(await work.until(sagas.describe('o1:payment'))).toMatchObject({ state: 'waiting' });
   });
 
-  it('goes through programs that know nothing of each other but the events', async () => {
+  it('runs across workers that share only the events', async () => {
     const work = place();
     const journal = await openJournal({ store: work.store, clock: work.clock });
     const index = new SharedIndex(work.store);
@@ -116,7 +116,7 @@ describe('a choreography', () => {
       .service('stock', { on: 'started', emits: 'reserved' })
       .service('payment', { on: 'reserved', emits: 'paid', ...act('payment', 40) });
     const first = await work.openBeside({ journal, index, sagas: [shelf] });
-    // A program's journal is its own; what is behind it is the same.
+    // Each worker needs a distinct journal object over the same data.
     const other = new Proxy(journal, {
       get: (target, name) => {
         const value = Reflect.get(target, name) as unknown;
@@ -129,7 +129,7 @@ describe('a choreography', () => {
     expect(deeds).toEqual(['stock', 'payment']);
   });
 
-  it('is drawn as services and their events, with how far each has come', async () => {
+  it('is drawn as services and events, with their progress', async () => {
     expect(toMermaid(order).split('\n')).toEqual([
       'flowchart TD',
       '  start(("order"))',
@@ -155,7 +155,7 @@ describe('a choreography', () => {
     expect(undone).toContain('s1["stock"]:::undone');
   });
 
-  it('leaves nothing when its time is over', async () => {
+  it('leaves no data after retention', async () => {
     const work = place();
     const sagas = await work.open();
     for (const id of ['o1', 'o2']) {
@@ -170,7 +170,7 @@ describe('a choreography', () => {
     expect([...streams]).toEqual(['saga-event/o2']);
   });
 
-  it('is undone to the end, however long one service needs for its part', async () => {
+  it('finishes compensation, however long one service takes', async () => {
     const other = saga('other').step('one', { run: () => 1, compensate: null });
     const slow = choreography<string>('order', { timeoutMs: DAY_MS })
       .service('stock', { on: 'started', emits: 'reserved', ...act('stock', 'shelf 3') })
@@ -186,10 +186,10 @@ describe('a choreography', () => {
     refuses = 'parcel';
     await work.until(sagas.start(slow, 'o1', 'tea'));
     await work.clock.run(40 * DAY_MS);
-    // The whole has ended long ago, and would be forgotten when others are at work.
+    // The tracking saga ended long ago, and other activity would normally expire it.
     await work.until((await work.until(sagas.start(other, 'x'))).result());
     await work.clock.run(0);
-    // But for its id: nobody else is given that while a service still has its part.
+    // Its id stays reserved while a service saga exists.
     const second = errorOf(work.until(sagas.start(slow, 'o1', 'coffee')));
     expect((await second).code).toBe('SAGA_ID_TAKEN');
     expect(deeds).toEqual(['stock']);
@@ -204,7 +204,7 @@ describe('a choreography', () => {
     expect(await work.until(sagas.result('o1'))).toMatchObject({ paid: 40 });
   });
 
-  it('is undone by the other services where an operator has given up the part of one', async () => {
+  it('compensates the other services if an operator abandons one', async () => {
     const stubborn = choreography<string>('order', { timeoutMs: DAY_MS })
       .service('stock', { on: 'started', emits: 'reserved', ...act('stock', 'shelf 3') })
       .service('payment', {
@@ -226,7 +226,7 @@ describe('a choreography', () => {
     expect(deeds).toEqual(['stock', 'no stock']);
   });
 
-  it('leaves things as they are where an operator has given up the whole', async () => {
+  it('compensates nothing if an operator abandons the choreography', async () => {
     const absent = choreography<string>('order', { timeoutMs: DAY_MS })
       .service('stock', { on: 'started', emits: 'reserved', ...act('stock', 'shelf 3') })
       .service('payment', { on: 'reserved', emits: 'paid' });
@@ -237,7 +237,7 @@ describe('a choreography', () => {
     await work.clock.run(1_000);
     await work.until(first.close());
     await work.clock.run(2 * DAY_MS);
-    // A program that knows nothing of it finds that its time is over.
+    // A worker without its definition finds that it has timed out.
     await work.until((await work.open({ sagas: [other] })).close());
     const sagas = await work.open();
     await work.until(sagas.abandon('o1'));
@@ -246,7 +246,7 @@ describe('a choreography', () => {
     expect(await work.until(sagas.describe('o1:stock'))).toMatchObject({ ending: 'completed' });
   });
 
-  it('is refused at once where events of another one are left that had its id', async () => {
+  it('is rejected immediately if events of an earlier one with its id remain', async () => {
     const work = place();
     const journal = await openJournal({ store: work.store, clock: work.clock });
     const left = { type: '@undone', data: { by: 'payment' } };
@@ -257,7 +257,7 @@ describe('a choreography', () => {
     expect(deeds).toEqual([]);
   });
 
-  it('is undone in order, though a service has lost the answer to its event', async () => {
+  it('compensates in order even if a service lost the response to its event', async () => {
     let calls = 0;
     const busy = choreography<string>('order', { timeoutMs: DAY_MS })
       .service('stock', { on: 'started', emits: 'reserved', ...act('stock', 'shelf 3') })
@@ -291,7 +291,7 @@ describe('a choreography', () => {
     expect(deeds).toEqual(['stock', 'no payment', 'no stock']);
   });
 
-  it('goes on where an old id belongs to a saga that is not known here', async () => {
+  it('continues if an old id now belongs to an unknown saga', async () => {
     const refund = saga('refund').signal('go');
     const work = place([order, refund as never]);
     const first = await work.open();
@@ -302,7 +302,7 @@ describe('a choreography', () => {
     await work.until(first.start(refund, 'o1'));
     await work.until(first.close());
     const journal = await openJournal({ store: work.store, clock: work.clock });
-    // A service is late with its word.
+    // A service emits its event late.
     const metadata = { choreography: 'order/1' };
     const undone = { type: '@undone', data: { by: 'payment' }, metadata };
     await journal.append([{ stream: 'saga-event/o1', records: [undone] }]);
@@ -311,7 +311,7 @@ describe('a choreography', () => {
     expect(await work.until(run.result())).toMatchObject({ paid: 40 });
   });
 
-  it('calls no service again that has forgotten its part, and hears of it once more', async () => {
+  it('does not call a service again when an event is redelivered after its saga expired', async () => {
     const work = place();
     const sagas = await work.open();
     await work.until((await work.until(sagas.start(order, 'o1', 'tea'))).result());
@@ -328,7 +328,7 @@ describe('a choreography', () => {
     expect(deeds).toEqual(['stock', 'payment', 'parcel']);
   });
 
-  it('refuses what could never happen', () => {
+  it('rejects invalid declarations', () => {
     const step = act('any', 1);
     const begin = choreography('a', { timeoutMs: 5 });
     expect(() => begin.steps).toThrow(/needs a service/);

@@ -1,12 +1,12 @@
-/** Several calls for one saga at the same time, and what they must not do to each other. */
+/** Concurrent calls for one saga must not interfere. */
 import { type Journal, openJournal } from '@ds/journal';
 import { describe, expect, it } from 'vitest';
 import { type Sagas, saga } from '../../src/index.ts';
 import { SharedIndex } from '../shared-index.ts';
-import { errorOf, Workplace } from './fixture.ts';
+import { errorOf, Fixture } from './fixture.ts';
 
-/** A step that takes a while, and notes when two calls of it run at once. */
-function exclusive(place: () => Workplace, ms = 50) {
+/** A slow step that records overlapping calls. */
+function exclusive(place: () => Fixture, ms = 50) {
   const seen = { calls: 0, running: 0, most: 0 };
   const run = async (): Promise<string> => {
     seen.calls += 1;
@@ -19,8 +19,8 @@ function exclusive(place: () => Workplace, ms = 50) {
   return { seen, run };
 }
 
-/** The journal of this place as seen from a distance: each reading takes 5 ms. */
-async function distant({ store, clock }: Workplace): Promise<Journal> {
+/** The fixture's journal with 5 ms of latency per read. */
+async function distant({ store, clock }: Fixture): Promise<Journal> {
   const embedded = await openJournal({ store, clock });
   return Object.assign(Object.create(embedded), {
     append: (...args: Parameters<Journal['append']>) => embedded.append(...args),
@@ -34,14 +34,14 @@ async function distant({ store, clock }: Workplace): Promise<Journal> {
   });
 }
 
-describe('calls at the same time', () => {
-  it('run no step twice when a sleeper is due and somebody sends it a signal', async () => {
+describe('concurrent calls', () => {
+  it('run no step twice when a sleep ends as a signal arrives', async () => {
     const { seen, run } = exclusive(() => place);
     const definition = saga('a')
       .sleep('night', 1_000)
       .step('one', { run, compensate: null })
       .signal('go');
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const sagas = await place.open({ journal: await distant(place) });
     const ids = ['a0', 'a1', 'a2'];
     for (const id of ids) await place.until(sagas.start(definition, id));
@@ -55,7 +55,7 @@ describe('calls at the same time', () => {
   it('run no step twice when a saga is started again as its signal comes', async () => {
     const { seen, run } = exclusive(() => place);
     const definition = saga('a').signal('go').step('one', { run, compensate: null });
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const sagas = await place.open({ journal: await distant(place) });
     await place.until(sagas.start(definition, 'a1'));
     await place.clock.run(10);
@@ -69,9 +69,9 @@ describe('calls at the same time', () => {
     expect(seen).toEqual({ calls: 1, running: 0, most: 1 });
   });
 
-  it('are all answered when the saga sleeps and one is refused', async () => {
+  it('all settle when the saga sleeps and one is rejected', async () => {
     const definition = saga('a').signal('go', { timeoutMs: 1_000 }).sleep('night', 5_000);
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const sagas = await place.open();
     await place.until(sagas.start(definition, 'a1'));
     await place.clock.run(0);
@@ -81,9 +81,9 @@ describe('calls at the same time', () => {
     expect(await place.until(sagas.result('a1'))).toEqual({ go: 'now' });
   });
 
-  it('are all answered when the saga has ended, or never was', async () => {
+  it('all settle when the saga has ended or never existed', async () => {
     const definition = saga('a').signal('go');
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const sagas = await place.open();
     await place.until(sagas.start(definition, 'a1'));
     await place.until(sagas.signal('a1', 'go'));
@@ -109,7 +109,7 @@ describe('calls at the same time', () => {
         { only: (branch) => branch },
       )
       .signal('go');
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const sagas = await place.open();
     const run = await place.until(sagas.start(definition, 'a1'));
     expect(await place.until(run.result())).toMatchObject({ go: 'from within' });
@@ -118,9 +118,9 @@ describe('calls at the same time', () => {
     expect(events).toEqual(['started', 'chosen', 'signalled', 'received', 'finished']);
   });
 
-  it('begin a saga that somebody asked for just before there was one', async () => {
+  it('start a saga that was looked up just before it existed', async () => {
     const definition = saga('a').signal('go');
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const sagas = await place.open({ journal: await distant(place) });
     const early = errorOf(sagas.signal('a1', 'go'));
     const start = sagas.start(definition, 'a1');
@@ -130,12 +130,12 @@ describe('calls at the same time', () => {
   });
 });
 
-/** Two programs that share a journal which lies elsewhere. */
-async function pair(place: Workplace): Promise<readonly [Sagas, Sagas]> {
+/** Two workers that share a remote journal. */
+async function pair(place: Fixture): Promise<readonly [Sagas, Sagas]> {
   const journal = await distant(place);
   const index = new SharedIndex(place.store);
   const first = await place.openBeside({ journal, index });
-  // A program's journal is its own; what is behind it is the same.
+  // Each worker needs a distinct journal object over the same data.
   const second = await place.openBeside({ journal: Object.create(journal) as Journal, index });
   return [first, second];
 }
@@ -149,8 +149,8 @@ describe('waiting for a result', () => {
     .signal('go');
   let later: (signal: AbortSignal, resolve: () => void) => void = (_, resolve) => resolve();
 
-  it('hears of the end also when another program brings it about', async () => {
-    const place = new Workplace({ sagas: [definition] });
+  it('settles when another worker finishes the saga', async () => {
+    const place = new Fixture({ sagas: [definition] });
     later = (_, resolve) => void place.clock.setTimer(100, resolve);
     const [first, second] = await pair(place);
     const run = await place.until(first.start(definition, 'a1'));
@@ -160,8 +160,8 @@ describe('waiting for a result', () => {
     expect(await place.until(result)).toEqual({ go: 'there' });
   });
 
-  it('goes on when somebody else has just given up', async () => {
-    const place = new Workplace({ sagas: [definition] });
+  it('continues after another waiter has aborted', async () => {
+    const place = new Fixture({ sagas: [definition] });
     later = (_, resolve) => resolve();
     const [first, second] = await pair(place);
     await place.until(first.start(definition, 'a1'));
@@ -176,13 +176,13 @@ describe('waiting for a result', () => {
     expect(await place.until(result)).toEqual({ go: 1 });
   });
 
-  it('says at any time that a step does not listen', async () => {
+  it('always reports a step that ignores its abort signal', async () => {
     const deaf = saga('deaf').step('slow', {
       timeoutMs: 1_000,
       run: () => new Promise<void>(() => {}),
       compensate: null,
     });
-    const place = new Workplace({ sagas: [deaf] });
+    const place = new Fixture({ sagas: [deaf] });
     const sagas = await place.open();
     const run = await place.until(sagas.start(deaf, 'd1'));
     for (let i = 0; i < 2; i += 1) {
@@ -191,16 +191,16 @@ describe('waiting for a result', () => {
   });
 });
 
-describe('sagas that wait for room', () => {
+describe('sagas that wait for a slot', () => {
   const lost = saga('lost').step('one', { run: () => 1, compensate: null });
 
-  it('are taken up behind any number of those that nobody here can go on with', async () => {
+  it('are resumed behind any number of sagas that this worker cannot run', async () => {
     const definition = saga('a').step('one', {
       run: () => new Promise(() => {}),
       compensate: null,
     });
     const able = saga('a').step('one', { run: () => 1, compensate: null });
-    const place = new Workplace({ sagas: [definition, lost], maxRunning: 3 });
+    const place = new Fixture({ sagas: [definition, lost], maxRunning: 3 });
     const first = await place.open();
     const ids = Array.from({ length: 9 }, (_, i) => `b${i}`);
     await first.start(definition, 'a0');
@@ -213,13 +213,13 @@ describe('sagas that wait for room', () => {
     expect(await place.until(second.result('c1'))).toEqual({ one: 1 });
   });
 
-  it('are taken up whenever there is room, though many others never end', async () => {
+  it('are resumed whenever a slot is free, even if many others never end', async () => {
     const definition = saga<boolean>('a').step('one', {
       timeoutMs: 30 * 86_400_000,
       run: ({ input }) => (input ? new Promise<number>(() => {}) : 1),
       compensate: null,
     });
-    const place = new Workplace({ sagas: [definition], maxRunning: 4 });
+    const place = new Fixture({ sagas: [definition], maxRunning: 4 });
     const sagas = await place.open();
     for (const id of ['a1', 'a2', 'a3']) await place.until(sagas.start(definition, id, true));
     const ids = Array.from({ length: 20 }, (_, i) => `b${i}`);

@@ -1,7 +1,7 @@
-/** Sagas without end: they begin again, with a fresh history. */
+/** Endless sagas, which restart with a fresh history. */
 import { describe, expect, it } from 'vitest';
 import { type HistoryEntry, type Saga, type Sagas, saga, toMermaid } from '../../src/index.ts';
-import { errorOf, Workplace } from './fixture.ts';
+import { errorOf, Fixture } from './fixture.ts';
 
 const keys: string[] = [];
 const meter = saga<number>('meter')
@@ -31,9 +31,9 @@ async function historyOf(sagas: Sagas, id: string, after = 0): Promise<HistoryEn
 }
 
 describe('a saga that continues as new', () => {
-  it('reads each signal once, in order, however early they come and whoever dies', async () => {
+  it('consumes each signal once and in order, despite early arrival and crashes', async () => {
     keys.length = 0;
-    const place = new Workplace({ sagas: [meter] });
+    const place = new Fixture({ sagas: [meter] });
     const first = await place.open();
     await place.until(first.start(meter, 'm1', 100));
     for (const reading of [3, 4, 5]) await place.until(first.signal('m1', 'reading', reading));
@@ -44,8 +44,8 @@ describe('a saga that continues as new', () => {
     expect(keys).toEqual(['m1/bill', 'm1/bill#2', 'm1/bill#3', 'm1/bill#4']);
   });
 
-  it('keeps nothing of its earlier rounds, and shows the present one', async () => {
-    const place = new Workplace({ sagas: [meter] });
+  it('keeps only the current round', async () => {
+    const place = new Fixture({ sagas: [meter] });
     const sagas = await place.open();
     await place.until(sagas.start(meter, 'm1', 0));
     const early = await place.until(historyOf(sagas, 'm1'));
@@ -58,16 +58,16 @@ describe('a saga that continues as new', () => {
     for (let i = 0; i < 50; i += 1) expect(await read(7)).toBeLessThanOrEqual(entries + 1);
     const status = await place.until(sagas.describe('m1'));
     expect(status).toMatchObject({ round: 52, input: 51 * 7, state: 'waiting', results: {} });
-    // Who has seen the beginning goes on with what is kept.
+    // A reader of a truncated round continues with the current one.
     const late = await place.until(historyOf(sagas, 'm1', early.at(-1)!.number));
     expect(late).toMatchObject([{ type: 'started', round: 52, firstInput: 0 }]);
-    // So does the program that asks for it whenever it begins.
+    // Repeating `start` on every startup stays idempotent.
     await place.until(sagas.start(meter, 'm1', 0));
     expect((await errorOf(place.until(sagas.start(meter, 'm1', 1)))).code).toBe('SAGA_ID_TAKEN');
   });
 
-  it('forgets what a transaction has returned in the round before', async () => {
-    const place = new Workplace({ sagas: [meter] });
+  it('discards the transaction results of the previous round', async () => {
+    const place = new Fixture({ sagas: [meter] });
     const sagas = await place.open();
     await place.until(sagas.start(meter, 'm1', 0));
     for (const reading of [4, 5]) await place.until(sagas.signal('m1', 'reading', reading));
@@ -87,13 +87,13 @@ describe('a saga that continues as new', () => {
     expect((await place.until(again.describe('t1'))).results).toEqual({ more: 'no' });
   });
 
-  it('undoes only its present round', async () => {
+  it('compensates only the current round', async () => {
     const undone: unknown[] = [];
     const rent = saga<number>('rent')
       .step('charge', { run: () => 1, compensate: ({ input }) => undone.push(input) })
       .signal('month')
       .continueAsNew(({ input }) => input + 1);
-    const place = new Workplace({ sagas: [rent] });
+    const place = new Fixture({ sagas: [rent] });
     const sagas = await place.open();
     const run = await place.until(sagas.start(rent, 'r1', 1));
     for (let i = 0; i < 2; i += 1) await place.until(sagas.signal('r1', 'month'));
@@ -104,11 +104,11 @@ describe('a saga that continues as new', () => {
     expect((await errorOf(sagas.signal('r1', 'month'))).code).toBe('SAGA_NOT_POSSIBLE');
   });
 
-  it('goes on with the newest version, which is how its steps are changed', async () => {
+  it('upgrades to the newest version', async () => {
     const later = saga<number>('meter', { version: 2 })
       .signal('reading')
       .step('thank', { run: ({ input }) => input, compensate: null });
-    const place = new Workplace({ sagas: [meter] });
+    const place = new Fixture({ sagas: [meter] });
     const first = await place.open();
     await place.until(first.start(meter, 'm1', 5));
     const sagas = await place.open({ sagas: [meter, later] });
@@ -119,10 +119,10 @@ describe('a saga that continues as new', () => {
     expect((await place.until(sagas.describe('m1'))).version).toBe(2);
   });
 
-  it('lets others live, though it never waits', async () => {
+  it('does not starve other sagas, even if it never waits', async () => {
     const restless = saga('restless').continueAsNew(() => {});
     const other = saga('other').step('one', { run: () => 1, compensate: null });
-    const place = new Workplace({ sagas: [restless, other] });
+    const place = new Fixture({ sagas: [restless, other] });
     const sagas = await place.open();
     await place.until(sagas.start(restless, 'r1'));
     const run = await place.until(sagas.start(other, 'o1'));
@@ -130,7 +130,7 @@ describe('a saga that continues as new', () => {
     await place.until(sagas.close());
   });
 
-  it('is parked where its next input cannot be made, and goes on when it can', async () => {
+  it('is parked if its input function throws, and continues after a retry', async () => {
     let isAway = true;
     const broken = saga('broken')
       .pivot('one', { run: () => 1 })
@@ -138,7 +138,7 @@ describe('a saga that continues as new', () => {
       .continueAsNew(() => {
         if (isAway) throw new Error('no input');
       });
-    const place = new Workplace({ sagas: [broken] });
+    const place = new Fixture({ sagas: [broken] });
     const sagas = await place.open();
     const run = await place.until(sagas.start(broken, 'b1'));
     await place.until(sagas.signal('b1', 'go'));
@@ -168,7 +168,7 @@ describe('a saga that continues as new', () => {
       })
       .signal('month')
       .continueAsNew(() => {});
-    const place = new Workplace({ sagas: [rent] });
+    const place = new Fixture({ sagas: [rent] });
     const sagas = await place.open();
     await place.until(sagas.start(rent, 'r1'));
     await place.clock.run(100);
@@ -180,13 +180,13 @@ describe('a saga that continues as new', () => {
     expect((await place.until(sagas.describe('r1'))).results).toEqual({ charge: 'new' });
   });
 
-  it('answers whoever tells it something while it closes between two rounds', async () => {
+  it('responds to requests while it closes between two rounds', async () => {
     const endless = saga('endless')
       .signal('go')
       .continueAsNew(() => {});
-    // How many turns the first append takes is the journal's affair: so each moment is tried.
+    // Tries each delay, because the number of ticks per append is up to the journal.
     for (let turns = 0; turns < 30; turns += 1) {
-      const place = new Workplace({ sagas: [endless] });
+      const place = new Fixture({ sagas: [endless] });
       const sagas = await place.open();
       await place.until(sagas.start(endless, 'e1'));
       await place.clock.run(10);
@@ -197,12 +197,12 @@ describe('a saga that continues as new', () => {
     }
   });
 
-  it('refuses signals that are too long together to be carried over', async () => {
+  it('rejects signals beyond the size limit of the backlog', async () => {
     const inbox = saga('inbox')
       .signal('first')
       .signal('mail')
       .continueAsNew(() => {});
-    const place = new Workplace({ sagas: [inbox] });
+    const place = new Fixture({ sagas: [inbox] });
     const sagas = await place.open();
     await place.until(sagas.start(inbox, 'i1'));
     const mail = 'x'.repeat(400_000);
@@ -216,8 +216,8 @@ describe('a saga that continues as new', () => {
     await place.until(sagas.signal('i1', 'mail', mail));
   });
 
-  it('refuses more signals than it could carry over', async () => {
-    const place = new Workplace({ sagas: [meter] });
+  it('rejects signals beyond the count limit of the backlog', async () => {
+    const place = new Fixture({ sagas: [meter] });
     const slow = saga('slow')
       .sleep('night', 1_000)
       .signal('go')
@@ -229,7 +229,7 @@ describe('a saga that continues as new', () => {
     expect((await errorOf(sagas.signal('s1', 'go'))).message).toMatch(/has 1000 others to read/);
   });
 
-  it('is drawn as a circle', () => {
+  it('is drawn as a cycle', () => {
     const drawing = toMermaid(meter);
     expect(drawing).toContain('("continue as new")');
     expect(drawing).toMatch(/s5 --> start\n/);
@@ -237,7 +237,7 @@ describe('a saga that continues as new', () => {
     expect(toMermaid(saga('a').continueAsNew(() => {}))).not.toContain('done');
   });
 
-  it('has nothing behind its end, and is no part of another saga', () => {
+  it('allows no later step, and cannot be included in another saga', () => {
     const endless = saga('a').continueAsNew(() => {});
     expect(() => endless.sleep('more', 5)).toThrow(/no step can come after it/);
     expect(() => saga('b').include('a', endless, () => {})).toThrow(/no end to wait for/);

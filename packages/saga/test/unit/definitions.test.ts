@@ -1,12 +1,12 @@
 import { describe, expect, it, vi } from 'vitest';
 import { saga } from '../../src/index.ts';
-import { errorOf, Workplace } from './fixture.ts';
+import { errorOf, Fixture } from './fixture.ts';
 
 const step = { run: () => 1, compensate: () => {} };
 const forward = { run: () => 1 };
 
 describe('a definition', () => {
-  it('says how each step is undone before the pivot, and has no undoing after it', () => {
+  it('requires compensate before the pivot, and forbids it afterwards', () => {
     // @ts-expect-error: before the pivot a step needs a compensation
     expect(() => saga('a').step('one', forward)).toThrow(/compensate has to be a function/);
     const decided = saga('a').step('one', step).pivot('two', forward);
@@ -17,7 +17,7 @@ describe('a definition', () => {
     expect(() => saga('a').pivot('two', step)).toThrow(/is the pivot/);
   });
 
-  it('has one pivot, which stands in no branch', () => {
+  it('has at most one pivot, outside any branch', () => {
     const decided = saga('a').pivot('two', forward);
     // @ts-expect-error: a saga is decided once
     expect(() => decided.pivot('three', forward)).toThrow(/one pivot/);
@@ -27,7 +27,7 @@ describe('a definition', () => {
     }).toThrow(/cannot stand in a branch/);
   });
 
-  it('has names that tell its steps apart, also across branches', () => {
+  it('has unique step names, also across branches', () => {
     expect(() => saga('a').step('one', step).step('one', step)).toThrow(/two steps named 'one'/);
     expect(() => {
       saga('a')
@@ -36,7 +36,7 @@ describe('a definition', () => {
     }).toThrow(/two steps named 'one'/);
   });
 
-  it('has no name that every object has, since results are found by their names', () => {
+  it('rejects names of Object properties, since results are keyed by name', () => {
     expect(() => saga('a').step('constructor', step)).toThrow(/none that every object has/);
   });
 
@@ -46,20 +46,20 @@ describe('a definition', () => {
     expect(other.saga).not.toBe(saga);
     const inner = other.saga('inner').step('one', step);
     const outer = saga('outer').include('inner', inner, () => undefined);
-    const place = new Workplace({ sagas: [inner, outer] });
+    const place = new Fixture({ sagas: [inner, outer] });
     const sagas = await place.open();
     const run = await place.until(sagas.start(outer, 'a1'));
     expect(await place.until(run.result())).toEqual({ inner: { one: 1 } });
   });
 
-  it('gives a step time to run', () => {
+  it('requires a positive step timeout', () => {
     expect(() => saga('a').step('one', { ...step, timeoutMs: 0 })).toThrow(/timeoutMs has to be/);
   });
 
-  it('that has changed under its version is refused, with the difference', async () => {
+  it('is rejected with a diff if it has changed within its version', async () => {
     const before = saga('a').step('one', step).step('two', step).sleep('pause', 5);
     const after = saga('a').step('one', step).step('three', step).sleep('pause', 7);
-    const place = new Workplace({ sagas: [before] });
+    const place = new Fixture({ sagas: [before] });
     await place.open();
     await place.open();
     const error = await errorOf(place.open({ sagas: [after] }));
@@ -68,15 +68,15 @@ describe('a definition', () => {
     await place.open({ sagas: [before, saga('a', { version: 2 }).step('three', step)] });
   });
 
-  it('is the one that a saga began with, as long as it is there', async () => {
+  it('stays fixed for a running saga', async () => {
     const first = saga('a')
       .sleep('pause', 1_000)
       .step('one', { run: () => 'old', compensate: null });
     const second = saga('a', { version: 2 }).step('one', { run: () => 'new', compensate: null });
-    const place = new Workplace({ sagas: [first] });
+    const place = new Fixture({ sagas: [first] });
     const sagas = await place.open();
     await place.until(sagas.start(first, 'a1'));
-    // Without the old version it is parked, and not lost.
+    // Without the old version the saga is parked, not lost.
     const without = await place.open({ sagas: [second] });
     await place.clock.run(1_000);
     expect(await without.list({ state: 'parked' })).toMatchObject([{ id: 'a1' }]);

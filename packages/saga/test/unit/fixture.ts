@@ -1,13 +1,13 @@
-/** A program with sagas whose time is moved by hand, and which can be killed. */
+/** A test worker with a manual clock, which can be killed and restarted. */
 import type { Clock } from '@ds/clock';
 import { ManualClock } from '@ds/clock/memory';
 import type { KeyValueStore } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { openSagas, type Sagas, type SagasOptions } from '../../src/index.ts';
 
-export class Workplace {
+export class Fixture {
   readonly clock: ManualClock = new ManualClock({ wallMs: Date.UTC(2030, 0) });
-  /** Outlives the program. */
+  /** Survives restarts. */
   readonly store: MemoryStore = new MemoryStore();
   readonly #defaults: SagasOptions;
   #programs = 0;
@@ -16,7 +16,7 @@ export class Workplace {
     this.#defaults = defaults;
   }
 
-  /** Kills the program that was open before, without a word. */
+  /** Kills the previous worker without a shutdown, and starts a new one. */
   open(options: Partial<SagasOptions> = {}): Promise<Sagas> {
     const random = (): number => 0.5;
     this.#programs += 1;
@@ -29,12 +29,12 @@ export class Workplace {
           if (program === this.#programs) fire();
         }),
     };
-    // A journal of the test's own lies in the store itself, and so does what belongs to it.
+    // A journal supplied by the test is in the raw store, so the index must be too.
     const store = options.journal ? this.store : this.#storeOf(program);
     return this.until(openSagas({ clock, store, random, ...this.#defaults, ...options }));
   }
 
-  /** Opens the sagas in one of several programs that live at the same time. */
+  /** Starts an additional, concurrent worker. */
   openBeside(options: Partial<SagasOptions>): Promise<Sagas> {
     const { clock } = this;
     this.#programs += 1;
@@ -42,7 +42,7 @@ export class Workplace {
     return this.until(openSagas({ clock, random, ...this.#defaults, ...options }));
   }
 
-  /** What a killed program still wants to write is never written. */
+  /** A view of the store that blocks writes once its worker is killed. */
   #storeOf(program: number): KeyValueStore {
     const { store } = this;
     const close = async (): Promise<void> => {};
@@ -61,7 +61,7 @@ export class Workplace {
     };
   }
 
-  /** Lets time pass until the promise settles. */
+  /** Advances the clock until the promise settles. */
   async until<T>(promise: Promise<T>): Promise<T> {
     let isSettled = false;
     const settle = (): void => {
@@ -70,10 +70,10 @@ export class Workplace {
     promise.then(settle, settle);
     for (let turn = 0; !isSettled && turn < 2_000; turn += 1) {
       const leftMs = this.clock.nextDeadline - this.clock.monotonic();
-      // Promises come first, and time only moves when they have nothing left to do.
+      // Time advances only after pending promises have run.
       await this.clock.run(Number.isFinite(leftMs) && turn % 3 === 2 ? leftMs : 0);
     }
-    if (!isSettled) throw new Error('nothing settles this promise, however long one waits');
+    if (!isSettled) throw new Error('the promise did not settle, however far the clock advanced');
     return promise;
   }
 }

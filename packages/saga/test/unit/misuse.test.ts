@@ -1,13 +1,13 @@
-/** Mistakes that are easily made in a hurry: each is told to whoever makes it. */
+/** Common user mistakes, each of which must cause a clear error. */
 import { type Journal, openJournal } from '@ds/journal';
 import type { Transaction } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
 import { NonRetryableError, openSagas, saga } from '../../src/index.ts';
-import { errorOf, Workplace } from './fixture.ts';
+import { errorOf, Fixture } from './fixture.ts';
 
 describe('a saga', () => {
-  it('turns back when a transaction is asynchronous, and parks when its undoing is', async () => {
+  it('compensates if a transaction is asynchronous, and parks if its compensation is', async () => {
     const later = async ({ tx }: { tx: Transaction }): Promise<void> => {
       await undefined;
       tx.put(Uint8Array.of(1), Uint8Array.of(1));
@@ -15,7 +15,7 @@ describe('a saga', () => {
     const definition = saga('a')
       .transaction('one', { run: () => 1, compensate: later })
       .transaction('two', { run: later, compensate: null });
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const sagas = await place.open();
     const run = await place.until(sagas.start(definition, 'a1'));
     const error = await errorOf(place.until(run.result()));
@@ -25,7 +25,7 @@ describe('a saga', () => {
     expect(status.cause?.message).toMatch(/a transaction has to be synchronous/);
   });
 
-  it('is undone when what is asked on its way gives no right answer', async () => {
+  it('compensates if a callback returns an invalid value', async () => {
     const inner = saga<number>('inner').step('one', { run: () => 1, compensate: null });
     const late = (() => Promise.reject(new Error('lost'))) as () => never;
     const wrong = {
@@ -36,7 +36,7 @@ describe('a saga', () => {
       choice: saga('choice').choice('way', late, { left: (branch) => branch }),
       include: saga('include').include('inner', inner, late),
     };
-    const place = new Workplace({ sagas: Object.values(wrong) });
+    const place = new Fixture({ sagas: Object.values(wrong) });
     const sagas = await place.open();
     for (const [name, definition] of Object.entries(wrong)) {
       const run = await place.until(sagas.start(definition, name));
@@ -45,7 +45,7 @@ describe('a saga', () => {
     }
   });
 
-  it('is refused where an asynchronous function cannot be waited for', () => {
+  it('rejects an asynchronous function where a synchronous one is required', () => {
     const late = (async () => 'left') as () => never;
     const wrong = [
       () => saga('a').sleep('pause', late),
@@ -58,7 +58,7 @@ describe('a saga', () => {
     for (const make of wrong) expect(make).toThrow(/at once, .*got an instance of AsyncFunction/);
   });
 
-  it('is refused without steps: they were added to what nobody has kept', async () => {
+  it('is rejected if it has no steps because the builder calls were not chained', async () => {
     const order = saga('order');
     order.step('one', { run: () => 1, compensate: null });
     await expect(openSagas({ store: new MemoryStore(), sagas: [order] })).rejects.toThrow(
@@ -66,7 +66,7 @@ describe('a saga', () => {
     );
   });
 
-  it('tells why it was undone, whatever a step has thrown', async () => {
+  it('reports the cause of compensation for any thrown value', async () => {
     const refused = new Error('connect ECONNREFUSED');
     const thrown: readonly (readonly [unknown, string])[] = [
       [{ message: 'row-level security', code: '42501' }, 'row-level security'],
@@ -83,7 +83,7 @@ describe('a saga', () => {
     };
     const step = { run: fail, compensate: null, retry: { attempts: 1 } };
     const definition = saga<number>('a').step('one', step);
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const sagas = await place.open();
     for (const [i, [, message]] of thrown.entries()) {
       const run = await place.until(sagas.start(definition, `a${i}`, i));
@@ -92,13 +92,13 @@ describe('a saga', () => {
     }
   });
 
-  it('is undone when a step returns more than a history holds', async () => {
+  it('compensates if a step returns an oversized result', async () => {
     const long = 'x'.repeat(17 * 1024 * 1024);
     const undone: string[] = [];
     const step = { run: () => long, compensate: () => void undone.push('one') };
     const one = saga('a').step('one', step);
     const two = saga('b').transaction('one', { run: () => long, compensate: null });
-    const place = new Workplace({ sagas: [one, two] });
+    const place = new Fixture({ sagas: [one, two] });
     const sagas = await place.open();
     for (const definition of [one, two]) {
       const run = await place.until(sagas.start(definition, definition.name));
@@ -108,12 +108,12 @@ describe('a saga', () => {
     expect(undone).toEqual(['one']);
   });
 
-  it('is not taken over by the program that works on it', async () => {
+  it('cannot be opened twice in one process', async () => {
     let calls = 0;
     const run = (): Promise<number> =>
       new Promise((resolve) => place.clock.setTimer(100, () => resolve((calls += 1))));
     const definition = saga('a').step('one', { run, compensate: null });
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const journal = await openJournal({ store: place.store, clock: place.clock });
     const sagas = await place.open({ journal });
     const { result } = await place.until(sagas.start(definition, 'a1'));
@@ -124,17 +124,19 @@ describe('a saga', () => {
     await place.until((await place.until(openSagas(options))).close());
   });
 
-  it('is not begun where its history and its index could not change in one commit', async () => {
+  it('is rejected if its history and index cannot commit atomically', async () => {
     const store = new MemoryStore();
     await using journal = await openJournal({ store });
     const other = new MemoryStore();
     await expect(openSagas({ store: other, journal, sagas: [] })).rejects.toThrow(
-      'the journal lies in another store',
+      'the journal is in a different store',
     );
     const far: Journal = Object.create(journal, { store: { value: null } });
     await expect(openSagas({ store, journal: far, sagas: [] })).rejects.toThrow(
-      'belongs to a cluster or to another process',
+      'belongs to a cluster or another process',
     );
-    await expect(openSagas({ store, sagas: [] })).rejects.toThrow('hand that one as journal');
+    await expect(openSagas({ store, sagas: [] })).rejects.toThrow(
+      'pass that one as the journal option',
+    );
   });
 });

@@ -1,4 +1,4 @@
-/** The page, its interface and the command line, against a program with a saga that needs help. */
+/** The operator page, API and command line, against a worker with a parked saga. */
 import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
@@ -68,8 +68,8 @@ sweepValidation(operators, {
   operatorFetch: { args: () => [options], anyKey: ['0.sagas'] },
 });
 
-describe('the interface for operators', () => {
-  it('answers nobody without the token, and says what is wrong with a call', async () => {
+describe('the operator API', () => {
+  it('requires the token, and explains invalid calls', async () => {
     const wrong = [`${token}!`, token.slice(1), ''];
     for (const secret of wrong) expect((await post('{"do":"list"}', secret)).status).toBe(401);
     const calls: [string, number, RegExp][] = [
@@ -90,7 +90,7 @@ describe('the interface for operators', () => {
     expect((await fetch(url, { method: 'PUT' })).status).toBe(405);
   });
 
-  it('takes what an operator decides', async () => {
+  it('applies operator actions', async () => {
     await park('order-1');
     const skip = { do: 'skip', id: 'order-1', step: 'payment', result: 'by cheque' };
     expect(await (await post(JSON.stringify(skip))).json()).toEqual({ result: null });
@@ -112,11 +112,11 @@ describe('the interface for operators', () => {
     ]);
   });
 
-  it('refuses a token that anybody could guess', () => {
+  it('rejects a short token', () => {
     expect(() => operatorPage({ sagas, token: 'secret' })).toThrow(/at least 16 characters/);
   });
 
-  it('refuses a token that no header can hold, such as a line of a file', () => {
+  it('rejects a token that is invalid in a header, such as one with a newline', () => {
     for (const wrong of [`${token}\n`, ` ${token}`, `${token} \u20ac`]) {
       expect(() => operatorPage({ sagas, token: wrong })).toThrow(/without spaces or line ends/);
     }
@@ -136,7 +136,7 @@ describe('the command line', () => {
     return (await promisify(execFile)(process.execPath, all, { env })).stdout;
   };
 
-  it('lists, shows and mends what is parked', async () => {
+  it('lists, shows and resolves parked sagas', async () => {
     await park('order-2');
     expect(await run('list')).toMatch(/order-2/);
     expect(await run('show', 'order-2')).toMatch(/parked +payment\nneeds help: payment: the bank/);
@@ -157,21 +157,21 @@ describe.skipIf(executablePath === undefined)('the page', () => {
   });
   afterAll(() => browser.close());
 
-  it('shows what needs help, and has it undone', async () => {
+  it('shows a parked saga, and compensates it', async () => {
     await park('order-3 <img src=x onerror=alert(1)>');
     const page = await browser.newPage({ viewport: { width: 1_000, height: 600 } });
     const complaints: string[] = [];
     page.on('pageerror', (error) => complaints.push(error.message));
-    // As somebody may have copied it, who lost its end.
+    // A link with a truncated token.
     await page.goto(`${url}#%E0%A4`);
     await page.locator('#token').fill(token);
     await page.getByRole('button', { name: 'Enter' }).click();
     await page.getByRole('button', { name: /order-3/ }).click();
     await page.locator('.problem').getByText('the bank did not answer').waitFor();
     if (process.env.DS_SCREENSHOT) await page.screenshot({ path: process.env.DS_SCREENSHOT });
-    const undo = page.getByRole('button', { name: 'Undo it' });
+    const undo = page.getByRole('button', { name: 'Compensate' });
     await undo.focus();
-    // The page asks again every two seconds, first for the list and last for what is new.
+    // The page polls every two seconds: first the list, and last the new history.
     for (const call of ['"history"', '"list"']) {
       const answer = await page.waitForResponse((each) => {
         return each.request().postData()?.includes(call) === true;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { NonRetryableError, saga } from '../../src/index.ts';
-import { errorOf, Workplace } from './fixture.ts';
+import { errorOf, Fixture } from './fixture.ts';
 
 describe('an operator', () => {
   const undone: string[] = [];
@@ -15,18 +15,18 @@ describe('an operator', () => {
     .step('ship', { run: ({ results }) => `shipped for ${results.charge}` });
 
   async function parked(): Promise<{
-    place: Workplace;
-    sagas: Awaited<ReturnType<Workplace['open']>>;
+    place: Fixture;
+    sagas: Awaited<ReturnType<Fixture['open']>>;
   }> {
     undone.length = 0;
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const sagas = await place.open();
     const run = await place.until(sagas.start(definition, 'a1'));
     expect((await errorOf(place.until(run.result()))).code).toBe('SAGA_PARKED');
     return { place, sagas };
   }
 
-  it('is asked when nobody knows whether a pivot took place', async () => {
+  it('is needed when the outcome of a pivot is unknown', async () => {
     const { place, sagas } = await parked();
     const status = await place.until(sagas.describe('a1'));
     expect(status.parked).toEqual([
@@ -36,26 +36,26 @@ describe('an operator', () => {
     expect(undone).toEqual([]);
   });
 
-  it('says that it did: the saga goes on', async () => {
+  it('skips the pivot, and the saga continues', async () => {
     const { place, sagas } = await parked();
     await place.until(sagas.skip('a1', 'charge', '5 euros'));
     expect(await place.until(sagas.result('a1'))).toMatchObject({ ship: 'shipped for 5 euros' });
   });
 
-  it('says that it did not: the saga is undone', async () => {
+  it('declares that the pivot had no effect, and the saga compensates', async () => {
     const { place, sagas } = await parked();
     await place.until(sagas.compensate('a1', 'the bank knows of no charge'));
     expect((await errorOf(place.until(sagas.result('a1')))).message).toMatch(/knows of no charge/);
     expect(undone).toEqual(['stock']);
   });
 
-  it('has it tried again, which may park it again', async () => {
+  it('retries the saga, which may park it again', async () => {
     const { place, sagas } = await parked();
     await place.until(sagas.retry('a1'));
     expect((await errorOf(place.until(sagas.result('a1')))).code).toBe('SAGA_PARKED');
   });
 
-  it('gives it up, and it stays as it is', async () => {
+  it('abandons the saga, which compensates nothing', async () => {
     const { place, sagas } = await parked();
     await place.until(sagas.abandon('a1', 'refunded by hand'));
     const error = await errorOf(place.until(sagas.result('a1')));
@@ -64,9 +64,9 @@ describe('an operator', () => {
     expect((await errorOf(place.until(sagas.retry('a1')))).code).toBe('SAGA_NOT_POSSIBLE');
   });
 
-  it('gives up a saga whose steps nobody knows any more', async () => {
+  it('abandons a saga whose definition is gone', async () => {
     const old = saga('old').sleep('pause', 1_000);
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const first = await place.open({ sagas: [old] });
     await place.until(first.start(old, 'o1'));
     await place.until(first.close());
@@ -81,12 +81,12 @@ describe('an operator', () => {
     expect((await errorOf(place.until(sagas.abandon('o1')))).code).toBe('SAGA_UNKNOWN_DEFINITION');
   });
 
-  it('sees that a saga which was undone waits for nothing', async () => {
+  it('sees no waiting step in a compensated saga', async () => {
     const inner = saga('inner').signal('approve', { timeoutMs: 5_000 });
     const outer = saga('outer')
       .include('manager', inner, () => {})
       .sleep('pause', 5);
-    const place = new Workplace({ sagas: [outer] });
+    const place = new Fixture({ sagas: [outer] });
     const sagas = await place.open();
     const run = await place.until(sagas.start(outer, 'o1'));
     await place.clock.run(10);
@@ -98,7 +98,7 @@ describe('an operator', () => {
     expect(after.steps).toEqual({ manager: 'undone', 'manager/approve': 'undone' });
   });
 
-  it('finds a compensation that goes on failing, and the steps before it wait', async () => {
+  it('finds a failing compensation, which blocks those of earlier steps', async () => {
     let isBroken = true;
     const log: string[] = [];
     const trip = saga('trip')
@@ -116,7 +116,7 @@ describe('an operator', () => {
         },
         compensate: null,
       });
-    const place = new Workplace({ sagas: [trip] });
+    const place = new Fixture({ sagas: [trip] });
     const sagas = await place.open();
     const run = await place.until(sagas.start(trip, 't1'));
     expect((await errorOf(place.until(run.result()))).message).toMatch(/flight.*does not answer/);

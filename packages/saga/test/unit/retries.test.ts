@@ -1,10 +1,10 @@
-/** When a step is tried again, and what counts as an attempt. */
+/** Retries, and the counting of attempts. */
 import { type Journal, openJournal } from '@ds/journal';
 import { expect, it } from 'vitest';
 import { NonRetryableError, saga } from '../../src/index.ts';
-import { errorOf, Workplace } from './fixture.ts';
+import { errorOf, Fixture } from './fixture.ts';
 
-it('waits no longer between two attempts than the step allows', async () => {
+it('never backs off longer than maxMs', async () => {
   const triedAt: number[] = [];
   const definition = saga('a').step('one', {
     run: () => {
@@ -14,16 +14,16 @@ it('waits no longer between two attempts than the step allows', async () => {
     compensate: null,
     retry: { attempts: 6, initialMs: 100, maxMs: 200 },
   });
-  const place = new Workplace({ sagas: [definition] });
+  const place = new Fixture({ sagas: [definition] });
   const sagas = await place.open();
   const run = await place.until(sagas.start(definition, 'a1'));
   await errorOf(place.until(run.result()));
   const waits = triedAt.slice(1).map((atMs, i) => atMs - triedAt[i]!);
-  // Half of what they may be at most, since chance is one half here.
+  // Half of each upper bound, because `random` returns 0.5 here.
   expect(waits).toEqual([50, 100, 100, 100, 100]);
 });
 
-it('counts no attempt when a program ends while the saga waits for the next one', async () => {
+it('counts no attempt if the worker stops during a backoff', async () => {
   let calls = 0;
   const definition = saga('a').step('one', {
     run: () => {
@@ -34,12 +34,12 @@ it('counts no attempt when a program ends while the saga waits for the next one'
     compensate: null,
     retry: { attempts: 2, initialMs: 60_000 },
   });
-  const place = new Workplace({ sagas: [definition] });
+  const place = new Fixture({ sagas: [definition] });
   await place.until((await place.open()).start(definition, 'a1'));
   await place.clock.run(10);
   for (let program = 0; program < 3; program += 1) {
     const sagas = await place.open();
-    // To be asked something is what brings it into the memory.
+    // A request loads the saga into memory.
     await errorOf(place.until(sagas.signal('a1', 'none')));
     await place.clock.run(10);
   }
@@ -47,7 +47,7 @@ it('counts no attempt when a program ends while the saga waits for the next one'
   expect(await place.until(last.result('a1'))).toEqual({ one: 'done' });
 });
 
-it('is not tried again when it is cancelled meanwhile (restatedev/restate#3656)', async () => {
+it('is not retried after a cancellation (restatedev/restate#3656)', async () => {
   const log: string[] = [];
   const definition = saga('a')
     .step('one', { run: () => 1, compensate: () => log.push('no one') })
@@ -60,7 +60,7 @@ it('is not tried again when it is cancelled meanwhile (restatedev/restate#3656)'
       retry: { initialMs: 60_000 },
     })
     .step('three', { run: () => log.push('three'), compensate: null });
-  const place = new Workplace({ sagas: [definition] });
+  const place = new Fixture({ sagas: [definition] });
   const sagas = await place.open();
   await place.until(sagas.start(definition, 'a1'));
   await place.clock.run(10);
@@ -69,7 +69,7 @@ it('is not tried again when it is cancelled meanwhile (restatedev/restate#3656)'
   expect(log).toEqual(['two', 'no two', 'no one']);
 });
 
-it('goes on after a crash where one saga runs at a time (dbos-inc/dbos-transact-py#805)', async () => {
+it('resumes after a crash with maxRunning 1 (dbos-inc/dbos-transact-py#805)', async () => {
   const done: string[] = [];
   const step = (name: string) => ({
     run: ({ idempotencyKey }: { idempotencyKey: string }) =>
@@ -88,7 +88,7 @@ it('goes on after a crash where one saga runs at a time (dbos-inc/dbos-transact-
     run: () => Promise.reject(new NonRetryableError('no')),
     compensate: null,
   });
-  const place = new Workplace({ sagas: [definition, refused], maxRunning: 1 });
+  const place = new Fixture({ sagas: [definition, refused], maxRunning: 1 });
   const first = await place.open();
   for (const id of ['a1', 'a2']) await place.until(first.start(definition, id));
   await place.until(first.start(refused, 'b1'));
@@ -99,7 +99,7 @@ it('goes on after a crash where one saga runs at a time (dbos-inc/dbos-transact-
   expect(done.filter((key) => key.startsWith('a2'))).toEqual(['a2/one', 'a2/two', 'a2/three']);
 });
 
-it('begins a step after the program was closed before it, though it is to run only once', async () => {
+it('runs a single-attempt step that had not started before a clean shutdown', async () => {
   const begun: string[] = [];
   const step = (name: string) => ({
     run: () => {
@@ -110,11 +110,11 @@ it('begins a step after the program was closed before it, though it is to run on
     retry: { attempts: 1 },
   });
   const definition = saga('a').step('one', step('one')).step('two', step('two'));
-  const place = new Workplace({ sagas: [definition] });
+  const place = new Fixture({ sagas: [definition] });
   const first = await place.open();
   await place.until(first.start(definition, 'a1'));
   await place.until(first.close());
-  // One that cannot begin changes nothing of that.
+  // A worker that fails to open does not change that.
   const changed = saga('a').step('two', step('two'));
   await errorOf(place.open({ sagas: [changed] }));
   const second = await place.open();
@@ -122,7 +122,7 @@ it('begins a step after the program was closed before it, though it is to run on
   expect(begun).toEqual(['one', 'two']);
 });
 
-it('counts an attempt whose end could not be written before the program was closed', async () => {
+it('counts an attempt whose result could not be written before shutdown', async () => {
   const attempts: number[] = [];
   const definition = saga('a').step('one', {
     run: ({ attempt }) => {
@@ -131,7 +131,7 @@ it('counts an attempt whose end could not be written before the program was clos
     },
     compensate: null,
   });
-  const place = new Workplace({ sagas: [definition] });
+  const place = new Fixture({ sagas: [definition] });
   const journal = await openJournal({ store: place.store, clock: place.clock });
   let isAway = false;
   const append: Journal['append'] = async (writes, options) => {

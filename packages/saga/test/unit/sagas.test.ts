@@ -2,13 +2,13 @@ import { type Journal, openJournal } from '@ds/journal';
 import type { Bounds, Entry } from '@ds/storage';
 import { describe, expect, it } from 'vitest';
 import { NonRetryableError, type Saga, saga, toMermaid } from '../../src/index.ts';
-import { errorOf, Workplace } from './fixture.ts';
+import { errorOf, Fixture } from './fixture.ts';
 
 interface Order {
   readonly item: string;
 }
 
-/** Three steps that write down what they do. */
+/** Three steps that log their calls. */
 function order(log: string[], fails: (name: string) => void = () => {}): Saga<Order> {
   const does = (name: string) => () => {
     fails(name);
@@ -22,10 +22,10 @@ function order(log: string[], fails: (name: string) => void = () => {}): Saga<Or
 }
 
 describe('a saga', () => {
-  it('does its steps in order and gives their results', async () => {
+  it('runs its steps in order and returns their results', async () => {
     const log: string[] = [];
     const definition = order(log);
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const sagas = await place.open();
     const run = await place.until(sagas.start(definition, 'o1', { item: 'tea' }));
     const result = { stock: 'reserve done', payment: 'charge done', parcel: 'ship done' };
@@ -34,12 +34,12 @@ describe('a saga', () => {
     expect(await place.until(sagas.result('o1'))).toEqual(result);
   });
 
-  it('undoes in reverse what it has done when a step refuses', async () => {
+  it('compensates in reverse order after a non-retryable error', async () => {
     const log: string[] = [];
     const definition = order(log, (name) => {
       if (name === 'ship') throw new NonRetryableError('no courier');
     });
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const sagas = await place.open();
     const run = await place.until(sagas.start(definition, 'o1', { item: 'tea' }));
     const error = await errorOf(place.until(run.result()));
@@ -48,7 +48,7 @@ describe('a saga', () => {
     expect(log).toEqual(['reserve', 'charge', 'refund', 'release']);
   });
 
-  it('tries a step again that failed, and undoes it too when that does not help', async () => {
+  it('retries a failed step, and compensates it too when the attempts run out', async () => {
     const attempts: number[] = [];
     const undone: unknown[] = [];
     const definition = saga('a').step('pay', {
@@ -58,7 +58,7 @@ describe('a saga', () => {
       },
       compensate: ({ result }) => undone.push(result),
     });
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const sagas = await place.open();
     const run = await place.until(sagas.start(definition, 'a1'));
     expect((await errorOf(place.until(run.result()))).code).toBe('SAGA_COMPENSATED');
@@ -75,14 +75,14 @@ describe('a saga', () => {
       },
       compensate: null,
     });
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const sagas = await place.open();
     const run = await place.until(sagas.start(definition, 'a1'));
     await place.until(run.result());
     expect(keys).toEqual(['a1/pay', 'a1/pay', 'a1/pay']);
   });
 
-  it('goes on in another program at the step at which the first was killed', async () => {
+  it('resumes in a new worker at the step where the first was killed', async () => {
     const log: string[] = [];
     let isKilled = true;
     const definition = saga('a')
@@ -94,7 +94,7 @@ describe('a saga', () => {
         },
         compensate: null,
       });
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const first = await place.open();
     await place.until(first.start(definition, 'a1'));
     await place.clock.run(0);
@@ -104,12 +104,12 @@ describe('a saga', () => {
     expect(log).toEqual(['one', 'two, attempt 1', 'two, attempt 2']);
   });
 
-  it('sleeps a month in no time, over a restart, and takes no memory meanwhile', async () => {
+  it('sleeps for a month across a restart, without using memory', async () => {
     const month = 30 * 86_400_000;
     const definition = saga('a')
       .sleep('pause', month)
       .step('remind', { run: () => 'sent', compensate: null });
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const first = await place.open();
     await place.until(first.start(definition, 'a1'));
     await place.clock.run(0);
@@ -123,12 +123,12 @@ describe('a saga', () => {
     expect(await place.until(sagas.result('a1'))).toEqual({ remind: 'sent' });
   });
 
-  it('waits for a signal, which may come before it is waited for, and counts once', async () => {
+  it('consumes a signal once, even if it arrives early', async () => {
     const definition = saga('a')
       .sleep('pause', 1_000)
       .signal('approved', { check: (payload) => Boolean(payload) })
       .signal('never', { timeoutMs: 1_000 });
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const sagas = await place.open();
     const run = await place.until(sagas.start(definition, 'a1'));
     await sagas.signal('a1', 'approved', 1);
@@ -140,13 +140,13 @@ describe('a saga', () => {
     expect(unknown.code).toBe('SAGA_NOT_FOUND');
   });
 
-  it('refuses a signal that it has gone on without', async () => {
+  it('rejects a signal after it has continued without it', async () => {
     const definition = saga('a')
       .signal('approved', { timeoutMs: 1_000 })
       .sleep('pause', 1_000)
       .step('last', { run: () => Promise.reject(new NonRetryableError('no')), compensate: null })
       .signal('never');
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const sagas = await place.open();
     await place.until(sagas.start(definition, 'a1'));
     await place.clock.run(1_500);
@@ -155,12 +155,12 @@ describe('a saga', () => {
     expect(late.message).toMatch(/'approved' comes too late/);
   });
 
-  it('wakes up all the same when somebody outside was refused while it slept', async () => {
+  it('still wakes up after a call was rejected during its sleep', async () => {
     const definition = saga('a')
       .signal('go', { timeoutMs: 5 })
       .sleep('night', 1_000)
       .step('one', { run: () => 'awake', compensate: null });
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const sagas = await place.open();
     const run = await place.until(sagas.start(definition, 'a1'));
     await place.clock.run(100);
@@ -171,12 +171,12 @@ describe('a saga', () => {
     expect(await place.until(run.result())).toMatchObject({ one: 'awake' });
   });
 
-  it('gives a signal to one of the sagas within, not to all that wait for such a one', async () => {
+  it('delivers a signal to one sub-saga, not to all that wait for that name', async () => {
     const approval = saga('approval').signal('approve');
     const definition = saga('a')
       .include('manager', approval, () => undefined)
       .include('director', approval, () => undefined);
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const sagas = await place.open();
     const run = await place.until(sagas.start(definition, 'a1'));
     const unclear = await errorOf(place.until(sagas.signal('a1', 'approve', 'Ada')));
@@ -189,11 +189,11 @@ describe('a saga', () => {
     expect(await place.until(run.result())).toEqual(results);
   });
 
-  it('keeps its results when its id was that of one that is just being removed', async () => {
+  it('keeps its results if it reuses an id that is being removed', async () => {
     const definition = saga<number>('a')
       .transaction('one', { run: ({ input }) => input, compensate: null })
       .signal('go');
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const { store, clock } = place;
     const embedded = await openJournal({ store, clock });
     const slow: Journal = Object.assign(Object.create(embedded), {
@@ -213,7 +213,7 @@ describe('a saga', () => {
     await place.until(sagas.start(definition, 'a1', 1));
     await end('a1');
     await clock.run(20_000);
-    // Whenever a saga leaves the memory, old ones may be removed.
+    // Unloading a saga can trigger a retention sweep.
     await place.until(sagas.start(definition, 'a2', 1));
     await clock.run(0);
     await place.until(sagas.start(definition, 'a1', 2));
@@ -221,7 +221,7 @@ describe('a saga', () => {
     expect(await end('a1')).toEqual({ one: 2 });
   });
 
-  it('takes the branch that is chosen, and runs parallel ones side by side', async () => {
+  it('takes the chosen branch, and runs parallel ones concurrently', async () => {
     const running = { now: 0, most: 0 };
     const step = {
       run: async () => {
@@ -242,7 +242,7 @@ describe('a saga', () => {
         left: (branch) => branch.step('invoice', step),
         right: (branch) => branch.step('label', step).step('box', step),
       });
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const sagas = await place.open();
     const run = await place.until(sagas.start(definition, 'a1', 11));
     const results = await place.until(run.result());
@@ -250,7 +250,7 @@ describe('a saga', () => {
     expect(running.most).toBe(2);
   });
 
-  it('is undone together with a saga that it includes', async () => {
+  it('is compensated together with an included saga', async () => {
     const log: string[] = [];
     const trip = saga<string>('trip').step('hotel', {
       run: ({ input }) => `hotel in ${input}`,
@@ -265,7 +265,7 @@ describe('a saga', () => {
         },
         compensate: null,
       });
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const sagas = await place.open();
     const run = await place.until(sagas.start(definition, 'a1'));
     expect((await errorOf(place.until(run.result()))).code).toBe('SAGA_COMPENSATED');
@@ -290,7 +290,7 @@ describe('a saga', () => {
         },
         compensate: null,
       });
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     await place.store.write([{ type: 'put', key, value: Uint8Array.of(2) }]);
     const sagas = await place.open();
     const sell = (id: string): Promise<unknown> => {
@@ -304,7 +304,7 @@ describe('a saga', () => {
     expect(place.store.get(key)).toEqual(Uint8Array.of(0));
   });
 
-  it('stops a step that takes too long, and parks one that does not listen', async () => {
+  it('aborts a step that times out, and parks one that ignores the abort', async () => {
     let calls = 0;
     const definition = saga('a').step('slow', {
       timeoutMs: 1_000,
@@ -322,7 +322,7 @@ describe('a saga', () => {
       run: () => new Promise<void>(() => {}),
       compensate: null,
     });
-    const place = new Workplace({ sagas: [definition, deaf] });
+    const place = new Fixture({ sagas: [definition, deaf] });
     const sagas = await place.open();
     const run = await place.until(sagas.start(definition, 'a1'));
     expect((await errorOf(place.until(run.result()))).message).toMatch(/longer than 1000 ms/);
@@ -333,9 +333,9 @@ describe('a saga', () => {
     expect(error.message).toMatch(/slow.*still runs/);
   });
 
-  it('is forgotten some time after its end, with all that it left', async () => {
+  it('is removed with all its data after the retention period', async () => {
     const definition = saga('a').transaction('one', { run: () => 'kept', compensate: null });
-    const place = new Workplace({ sagas: [definition], retentionMs: 60_000 });
+    const place = new Fixture({ sagas: [definition], retentionMs: 60_000 });
     const sagas = await place.open();
     const empty = [...place.store.range()].length;
     const run = await place.until(sagas.start(definition, 'a1'));
@@ -346,14 +346,14 @@ describe('a saga', () => {
     await place.clock.run(50_000);
     const late = await place.open();
     expect((await errorOf(place.until(late.describe('a1')))).code).toBe('SAGA_NOT_FOUND');
-    // For 30 days the journal keeps a record of the deletion, and a key that finds it.
+    // The journal keeps a tombstone and its index key for 30 days.
     expect([...place.store.range()].length).toBeLessThanOrEqual(empty + 2);
     expect(place.clock.pendingTimers).toBe(0);
   });
 
-  it('keeps its results when another one is forgotten whose id begins its own', async () => {
+  it('keeps its results when a saga whose id is a prefix of its own is removed', async () => {
     const definition = saga('a').transaction('one', { run: () => 'kept', compensate: null });
-    const place = new Workplace({ sagas: [definition], retentionMs: 60_000 });
+    const place = new Fixture({ sagas: [definition], retentionMs: 60_000 });
     const sagas = await place.open();
     await place.until(sagas.start(definition, 'a1'));
     await place.clock.run(50_000);
@@ -364,7 +364,7 @@ describe('a saga', () => {
     expect((await place.until(late.describe('a17'))).results).toEqual({ one: 'kept' });
   });
 
-  it('runs beside so many others and no more, and the rest wait on disk', async () => {
+  it('respects maxRunning, and the other sagas wait on disk', async () => {
     const running = { now: 0, most: 0 };
     const definition = saga('a').step('one', {
       run: async () => {
@@ -375,7 +375,7 @@ describe('a saga', () => {
       },
       compensate: null,
     });
-    const place = new Workplace({ sagas: [definition], maxRunning: 3 });
+    const place = new Fixture({ sagas: [definition], maxRunning: 3 });
     const sagas = await place.open();
     const ids = Array.from({ length: 20 }, (_, i) => `a${i}`);
     const runs = await place.until(Promise.all(ids.map((id) => sagas.start(definition, id))));
@@ -383,12 +383,12 @@ describe('a saga', () => {
     expect(running).toEqual({ now: 0, most: 3 });
   });
 
-  it('is drawn with the steps that it has done', async () => {
+  it('is drawn with the progress of its steps', async () => {
     const step = { run: () => 1, compensate: null };
     const definition = saga('a')
       .choice('size', () => 'small', { big: (b) => b.step('lorry', step), small: (b) => b })
       .signal('received');
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const sagas = await place.open();
     await place.until(sagas.start(definition, 'a1'));
     await place.clock.run(0);
@@ -407,11 +407,11 @@ describe('a saga', () => {
     ]);
   });
 
-  it('that sleeps costs nothing when a program begins, however many there are', async () => {
+  it('adds no startup cost while it sleeps, regardless of the number of sagas', async () => {
     const definition = saga('a')
       .sleep('pause', 1_000)
       .step('one', { run: () => 1, compensate: null });
-    const place = new Workplace({ sagas: [definition] });
+    const place = new Fixture({ sagas: [definition] });
     const first = await place.open();
     const start = (i: number): Promise<unknown> => first.start(definition, `a${i}`);
     await place.until(Promise.all(Array.from({ length: 2_000 }, (_, i) => start(i))));

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type SagasOptions, saga } from '../../src/index.ts';
-import { errorOf, Workplace } from './fixture.ts';
+import { errorOf, Fixture } from './fixture.ts';
 
 const DAY_MS = 86_400_000;
 /** Every night at three. */
@@ -18,12 +18,12 @@ describe('a schedule', () => {
     compensate: null,
   });
 
-  function place(options: Partial<SagasOptions> = {}): Workplace {
+  function place(options: Partial<SagasOptions> = {}): Fixture {
     begun.length = 0;
-    return new Workplace({ sagas: [report], ...options });
+    return new Fixture({ sagas: [report], ...options });
   }
 
-  it('starts a saga each time, once, also when it is asked for twice', async () => {
+  it('starts a saga once per time, even if it is registered twice', async () => {
     const work = place();
     const sagas = await work.open();
     for (let time = 0; time < 2; time += 1) {
@@ -34,7 +34,7 @@ describe('a schedule', () => {
     expect(begun).toEqual(['short 2030-01-01', 'short 2030-01-02']);
   });
 
-  it('makes up for the last time that was missed, and for none before it began', async () => {
+  it('catches up on the last missed time, and on none before its creation', async () => {
     const work = place();
     const first = await work.open();
     await work.until(first.schedule(report, 'report', nightly, 'short'));
@@ -62,7 +62,7 @@ describe('a schedule', () => {
     expect(begun.map((each) => String(each)[0]).sort()).toEqual(['a', 'a', 'b']);
   });
 
-  it('goes on when the function has failed once', async () => {
+  it('continues after next has thrown once', async () => {
     const work = place();
     const sagas = await work.open();
     let calls = 0;
@@ -96,7 +96,7 @@ describe('a schedule', () => {
     expect(work.clock.pendingTimers).toBe(0);
   });
 
-  it('refuses at once what could not be started later', async () => {
+  it('immediately rejects a saga that could not be started later', async () => {
     const sagas = await place().open();
     const input = { at: new Date(0) } as never;
     expect((await errorOf(sagas.schedule(report, 'a', nightly, input))).message).toMatch(/input/);
@@ -105,13 +105,13 @@ describe('a schedule', () => {
     expect(error).toMatchObject({ code: 'SAGA_UNKNOWN_DEFINITION' });
   });
 
-  it('refuses times that depend on when the program began', async () => {
+  it('rejects times that depend on when the worker started', async () => {
     const sagas = await place().open();
     const error = await errorOf(sagas.schedule(report, 'a', (ms) => ms + DAY_MS, ''));
     expect(error.message).toMatch(/the same times whenever it is asked/);
   });
 
-  it('refuses a function that gives no later time', async () => {
+  it('rejects a function that does not return a later time', async () => {
     const sagas = await place().open();
     const wrong = [(ms: number) => ms, () => 'tomorrow' as never, () => Number.NaN];
     for (const next of wrong) {

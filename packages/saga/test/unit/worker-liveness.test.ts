@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type MemberEvent, WorkerLiveness } from '../../src/core/worker-liveness.ts';
 
-/** What a program makes of the journal, in which each line is who speaks and what. */
+/** Replays worker records, each given as its author and event, into a failure detector. */
 function heard(
   sagas: readonly string[],
   ...lines: readonly [string, MemberEvent][]
@@ -22,15 +22,15 @@ const times = (count: number): [string, MemberEvent][] => {
 };
 const orphansOf = (members: WorkerLiveness): string[] => members.orphans().map(({ name }) => name);
 
-describe('a program that shares a journal', () => {
-  it('inherits from one that was silent while it has spoken itself for a lease', () => {
+describe('a worker that shares a journal', () => {
+  it('takes over from a worker that was silent for a lease of its own heartbeats', () => {
     expect(orphansOf(heard(['order 2'], joined, ...times(3)))).toEqual([]);
     expect(orphansOf(heard(['order 2'], joined, ...times(4)))).toEqual(['other']);
     const alive: [string, MemberEvent] = ['other', { type: 'alive' }];
     expect(orphansOf(heard(['order 2'], joined, ...times(3), alive, ...times(3)))).toEqual([]);
   });
 
-  it('inherits at once from one that has left, and from the heir of a dead one', () => {
+  it('takes over immediately from a worker that has left, and from the successor of a dead one', () => {
     const left: [string, MemberEvent] = ['other', { type: 'left' }];
     expect(orphansOf(heard(['order 2'], joined, left))).toEqual(['other']);
     const late: [string, MemberEvent] = ['other', { type: 'inherited', by: 'nobody' }];
@@ -41,12 +41,12 @@ describe('a program that shares a journal', () => {
     expect(members.currentOwnerOf('other')).toBe('me');
   });
 
-  it('leaves sagas that it does not know to one that does, for a while', () => {
+  it('initially leaves unknown sagas to a worker that has their definitions', () => {
     expect(orphansOf(heard(['order 1'], joined, ...times(15)))).toEqual([]);
     expect(orphansOf(heard(['order 1'], joined, ...times(16)))).toEqual(['other']);
   });
 
-  it('hears that it was taken for dead itself', () => {
+  it('detects that it was declared dead', () => {
     expect(heard([]).isDisplaced).toBe(false);
     expect(heard([], ['me', { type: 'inherited', by: 'other' }]).isDisplaced).toBe(true);
     expect(heard([], ['me', { type: '$deleted' }]).isDisplaced).toBe(true);

@@ -1,4 +1,4 @@
-/** What has gone wrong for users of other libraries, each with the report that tells of it. */
+/** Regression tests for bugs reported against other libraries. Each title cites its report. */
 import { ManualClock } from '@ds/clock/memory';
 import { follow, type Journal, openJournal } from '@ds/journal';
 import type { KeyValueStore } from '@ds/storage';
@@ -22,7 +22,7 @@ function ledger(isBroken: (amount: number) => boolean = () => false): Projection
 const pay = (events: EventStore, amount: number, id?: string) =>
   events.execute(payment, 'a', { amount }, { id });
 
-it('an append that takes long is never taken for a gap (JasperFx/marten#3122)', async () => {
+it('a slow append is never mistaken for a gap (JasperFx/marten#3122)', async () => {
   const clock = new ManualClock();
   const store = new MemoryStore();
   let release = (): void => {};
@@ -58,7 +58,7 @@ it('an append that takes long is never taken for a gap (JasperFx/marten#3122)', 
   await events.close();
 });
 
-it('an append that is taken back stops no projection (JasperFx/marten#2245)', async () => {
+it('a rolled-back append stops no projection (JasperFx/marten#2245)', async () => {
   const all = ledger();
   const strict = projection('strict', {
     of: payment,
@@ -76,7 +76,7 @@ it('an append that is taken back stops no projection (JasperFx/marten#2245)', as
   await events.close();
 });
 
-it('a projection that broke off goes on with the same event (kurrent-io/KurrentDB#1301)', async () => {
+it('an interrupted projection resumes at the same event (kurrent-io/KurrentDB#1301)', async () => {
   const store = new MemoryStore();
   const onProblem = (): void => {};
   const broken = ledger((amount) => amount === 3);
@@ -91,7 +91,7 @@ it('a projection that broke off goes on with the same event (kurrent-io/KurrentD
   await second.close();
 });
 
-it('a command that is sent twice happens once (kurrent-io/KurrentDB#1898)', async () => {
+it('a command that is sent twice takes effect once (kurrent-io/KurrentDB#1898)', async () => {
   const events = await openEventStore({ store: new MemoryStore() });
   const first = await pay(events, 7, 'request-1');
   expect(first.events.length).toBe(1);
@@ -105,7 +105,7 @@ it('a command that is sent twice happens once (kurrent-io/KurrentDB#1898)', asyn
   await events.close();
 });
 
-it('a rebuilding cannot write to the journal (JasperFx/marten#3826)', async () => {
+it('a rebuild cannot write to the journal (JasperFx/marten#3826)', async () => {
   const store = new MemoryStore();
   const journal = await openJournal({ store });
   const all = ledger();
@@ -131,7 +131,7 @@ it('a rebuilding cannot write to the journal (JasperFx/marten#3826)', async () =
   await journal.close();
 });
 
-it('a rebuilding repeats no side effects (AxonFramework/AxonFramework#3604)', async () => {
+it('a rebuild repeats no side effects (AxonFramework/AxonFramework#3604)', async () => {
   const store = new MemoryStore();
   const journal = await openJournal({ store });
   const all = ledger();

@@ -1,9 +1,9 @@
-/** What has gone wrong for users of other libraries, each with the report that tells of it. */
+/** Regression tests for bugs reported against other libraries. The titles cite the reports. */
 import { type AppendOptions, type Journal, openJournal, type StreamWrite } from '@ds/journal';
 import type { Transaction } from '@ds/storage';
 import { expect, it } from 'vitest';
 import { NonRetryableError, saga } from '../../src/index.ts';
-import { errorOf, Workplace } from './fixture.ts';
+import { errorOf, Fixture } from './fixture.ts';
 
 it('cancelling a saga does not cancel its compensations (temporalio/sdk-java#305)', async () => {
   const log: string[] = [];
@@ -25,7 +25,7 @@ it('cancelling a saga does not cancel its compensations (temporalio/sdk-java#305
         }),
       compensate: ({ result }) => log.push(`flight may be booked: ${result}`),
     });
-  const place = new Workplace({ sagas: [definition] });
+  const place = new Fixture({ sagas: [definition] });
   const sagas = await place.open();
   const run = await place.until(sagas.start(definition, 'a1'));
   await place.clock.run(0);
@@ -39,12 +39,12 @@ it('cancelling a saga does not cancel its compensations (temporalio/sdk-java#305
   ]);
 });
 
-it('a database that is away delays sagas and loses none (dbos-inc/dbos-transact-py#716)', async () => {
+it('a database outage delays sagas and loses none (dbos-inc/dbos-transact-py#716)', async () => {
   const definition = saga('a').step('one', {
     run: () => new Promise<string>((resolve) => place.clock.setTimer(100, () => resolve('done'))),
     compensate: null,
   });
-  const place = new Workplace({ sagas: [definition] });
+  const place = new Fixture({ sagas: [definition] });
   const { store, clock } = place;
   const journal = await openJournal({ store, clock });
   let isAway = false;
@@ -67,7 +67,7 @@ it('a database that is away delays sagas and loses none (dbos-inc/dbos-transact-
   };
   const first = await place.open({ journal: shaky });
   await place.until(first.start(definition, 'a1'));
-  // The next program finds the database, and loses it before it has written a word.
+  // The next worker connects, and loses the database before its first write.
   const second = await place.open({ journal: { ...shaky } });
   const result = second.result('a1');
   isAway = true;
@@ -76,13 +76,13 @@ it('a database that is away delays sagas and loses none (dbos-inc/dbos-transact-
   isAway = false;
   expect(await place.until(result)).toEqual({ one: 'done' });
   expect(second.status().trouble).toBe(undefined);
-  // Nor does a program hang that is to end while the database is away.
+  // Closing during the outage does not hang either.
   await place.until(second.start(definition, 'a2'));
   isAway = true;
   await place.until(second.close());
 });
 
-it('an id in use is refused, and its saga is left alone (dbos-inc/dbos-transact-ts#725)', async () => {
+it('an id in use is rejected, and its saga is unaffected (dbos-inc/dbos-transact-ts#725)', async () => {
   const mail = saga<string>('mail')
     .sleep('pause', 1_000)
     .step('send', {
@@ -90,7 +90,7 @@ it('an id in use is refused, and its saga is left alone (dbos-inc/dbos-transact-
       compensate: null,
     });
   const other = saga<string>('other').step('send', { run: () => 'wrong', compensate: null });
-  const place = new Workplace({ sagas: [mail, other] });
+  const place = new Fixture({ sagas: [mail, other] });
   const first = await place.open();
   await Promise.all([first.start(mail, 'a1', 'Ada'), first.start(mail, 'a1', 'Ada')]);
   const refused = [() => first.start(other, 'a1', 'Ada'), () => first.start(mail, 'a1', 'Bob')];
@@ -101,7 +101,7 @@ it('an id in use is refused, and its saga is left alone (dbos-inc/dbos-transact-
   expect(await place.until(second.result('a1'))).toEqual({ send: 'sent to Ada' });
 });
 
-it('a running step is not begun again when one beside it ends (inngest/inngest#4897)', async () => {
+it('a running step is not restarted when a parallel one ends (inngest/inngest#4897)', async () => {
   const begun: string[] = [];
   const step = (name: string, durationMs: number) => ({
     run: () => {
@@ -114,18 +114,18 @@ it('a running step is not begun again when one beside it ends (inngest/inngest#4
     quick: (branch) => branch.step('quick', step('quick', 1)).step('next', step('next', 1)),
     slow: (branch) => branch.step('slow', step('slow', 1_000)),
   });
-  const place = new Workplace({ sagas: [definition] });
+  const place = new Fixture({ sagas: [definition] });
   const sagas = await place.open();
   const run = await place.until(sagas.start(definition, 'a1'));
   await place.until(run.result());
   expect(begun).toEqual(['quick', 'slow', 'next']);
 });
 
-it('looking at a saga leaves no trace (temporalio/sdk-typescript#2023)', async () => {
+it('inspecting a saga changes nothing (temporalio/sdk-typescript#2023)', async () => {
   const definition = saga('a')
     .signal('go')
     .step('one', { run: () => 1, compensate: null });
-  const place = new Workplace({ sagas: [definition] });
+  const place = new Fixture({ sagas: [definition] });
   const { store, clock } = place;
   const journal = await openJournal({ store, clock });
   let draws = 0;
@@ -143,19 +143,19 @@ it('looking at a saga leaves no trace (temporalio/sdk-typescript#2023)', async (
   expect({ head: await journal.head('saga:a1'), draws }).toEqual(before);
 });
 
-it('an inner saga that fails in any way reaches the outer one (taskforcesh/bullmq#2464)', async () => {
+it('any failure of a sub-saga reaches its parent (taskforcesh/bullmq#2464)', async () => {
   let deaths = 0;
   const inner = saga('inner').step('deadly', {
     run: () => {
       deaths += 1;
-      return new Promise<void>(() => {}); // the program ends here
+      return new Promise<void>(() => {}); // the worker crashes here
     },
     compensate: () => {},
   });
   const definition = saga('outer')
     .step('first', { run: () => 1, compensate: () => {} })
     .include('child', inner, () => undefined);
-  const place = new Workplace({ sagas: [definition] });
+  const place = new Fixture({ sagas: [definition] });
   const sagas = await place.open();
   await place.until(sagas.start(definition, 'a1'));
   for (let program = 0; program < 4; program += 1) {
@@ -170,7 +170,7 @@ it('an inner saga that fails in any way reaches the outer one (taskforcesh/bullm
   expect(deaths).toBe(5);
 });
 
-it('a refusal after the pivot waits for a person, and never undoes the saga', async () => {
+it('a non-retryable error after the pivot parks the saga and never compensates', async () => {
   let isBroken = true;
   const undone: string[] = [];
   const definition = saga('a')
@@ -182,7 +182,7 @@ it('a refusal after the pivot waits for a person, and never undoes the saga', as
         return 3;
       },
     });
-  const place = new Workplace({ sagas: [definition] });
+  const place = new Fixture({ sagas: [definition] });
   const sagas = await place.open();
   const run = await place.until(sagas.start(definition, 'a1'));
   const error = await errorOf(place.until(run.result()));
@@ -196,7 +196,7 @@ it('a refusal after the pivot waits for a person, and never undoes the saga', as
   expect(undone).toEqual([]);
 });
 
-it('a transaction that finds the database away happens once all the same', async () => {
+it('a transaction takes effect once despite a database outage', async () => {
   const key = new TextEncoder().encode('count');
   const definition = saga('a').transaction('one', {
     run: ({ tx }) => {
@@ -206,9 +206,9 @@ it('a transaction that finds the database away happens once all the same', async
     },
     compensate: null,
   });
-  const place = new Workplace({ sagas: [definition] });
+  const place = new Fixture({ sagas: [definition] });
   const journal = await openJournal({ store: place.store, clock: place.clock });
-  // The first time the commit fails, the second time its answer is lost.
+  // First the commit fails, and then its response is lost.
   const losses = ['commit', 'answer'];
   const shaky: Journal = Object.assign(Object.create(journal), {
     append: async (writes: readonly StreamWrite[], options: AppendOptions = {}) => {
@@ -235,12 +235,12 @@ it('a transaction that finds the database away happens once all the same', async
   expect(losses).toEqual([]);
 });
 
-it('an append that counted although its answer was lost is not taken for a rival', async () => {
+it('an append whose response was lost is not mistaken for a competing writer', async () => {
   let calls = 0;
   const definition = saga('a')
     .step('one', { run: () => (calls += 1), compensate: null })
     .step('two', { run: () => 'done', compensate: null });
-  const place = new Workplace({ sagas: [definition] });
+  const place = new Fixture({ sagas: [definition] });
   const journal = await openJournal({ store: place.store, clock: place.clock });
   let appends = 0;
   const deaf: Journal = Object.assign(Object.create(journal), {

@@ -1,9 +1,9 @@
-/** What the package promises and a small mistake would break without anybody noticing. */
+/** Guarantees that a small bug could break silently. */
 import { expect, it } from 'vitest';
 import { NonRetryableError, saga } from '../../src/index.ts';
-import { errorOf, Workplace } from './fixture.ts';
+import { errorOf, Fixture } from './fixture.ts';
 
-it('closing lets a running step end, begins no other, and loses neither', async () => {
+it('close lets a running step finish, starts no other, and loses neither', async () => {
   const log: string[] = [];
   const definition = saga('a')
     .step('one', {
@@ -14,7 +14,7 @@ it('closing lets a running step end, begins no other, and loses neither', async 
       compensate: null,
     })
     .step('two', { run: () => log.push('two'), compensate: null });
-  const place = new Workplace({ sagas: [definition] });
+  const place = new Fixture({ sagas: [definition] });
   const sagas = await place.open();
   const run = await place.until(sagas.start(definition, 'a1'));
   const result = errorOf(run.result());
@@ -28,7 +28,7 @@ it('closing lets a running step end, begins no other, and loses neither', async 
   expect(log).toEqual(['one', 'two']);
 });
 
-it('a step that refuses after a reply was lost is undone: the first attempt may have worked', async () => {
+it('a non-retryable error after a lost response compensates the step, which may have taken effect', async () => {
   const undone: unknown[] = [];
   const definition = saga('a').step('pay', {
     run: ({ attempt }) => {
@@ -36,14 +36,14 @@ it('a step that refuses after a reply was lost is undone: the first attempt may 
     },
     compensate: ({ result }) => undone.push(result),
   });
-  const place = new Workplace({ sagas: [definition] });
+  const place = new Fixture({ sagas: [definition] });
   const sagas = await place.open();
   const run = await place.until(sagas.start(definition, 'a1'));
   expect((await errorOf(place.until(run.result()))).message).toMatch(/account is closed/);
   expect(undone).toEqual([undefined]);
 });
 
-it('no step can change what others see, nor what a restart would read', async () => {
+it('a step cannot mutate the data that other steps or a replay see', async () => {
   const input = { items: ['tea'] };
   const definition = saga<typeof input>('a')
     .step('one', {
@@ -61,7 +61,7 @@ it('no step can change what others see, nor what a restart would read', async ()
       },
       compensate: null,
     });
-  const place = new Workplace({ sagas: [definition] });
+  const place = new Fixture({ sagas: [definition] });
   const sagas = await place.open();
   const start = sagas.start(definition, 'a1', input);
   input.items.push('sugar');
@@ -70,7 +70,7 @@ it('no step can change what others see, nor what a restart would read', async ()
   expect((await place.until(sagas.describe('a1'))).input).toEqual({ items: ['tea'] });
 });
 
-it('a result that no history can hold is a sentence, and the step is undone', async () => {
+it('an unstorable result causes a clear error, and the step is compensated', async () => {
   const undone: string[] = [];
   let calls = 0;
   const definition = saga('a').step('one', {
@@ -80,7 +80,7 @@ it('a result that no history can hold is a sentence, and the step is undone', as
     },
     compensate: () => undone.push('one'),
   });
-  const place = new Workplace({ sagas: [definition] });
+  const place = new Fixture({ sagas: [definition] });
   const sagas = await place.open();
   const run = await place.until(sagas.start(definition, 'a1'));
   const error = await errorOf(place.until(run.result()));
@@ -97,7 +97,7 @@ it('a step may throw anything', async () => {
     retry: { attempts: 1 },
     compensate: null,
   });
-  const place = new Workplace({ sagas: [definition] });
+  const place = new Fixture({ sagas: [definition] });
   const sagas = await place.open();
   for (const [i] of odd.entries()) {
     const run = await place.until(sagas.start(definition, `a${i}`, i));
@@ -105,9 +105,9 @@ it('a step may throw anything', async () => {
   }
 });
 
-it('a history is told from where its reader knows it', async () => {
+it('a history can be read from an offset', async () => {
   const definition = saga('a').signal('go');
-  const place = new Workplace({ sagas: [definition] });
+  const place = new Fixture({ sagas: [definition] });
   const sagas = await place.open();
   await place.until(sagas.start(definition, 'a1'));
   const typesAfter = async (after: number): Promise<string[]> => {
@@ -119,6 +119,6 @@ it('a history is told from where its reader knows it', async () => {
   await place.until(sagas.signal('a1', 'go'));
   await place.clock.run(0);
   expect(await typesAfter(1)).toEqual(['signalled', 'received', 'finished']);
-  // So it is another saga than the one whose events were counted.
+  // A shorter history belongs to a different saga.
   expect((await errorOf(typesAfter(5))).code).toBe('SAGA_NOT_FOUND');
 });
