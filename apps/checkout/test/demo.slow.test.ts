@@ -39,7 +39,7 @@ it('finishes every order while processes are killed, and all books balance', asy
 
 it('exits with 2 and an error message for invalid options', async () => {
   const demo = run('--orders', 'many');
-  expect([await demo.exited, demo.output]).toEqual([2, expect.stringMatching(/whole number/)]);
+  expect([await demo.exited, demo.output]).toEqual([2, expect.stringMatching(/an integer/)]);
 });
 
 it.skipIf(executablePath === undefined)(

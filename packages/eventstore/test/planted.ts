@@ -3,7 +3,7 @@
  * responses and the journal alone. `npm run planted -- eventstore` prints the table.
  */
 import type { Appended, AppendOptions, Journal, JournalError, StreamWrite } from '@ds/journal';
-import { type CaughtBug, hunt, type SoakOptions } from '@ds/sim';
+import { type CaughtBug, findPlantedBug, type SoakOptions } from '@ds/sim';
 import type { Batch, KeyValueStore, Operation } from '@ds/storage';
 import { SPACE } from '../src/keys.ts';
 import { type Plant, runBank } from './simulation/scenario.ts';
@@ -144,7 +144,7 @@ export async function run(options: SoakOptions): Promise<{ bugs: CaughtBug[] }> 
 }
 
 export function huntBug(name: string, plant: Plant, options: SoakOptions): Promise<CaughtBug> {
-  return hunt(name, options, async (seed) => {
+  return findPlantedBug(name, options, async (seed) => {
     try {
       await runBank(seed, plant);
       return undefined;

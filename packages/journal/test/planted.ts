@@ -2,7 +2,7 @@
  * Mutation tests: journals with one planted bug each, which the simulation must detect from the
  * view of clients and consumers. `npm run planted -- journal` prints the table.
  */
-import { type CaughtBug, hunt, type SoakOptions } from '@ds/sim';
+import { type CaughtBug, findPlantedBug, type SoakOptions } from '@ds/sim';
 import type { Batch, KeyValueStore, Operation } from '@ds/storage';
 import { type JournalEnd, readEnd } from '../src/embedded/appender.ts';
 import { isReservedKey, SPACE, type Space } from '../src/embedded/keys.ts';
@@ -80,7 +80,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     const isCheckpoint = (operation: Operation): boolean =>
       operation.type === 'put' &&
       isReservedKey(operation.key) &&
-      operation.key[2] === SPACE.follower;
+      operation.key[2] === SPACE.consumer;
     return [batch.filter(isCheckpoint), batch.filter((each) => !isCheckpoint(each))];
   }),
   'the version is checked separately from the append': {
@@ -101,7 +101,7 @@ export async function run(options: SoakOptions): Promise<{ bugs: CaughtBug[] }> 
 }
 
 export function huntBug(name: string, plant: Plant, options: SoakOptions): Promise<CaughtBug> {
-  return hunt(name, options, async (seed) => {
+  return findPlantedBug(name, options, async (seed) => {
     try {
       await runJournal(seed, plant);
       return undefined;

@@ -3,7 +3,7 @@
  * planted -- saga` prints the table.
  */
 import { type Journal, openJournal } from '@ds/journal';
-import { type CaughtBug, hunt, type SoakOptions } from '@ds/sim';
+import { type CaughtBug, findPlantedBug, type SoakOptions } from '@ds/sim';
 import type { Transaction } from '@ds/storage';
 import { Events } from '../src/choreography/events.ts';
 import type { IndexState, State } from '../src/core/index-entry.ts';
@@ -215,7 +215,7 @@ export async function huntSagaBug(name: string, options: SoakOptions): Promise<C
   const planted = PLANTS[name]!;
   const putBack = planted.patch?.();
   try {
-    return await hunt(name, options, async (seed) => {
+    return await findPlantedBug(name, options, async (seed) => {
       if (planted.isOfRounds || planted.isOfMany) {
         const message = await faultOf(
           (planted.isOfMany ? runChoreography : runRounds)({ seed, planted }),

@@ -30,16 +30,14 @@ async function refusalOf(options: Partial<Record<keyof Loose, unknown>>): Promis
 
 it('an asynchronous decide is rejected, and its failure is reported once', async () => {
   const decide = async () => Promise.reject(new Error('away'));
-  expect(await refusalOf({ decide })).toMatch(
-    /^TypeError: decide of 'thing' has to be synchronous/,
-  );
+  expect(await refusalOf({ decide })).toMatch(/^TypeError: decide of 'thing' must be synchronous/);
 });
 
 it('decide must return events', async () => {
   const wrong = [undefined, null, 'done', { kind: 'done' }, [{ type: 'done' }, undefined]];
   for (const returned of wrong) {
     const message = await refusalOf({ decide: () => returned });
-    expect(message).toMatch(/^TypeError: decide of 'thing' has to return an event/);
+    expect(message).toMatch(/^TypeError: decide of 'thing' must return an event/);
   }
   expect(await refusalOf({ decide: () => [] })).toBe('taken');
 });
@@ -47,15 +45,15 @@ it('decide must return events', async () => {
 it('events and states must be JSON data', async () => {
   const at = new Date(0);
   expect(await refusalOf({ decide: () => ({ type: 'done', in: [{ at }] }) })).toBe(
-    "TypeError: decide of 'thing': the event.in[0].at has to be what JSON can hold, " +
+    "TypeError: decide of 'thing': the event.in[0].at must be what JSON can hold, " +
       'got a Date; take its toISOString()',
   );
-  expect(await refusalOf({ evolve: () => ({ seen: new Set() }) })).toMatch(/the state\.seen has/);
+  expect(await refusalOf({ evolve: () => ({ seen: new Set() }) })).toMatch(/the state\.seen must be/);
   expect(() => aggregate('a', { initialState: new Map() } as never)).toThrow(TypeError);
 });
 
 it('evolve must return a state and must not mutate the old one', async () => {
-  expect(await refusalOf({ evolve: () => undefined })).toMatch(/has returned nothing for 'done'/);
+  expect(await refusalOf({ evolve: () => undefined })).toMatch(/returned undefined for 'done'/);
   const evolve = (state: { n: number }) => {
     state.n += 1;
     return state;
@@ -95,7 +93,7 @@ it('empty events are stored, and an oversized one fails only its own command', a
     }),
   );
   expect(ends.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled']);
-  expect(String((ends[1] as PromiseRejectedResult).reason)).toMatch(/longest value has 1000/);
+  expect(String((ends[1] as PromiseRejectedResult).reason)).toMatch(/allows 1000 per value/);
   expect((await events.load(note, '1')).state).toBe(2);
   await events.close();
 });

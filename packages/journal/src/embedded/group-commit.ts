@@ -11,7 +11,7 @@
  *
  * Source: Gray and Reuter, "Transaction Processing" (1993), 9.4.
  */
-import { type Bounds, isShortage, type KeyValueStore, type Operation } from '@ds/storage';
+import { type Bounds, isResourceExhausted, type KeyValueStore, type Operation } from '@ds/storage';
 import { JournalError } from '../errors.ts';
 import { Appender, type Changed, type JournalEnd, readEnd } from './appender.ts';
 import { WriteSet } from './write-set.ts';
@@ -139,7 +139,7 @@ export class GroupCommit {
   #fail(cause: unknown, count: number): void {
     // Discards the group's in-memory changes, which did not reach the store.
     this.#group = new OpenGroup(this.#store, this.#end);
-    const isTransient = isShortage(cause);
+    const isTransient = isResourceExhausted(cause);
     if (isTransient && count > 1) {
       this.#maxGroupSize = count >> 1;
       return;

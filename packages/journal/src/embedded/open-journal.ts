@@ -3,7 +3,7 @@
 import { type Clock, systemClock } from '@ds/clock';
 import { argument, checkOptions, object, orAborted, required } from '@ds/internal';
 import type { KeyValueStore } from '@ds/storage';
-import { Pace } from '@ds/storage/engine';
+import { Yielder } from '@ds/storage/engine';
 import { checkpointConflict, closed } from '../errors.ts';
 import type {
   Appended,
@@ -108,7 +108,7 @@ export class EmbeddedJournal implements Journal {
       store,
       notifier: this.#notifier,
       // With a manual clock, a reader that yields to a timer would never resume.
-      pace: new Pace(clock === systemClock ? clock : undefined),
+      yielder: new Yielder(clock === systemClock ? clock : undefined),
       end: () => this.readableEnd(),
       deleted: this.#deleted,
       isClosed: () => this.#closed,
@@ -190,7 +190,7 @@ export class EmbeddedJournal implements Journal {
     while (!this.#closed) {
       const count = await step();
       if (count === 0 && !(isThorough && this.#tombstoneCursor > 0)) return;
-      await this.#source.pace.due(64);
+      await this.#source.yielder.due(64);
     }
   }
 
@@ -209,7 +209,7 @@ export class EmbeddedJournal implements Journal {
     let removed = 0;
     for (let count = await step(); count > 0; count = this.#closed ? 0 : await step()) {
       removed += count;
-      await this.#source.pace.due(64);
+      await this.#source.yielder.due(64);
     }
     return removed;
   }

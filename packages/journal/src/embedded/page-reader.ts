@@ -6,7 +6,7 @@
  */
 import { offAbort, onAbort } from '@ds/internal';
 import type { Reader } from '@ds/storage';
-import type { Pace } from '@ds/storage/engine';
+import type { Yielder } from '@ds/storage/engine';
 import { ahead, closed, removed, retained } from '../errors.ts';
 import { DELETED, type JournalRecord, type ReadOptions } from '../journal.ts';
 import type { AppendNotifier, Topic, Waiter } from './append-notifier.ts';
@@ -29,7 +29,7 @@ const MAX_PAGE_BYTES = 2 ** 20;
 export interface Source {
   readonly store: Reader;
   readonly notifier: AppendNotifier;
-  readonly pace: Pace;
+  readonly yielder: Yielder;
   /** The last record that may be read. */
   end(): JournalEnd;
   /** Approximate page size limit. @default 1 MiB */
@@ -98,7 +98,7 @@ export class PageReader implements AsyncIterableIterator<Page> {
   async next(): Promise<IteratorResult<Page>> {
     try {
       while (!this.#ended) {
-        const turn = this.#source.pace.due(64);
+        const turn = this.#source.yielder.due(64);
         if (turn !== undefined) await turn;
         if (this.#ended) break;
         const { page, isEnd } = this.#page();

@@ -4,7 +4,7 @@
  */
 import { type Clock, systemClock } from '@ds/clock';
 import type { Reader } from '@ds/storage';
-import { Pace } from '@ds/storage/engine';
+import { Yielder } from '@ds/storage/engine';
 import { AppendNotifier } from '../embedded/append-notifier.ts';
 import { readEnd } from '../embedded/appender.ts';
 import { batchesFrom } from '../embedded/batch.ts';
@@ -35,7 +35,7 @@ const MAX_ANNOUNCED = 1_000;
 
 export class MachineReads {
   readonly #machine: JournalMachine;
-  readonly #pace: Pace;
+  readonly #yielder: Yielder;
   readonly #notifier = new AppendNotifier();
   readonly #source: Source;
   readonly #unsubscribe: () => void;
@@ -46,13 +46,13 @@ export class MachineReads {
   constructor({ machine, clock = systemClock, maxPageBytes }: MachineReadsOptions) {
     this.#machine = machine;
     // With a manual clock, a reader that yields to a timer would never resume.
-    this.#pace = new Pace(clock === systemClock ? clock : undefined);
+    this.#yielder = new Yielder(clock === systemClock ? clock : undefined);
     this.#source = {
       store: machine,
       notifier: this.#notifier,
       maxPageBytes,
       // No pacing here: `ready` yields between pages.
-      pace: new Pace(undefined),
+      yielder: new Yielder(undefined),
       end: () => readEnd(machine),
       get deleted() {
         return deletedIn(machine);
@@ -64,7 +64,7 @@ export class MachineReads {
 
   /** Yields to the event loop if due, and waits until the state machine is readable. */
   async ready(): Promise<void> {
-    await this.#pace.due(64);
+    await this.#yielder.due(64);
     while (this.#machine.isRestoring) await restored(this.#machine);
   }
 

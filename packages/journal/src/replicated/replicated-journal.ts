@@ -18,7 +18,7 @@ import {
   signal,
   validator,
 } from '@ds/internal';
-import { Pace } from '@ds/storage/engine';
+import { Yielder } from '@ds/storage/engine';
 import { closed } from '../errors.ts';
 import type {
   Appended,
@@ -98,7 +98,7 @@ const GROUP: Fields<GroupOptions> = {
 
 const MEMBER: Fields<ReplicatedJournalOptions> = {
   ...GROUP,
-  machine: required(object<JournalMachine>('a StoreMachine', 'get', 'range', 'onApplied')),
+  machine: required(object<JournalMachine>('a KvStateMachine', 'get', 'range', 'onApplied')),
   readIndex: required(callable),
 };
 
@@ -127,7 +127,7 @@ class ClusterJournal implements ReplicatedJournal {
   readonly #reads: Reads;
   readonly #fields: Fields<AppendOptions<never>>;
   readonly #clock: Clock;
-  readonly #pace: Pace;
+  readonly #yielder: Yielder;
   readonly #readers = new Set<Pages>();
   readonly #inFlight = new Set<Promise<unknown>>();
   /** Where the next scan for expired tombstones starts. */
@@ -142,7 +142,7 @@ class ClusterJournal implements ReplicatedJournal {
     this.#fields = { with: callable, signal, ...Object.fromEntries(further) };
     this.#clock = clock;
     // With a manual clock, a deletion that yields to a timer would never resume.
-    this.#pace = new Pace(clock === systemClock ? clock : undefined);
+    this.#yielder = new Yielder(clock === systemClock ? clock : undefined);
   }
 
   get isClosed(): boolean {
@@ -176,7 +176,7 @@ class ClusterJournal implements ReplicatedJournal {
         'clear',
         this.#tombstoneCursor,
       ]);
-      await this.#pace.due(64);
+      await this.#yielder.due(64);
     }
   }
 

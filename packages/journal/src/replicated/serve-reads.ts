@@ -41,7 +41,7 @@ const HEAD_BYTES = 512;
 
 export function serveReplicatedJournal(options: ServeReadsOptions): ServedReads {
   const given = checkOptions('serveReplicatedJournal', options, {
-    machine: required(object<JournalMachine>('a StoreMachine', 'get', 'range', 'onApplied')),
+    machine: required(object<JournalMachine>('a KvStateMachine', 'get', 'range', 'onApplied')),
     maxBytes: required(integer(2 * HEAD_BYTES)),
     clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
   });

@@ -177,7 +177,9 @@ describeWithPostgres('in PostgreSQL', () => {
       (client: pg.PoolClient) => client.release(),
     ];
     for (const end of ends) {
-      await expect(journal.append(write, { with: end })).rejects.toThrow(/^with: .* leave out/);
+      await expect(journal.append(write, { with: end })).rejects.toThrow(
+        /^with must not .*: the journal/,
+      );
     }
     expect(await journal.head('a')).toBe(0);
     await journal.append(write, { with: (client) => client.query('SELECT 1') });
@@ -188,7 +190,7 @@ describeWithPostgres('in PostgreSQL', () => {
   it('requires a pool, not a client', async () => {
     const client = new pg.Client({ host: server.folder, user: 'postgres' });
     const opening = openPostgresJournal({ pool: client as never });
-    await expect(opening).rejects.toThrow(/pool has to be a Pool of pg/);
+    await expect(opening).rejects.toThrow(/pool must be a pg Pool/);
   });
 
   it('reports whether a failed commit may have taken effect', async () => {
@@ -212,7 +214,7 @@ describeWithPostgres('in PostgreSQL', () => {
     });
     const write = [{ stream: 'a', records: [{ type: 'noted', id: 'x' }] }];
     isOpen = true;
-    await expect(losing.append(write)).rejects.toThrow(/whether it took effect shows later/);
+    await expect(losing.append(write)).rejects.toThrow(/the outcome is unknown/);
     expect(await journal.append(write)).toMatchObject({ added: 0, versions: [1] });
     await pool.query(`CREATE TABLE ${schema}.late (n int UNIQUE DEFERRABLE INITIALLY DEFERRED)`);
     const twice = (client: pg.PoolClient) =>

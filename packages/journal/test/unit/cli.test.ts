@@ -58,7 +58,7 @@ it('reports each error with a clear message', () => {
   expect(() => run(['import', 'a'], '{}')).toThrow('import requires an empty journal');
   expect(() => run(['import', 'c'], '{}')).toThrow('line 1: a line must have');
   const many = Array.from({ length: 1_001 }, () => JSON.stringify(LINES[0]));
-  const halfway = /line 1002: a line needs.*The first 1000 lines are in the journal/;
+  const halfway = /line 1002: a line must have.*The first 1000 lines are in the journal/;
   expect(() => run(['import', 'e'], [...many, '{}'].join('\n'))).toThrow(halfway);
   expect(() => run(['read'])).toThrow('usage: ds-journal');
   expect(() => run(['read', 'a', '--limit', 'many'])).toThrow('limit must be');

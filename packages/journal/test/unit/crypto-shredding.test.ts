@@ -63,7 +63,7 @@ it('tampering is not mistaken for erasure', async () => {
   const bytes = Buffer.from(sealed.$sealed, 'base64');
   bytes[25]! ^= 1;
   const changed = { ...sealed, $sealed: bytes.toString('base64') };
-  expect(() => people.open(changed)).toThrow(/has been changed/);
+  expect(() => people.open(changed)).toThrow(/was changed after encryption/);
   await people.seal('p-2', 1);
   expect(() => people.open({ ...sealed, $person: 'p-2' })).not.toThrow();
   expect(people.open({ ...sealed, $person: 'p-2' })).toBeNull();

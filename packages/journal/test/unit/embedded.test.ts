@@ -91,7 +91,9 @@ it('a record is read back unchanged, even after others in its batch are removed'
 it('a store has one journal open at a time', async () => {
   const store = new MemoryStore();
   const journal = await openJournal({ store });
-  await expect(openJournal({ store })).rejects.toThrow(/hand that one as journal to all/);
+  await expect(openJournal({ store })).rejects.toThrow(
+    /pass that one as the journal option to every user/,
+  );
   await journal.close();
   await (await openJournal({ store })).close();
 });

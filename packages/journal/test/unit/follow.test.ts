@@ -109,7 +109,7 @@ it('an oversized record fails only its own append', async () => {
     journal.append(write(1)),
   ]);
   expect(String((long as PromiseRejectedResult).reason)).toMatch(
-    /RangeError.*longest value has 1000/,
+    /RangeError.*allows 1000 per value/,
   );
   expect(short.status).toBe('fulfilled');
   expect(await journal.append(write(2))).toMatchObject({ added: 1 });

@@ -6,7 +6,7 @@
 import type { Clock } from '@ds/clock';
 import { freshFrozenCopy } from '@ds/internal';
 import { type Journal, JournalError, type JournalRecord, type StreamWrite } from '@ds/journal';
-import { isShortage, StorageError } from '@ds/storage';
+import { isResourceExhausted, StorageError } from '@ds/storage';
 import type { SagaEvent } from '../core/history.ts';
 import { RunCore } from '../core/run-core.ts';
 import type { SagaRules } from '../core/safety-rules.ts';
@@ -287,8 +287,8 @@ function isRemoved(error: unknown): boolean {
 export function isTransient(error: unknown): boolean {
   if (error instanceof JournalError) {
     // A failed storage engine stays failed until it is reopened, but a database can recover.
-    const isAway = error.code === 'JOURNAL_FAILED' && !(error.cause instanceof StorageError);
-    return isAway || isShortage(error.cause);
+    const isUnavailable = error.code === 'JOURNAL_FAILED' && !(error.cause instanceof StorageError);
+    return isUnavailable || isResourceExhausted(error.cause);
   }
   const isOurs = error instanceof SagaError;
   return !(isOurs || error instanceof TypeError || error instanceof RangeError);

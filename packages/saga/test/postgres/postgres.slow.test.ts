@@ -172,7 +172,11 @@ describeWithPostgres('in PostgreSQL', () => {
       compensate: null,
     });
     const sagas = await open([definition]);
-    const why = { caught: /use a SAVEPOINT/, twice: /once_item_key/, commit: /leave out COMMIT/ };
+    const why = {
+      caught: /use a SAVEPOINT/,
+      twice: /once_item_key/,
+      commit: /must not run COMMIT/,
+    };
     for (const [name, message] of Object.entries(why)) {
       const run = await sagas.start(definition, name, name);
       const error = await run.result().catch((error: unknown) => error);

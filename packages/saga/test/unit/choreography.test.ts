@@ -85,7 +85,7 @@ describe('a choreography', () => {
     await work.clock.run(1_000);
     const error = await errorOf(work.until(sagas.cancel('o1:stock')));
     expect(error).toMatchObject({ code: 'SAGA_NOT_POSSIBLE' });
-    expect(error.message).toMatch(/part of 'o1': cancel that one/);
+    expect(error.message).toMatch(/part of choreography 'o1'; cancel the choreography/);
     expect(deeds).toEqual(['stock']);
     await work.until(sagas.cancel('o1'));
     await work.clock.run(1_000);
@@ -331,15 +331,17 @@ describe('a choreography', () => {
   it('rejects invalid declarations', () => {
     const step = act('any', 1);
     const begin = choreography('a', { timeoutMs: 5 });
-    expect(() => begin.steps).toThrow(/needs a service/);
+    expect(() => begin.steps).toThrow(/must have at least one service/);
     expect(() => choreography('a', {} as never)).toThrow(/timeoutMs/);
     expect(() => begin.service('b', { on: 'later' as never, emits: 'c', ...step })).toThrow(
-      /an event that there is: started/,
+      /a declared event \(started/,
     );
     const one = begin.service('b', { on: 'started', emits: 'c', ...step });
-    expect(() => one.service('b', { on: 'c', emits: 'd', ...step })).toThrow(/have to be new/);
-    expect(() => one.service('e', { on: 'c', emits: 'c', ...step })).toThrow(/have to be new/);
-    expect(() => saga('f').include('a', one as never, () => {})).toThrow(/has none itself/);
+    expect(() => one.service('b', { on: 'c', emits: 'd', ...step })).toThrow(/must be unique/);
+    expect(() => one.service('e', { on: 'c', emits: 'c', ...step })).toThrow(/must be unique/);
+    expect(() => saga('f').include('a', one as never, () => {})).toThrow(
+      /must not have a pivot itself/,
+    );
     expect(() => begin.service('b', { on: 'started', emits: 'c', run: step.run } as never)).toThrow(
       /compensate/,
     );

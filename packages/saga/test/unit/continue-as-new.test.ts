@@ -208,7 +208,7 @@ describe('a saga that continues as new', () => {
     const mail = 'x'.repeat(400_000);
     for (let i = 0; i < 3; i += 1) await place.until(sagas.signal('i1', 'mail', mail));
     const error = await errorOf(place.until(sagas.signal('i1', 'mail', mail)));
-    expect(error.message).toMatch(/others with 1048576 characters to read/);
+    expect(error.message).toMatch(/signal backlog of 1048576 characters/);
     for (let i = 0; i < 3; i += 1) {
       await place.until(sagas.signal('i1', 'first'));
       await place.clock.run(10);
@@ -226,7 +226,9 @@ describe('a saga that continues as new', () => {
     await place.until(sagas.start(slow, 's1'));
     const signals = Array.from({ length: 1_000 }, () => sagas.signal('s1', 'go'));
     await place.until(Promise.all(signals));
-    expect((await errorOf(sagas.signal('s1', 'go'))).message).toMatch(/has 1000 others to read/);
+    expect((await errorOf(sagas.signal('s1', 'go'))).message).toMatch(
+      /has a backlog of 1000 signals/,
+    );
   });
 
   it('is drawn as a cycle', () => {
@@ -240,7 +242,9 @@ describe('a saga that continues as new', () => {
   it('allows no later step, and cannot be included in another saga', () => {
     const endless = saga('a').continueAsNew(() => {});
     expect(() => endless.sleep('more', 5)).toThrow(/no step can come after it/);
-    expect(() => saga('b').include('a', endless, () => {})).toThrow(/no end to wait for/);
+    expect(() => saga('b').include('a', endless, () => {})).toThrow(
+      /never ends and cannot be included/,
+    );
     const within = (branch: Saga) => branch.continueAsNew(() => {});
     expect(() => saga('c').parallel({ left: within })).toThrow(/parallel branch/);
     const choice = { a: (b: Saga) => b.choice('x', () => 'a', { a: within }) };

@@ -8,7 +8,9 @@ const forward = { run: () => 1 };
 describe('a definition', () => {
   it('requires compensate before the pivot, and forbids it afterwards', () => {
     // @ts-expect-error: before the pivot a step needs a compensation
-    expect(() => saga('a').step('one', forward)).toThrow(/compensate has to be a function/);
+    expect(() => saga('a').step('one', forward)).toThrow(
+      /compensate must be a compensation function/,
+    );
     const decided = saga('a').step('one', step).pivot('two', forward);
     // @ts-expect-error: after the pivot nothing is undone
     expect(() => decided.step('three', { ...forward, compensate: () => {} })).toThrow(
@@ -24,7 +26,7 @@ describe('a definition', () => {
     expect(() => {
       // @ts-expect-error: a branch has no pivot
       saga('a').parallel({ left: (branch) => branch.pivot('two', forward) });
-    }).toThrow(/cannot stand in a branch/);
+    }).toThrow(/must not be in a branch/);
   });
 
   it('has unique step names, also across branches', () => {
@@ -37,7 +39,7 @@ describe('a definition', () => {
   });
 
   it('rejects names of Object properties, since results are keyed by name', () => {
-    expect(() => saga('a').step('constructor', step)).toThrow(/none that every object has/);
+    expect(() => saga('a').step('constructor', step)).toThrow(/not a property of every object/);
   });
 
   it('may come from another copy of the package: require loads another one than import', async () => {
@@ -53,7 +55,7 @@ describe('a definition', () => {
   });
 
   it('requires a positive step timeout', () => {
-    expect(() => saga('a').step('one', { ...step, timeoutMs: 0 })).toThrow(/timeoutMs has to be/);
+    expect(() => saga('a').step('one', { ...step, timeoutMs: 0 })).toThrow(/timeoutMs must be/);
   });
 
   it('is rejected with a diff if it has changed within its version', async () => {
@@ -82,7 +84,9 @@ describe('a definition', () => {
     expect(await without.list({ state: 'parked' })).toMatchObject([{ id: 'a1' }]);
     const error = await errorOf(place.until(without.retry('a1')));
     expect(error.code).toBe('SAGA_UNKNOWN_DEFINITION');
-    expect(error.message).toMatch(/'a' version 1 is not among the sagas.*version 2 is/);
+    expect(error.message).toMatch(
+      /'a' version 1 was not passed to openSagas; registered: version 2/,
+    );
     const both = await place.open({ sagas: [first, second] });
     await place.until(both.retry('a1'));
     expect(await place.until(both.result('a1'))).toEqual({ one: 'old' });

@@ -27,6 +27,6 @@ describe('a golden history', () => {
   it('does not match changed steps, and the error names the step', () => {
     const step = { run: () => 1, compensate: null };
     const changed = saga<number>('completed').step('second', step).step('first', step);
-    expect(() => replay(changed, kept.completed)).toThrow(/cannot go on with 'failed'.*'first'/);
+    expect(() => replay(changed, kept.completed)).toThrow(/cannot accept 'failed'.*'first'/);
   });
 });

@@ -84,7 +84,7 @@ it('an unstorable result causes a clear error, and the step is compensated', asy
   const sagas = await place.open();
   const run = await place.until(sagas.start(definition, 'a1'));
   const error = await errorOf(place.until(run.result()));
-  expect(error.message).toMatch(/returned\.when has to be what JSON can hold, got a Date/);
+  expect(error.message).toMatch(/returned\.when must be what JSON can hold, got a Date/);
   expect({ calls, undone }).toEqual({ calls: 1, undone: ['one'] });
 });
 

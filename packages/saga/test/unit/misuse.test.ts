@@ -20,9 +20,9 @@ describe('a saga', () => {
     const run = await place.until(sagas.start(definition, 'a1'));
     const error = await errorOf(place.until(run.result()));
     expect(error.code).toBe('SAGA_PARKED');
-    expect(error.message).toMatch(/at step 'one': a transaction has to be synchronous/);
+    expect(error.message).toMatch(/at step 'one': a transaction must be synchronous/);
     const status = await place.until(sagas.describe('a1'));
-    expect(status.cause?.message).toMatch(/a transaction has to be synchronous/);
+    expect(status.cause?.message).toMatch(/a transaction must be synchronous/);
   });
 
   it('compensates if a callback returns an invalid value', async () => {
@@ -41,7 +41,7 @@ describe('a saga', () => {
     for (const [name, definition] of Object.entries(wrong)) {
       const run = await place.until(sagas.start(definition, name));
       const error = await errorOf(place.until(run.result()));
-      expect(error.message).toMatch(/failed: (the duration in ms has to be|.* got a promise)/);
+      expect(error.message).toMatch(/failed: (the duration in ms must be|.* got a promise)/);
     }
   });
 
@@ -55,14 +55,15 @@ describe('a saga', () => {
       () => saga('a').continueAsNew(late),
       () => saga('a').step('one', { run: () => 1, compensate: null, retry: { when: late } }),
     ];
-    for (const make of wrong) expect(make).toThrow(/at once, .*got an instance of AsyncFunction/);
+    for (const make of wrong)
+      expect(make).toThrow(/synchronous function.*, got an instance of AsyncFunction/);
   });
 
   it('is rejected if it has no steps because the builder calls were not chained', async () => {
     const order = saga('order');
     order.step('one', { run: () => 1, compensate: null });
     await expect(openSagas({ store: new MemoryStore(), sagas: [order] })).rejects.toThrow(
-      /has no steps; step\(\) gives a new saga/,
+      /has no steps; step\(\) returns a new saga/,
     );
   });
 
@@ -118,7 +119,9 @@ describe('a saga', () => {
     const sagas = await place.open({ journal });
     const { result } = await place.until(sagas.start(definition, 'a1'));
     const options = { store: place.store, journal, sagas: [definition], clock: place.clock };
-    await expect(openSagas(options)).rejects.toThrow(/are open; share or close them first/);
+    await expect(openSagas(options)).rejects.toThrow(
+      /are already open; share them or close them first/,
+    );
     expect(await place.until(result())).toEqual({ one: 1 });
     await place.until(sagas.close());
     await place.until((await place.until(openSagas(options))).close());

@@ -74,8 +74,8 @@ describe('the operator API', () => {
     for (const secret of wrong) expect((await post('{"do":"list"}', secret)).status).toBe(401);
     const calls: [string, number, RegExp][] = [
       ['no JSON', 400, /JSON/],
-      ['null', 400, /do has to be one of list/],
-      ['{"do":"constructor"}', 400, /do has to be one of list/],
+      ['null', 400, /do must be one of list/],
+      ['{"do":"constructor"}', 400, /do must be one of list/],
       ['{"do":"list"}', 400, /state/],
       ['{"do":"show","id":"nobody"}', 404, /there is no saga 'nobody'/],
       [`{"do":"${'x'.repeat(2 ** 20)}"}`, 413, /at most/],
@@ -113,12 +113,14 @@ describe('the operator API', () => {
   });
 
   it('rejects a short token', () => {
-    expect(() => operatorPage({ sagas, token: 'secret' })).toThrow(/at least 16 characters/);
+    expect(() => operatorPage({ sagas, token: 'secret' })).toThrow(/at least 16 ASCII characters/);
   });
 
   it('rejects a token that is invalid in a header, such as one with a newline', () => {
     for (const wrong of [`${token}\n`, ` ${token}`, `${token} \u20ac`]) {
-      expect(() => operatorPage({ sagas, token: wrong })).toThrow(/without spaces or line ends/);
+      expect(() => operatorPage({ sagas, token: wrong })).toThrow(
+        /without surrounding spaces or line breaks/,
+      );
     }
   });
 });
@@ -139,11 +141,11 @@ describe('the command line', () => {
   it('lists, shows and resolves parked sagas', async () => {
     await park('order-2');
     expect(await run('list')).toMatch(/order-2/);
-    expect(await run('show', 'order-2')).toMatch(/parked +payment\nneeds help: payment: the bank/);
+    expect(await run('show', 'order-2')).toMatch(/parked +payment\nparked: payment: the bank/);
     expect(await run('history', 'order-2')).toMatch(/^\{"type":"started".*\n.*"type":"ended"/);
     expect(await run('compensate', 'order-2', 'no such order')).toBe('done\n');
     await sagas.result('order-2').catch(() => {});
-    expect(await run('show', 'order-2')).toMatch(/compensated.*\nwhy: no such order/);
+    expect(await run('show', 'order-2')).toMatch(/compensated.*\ncause: no such order/);
     await expect(run('retry', 'order-2')).rejects.toThrow(/order-2/);
     await expect(run('retry')).rejects.toThrow(/usage/);
   });

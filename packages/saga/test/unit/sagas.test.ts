@@ -152,7 +152,7 @@ describe('a saga', () => {
     await place.clock.run(1_500);
     const late = await errorOf(place.until(sagas.signal('a1', 'approved')));
     expect(late.code).toBe('SAGA_NOT_POSSIBLE');
-    expect(late.message).toMatch(/'approved' comes too late/);
+    expect(late.message).toMatch(/'approved' is too late/);
   });
 
   it('still wakes up after a call was rejected during its sleep', async () => {

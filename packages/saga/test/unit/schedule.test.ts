@@ -108,7 +108,7 @@ describe('a schedule', () => {
   it('rejects times that depend on when the worker started', async () => {
     const sagas = await place().open();
     const error = await errorOf(sagas.schedule(report, 'a', (ms) => ms + DAY_MS, ''));
-    expect(error.message).toMatch(/the same times whenever it is asked/);
+    expect(error.message).toMatch(/must return fixed times/);
   });
 
   it('rejects a function that does not return a later time', async () => {
