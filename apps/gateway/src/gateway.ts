@@ -20,7 +20,7 @@ import type { Metrics, Outcome } from './metrics.ts';
 import { Problem, problemOf } from './problem.ts';
 import { Route } from './route.ts';
 import type { Settings } from './settings.ts';
-import { wholeOf } from './whole.ts';
+import { wholeOf } from './read-body.ts';
 
 interface Caller {
   readonly name: string;

@@ -5,7 +5,7 @@ import { ConcurrencyLimiter, type Priority, RateLimitError } from '@ds/ratelimit
 import { endToEnd, type Question } from './backend.ts';
 import { Service } from './service.ts';
 import type { RouteSettings } from './settings.ts';
-import { wholeOf } from './whole.ts';
+import { wholeOf } from './read-body.ts';
 
 export interface Answer {
   readonly status: number;

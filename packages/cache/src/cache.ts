@@ -17,7 +17,7 @@ import { argument, callable, checkOptions, deepFreeze, type Fields, text } from 
 import { type BatchLoader, batched } from './batch-load.ts';
 import type { CacheStatus } from './cache-status.ts';
 import { loadFailed } from './diagnostics.ts';
-import { Durations } from './durations.ts';
+import { Durations } from './latency-histogram.ts';
 import { isDueEarly } from './early-refresh.ts';
 import { Entries } from './entries.ts';
 import {
@@ -32,9 +32,9 @@ import {
   type LoadContext,
   type Loader,
 } from './loader.ts';
-import { type Load, Loads } from './loads.ts';
+import { type Load, Loads } from './single-flight.ts';
 import { CACHE_FIELDS, type CacheOptions } from './options.ts';
-import { MOST_ANSWERS, Time } from './time.ts';
+import { MOST_ANSWERS, Time } from './cached-clock.ts';
 
 export type { CacheStatus, EntryOptions, FetchOptions, LoadContext, Loader };
 

@@ -1,7 +1,7 @@
 export {
   BroadcastDeletions,
   type BroadcastDeletionsOptions,
-} from './cluster/broadcast-deletions.ts';
+} from './cluster/invalidation-bus.ts';
 export {
   ClusterCache,
   type ClusterCacheStatus,

@@ -4,7 +4,7 @@
  */
 import type { Clock } from '@ds/clock';
 import { type CaughtBug, hunt, SimulationError, type SoakOptions } from '@ds/sim';
-import type { ClusterRules } from '../src/cluster/rules.ts';
+import type { ClusterRules } from '../src/cluster/safety-rules.ts';
 import { BroadcastDeletions, ClusterCache, type ClusterCacheOptions } from '../src/cluster.ts';
 import { runBroadcast } from './cluster/broadcast-scenario.ts';
 import { type CacheFactory, runCluster } from './cluster/scenario.ts';

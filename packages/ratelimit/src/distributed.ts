@@ -5,4 +5,4 @@ export {
   type DistributedLimiterStatus,
   type Owner,
 } from './leases/distributed-limiter.ts';
-export type { WhenAway } from './substitute.ts';
+export type { WhenAway } from './fallback.ts';

@@ -1,13 +1,13 @@
-export { addressKey, clientAddress, type IncomingRequest } from './edge/client-address.ts';
-export { ExpressStore, type ExpressStoreOptions } from './edge/express-store.ts';
+export { addressKey, clientAddress, type IncomingRequest } from './http/client-address.ts';
+export { ExpressStore, type ExpressStoreOptions } from './http/express-store.ts';
 export {
   type FastifyReply,
   type FastifyRequest,
   rateLimitFastify,
-} from './edge/fastify.ts';
-export { type Handler, type HonoContext, rateLimitFetch, rateLimitHono } from './edge/fetch.ts';
-export type { GateOptions, Limit } from './edge/gate.ts';
-export { type NodeMiddleware, type OutgoingResponse, rateLimit } from './edge/node.ts';
+} from './http/fastify.ts';
+export { type Handler, type HonoContext, rateLimitFetch, rateLimitHono } from './http/fetch.ts';
+export type { GateOptions, Limit } from './http/rate-limit-request.ts';
+export { type NodeMiddleware, type OutgoingResponse, rateLimit } from './http/node.ts';
 export {
   type Capacity,
   type ClosingResponse,
@@ -15,5 +15,5 @@ export {
   shedLoadFastify,
   shedLoadFetch,
   shedLoadHono,
-} from './edge/shed-load.ts';
-export type { ShedOptions } from './edge/turn.ts';
+} from './http/shed-load.ts';
+export type { ShedOptions } from './http/admit-request.ts';

@@ -6,7 +6,7 @@ export {
   type ConcurrencyLimiterStatus,
   type RunOptions,
 } from './concurrency/concurrency-limiter.ts';
-export type { Priority } from './concurrency/waiting-line.ts';
+export type { Priority } from './concurrency/wait-queue.ts';
 export { RateLimitError, type RateLimitErrorCode } from './errors.ts';
 export type { AsyncLimiter, Decision, Limiter } from './limiter.ts';
 export type { AlgorithmName, Period, RateLimiterOptions } from './policy.ts';

@@ -9,11 +9,11 @@
 import { type Clock, systemClock } from '@ds/clock';
 import { argument, integer, positive, text, type Validator } from '@ds/internal';
 import type { Algorithm } from './algorithms/algorithm.ts';
-import { Bucket } from './algorithms/bucket.ts';
+import { Bucket } from './algorithms/token-bucket.ts';
 import { FixedWindow } from './algorithms/fixed-window.ts';
 import { SlidingLog } from './algorithms/sliding-log.ts';
 import { SlidingWindow } from './algorithms/sliding-window.ts';
-import { Blocks } from './blocks.ts';
+import { Blocks } from './blocklist.ts';
 import type { Decision, Limiter } from './limiter.ts';
 import { type Policy, type RateLimiterOptions, readPolicy } from './policy.ts';
 import { NOBODY, Slots } from './slots.ts';

@@ -5,4 +5,4 @@ export {
   type RedisLimiterOptions,
   type RedisLimiterStatus,
 } from './redis/redis-limiter.ts';
-export type { WhenAway } from './substitute.ts';
+export type { WhenAway } from './fallback.ts';

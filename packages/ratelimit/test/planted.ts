@@ -3,7 +3,7 @@
  * notice. `npm run planted -- ratelimit` prints the table.
  */
 import { type CaughtBug, hunt, type SoakOptions } from '@ds/sim';
-import { Violation } from './simulation/judge.ts';
+import { Violation } from './simulation/checker.ts';
 import { type Planted, runLeases } from './simulation/scenario.ts';
 
 export const plantedBugs: Readonly<Record<string, Planted>> = {

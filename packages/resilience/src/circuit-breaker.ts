@@ -39,7 +39,7 @@ import {
 } from '@ds/internal';
 import { ResilienceError } from './errors.ts';
 import { FailureRate } from './failure-rate.ts';
-import { judge } from './judge.ts';
+import { judge } from './classify-error.ts';
 
 export type CircuitState = 'closed' | 'open' | 'half-open';
 

@@ -36,7 +36,7 @@ import {
 } from '@ds/internal';
 import type { KeyValueStore, Operation } from '@ds/storage';
 import { ResilienceError } from './errors.ts';
-import { judge } from './judge.ts';
+import { judge } from './classify-error.ts';
 
 export interface IdempotentCallsOptions {
   /** Where keys and answers are kept. Share it with other data: the prefix keeps them apart. */

@@ -21,7 +21,7 @@ import {
 } from '@ds/internal';
 import { ATTEMPTS, attemptOnce, type Operation } from './attempt.ts';
 import { Backoff, type BackoffOptions } from './backoff.ts';
-import { judge } from './judge.ts';
+import { judge } from './classify-error.ts';
 import { RetryBudget } from './retry-budget.ts';
 
 export interface RetryOptions {

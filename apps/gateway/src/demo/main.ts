@@ -9,9 +9,9 @@ import { fileURLToPath } from 'node:url';
 import { type DemoOptions, type PageServer, play, type Terminal } from '@ds/demo';
 import colors from 'picocolors';
 import { openPage } from './page.ts';
-import { Painter } from './painter.ts';
-import { type Result, rehearse } from './rehearsal.ts';
-import { Stage } from './stage.ts';
+import { Painter } from './sampler.ts';
+import { type Result, rehearse } from './scenario.ts';
+import { Stage } from './processes.ts';
 
 const HELP = `Runs a small shop behind two gateways, with good and abusive callers.
 

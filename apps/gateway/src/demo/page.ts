@@ -1,7 +1,7 @@
 /** The page: the pictures that it draws, and the commands behind its buttons. */
 import { PageServer } from '@ds/demo';
-import type { Painter } from './painter.ts';
-import type { Stage } from './stage.ts';
+import type { Painter } from './sampler.ts';
+import type { Stage } from './processes.ts';
 
 export interface PageOptions {
   readonly stage: Stage;

@@ -1,7 +1,7 @@
 /** The demo as its users run it. */
 import type { BuiltDemo } from '@ds/demo/built';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { Result } from '../../src/demo/rehearsal.ts';
+import type { Result } from '../../src/demo/scenario.ts';
 import { buildDemo } from '../support/built-demo.ts';
 
 let built: BuiltDemo;

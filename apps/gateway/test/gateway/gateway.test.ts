@@ -3,7 +3,7 @@ import { Agent, type IncomingHttpHeaders, type RequestOptions, request } from 'n
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { GatewayStatus } from '../../src/open-gateway.ts';
-import { Town, until } from '../support/town.ts';
+import { Town, until } from '../support/deployment.ts';
 
 let town: Town;
 beforeEach(() => {

@@ -2,7 +2,7 @@
 import type { ServerResponse } from 'node:http';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { Route } from '../../src/route.ts';
-import { Town, until } from '../support/town.ts';
+import { Town, until } from '../support/deployment.ts';
 
 let town: Town;
 beforeEach(() => {

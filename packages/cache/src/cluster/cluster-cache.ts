@@ -24,9 +24,9 @@ import { CacheError } from '../errors.ts';
 import { instant, Lease } from '../lease.ts';
 import { hadNoLoader, noLoader } from '../loader.ts';
 import { Directory } from './directory.ts';
-import { Fetching } from './fetching.ts';
+import { Fetching } from './remote-fetch.ts';
 import { Leases, type OwnerLease } from './leases.ts';
-import { ClusterMemory, type Held, handOut } from './memory.ts';
+import { ClusterMemory, type Held, handOut } from './local-store.ts';
 import {
   type ClusterRequest,
   type ClusterResponse,
@@ -35,9 +35,9 @@ import {
   type Scope,
 } from './messages.ts';
 import { CLUSTER_FIELDS, type ClusterCacheOptions } from './options.ts';
-import { type Exchange, Owner } from './owner.ts';
-import { type ClusterRules, clusterRules } from './rules.ts';
-import { Tenure } from './tenure.ts';
+import { type Exchange, Owner } from './directory-driver.ts';
+import { type ClusterRules, clusterRules } from './safety-rules.ts';
+import { Tenure } from './ownership-tracker.ts';
 import { type ClusterView, nodesOf } from './view.ts';
 
 export interface DeleteOptions {

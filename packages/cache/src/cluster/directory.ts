@@ -19,10 +19,10 @@
  * owner); Nishtala and others, "Scaling Memcache at Facebook", NSDI 2013 (invariant 3).
  */
 import type { NodeId } from '@ds/transport';
-import { Holders, type Session } from './holders.ts';
+import { Holders, type Session } from './sharers.ts';
 import type { ClusterRequest, ClusterResponse, Scope, Shared } from './messages.ts';
-import type { ClusterRules } from './rules.ts';
-import type { Start, Tenure } from './tenure.ts';
+import type { ClusterRules } from './safety-rules.ts';
+import type { Start, Tenure } from './ownership-tracker.ts';
 
 /** The values that this node keeps as their owner. */
 export interface Home {

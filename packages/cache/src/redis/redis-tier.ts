@@ -31,7 +31,7 @@ import {
 import { tierAway } from '../diagnostics.ts';
 import { CacheError } from '../errors.ts';
 import { type Instant, instant, Lease } from '../lease.ts';
-import { type RedisClient, Session } from './session.ts';
+import { type RedisClient, Session } from './connection-pair.ts';
 import type { Found, Taken, Tier } from './tier.ts';
 
 export interface RedisTierOptions {

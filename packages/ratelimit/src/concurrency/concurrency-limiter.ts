@@ -22,10 +22,10 @@ import {
   signal as signalKind,
   syncFunction,
 } from '@ds/internal';
-import { ask } from '../ask.ts';
+import { ask } from '../invoke-callback.ts';
 import { RateLimitError } from '../errors.ts';
 import { Aimd, type AimdOptions } from './aimd.ts';
-import { type Priority, WaitingLine } from './waiting-line.ts';
+import { type Priority, WaitingLine } from './wait-queue.ts';
 
 export interface ConcurrencyLimiterOptions {
   /**

@@ -21,15 +21,15 @@ import {
   syncFunction,
 } from '@ds/internal';
 import type { Channel, Transport } from '@ds/transport';
-import { ask } from '../ask.ts';
+import { ask } from '../invoke-callback.ts';
 import { RateLimitError } from '../errors.ts';
 import type { AsyncLimiter, Decision } from '../limiter.ts';
 import { BUCKET_FIELDS, type BucketOptions, readPolicy } from '../policy.ts';
 import { checkKeyAndCost, RateLimiter } from '../rate-limiter.ts';
-import { Substitute, WHEN_AWAY, type WhenAway } from '../substitute.ts';
-import { Borrower, type Ended } from './borrower.ts';
-import { type LeaseRules, leaseRules } from './lease-rules.ts';
-import { Lender } from './lender.ts';
+import { Substitute, WHEN_AWAY, type WhenAway } from '../fallback.ts';
+import { Borrower, type Ended } from './lease-client.ts';
+import { type LeaseRules, leaseRules } from './safety-rules.ts';
+import { Lender } from './lease-server.ts';
 import { type Answer, decodeMessage, type Message, maxParts } from './messages.ts';
 import { Outbox } from './outbox.ts';
 

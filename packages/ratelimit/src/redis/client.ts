@@ -5,7 +5,7 @@
  * less than a script for each. In a cluster, whose keys lie on several servers, the first such
  * script is refused, and from then on each key gets a script of its own.
  */
-import type { Patience } from './patience.ts';
+import type { Patience } from './timeout-guard.ts';
 import { sha1 } from './sha1.ts';
 
 /** What is needed of a client of `ioredis`, for one server or a cluster. */

@@ -9,16 +9,16 @@
 
 import { type Clock, systemClock } from '@ds/clock';
 import { checkOptions, type Fields, name, positive, required, validator } from '@ds/internal';
-import { allowance, type BucketSize, MAX_DEBT, refusal, sizeOf } from '../algorithms/bucket.ts';
+import { allowance, type BucketSize, MAX_DEBT, refusal, sizeOf } from '../algorithms/token-bucket.ts';
 import { RateLimitError } from '../errors.ts';
 import type { AsyncLimiter, Decision } from '../limiter.ts';
 import { BUCKET_FIELDS, type BucketOptions, readPolicy } from '../policy.ts';
 import { checkKeyAndCost } from '../rate-limiter.ts';
-import { Substitute, WHEN_AWAY, type WhenAway } from '../substitute.ts';
+import { Substitute, WHEN_AWAY, type WhenAway } from '../fallback.ts';
 import { type RedisClient, ScriptRunner, type Step } from './client.ts';
-import { Patience } from './patience.ts';
+import { Patience } from './timeout-guard.ts';
 import { scriptOf } from './script.ts';
-import { Shield } from './shield.ts';
+import { Shield } from './deny-cache.ts';
 
 export interface RedisLimiterOptions extends BucketOptions {
   /** Of `ioredis` or `redis`, connected, for one server or a cluster. It stays yours to close. */

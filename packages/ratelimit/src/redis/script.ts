@@ -16,7 +16,7 @@
  * command takes most of the time that a decision costs the server.
  * The numbers of a limit stand in the script: read from ARGV they took a third of the time.
  */
-import { type BucketSize, MAX_DEBT } from '../algorithms/bucket.ts';
+import { type BucketSize, MAX_DEBT } from '../algorithms/token-bucket.ts';
 
 export function scriptOf({ limit, full, refillPerMs }: BucketSize): string {
   const now =

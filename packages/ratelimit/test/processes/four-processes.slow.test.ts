@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { describeWithRedis, freePort, type RedisServer, startRedis } from '../redis/server.ts';
-import { runHerd } from './herd.ts';
+import { runHerd } from './process-group.ts';
 
 const LIMIT = 50;
 const program = (name: string): string => fileURLToPath(new URL(name, import.meta.url));

@@ -16,8 +16,8 @@ import {
   World,
 } from '@ds/sim';
 import { DistributedLimiter, RateLimitError } from '../../src/distributed.ts';
-import { type LeaseRules, leaseRules } from '../../src/leases/lease-rules.ts';
-import { Judge, type Rule } from './judge.ts';
+import { type LeaseRules, leaseRules } from '../../src/leases/safety-rules.ts';
+import { Judge, type Rule } from './checker.ts';
 import { tap, type Wire } from './wire.ts';
 
 const NODES = ['a', 'b', 'c', 'd'];

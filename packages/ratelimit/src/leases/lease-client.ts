@@ -11,7 +11,7 @@
  * Cost: O(1) a decision.
  */
 import type { Decision } from '../limiter.ts';
-import type { LeaseRules } from './lease-rules.ts';
+import type { LeaseRules } from './safety-rules.ts';
 import type { Answer, Rest, Wish } from './messages.ts';
 
 interface Lease {

@@ -5,7 +5,7 @@
  */
 
 import type { AsyncLimiter, Decision } from '../limiter.ts';
-import { warnOnce } from './advice.ts';
+import { warnOnce } from './warnings.ts';
 
 export interface Answer {
   readonly headers: Readonly<Record<string, string>>;

@@ -1,16 +1,16 @@
 /** Load shedding for each kind of server. */
 import { argument, callable } from '@ds/internal';
-import { errorOf } from '../ask.ts';
+import { errorOf } from '../invoke-callback.ts';
 import type {
   ConcurrencyLimiter,
   ConcurrencyLimiterOptions,
 } from '../concurrency/concurrency-limiter.ts';
-import type { Answer } from './answer.ts';
+import type { Answer } from './response.ts';
 import type { IncomingRequest } from './client-address.ts';
 import type { FastifyReply, FastifyRequest } from './fastify.ts';
 import type { Handler, HonoContext } from './fetch.ts';
 import type { NodeMiddleware, OutgoingResponse } from './node.ts';
-import { type ShedOptions, turnOf } from './turn.ts';
+import { type ShedOptions, turnOf } from './admit-request.ts';
 
 /** How many requests at a time: options of a {@link ConcurrencyLimiter}, or one that is there. */
 export type Capacity = ConcurrencyLimiterOptions | ConcurrencyLimiter;

@@ -2,8 +2,8 @@
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
 import { RateLimiter } from '../../src/index.ts';
-import { leaseRules } from '../../src/leases/lease-rules.ts';
-import { Lender } from '../../src/leases/lender.ts';
+import { leaseRules } from '../../src/leases/safety-rules.ts';
+import { Lender } from '../../src/leases/lease-server.ts';
 import { decodeMessage } from '../../src/leases/messages.ts';
 
 const KEY = 'user';

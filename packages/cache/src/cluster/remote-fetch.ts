@@ -14,11 +14,11 @@ import { copyPlain, type NodeId, TransportError } from '@ds/transport';
 import type { Cache, EntryOptions, LoadContext, Loader } from '../cache.ts';
 import { instant, Lease } from '../lease.ts';
 import { asTheyAre, noLoader } from '../loader.ts';
-import { Loads } from '../loads.ts';
+import { Loads } from '../single-flight.ts';
 import type { Leases } from './leases.ts';
-import { type ClusterMemory, entryOptions, type Held } from './memory.ts';
+import { type ClusterMemory, entryOptions, type Held } from './local-store.ts';
 import type { ClusterRequest, ClusterResponse, KeepMs, Shared } from './messages.ts';
-import type { ClusterRules } from './rules.ts';
+import type { ClusterRules } from './safety-rules.ts';
 
 export interface FetchingOptions {
   readonly cache: Cache<string, Held>;

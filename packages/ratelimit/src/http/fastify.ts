@@ -1,7 +1,7 @@
 /** For Fastify. */
-import { besides } from './answer.ts';
+import { besides } from './response.ts';
 import type { IncomingRequest } from './client-address.ts';
-import { type GateOptions, gate, type Limit } from './gate.ts';
+import { type GateOptions, gate, type Limit } from './rate-limit-request.ts';
 
 /** The parts of Fastify's request and reply that a limit needs. */
 export interface FastifyRequest {

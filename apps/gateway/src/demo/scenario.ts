@@ -3,9 +3,9 @@
  * service dies and returns. Everybody should get what the policy says, all the time.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CAST, PLANS } from './cast.ts';
+import { CAST, PLANS } from './tenants.ts';
 import { Measurement } from './measurement.ts';
-import type { Stage } from './stage.ts';
+import type { Stage } from './processes.ts';
 
 export interface CallerResult {
   readonly name: string;

@@ -11,7 +11,7 @@
  * Pure: time comes with each call. Cost: O(1) a wish, and some bytes for each lease that lasts.
  */
 import type { Decision, Limiter } from '../limiter.ts';
-import type { LeaseRules } from './lease-rules.ts';
+import type { LeaseRules } from './safety-rules.ts';
 import type { Answer, Rest, Wish } from './messages.ts';
 
 /** What the owner needs of its buckets. */

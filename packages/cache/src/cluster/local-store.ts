@@ -13,8 +13,8 @@ import type { Cache } from '../cache.ts';
 import type { Lease } from '../lease.ts';
 import type { Home, Stored } from './directory.ts';
 import type { KeepMs, Scope, Shared } from './messages.ts';
-import type { ClusterRules } from './rules.ts';
-import type { Tenure } from './tenure.ts';
+import type { ClusterRules } from './safety-rules.ts';
+import type { Tenure } from './ownership-tracker.ts';
 
 /** One entry of the cache beneath. */
 export interface Held {

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { freePorts } from '@ds/demo';
 import type { GatewayStatus } from '../open-gateway.ts';
 import type { Settings } from '../settings.ts';
-import { CAST, PLANS, PROCESSES, ROUTES } from './cast.ts';
+import { CAST, PLANS, PROCESSES, ROUTES } from './tenants.ts';
 import { Program } from './program.ts';
 import type { CallerReport, CallerRole } from './state.ts';
 

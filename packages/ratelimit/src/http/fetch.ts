@@ -1,7 +1,7 @@
 /** For handlers from a `Request` to a `Response`: workers, Bun, Deno, Next.js, Hono. */
 import { argument, callable } from '@ds/internal';
-import { besides } from './answer.ts';
-import { type GateOptions, gate, type Limit } from './gate.ts';
+import { besides } from './response.ts';
+import { type GateOptions, gate, type Limit } from './rate-limit-request.ts';
 
 export type Handler<Rest extends unknown[]> = (
   request: Request,

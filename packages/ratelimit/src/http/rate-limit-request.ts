@@ -13,13 +13,13 @@ import {
   type Validator,
   validator,
 } from '@ds/internal';
-import { ask } from '../ask.ts';
+import { ask } from '../invoke-callback.ts';
 import type { AsyncLimiter, Decision } from '../limiter.ts';
 import type { RateLimiterOptions } from '../policy.ts';
 import { RateLimiter } from '../rate-limiter.ts';
-import { watchForNew } from './advice.ts';
-import { type Answer, answerTo, unavailable } from './answer.ts';
-import { AskedLimiter } from './asked-limiter.ts';
+import { watchForNew } from './warnings.ts';
+import { type Answer, answerTo, unavailable } from './response.ts';
+import { AskedLimiter } from './guarded-limiter.ts';
 import {
   addressKey,
   clientAddress,

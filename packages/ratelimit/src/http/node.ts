@@ -1,9 +1,9 @@
 /** For `node:http`, Express, Connect, and whatever else calls `(request, response, next)`. */
 import { argument, callable } from '@ds/internal';
-import { errorOf } from '../ask.ts';
-import { besides } from './answer.ts';
+import { errorOf } from '../invoke-callback.ts';
+import { besides } from './response.ts';
 import type { IncomingRequest } from './client-address.ts';
-import { type GateOptions, gate, type Limit } from './gate.ts';
+import { type GateOptions, gate, type Limit } from './rate-limit-request.ts';
 
 export interface OutgoingResponse {
   statusCode: number;

@@ -3,16 +3,16 @@
  * served, the less important are told so at once. The same for every framework.
  */
 import { argument, checkOptions, type Fields, object, oneOf, syncFunction } from '@ds/internal';
-import { ask } from '../ask.ts';
+import { ask } from '../invoke-callback.ts';
 import {
   ConcurrencyLimiter,
   type ConcurrencyLimiterOptions,
 } from '../concurrency/concurrency-limiter.ts';
-import type { Priority } from '../concurrency/waiting-line.ts';
+import type { Priority } from '../concurrency/wait-queue.ts';
 import { RateLimitError } from '../errors.ts';
-import { watchForNew } from './advice.ts';
-import { type Answer, overloaded } from './answer.ts';
-import { POLICY_NAME } from './gate.ts';
+import { watchForNew } from './warnings.ts';
+import { type Answer, overloaded } from './response.ts';
+import { POLICY_NAME } from './rate-limit-request.ts';
 
 export interface ShedOptions<Request> {
   /** How important a request is; answers at once. @default 'normal' for all */

@@ -2,9 +2,9 @@
  * The decisions on which coherence rests, one function each, so that each can be read, and tested
  * by replacing it with a wrong one.
  */
-import type { Session } from './holders.ts';
+import type { Session } from './sharers.ts';
 import type { ClusterResponse } from './messages.ts';
-import type { Start } from './tenure.ts';
+import type { Start } from './ownership-tracker.ts';
 
 export interface ClusterRules {
   /**

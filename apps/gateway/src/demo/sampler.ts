@@ -1,9 +1,9 @@
 /** Takes a picture of the stage four times a second, for the page. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CAST, PLANS, PROCESSES } from './cast.ts';
+import { CAST, PLANS, PROCESSES } from './tenants.ts';
 import { p99 } from './measurement.ts';
 import { Rates } from './rates.ts';
-import type { Stage } from './stage.ts';
+import type { Stage } from './processes.ts';
 import type { CallerView, FlowView, Picture, ProcessView } from './state.ts';
 
 const EVERY_MS = 250;
