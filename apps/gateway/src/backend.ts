@@ -1,36 +1,39 @@
-/** One request to one process of a service, over a connection that is kept. */
+/** Sends one request to one backend process, over a keep-alive connection. */
 import { Agent, type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
 
-export interface Question {
+export interface BackendRequest {
   readonly method: string;
   readonly path: string;
   readonly headers: IncomingHttpHeaders;
   readonly body: Buffer;
 }
 
-/** Said by servers that cannot serve now, though another process may. */
-const UNWELL = new Set([502, 503, 504]);
-/** An answer that has begun may pause for so long. */
+/** Statuses that mean this backend cannot serve now, although another one may. */
+const UNHEALTHY = new Set([502, 503, 504]);
+/** Idle timeout for a response that has started. */
 const IDLE_MS = 30_000;
 
 const agent = new Agent({ keepAlive: true });
 
-/** Resolves when the answer begins. Rejects when there is none, or when the backend is unwell. */
+/**
+ * Resolves when the response headers arrive. Rejects on a connection error or an unhealthy status.
+ */
 export function ask(
   backend: string,
-  { method, path, headers, body }: Question,
+  { method, path, headers, body }: BackendRequest,
   signal: AbortSignal,
 ): Promise<IncomingMessage> {
-  // A GET whose length is not said would end before its body, and the body be the next request.
+  // Without a length, the backend would parse a GET's body as the next request (request smuggling).
   const length = body.length > 0 ? { 'content-length': String(body.length) } : {};
   const options = { agent, method, headers: { ...headers, ...length }, signal, timeout: IDLE_MS };
   return new Promise((resolve, reject) => {
     const asked = request(backend + path, options);
-    asked.once('timeout', () => asked.destroy(new Error(`${backend} fell silent`)));
-    // Also after the answer has begun: it then ends early, which whoever reads it notices.
+    asked.once('timeout', () => asked.destroy(new Error(`${backend} exceeded the idle timeout`)));
+    // Stay subscribed after the response starts. A later error truncates the body, which its reader
+    // detects.
     asked.on('error', reject);
     asked.once('response', (answer) => {
-      if (!UNWELL.has(answer.statusCode!)) return resolve(answer);
+      if (!UNHEALTHY.has(answer.statusCode!)) return resolve(answer);
       answer.resume();
       reject(new Error(`${backend} answered ${answer.statusCode}`));
     });
@@ -38,7 +41,7 @@ export function ask(
   });
 }
 
-/** Whether an error means that the request was not even sent, so that sending it again is safe. */
+/** Whether the request was never sent, which makes a retry safe. */
 export function wasNotSent(error: unknown): boolean {
   return (error as NodeJS.ErrnoException).code === 'ECONNREFUSED';
 }
@@ -48,7 +51,7 @@ const HOP_BY_HOP = [
   ...['proxy-connection', 'te', 'trailer', 'transfer-encoding', 'upgrade'],
 ];
 
-/** The headers that concern more than one connection (RFC 9110, 7.6.1). */
+/** Removes hop-by-hop headers (RFC 9110, 7.6.1). */
 export function endToEnd(headers: IncomingHttpHeaders): IncomingHttpHeaders {
   const named = (headers.connection ?? '').toLowerCase().split(/[\s,]+/);
   const left = new Set([...HOP_BY_HOP, ...named]);

@@ -1,18 +1,18 @@
 /**
- * Which processes each service has: those that a file names, less those that are not ready.
+ * Service discovery and health checks: a service's backends are those listed in a file that also
+ * pass a readiness check.
  *
- * The file may change at any time, such as by whatever starts and stops the services. It is read
- * again twice a second, and each process is asked for `/ready` at the same time: one that does not
- * answer, or answers that it cannot serve, gets no requests until it does. When that holds for all
- * of a service, all are tried: the checks themselves may be what fails.
+ * The file may change at any time. Twice per second it is reloaded and each backend's `/ready` is
+ * polled. A backend that fails the check gets no requests until it passes again. If all backends of
+ * a service fail, all are used, because the checks themselves may be broken.
  */
 import { readFileSync } from 'node:fs';
 import { arrayOf, recordOf, validator } from '@ds/internal';
 
-const LOOK_EVERY_MS = 500;
-const ANSWER_WITHIN_MS = 1_000;
+const POLL_INTERVAL_MS = 500;
+const CHECK_TIMEOUT_MS = 1_000;
 
-/** By service, the addresses of its processes, such as `http://10.0.0.1:7001`. */
+/** Backend addresses by service, such as `http://10.0.0.1:7001`. */
 export type Backends = Readonly<Record<string, readonly string[]>>;
 
 const BACKENDS = recordOf(
@@ -26,7 +26,7 @@ const BACKENDS = recordOf(
 
 export interface DiscoveryOptions {
   readonly file: string;
-  /** Told at first, and of each change, which processes are ready. */
+  /** Called with the ready backends, initially and on every change. */
   readonly onChange: (ready: Backends) => void;
   readonly onProblem: (problem: string) => void;
 }
@@ -43,10 +43,10 @@ export class Discovery {
     this.#options = options;
   }
 
-  /** Resolves when it is known who is ready. */
+  /** Resolves after the first round of health checks. */
   static async open(options: DiscoveryOptions): Promise<Discovery> {
     const discovery = new Discovery(options);
-    await discovery.#look();
+    await discovery.#poll();
     return discovery;
   }
 
@@ -55,10 +55,10 @@ export class Discovery {
     clearTimeout(this.#timer);
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     this.#read();
     const services = Object.entries(this.#named).map(async ([service, named]) => {
-      // Named twice by mistake, a process is still one.
+      // Deduplicate backends that are listed twice.
       const backends = [...new Set(named)];
       const checks = await Promise.all(backends.map(isReady));
       const ready = backends.filter((_, index) => checks[index]);
@@ -70,17 +70,17 @@ export class Discovery {
       this.#ready = JSON.stringify(ready);
       this.#options.onChange(ready);
     }
-    this.#timer = setTimeout(() => void this.#look(), LOOK_EVERY_MS);
+    this.#timer = setTimeout(() => void this.#poll(), POLL_INTERVAL_MS);
   }
 
-  /** A file that makes no sense, or is being written just now, changes nothing. */
+  /** An invalid or partially written file leaves the previous list in effect. */
   #read(): void {
     const { file, onProblem } = this.#options;
     let problem = '';
     try {
       const named: unknown = JSON.parse(readFileSync(file, 'utf8'));
       if (BACKENDS.accepts(named)) this.#named = named as Backends;
-      else problem = `${file} has to be ${BACKENDS.words}`;
+      else problem = `${file} must be ${BACKENDS.words}`;
     } catch (error) {
       problem = `${file}: ${(error as Error).message}`;
     }
@@ -92,7 +92,7 @@ export class Discovery {
 async function isReady(backend: string): Promise<boolean> {
   try {
     const answer = await fetch(`${backend}/ready`, {
-      signal: AbortSignal.timeout(ANSWER_WITHIN_MS),
+      signal: AbortSignal.timeout(CHECK_TIMEOUT_MS),
     });
     await answer.body?.cancel();
     return answer.status < 500;

@@ -1,13 +1,13 @@
 /**
- * What a request goes through:
+ * The request pipeline:
  *
  * ```
- * who asks?        401   by the header X-Api-Key
- * for what?        404   by the beginning of the path
- * too much?        429   counted by all gateways together (@ds/ratelimit)
- * known already?   200   from the route's cache (@ds/cache)
- * too busy?        503   the less important are turned away first (@ds/ratelimit)
- * the service            one of its processes answers (service.ts)
+ * authentication   401   by the X-Api-Key header
+ * routing          404   by path prefix
+ * rate limit       429   shared by all gateways (@ds/ratelimit)
+ * cache            200   per route (@ds/cache)
+ * load shedding    503   lowest priority first (@ds/ratelimit)
+ * proxying               to one backend of the service (service.ts)
  * ```
  */
 import { createHash, randomUUID } from 'node:crypto';
@@ -18,27 +18,27 @@ import { type NodeMiddleware, rateLimit } from '@ds/ratelimit/http';
 import { endToEnd } from './backend.ts';
 import type { Metrics, Outcome } from './metrics.ts';
 import { Problem, problemOf } from './problem.ts';
+import { readBody } from './read-body.ts';
 import { Route } from './route.ts';
 import type { Settings } from './settings.ts';
-import { wholeOf } from './read-body.ts';
 
 interface Caller {
   readonly name: string;
   readonly priority: Priority;
-  readonly limit: NodeMiddleware<Visit>;
+  readonly limit: NodeMiddleware<RoutedRequest>;
 }
 
-/** Who asks, and for what. */
-interface Known {
+/** The authenticated caller and matched route of a request. */
+interface RequestContext {
   readonly caller: Caller;
   readonly route: Route;
-  /** Path and query, without detours such as `/../`. */
+  /** Normalized path and query, without segments such as `/../`. */
   readonly path: string;
-  /** What the request has come to if it ends now. */
+  /** The outcome to record if the request ends now. */
   outcome: Outcome;
 }
 
-type Visit = IncomingMessage & Known;
+type RoutedRequest = IncomingMessage & RequestContext;
 
 const MAX_BODY_BYTES = 2 ** 20;
 
@@ -50,9 +50,9 @@ export interface GatewayOptions {
 }
 
 export class Gateway {
-  /** The longest path first. */
+  /** Sorted by descending path length, for longest-prefix matching. */
   readonly routes: readonly Route[];
-  /** By the hashes of their keys. */
+  /** Callers by key hash. */
   readonly #callers: ReadonlyMap<string, Caller>;
   readonly #metrics: Metrics;
 
@@ -61,7 +61,10 @@ export class Gateway {
     this.routes = routes.sort((a, b) => b.path.length - a.path.length);
     const limits = new Map(
       Object.entries(limiters).map(([plan, limiter]) => {
-        return [plan, rateLimit<Visit>(limiter, { name: plan, key: ({ caller }) => caller.name })];
+        return [
+          plan,
+          rateLimit<RoutedRequest>(limiter, { name: plan, key: ({ caller }) => caller.name }),
+        ];
       }),
     );
     this.#callers = new Map(
@@ -80,7 +83,7 @@ export class Gateway {
     request.headers['x-request-id'] = id;
     response.setHeader('X-Request-Id', id);
     try {
-      const visit: Visit = Object.assign(request, this.#recognize(request));
+      const visit: RoutedRequest = Object.assign(request, this.#recognize(request));
       const { caller, route } = visit;
       response.once('close', () => {
         const elapsedMs = performance.now() - beganAt;
@@ -95,50 +98,53 @@ export class Gateway {
     }
   };
 
-  #recognize({ headers, url }: IncomingMessage): Known {
+  #recognize({ headers, url }: IncomingMessage): RequestContext {
     const key = hashOf(String(headers['x-api-key'] ?? ''));
     const caller = this.#callers.get(key);
-    if (!caller) throw new Problem(401, 'the header X-Api-Key has no key that is known here');
-    if (!URL.canParse(url!, 'http://gateway')) throw new Problem(400, 'this is no address');
+    if (!caller) throw new Problem(401, 'the header X-Api-Key is missing or has an unknown key');
+    if (!URL.canParse(url!, 'http://gateway'))
+      throw new Problem(400, 'the request target is not a valid URL');
     const { pathname, search } = new URL(url!, 'http://gateway');
     const route = this.routes.find((each) => each.has(pathname));
-    if (!route) throw new Problem(404, `nothing is served under ${pathname}`);
+    if (!route) throw new Problem(404, `no route matches ${pathname}`);
     return { caller, route, path: pathname + search, outcome: 'limited' };
   }
 
-  async #answer(visit: Visit, response: ServerResponse): Promise<void> {
+  async #answer(visit: RoutedRequest, response: ServerResponse): Promise<void> {
     const { caller, route, method = 'GET', path, socket } = visit;
     const left = new AbortController();
     response.once('close', () => left.abort());
     try {
-      const body = await wholeOf(visit, MAX_BODY_BYTES);
+      const body = await readBody(visit, MAX_BODY_BYTES);
       visit.outcome = 'admitted';
-      // Some servers take `X_Caller` for `X-Caller`.
+      // Also drop `X_Caller`, which some servers treat as `X-Caller`.
       const { 'x-api-key': _, host: __, x_caller: ___, ...headers } = endToEnd(visit.headers);
-      // Not from `headers`: callers say there what to leave out, by `Connection`.
+      // Read the original headers, because a client can strip fields from `headers` through
+      // `Connection`.
       const { 'x-forwarded-for': before = [], 'x-request-id': id } = visit.headers;
       const forwarded = [before, socket.remoteAddress ?? []].flat().join(', ');
       const known = { 'x-caller': caller.name, 'x-forwarded-for': forwarded, 'x-request-id': id };
       const question = { method, path, headers: { ...headers, ...known }, body };
       const answer = await route.ask(question, { priority: caller.priority, signal: left.signal });
       if (answer.isCached) visit.outcome = 'cached';
-      // Services often repeat the id: that in a kept answer is of another request.
+      // Overwrite the id: services often echo it, and a cached response carries another request's
+      // id.
       response.writeHead(answer.status, { ...answer.headers, 'x-request-id': id });
       if (Buffer.isBuffer(answer.body)) response.end(answer.body);
       else await pipeline(answer.body, response);
     } catch (error) {
       const problem = problemOf(error);
       visit.outcome = problem.outcome;
-      // Half an answer cannot be taken back: the caller sees that it ends too early.
+      // Once headers are sent, the only way to signal an error is to abort the connection.
       if (response.headersSent) response.destroy();
       else problem.send(response);
-      // The rest of a body that is too large: the connection's next request comes behind it.
+      // Drain any unread body, so that the connection's next request can be parsed.
       visit.resume();
     }
   }
 }
 
-/** As the settings hold it. */
+/** Hashes an API key like `keyHash` in the settings. */
 function hashOf(key: string): string {
   return createHash('sha256').update(key).digest('hex');
 }

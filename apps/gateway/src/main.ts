@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** The gateway as a program. */
+/** Command-line entry point of the gateway. */
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { openGateway } from './open-gateway.ts';
@@ -7,11 +7,11 @@ import { readSettings } from './settings.ts';
 
 const HELP = `Usage: gateway NAME --settings FILE --services FILE --key-file FILE [--notice MS]
 
-  NAME         which of the gateways in the settings this is
+  NAME         this gateway's name in the settings
   --settings   gateways, plans, callers and routes
-  --services   the processes of each service; may change at any time
-  --key-file   the secret by which the gateways know each other
-  --notice     after SIGTERM, goes on for so long while it says that it is not ready (default: 0)
+  --services   the backends of each service; reloaded while running
+  --key-file   the shared secret that authenticates gateways to each other
+  --notice     after SIGTERM, keep serving for this many ms while /ready returns 503 (default: 0)
 `;
 
 try {
@@ -36,7 +36,7 @@ try {
     onProblem: (problem) => console.error(`${self}: ${problem}`),
   });
   console.log(`${self} is ready at ${gateway.url}`);
-  // For process managers such as PM2, which start it as a child with a channel.
+  // Signals readiness to process managers such as PM2, over their IPC channel.
   process.send?.('ready');
   for (const end of ['SIGTERM', 'SIGINT', 'disconnect']) {
     process.once(end, async () => {
@@ -46,6 +46,6 @@ try {
   }
 } catch (error) {
   console.error(`gateway: ${(error as Error).message}`);
-  // What was open by then would go on.
+  // Exit explicitly, because sockets opened so far would keep the process alive.
   process.exit(1);
 }

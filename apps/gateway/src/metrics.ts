@@ -1,9 +1,12 @@
-/** What became of the requests: for Prometheus, and for whoever draws a picture of it. */
+/** Request metrics, for Prometheus and for `/status`. */
 import { Counter, collectDefaultMetrics, Histogram, Registry } from 'prom-client';
 
 /**
- * `admitted`: a service answered. `cached`: no service had to. `limited`: the caller had used up
- * its limit. `shed`: others went first, and there was no time left. `broken`: the service failed.
+ * - `admitted`: a backend responded.
+ * - `cached`: served from the cache.
+ * - `limited`: the caller exceeded its rate limit.
+ * - `shed`: dropped because of overload.
+ * - `broken`: the service failed.
  */
 export type Outcome = 'admitted' | 'cached' | 'limited' | 'shed' | 'broken';
 
@@ -27,13 +30,13 @@ export class Metrics {
     collectDefaultMetrics({ register: this.#registry });
     this.#requests = new Counter({
       name: 'gateway_requests_total',
-      help: 'Requests by caller, route, and what became of them.',
+      help: 'Requests by caller, route and outcome.',
       labelNames: ['caller', 'route', 'outcome'],
       registers,
     });
     this.#seconds = new Histogram({
       name: 'gateway_request_seconds',
-      help: 'From the first line of a request to the end of its answer.',
+      help: 'Latency from the arrival of a request to the end of its response.',
       labelNames: ['route', 'outcome'],
       buckets: SECONDS,
       registers,

@@ -1,7 +1,7 @@
 /**
- * One gateway, assembled: a server for callers, and one for the inside, which nobody else should
- * reach. There the gateways meet, and whoever watches over them asks `/live`, `/ready`, `/metrics`
- * and `/status`, which is for pictures what `/metrics` is for Prometheus.
+ * Assembles a gateway with two servers: a public one for callers, and an internal one that must not
+ * be exposed. The internal server carries traffic between gateways, and serves `/live`, `/ready`,
+ * `/metrics` and `/status` (JSON, for dashboards).
  */
 import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -16,10 +16,10 @@ import { type Flow, Metrics } from './metrics.ts';
 import type { Settings } from './settings.ts';
 
 export interface OpenGatewayOptions {
-  /** Which of the gateways in the settings this is. */
+  /** This gateway's name in the settings. */
   readonly self: string;
   readonly settings: Settings;
-  /** Names the processes of each service: see discovery.ts. */
+  /** The file that lists each service's backends; see discovery.ts. */
   readonly servicesFile: string;
   /** The secret that the gateways share: 16 bytes or more. */
   readonly key: Uint8Array;
@@ -27,23 +27,23 @@ export interface OpenGatewayOptions {
 }
 
 export interface OpenGateway {
-  /** Where callers reach it. */
+  /** The public URL. */
   readonly url: string;
   /**
-   * Says that it is not ready, goes on for `noticeMs` until everybody has heard, then answers what
-   * is under way, and closes.
+   * Graceful shutdown: fails `/ready`, keeps serving for `noticeMs` so that load balancers notice,
+   * finishes requests in flight, and closes.
    */
   drain(noticeMs: number): Promise<void>;
 }
 
-/** What `GET /status` answers. */
+/** The response of `GET /status`. */
 export interface GatewayStatus {
   readonly flows: readonly Flow[];
-  /** By route, the breakers of the processes behind it. */
+  /** Circuit states by route and backend. */
   readonly breakers: Readonly<Record<string, Readonly<Record<string, CircuitState>>>>;
 }
 
-/** Whoever still reads an answer when a gateway closes has so long to finish. */
+/** Time that responses in flight get to finish during shutdown. */
 const GRACE_MS = 10_000;
 
 export async function openGateway(options: OpenGatewayOptions): Promise<OpenGateway> {
@@ -72,7 +72,7 @@ export async function openGateway(options: OpenGatewayOptions): Promise<OpenGate
     onProblem: ({ message }) => onProblem(message),
   });
 
-  // Whoever owns a caller by this ring counts its requests for all gateways.
+  // The ring assigns each caller to the gateway that holds its token bucket.
   const ring = new HashRing({ epoch: 1, nodes: Object.keys(gateways) });
   const limiters = mapValues(plans, ({ priority: _, ...limit }, name) => {
     return new DistributedLimiter({
@@ -134,12 +134,12 @@ function listen(server: Server, address: string): Promise<void> {
 
 async function close(server: Server): Promise<void> {
   const closed = new Promise((resolve) => server.close(resolve));
-  // Connections are kept after an answer, in case there is another question.
+  // Keep-alive connections stay open after their response, so close them as they become idle.
   const idle = setInterval(() => server.closeIdleConnections(), 50);
-  const patience = setTimeout(() => server.closeAllConnections(), GRACE_MS);
+  const graceTimer = setTimeout(() => server.closeAllConnections(), GRACE_MS);
   await closed;
   clearInterval(idle);
-  clearTimeout(patience);
+  clearTimeout(graceTimer);
 }
 
 function mapValues<From, To>(

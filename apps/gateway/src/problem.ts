@@ -1,4 +1,4 @@
-/** What a request is answered with that is not served (RFC 9457). */
+/** An error response in the problem details format (RFC 9457). */
 import { type ServerResponse, STATUS_CODES } from 'node:http';
 import { RateLimitError } from '@ds/ratelimit';
 import { ResilienceError } from '@ds/resilience';
@@ -23,11 +23,11 @@ export class Problem extends Error {
   }
 }
 
-/** Callers learn what to do, and not what the inside looks like. */
+/** Maps an error to a response that reveals no internal details. */
 export function problemOf(error: unknown): Problem {
   if (error instanceof Problem) return error;
   if (error instanceof RateLimitError) {
-    return new Problem(503, 'the service is busy, and others go first', 'shed');
+    return new Problem(503, 'the service is overloaded; retry later', 'shed');
   }
   if (error instanceof ResilienceError) return new Problem(503, 'the service is down', 'broken');
   if ((error as Error).name === 'TimeoutError') {

@@ -1,23 +1,23 @@
-/** A part of the interface: the service behind it, its places, and the answers that are kept. */
+/** One route: its service, its concurrency limit and its response cache. */
 import type { Readable } from 'node:stream';
 import { Cache } from '@ds/cache';
 import { ConcurrencyLimiter, type Priority, RateLimitError } from '@ds/ratelimit';
-import { endToEnd, type Question } from './backend.ts';
+import { type BackendRequest, endToEnd } from './backend.ts';
+import { readBody } from './read-body.ts';
 import { Service } from './service.ts';
 import type { RouteSettings } from './settings.ts';
-import { wholeOf } from './read-body.ts';
 
-export interface Answer {
+export interface RouteResponse {
   readonly status: number;
   readonly headers: NodeJS.Dict<string | string[]>;
   readonly body: Buffer | Readable;
   readonly isCached?: boolean;
 }
 
-type Loaded = Answer & { readonly body: Readable };
-type Kept = Answer & { readonly body: Buffer };
-/** By path and query; undefined for an answer that may not be kept. */
-type Answers = Cache<string, Kept | undefined>;
+type Loaded = RouteResponse & { readonly body: Readable };
+type CachedResponse = RouteResponse & { readonly body: Buffer };
+/** Responses by path and query. `undefined` marks an uncacheable response. */
+type Answers = Cache<string, CachedResponse | undefined>;
 
 export interface AskOptions {
   readonly priority: Priority;
@@ -25,13 +25,13 @@ export interface AskOptions {
 }
 
 const CACHE_BYTES = 64 * 2 ** 20;
-/** While a service fails, its last answers stand in for it. */
+/** How long an expired response may be served while its service fails. */
 const STALE_MS = 60_000;
 
 const ORDER: readonly Priority[] = ['high', 'normal', 'low'];
 
-/** Told to all who wait for an answer when the one who had asked for it was turned away. */
-class TurnedAway extends Error {
+/** Passed to all coalesced requests when the request that led the load was shed. */
+class ShedError extends Error {
   readonly priority: Priority;
 
   constructor(priority: Priority, cause: RateLimitError) {
@@ -44,7 +44,7 @@ export class Route {
   readonly path: string;
   readonly serviceName: string;
   readonly service: Service;
-  readonly #places: ConcurrencyLimiter;
+  readonly #concurrency: ConcurrencyLimiter;
   readonly #cache: Answers | undefined;
 
   constructor(
@@ -54,9 +54,9 @@ export class Route {
     this.path = path;
     this.serviceName = service;
     this.service = new Service({ maxConcurrent, timeoutMs });
-    // With each process that goes, fewer requests are let through, the important ones first.
+    // The limit scales with the number of backends, so a failure sheds low-priority requests first.
     const limit = (): number => maxConcurrent * Math.max(1, this.service.size);
-    this.#places = new ConcurrencyLimiter({ limit });
+    this.#concurrency = new ConcurrencyLimiter({ limit });
     if (cacheMs !== undefined) {
       this.#cache = new Cache({
         maxWeight: CACHE_BYTES,
@@ -67,41 +67,45 @@ export class Route {
     }
   }
 
-  /** Whether a path is this route's own, or below it. `/a` has `/a/b`, and not `/ab`. */
+  /** Whether the path is at or below this route: `/a` matches `/a/b` but not `/ab`. */
   has(path: string): boolean {
     return `${path}/`.startsWith(this.path.endsWith('/') ? this.path : `${this.path}/`);
   }
 
-  /** Rejects when the service is too busy, or does not answer. */
-  async ask(question: Question, options: AskOptions): Promise<Answer> {
+  /** Rejects if the service is overloaded or fails. */
+  async ask(question: BackendRequest, options: AskOptions): Promise<RouteResponse> {
     const isKept = question.method === 'GET' && question.body.length === 0;
     if (!this.#cache || !isKept) return this.#load(question, options);
-    // What all callers are to get must not depend on one of them.
+    // Drop the caller's headers, because a shared response must not depend on one caller.
     const headers = { 'x-request-id': question.headers['x-request-id'] };
     try {
       return await this.#share(this.#cache, { ...question, headers }, options);
     } catch (error) {
-      if (!(error instanceof TurnedAway)) throw error;
+      if (!(error instanceof ShedError)) throw error;
       const isMoreImportant = ORDER.indexOf(options.priority) < ORDER.indexOf(error.priority);
       if (isMoreImportant) return this.ask(question, options);
       throw error.cause;
     }
   }
 
-  /** One request for all who ask meanwhile, if the service lets its answer be kept. */
-  async #share(cache: Answers, question: Question, options: AskOptions): Promise<Answer> {
-    let own: Answer | undefined;
+  /** Coalesces concurrent requests into one, provided that the response is cacheable. */
+  async #share(
+    cache: Answers,
+    question: BackendRequest,
+    options: AskOptions,
+  ): Promise<RouteResponse> {
+    let own: RouteResponse | undefined;
     const kept = await cache.fetch(
       question.path,
       async (_, { signal, keep }) => {
         const answer = await this.#load(question, { ...options, signal }).catch((error) => {
-          throw error instanceof RateLimitError ? new TurnedAway(options.priority, error) : error;
+          throw error instanceof RateLimitError ? new ShedError(options.priority, error) : error;
         });
-        if (answer.status < 500 && isForOne(answer)) {
+        if (answer.status < 500 && isUncacheable(answer)) {
           own = answer;
           return undefined;
         }
-        const whole = await this.#whole(answer);
+        const whole = await this.#buffer(answer);
         if (whole.status !== 200) keep({ ttlMs: 1 });
         own = whole;
         return whole;
@@ -112,19 +116,21 @@ export class Route {
     return kept ? { ...kept, isCached: true } : this.#load(question, options);
   }
 
-  /** Without its cookies, since these are for one caller. */
-  async #whole({ status, headers, body }: Loaded): Promise<Kept> {
+  /** Buffers a response for the cache, without its cookies, which belong to one caller. */
+  async #buffer({ status, headers, body }: Loaded): Promise<CachedResponse> {
     const { 'set-cookie': _cookie, ...forAll } = headers;
-    const whole = await wholeOf(body, CACHE_BYTES).catch((cause) => {
+    const whole = await readBody(body, CACHE_BYTES).catch((cause) => {
       body.destroy();
-      throw new Error(`${this.serviceName} gave no answer that can be kept`, { cause });
+      throw new Error(`the response of ${this.serviceName} could not be read for caching`, {
+        cause,
+      });
     });
     if (status >= 500) throw new Error(`${this.serviceName} answered ${status}`);
     return { status, headers: forAll, body: whole };
   }
 
-  async #load(question: Question, options: AskOptions): Promise<Loaded> {
-    const answer = await this.#places.run(
+  async #load(question: BackendRequest, options: AskOptions): Promise<Loaded> {
+    const answer = await this.#concurrency.run(
       () => this.service.ask(question, options.signal),
       options,
     );
@@ -132,7 +138,7 @@ export class Route {
   }
 }
 
-/** Whether the service forbids to give an answer to anybody else, or to give it again unasked. */
-function isForOne({ headers }: Answer): boolean {
+/** Whether `Cache-Control` forbids sharing the response or reusing it without revalidation. */
+function isUncacheable({ headers }: RouteResponse): boolean {
   return /\b(no-store|no-cache|private)\b/i.test(String(headers['cache-control']));
 }

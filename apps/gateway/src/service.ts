@@ -1,14 +1,13 @@
 /**
- * A service that runs as several processes, any of which may be slow, sick or gone.
+ * Load-balances over the backends of a service, any of which may be slow, failing or down.
  *
  * ```
- * retries, at most a tenth of all calls
- *   └─ the process with the least to do
- *        └─ its breaker ( time limit ( at most so many at once ( the request )))
+ * retries, with a budget of 10% of calls
+ *   └─ the backend with the fewest outstanding requests
+ *        └─ its breaker ( timeout ( bulkhead ( request )))
  * ```
  *
- * A request is repeated elsewhere when that is safe: it was not sent, or asks for nothing to be
- * changed.
+ * A request is retried only if it was never sent or its method is idempotent.
  */
 import type { IncomingMessage } from 'node:http';
 import { LeastOutstanding } from '@ds/hashring';
@@ -21,13 +20,13 @@ import {
   resilient,
   retry,
 } from '@ds/resilience';
-import { ask, type Question, wasNotSent } from './backend.ts';
+import { ask, type BackendRequest, wasNotSent } from './backend.ts';
 import { Problem } from './problem.ts';
 
 export interface ServiceOptions {
-  /** For each attempt. */
+  /** Timeout per attempt. */
   readonly timeoutMs: number;
-  /** Requests at a time to one process. */
+  /** Maximum concurrent requests per backend. */
   readonly maxConcurrent: number;
 }
 
@@ -44,12 +43,12 @@ export class Service {
     this.#options = options;
   }
 
-  /** How many processes it has. */
+  /** Number of backends. */
   get size(): number {
     return this.#calls.size;
   }
 
-  /** Goes on with these processes. Of those that stay it remembers how they did. */
+  /** Replaces the set of backends. Those that remain keep their breaker state. */
   update(backends: readonly string[]): void {
     const before = this.#calls;
     this.#calls = new Map(backends.map((each) => [each, before.get(each) ?? this.#protect()]));
@@ -59,8 +58,8 @@ export class Service {
     else this.#balancer = new LeastOutstanding(members);
   }
 
-  /** The answer of one of them, as soon as it begins. Rejects when none answers. */
-  ask(question: Question, signal: AbortSignal): Promise<IncomingMessage> {
+  /** Resolves when a backend's response starts. Rejects if all attempts fail. */
+  ask(question: BackendRequest, signal: AbortSignal): Promise<IncomingMessage> {
     const retryable = (error: unknown): boolean =>
       SAFE.has(question.method) || wasNotSent(error) || error instanceof ResilienceError;
     const plan = { attempts: ATTEMPTS, backoff: { initialMs: 10 }, budget: this.#budget };
@@ -69,12 +68,12 @@ export class Service {
     return retry(once, { ...plan, retryable, signal });
   }
 
-  /** The breaker of each process. */
+  /** The circuit state of each backend. */
   status(): Readonly<Record<string, CircuitState>> {
     return Object.fromEntries([...this.#calls].map(([id, { breaker }]) => [id, breaker!.state]));
   }
 
-  async #askOne(question: Question, signal: AbortSignal): Promise<IncomingMessage> {
+  async #askOne(question: BackendRequest, signal: AbortSignal): Promise<IncomingMessage> {
     if (!this.#balancer) throw new Problem(503, 'the service has no process', 'broken');
     const { node, end } = this.#balancer.begin();
     try {
@@ -90,7 +89,7 @@ export class Service {
 
   #protect(): Resilient {
     const { timeoutMs, maxConcurrent } = this.#options;
-    // Others may have to take over what a process had: so it waits, and is not refused.
+    // Allow a queue, so that a backend can absorb the requests of one that failed.
     const bulkhead = { maxConcurrent, maxQueue: maxConcurrent };
     return resilient({ timeoutMs, ...bulkhead, breaker: { openMs: 1_000 } });
   }

@@ -1,4 +1,4 @@
-/** What the gateways are told, by one file for all of them. */
+/** The settings file, which all gateways share. */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import {
@@ -18,50 +18,50 @@ export interface Settings {
   readonly gateways: Readonly<Record<string, Addresses>>;
   readonly plans: Readonly<Record<string, Plan>>;
   readonly callers: Readonly<Record<string, Caller>>;
-  /** By the beginning of their paths; the longest that fits counts. */
+  /** Routes by path prefix. The longest match wins. */
   readonly routes: Readonly<Record<string, RouteSettings>>;
 }
 
 /** Both are `host:port`. */
 export interface Addresses {
-  /** For callers. */
+  /** The public address, for callers. */
   readonly listen: string;
-  /** For the other gateways, for health checks and metrics: out of reach of callers. */
+  /** For other gateways, health checks and metrics. Callers must not be able to reach it. */
   readonly internal: string;
 }
 
-/** What a caller may ask for, over all gateways together. */
+/** A caller's rate limit, across all gateways. */
 export interface Plan {
   readonly limit: number;
   readonly per: Period;
-  /** How much of it at one moment. @default limit */
+  /** The largest burst. @default limit */
   readonly burst?: number;
-  /** Who is turned away first when a service is busy. @default 'normal' */
+  /** Lower priorities are shed first when a service is overloaded. @default 'normal' */
   readonly priority?: Priority;
 }
 
 export interface Caller {
   readonly plan: string;
-  /** SHA-256 of the caller's key, in hexadecimal: whoever reads this file cannot call. */
+  /** Hexadecimal SHA-256 of the caller's API key, so that the file reveals no keys. */
   readonly keyHash: string;
 }
 
 export interface RouteSettings {
-  /** Its name in the file of services. */
+  /** The service's name in the services file. */
   readonly service: string;
   /**
-   * Keeps answers to GET for so long, except those of which the service says `no-store`, `no-cache`
-   * or `private`. They have to be the same for all callers, and to have 64 MiB at most.
-   * @default they are not kept
+   * TTL for responses to GET, except those marked `no-store`, `no-cache` or `private`. They must be
+   * the same for all callers, and at most 64 MiB.
+   * @default no caching
    */
   readonly cacheMs?: number;
-  /** Requests at a time to each process of the service, from each gateway. @default 100 */
+  /** Maximum concurrent requests per backend and gateway. @default 100 */
   readonly maxConcurrent?: number;
-  /** For each attempt. @default 2_000 */
+  /** Timeout per attempt. @default 2_000 */
   readonly timeoutMs?: number;
 }
 
-/** What `sha256sum` says when the variable with the key was empty. */
+/** The hash of an empty key, which results from hashing an unset shell variable. */
 const OF_NO_KEY = createHash('sha256').digest('hex');
 
 const NAMED = required(recordOf(validator('an object', (value) => Object(value) === value)));
@@ -90,7 +90,7 @@ const ROUTE: Fields<RouteSettings> = {
   timeoutMs: positive,
 };
 
-/** @throws {Error} one sentence that names the file, and what is wrong in it */
+/** @throws {Error} with the file name and the invalid setting */
 export function readSettings(file: string): Settings {
   const text = readFileSync(file, 'utf8');
   try {
@@ -108,22 +108,22 @@ function checkSettings(settings: Settings): void {
   checkEach('plan', settings.plans, PLAN);
   checkEach('caller', settings.callers, CALLER);
   checkEach('route', settings.routes, ROUTE);
-  const byKey = new Map<string, string>([[OF_NO_KEY, 'whoever sends no key']]);
+  const byKey = new Map<string, string>([[OF_NO_KEY, 'the empty key']]);
   for (const [caller, { plan, keyHash }] of Object.entries(settings.callers)) {
     if (!Object.hasOwn(settings.plans, plan)) {
       throw new RangeError(`caller '${caller}': there is no plan '${plan}'`);
     }
-    // Services get it in a header.
+    // The name is sent to services in a header.
     if (!/^[!-~]+$/.test(caller))
-      throw new RangeError(`caller '${caller}': its name has to be ASCII`);
+      throw new RangeError(`caller '${caller}': its name must be printable ASCII without spaces`);
     const other = byKey.get(keyHash);
     if (other) throw new RangeError(`caller '${caller}' has the same keyHash as ${other}`);
     byKey.set(keyHash, `'${caller}'`);
   }
   for (const path of Object.keys(settings.routes)) {
-    // As it arrives, or no request would ever fit.
+    // Requests are matched after normalization, so an unnormalized route would never match.
     const { pathname } = new URL(path, 'http://gateway');
-    if (path !== pathname) throw new RangeError(`route '${path}' has to be written '${pathname}'`);
+    if (path !== pathname) throw new RangeError(`route '${path}' must be written '${pathname}'`);
   }
 }
 

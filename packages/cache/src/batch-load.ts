@@ -1,33 +1,31 @@
 /**
- * Makes one call for many keys out of a loader that is asked for one key at a time.
+ * Adapts a batch loader to the single-key loader interface.
  *
- * All keys asked for in the same turn go into one call. The call is aborted when nobody waits for
- * any of its keys any more.
+ * Keys requested in the same microtask go into one call. The call is aborted once none of its keys
+ * has a waiting caller.
  */
-import type { Loader } from './cache.ts';
+import type { Loader } from './loader.ts';
 
 export type BatchLoader<K, V> = (
   keys: readonly K[],
   signal: AbortSignal,
 ) => Promise<ReadonlyMap<K, V>>;
 
-/** What a batch does not have loads as `undefined`. */
+/** A key that is absent from the batch result loads as `undefined`. */
 export function batched<K, V>(load: BatchLoader<K, V>): Loader<K, V | undefined> {
-  /** The batch that still takes keys. */
+  /** The batch that is still accepting keys. */
   let open: Batch<K, V> | undefined;
   const begin = (): Batch<K, V> => {
     const [keys, controller]: [K[], AbortController] = [[], new AbortController()];
     const run = async (): Promise<ReadonlyMap<K, V>> => {
-      // After a turn of promises all keys have been asked for.
+      // Yield one microtask, so that all keys of this batch have been requested.
       await undefined;
       open = undefined;
       const values = await load(keys, controller.signal);
       if (typeof values?.get !== 'function') {
-        throw new TypeError(
-          'Cache.fetchMany: load has to return a Map of the values by their keys',
-        );
+        throw new TypeError('Cache.fetchMany: load must return a Map from keys to values');
       }
-      for (const key of keys) refuseOtherType(key, values);
+      for (const key of keys) assertSameKeyType(key, values);
       return values;
     };
     return { keys, controller, waiting: 0, values: run() };
@@ -53,14 +51,17 @@ interface Batch<K, V> {
   readonly values: Promise<ReadonlyMap<K, V>>;
 }
 
-/** Ids are often text in a request and numbers in the database: then nothing would be found. */
-function refuseOtherType<K, V>(key: K, values: ReadonlyMap<K, V>): void {
+/**
+ * Detects ids that are strings in the request and numbers in the result, or the reverse. Every
+ * lookup would miss.
+ */
+function assertSameKeyType<K, V>(key: K, values: ReadonlyMap<K, V>): void {
   const isId = typeof key === 'number' || (typeof key === 'string' && key !== '');
   if (!isId || values.get(key) !== undefined) return;
   const other = typeof key === 'string' ? Number(key) : String(key);
   if (values.get(other as K) === undefined) return;
   const [asked, got] = [typeof key, typeof other];
   throw new TypeError(
-    `Cache.fetchMany: load was asked for the ${asked} ${key}, and has returned the ${got} ${key}`,
+    `Cache.fetchMany: load was called with the ${asked} ${key}, but returned the ${got} ${key}`,
   );
 }

@@ -1,15 +1,16 @@
 #!/usr/bin/env node
-/** `npx @ds/cache simulate REQUESTS`: what each policy would have made of one's own requests. */
+/** `npx @ds/cache simulate REQUESTS`: replays a request trace through every eviction policy. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { curves, picture, report } from './simulation-report.ts';
 
 const USAGE = `usage: ds-cache simulate REQUESTS --capacity N [--svg FILE]
 
-Reads the file REQUESTS ("-" for standard input), one key a line in the order in which they were
-asked for, and prints the hit rate of each policy with a quarter of N entries up to four times N.
-"belady" is the best that anybody could do who knew the future.
-  --svg FILE  draws the same as curves`;
+Replays the trace in the file REQUESTS (one key per line; "-" for standard input) and prints
+the hit rate of each eviction policy at capacities from N/4 to 4N entries. "belady" is the
+offline optimum.
+
+  --svg FILE  also plot the hit rates to FILE`;
 
 try {
   run(process.argv.slice(2));
@@ -33,7 +34,7 @@ function run(args: readonly string[]): void {
   if (command !== 'simulate' || file === undefined || more.length > 0) throw new Error(USAGE);
   if (!Number.isSafeInteger(capacity) || capacity < 1) {
     const got = values.capacity === undefined ? 'it is missing' : `got "${values.capacity}"`;
-    throw new Error(`--capacity has to be a whole number of at least 1: ${got}`);
+    throw new Error(`--capacity must be an integer of at least 1: ${got}`);
   }
   const requests = readFileSync(file === '-' ? 0 : file, 'utf8').split(/\r?\n/);
   if (requests.at(-1) === '') requests.pop();
@@ -43,6 +44,6 @@ function run(args: readonly string[]): void {
   console.log(report(requests, rates));
   if (values.svg !== undefined) {
     writeFileSync(values.svg, picture(rates));
-    console.log(`\ndrawn in ${values.svg}`);
+    console.log(`\nplot written to ${values.svg}`);
   }
 }

@@ -1,25 +1,24 @@
 /**
- * A bounded cache in this process.
+ * A bounded in-process cache.
  *
- * No timer runs for an entry: whoever reads an entry looks at its time, and whoever writes looks at
- * others, too, so that what has expired does not stay for long.
+ * Expiry is lazy and needs no per-entry timer: a read checks its own entry, and writes sweep other
+ * entries so that expired ones are reclaimed soon.
  *
  * Invariants:
- *  - There are never more entries, nor more weight, than the options say.
- *  - What was deleted is never served again, not even by a load that had begun before.
- *  - A value whose time is up is served only by `fetch`, and only as the two `stale` options allow.
+ * - The entry count and total weight never exceed their limits.
+ * - A deleted value is never served again, even by a load that started before the deletion.
+ * - Only `fetch` serves expired values, and only within the two `stale` options.
  *
- * Cost: O(1) for everything but `clear` and tags. The clock is read once in a while: see time.ts.
+ * Cost: O(1) except for `clear` and tag operations. Clock readings are cached: see cached-clock.ts.
  */
 
 import { systemClock } from '@ds/clock';
 import { argument, callable, checkOptions, deepFreeze, type Fields, text } from '@ds/internal';
 import { type BatchLoader, batched } from './batch-load.ts';
-import type { CacheStatus } from './cache-status.ts';
+import { CachedClock, MAX_READS_PER_SAMPLE } from './cached-clock.ts';
 import { loadFailed } from './diagnostics.ts';
-import { Durations } from './latency-histogram.ts';
-import { isDueEarly } from './early-refresh.ts';
-import { Entries } from './entries.ts';
+import { Entries, type RemovalCause } from './entries.ts';
+import { LatencyHistogram } from './latency-histogram.ts';
 import {
   ENTRY_FIELDS,
   type EntryOptions,
@@ -32,39 +31,59 @@ import {
   type LoadContext,
   type Loader,
 } from './loader.ts';
-import { type Load, Loads } from './single-flight.ts';
 import { CACHE_FIELDS, type CacheOptions } from './options.ts';
-import { MOST_ANSWERS, Time } from './cached-clock.ts';
+import { InFlightLoads, type Load } from './single-flight.ts';
 
-export type { CacheStatus, EntryOptions, FetchOptions, LoadContext, Loader };
+export type { EntryOptions, FetchOptions, LoadContext, Loader };
+
+export interface CacheStatus {
+  readonly entries: number;
+  readonly weight: number;
+  readonly hits: number;
+  readonly misses: number;
+  /** Number of `fetch` calls that returned an expired value. */
+  readonly staleHits: number;
+  readonly loads: number;
+  readonly failedLoads: number;
+  readonly loading: number;
+  /** Load latency in ms, as a moving average over about ten loads. */
+  readonly meanLoadMs: number;
+  /** Percentiles of the load latency in ms. They overestimate by up to 19%. */
+  readonly p50LoadMs: number;
+  readonly p99LoadMs: number;
+  readonly removals: Readonly<Record<RemovalCause, number>>;
+}
 
 const NEVER = Number.POSITIVE_INFINITY;
 const SWEPT = 1_000;
 const SWEEP_EVERY_MS = 1;
-/** Entries that live this long may lose what their value took to make, which saves time. */
+/**
+ * From this TTL on, a write reuses the cached clock reading. That is faster, but may shorten the
+ * TTL by the time spent computing the value.
+ */
 const LONG_TTL_MS = 10_000;
 
 export class Cache<K, V> {
   readonly #entries: Entries<K, V>;
-  readonly #loads: Loads<K, V>;
-  readonly #time: Time;
+  readonly #loads: InFlightLoads<K, V>;
+  readonly #time: CachedClock;
   readonly #options: CacheOptions<K, V>;
   readonly #random: () => number;
   readonly #ttlMs: number;
-  /** Whether each read begins the time of its entry anew. */
+  /** Whether each read restarts the entry's TTL. */
   readonly #slides: boolean;
-  /** How long each entry lives in all; only for options that go by it. */
+  /** Full TTL of each entry. Allocated only for `sliding` and `refreshAheadMs`. */
   readonly #lifetimes: number[] | undefined;
-  /** How long a value is kept after its time, in ms. */
+  /** How long an expired value is retained for stale reads, in ms. */
   readonly #graceMs: number;
-  /** Neither weights nor listeners, and one time for all. */
+  /** Whether `set` can take the fast path: no weights, no listener, and one TTL for all entries. */
   readonly #isPlain: boolean;
   #hits = 0;
   #misses = 0;
   #staleHits = 0;
   #started = 0;
   #failed = 0;
-  readonly #durations = new Durations();
+  readonly #durations = new LatencyHistogram();
   #hand = 0;
   #sweptAtMs = -NEVER;
 
@@ -73,16 +92,16 @@ export class Cache<K, V> {
     const given = checkOptions('Cache', options, fields);
     const { maxEntries = NEVER, maxWeight = NEVER, random = Math.random, onRemove } = given;
     if (maxEntries === NEVER && maxWeight === NEVER) {
-      throw new TypeError('Cache needs a bound: give maxEntries, or maxWeight and weigh');
+      throw new TypeError('Cache must have a bound: pass maxEntries, or maxWeight and weigh');
     }
     if ((maxWeight === NEVER) !== (given.weigh === undefined)) {
-      throw new TypeError('Cache: maxWeight and weigh go together');
+      throw new TypeError('Cache: maxWeight and weigh must be passed together');
     }
     const { clock = systemClock, policy = 'adaptive', loadTimeoutMs = 30_000 } = given;
     this.#options = given;
     this.#entries = new Entries({ maxEntries, maxWeight, policy, random, onRemove });
-    this.#loads = new Loads(clock, loadTimeoutMs);
-    this.#time = new Time(clock);
+    this.#loads = new InFlightLoads(clock, loadTimeoutMs);
+    this.#time = new CachedClock(clock);
     this.#random = random;
     this.#ttlMs = given.ttlMs ?? NEVER;
     const { weigh, sliding = false, ttlJitter = 0 } = given;
@@ -90,11 +109,11 @@ export class Cache<K, V> {
     if (sliding || given.refreshAheadMs) this.#lifetimes = [];
     const isPlain = (weigh ?? onRemove ?? this.#lifetimes) === undefined && ttlJitter === 0;
     this.#isPlain = isPlain && !given.freeze;
-    if (this.#ttlMs !== NEVER) this.#entries.keepTimes();
+    if (this.#ttlMs !== NEVER) this.#entries.enableExpiry();
     this.#graceMs = Math.max(given.staleWhileRevalidateMs ?? 0, given.staleIfErrorMs ?? 0);
   }
 
-  /** How many entries there are; some may have expired and not been noticed yet. */
+  /** Number of entries, including expired ones that have not been removed yet. */
   get size(): number {
     return this.#entries.size;
   }
@@ -107,23 +126,23 @@ export class Cache<K, V> {
     }
     if (this.#slides) this.#slide(slot);
     this.#hits += 1;
-    if (this.#hits % MOST_ANSWERS === 0) this.#time.renew();
+    if (this.#hits % MAX_READS_PER_SAMPLE === 0) this.#time.invalidate();
     entries.touch(slot);
     return entries.valueAt(slot);
   }
 
-  /** Also removes what nobody may be served any more. */
+  /** Counts a miss, and removes the entry if it is too old even for a stale read. */
   #miss(slot: number): undefined {
     this.#misses += 1;
-    if (this.#ttlMs < LONG_TTL_MS) this.#time.renew();
+    if (this.#ttlMs < LONG_TTL_MS) this.#time.invalidate();
     if (slot < 0) return;
     this.#removeIfExpired(slot, this.#time.now());
-    this.#entries.tell();
+    this.#entries.flushRemovalCallbacks();
   }
 
   /**
-   * Keeps `value` under `key`.
-   * @returns whether it was kept: `false` when it weighs more than the whole cache may
+   * Stores `value` under `key`.
+   * @returns whether it was stored: `false` if it weighs more than `maxWeight`
    */
   set(key: K, value: V, options?: EntryOptions): boolean {
     if (
@@ -131,7 +150,7 @@ export class Cache<K, V> {
       options === undefined &&
       this.#loads.size + this.#entries.tags.size === 0
     ) {
-      // Nearly all writes end here, so here is nothing that some caches do not need.
+      // Fast path for nearly all writes. It skips every optional feature.
       if (!this.#entries.timed) {
         this.#entries.put(key, value);
       } else {
@@ -141,94 +160,92 @@ export class Cache<K, V> {
       return true;
     }
     if (options !== undefined) checkOptions('Cache.set', options, ENTRY_FIELDS);
-    if (this.#loads.size > 0) this.#loads.outdate(key);
+    if (this.#loads.size > 0) this.#loads.invalidate(key);
     const kept = this.#store(key, value, options);
-    this.#entries.tell();
+    this.#entries.flushRemovalCallbacks();
     return kept;
   }
 
-  /** Whether `get` would find the key; a look that does not count as use. */
+  /** Whether `get` would find the key. Does not count as an access. */
   has(key: K): boolean {
     return this.remainingMs(key) > 0;
   }
 
-  /** As `get`, but does not count as use. */
+  /** Like `get`, but does not count as an access. */
   peek(key: K): V | undefined {
     return this.has(key) ? this.#entries.valueAt(this.#entries.index.find(key)) : undefined;
   }
 
-  /** How long the key is still served, in ms; `Infinity` without a time, 0 when it is not there. */
+  /** Remaining TTL in ms: `Infinity` for an entry without a TTL, 0 for a missing key. */
   remainingMs(key: K): number {
     const slot = this.#entries.index.find(key);
     const remainingMs = slot < 0 ? 0 : this.#remaining(slot);
     if (remainingMs > 0) return remainingMs;
-    this.#time.renew();
+    this.#time.invalidate();
     return 0;
   }
 
-  /**
-   * The key is never served again, nor what is being loaded for it. Returns whether it was there.
-   */
+  /** Removes the key and invalidates any load in flight for it. Returns whether it was present. */
   delete(key: K): boolean {
-    this.#loads.outdate(key);
+    this.#loads.invalidate(key);
     const slot = this.#entries.index.find(key);
     if (slot < 0) return false;
     const wasFresh = this.#remaining(slot) > 0;
     this.#entries.remove(slot, 'deleted');
-    this.#entries.tell();
+    this.#entries.flushRemovalCallbacks();
     return wasFresh;
   }
 
   /**
-   * The key's time is up now: the next `fetch` loads anew. Unlike after `delete`, the old value may
-   * still be served as `staleWhileRevalidateMs` and `staleIfErrorMs` allow.
+   * Expires the key now, so that the next `fetch` reloads it. Unlike after `delete`, the old value
+   * may still be served within `staleWhileRevalidateMs` and `staleIfErrorMs`.
    */
   expire(key: K): boolean {
-    this.#loads.outdate(key);
+    this.#loads.invalidate(key);
     const slot = this.#entries.index.find(key);
     if (slot < 0 || this.#remaining(slot) <= 0) return false;
-    this.#entries.keepTimes();
+    this.#entries.enableExpiry();
     this.#entries.setExpiry(slot, this.#time.now());
     return true;
   }
 
-  /** {@link delete} for every entry with this tag. Returns how many there were. */
+  /** Calls {@link delete} on every entry with this tag. Returns their number. */
   deleteTag(tag: string): number {
     argument('Cache.deleteTag: the tag', tag, text);
-    this.#loads.outdateTag(tag);
+    this.#loads.invalidateTag(tag);
     const slots = this.#entries.tags.slotsOf(tag);
     for (const slot of slots) {
-      this.#loads.outdate(this.#entries.index.keyAt(slot));
+      this.#loads.invalidate(this.#entries.index.keyAt(slot));
       this.#entries.remove(slot, 'deleted');
     }
-    this.#entries.tell();
+    this.#entries.flushRemovalCallbacks();
     return slots.length;
   }
 
-  /** {@link expire} for every entry with this tag. Returns how many there were. */
+  /** Calls {@link expire} on every entry with this tag. Returns their number. */
   expireTag(tag: string): number {
     argument('Cache.expireTag: the tag', tag, text);
-    this.#loads.outdateTag(tag);
-    this.#entries.keepTimes();
+    this.#loads.invalidateTag(tag);
+    this.#entries.enableExpiry();
     const slots = this.#entries.tags.slotsOf(tag);
     for (const slot of slots) {
-      this.#loads.outdate(this.#entries.index.keyAt(slot));
+      this.#loads.invalidate(this.#entries.index.keyAt(slot));
       this.#entries.setExpiry(slot, Math.min(this.#time.now(), this.#entries.expiresAt(slot)));
     }
     return slots.length;
   }
 
-  /** {@link delete} for all. */
+  /** Deletes all entries and invalidates all loads in flight. */
   clear(): void {
-    this.#loads.outdateAll();
+    this.#loads.invalidateAll();
     const { index } = this.#entries;
     for (let slot = 0; slot < index.places; slot += 1) {
       if (index.has(slot)) this.#entries.remove(slot, 'deleted');
     }
-    this.#entries.tell();
+    this.#entries.flushRemovalCallbacks();
   }
 
-  /** The entries that `get` would find, in no order that means anything. */
+  /** Iterates over the unexpired entries, in unspecified order. */
   *entries(): Generator<[K, V], void, undefined> {
     const { index } = this.#entries;
     for (let slot = 0; slot < index.places; slot += 1) {
@@ -242,9 +259,9 @@ export class Cache<K, V> {
   }
 
   /**
-   * The value of `key`, loaded by `load` if it is not here. However many ask at once, one load
-   * runs, and its result is kept under the tags of all of them, for the shortest `ttlMs` that any
-   * of them gave. Rejects with the loader's error, or with the reason of `signal`.
+   * Returns the value of `key`, calling `load` on a miss. Concurrent calls share one load, whose
+   * result is stored with the union of their tags and the shortest of their `ttlMs`. Rejects with
+   * the loader's error or the reason of `signal`.
    */
   async fetch(key: K, load: Loader<K, V>, options: FetchOptions = {}): Promise<V> {
     argument('Cache.fetch: load', load, callable);
@@ -272,13 +289,13 @@ export class Cache<K, V> {
       return value;
     }
     this.#misses += 1;
-    this.#time.renew();
+    this.#time.invalidate();
     return this.#loadOrFallBack(key, load, options);
   }
 
   /**
-   * The values of many keys. Those that are neither here nor being loaded are loaded by one call of
-   * `load`; a key that its result does not have is absent from the result.
+   * Returns the values of many keys. One call of `load` fetches those that are neither cached nor
+   * in flight. Keys that `load` omits are absent from the result.
    */
   async fetchMany(
     keys: Iterable<K>,
@@ -311,7 +328,7 @@ export class Cache<K, V> {
     };
   }
 
-  /** Begins the time of an entry anew, where times slide. */
+  /** Restarts the entry's TTL if expiry is sliding. */
   #slide(slot: number): void {
     if (!this.#slides || !this.#entries.timed) return;
     this.#entries.setExpiry(slot, this.#time.now() + (this.#lifetimes![slot] ?? NEVER));
@@ -329,8 +346,8 @@ export class Cache<K, V> {
   #store(key: K, value: V, options: EntryOptions | undefined): boolean {
     if (this.#options.freeze) deepFreeze(value);
     const ttlMs = options?.ttlMs ?? this.#ttlMs;
-    if (ttlMs !== NEVER) this.#entries.keepTimes();
-    if (ttlMs < LONG_TTL_MS) this.#time.renew();
+    if (ttlMs !== NEVER) this.#entries.enableExpiry();
+    if (ttlMs < LONG_TTL_MS) this.#time.invalidate();
     const now = this.#entries.timed ? this.#sweepOnce() : 0;
     const { weigh } = this.#options;
     const slot =
@@ -351,8 +368,8 @@ export class Cache<K, V> {
   }
 
   /**
-   * Removes what has expired: looks at {@link SWEPT} entries, in turn, once for each ms in which
-   * something is written. Returns the time.
+   * Removes expired entries incrementally: checks the next {@link SWEPT} slots, once per
+   * millisecond in which there is a write. Returns the current time.
    */
   #sweepOnce(): number {
     const now = this.#time.now();
@@ -371,7 +388,8 @@ export class Cache<K, V> {
 
   async #loadOrFallBack(key: K, load: Loader<K, V>, options: FetchOptions): Promise<V> {
     const running = this.#join(key, options) ?? this.#start(key, load, options);
-    // Which tags the value has is known only when it is there.
+    // A tag was deleted during this load. Whether the result carries it is known only on
+    // completion.
     const isLate = running.deletedTags.size > 0;
     try {
       const value = await this.#loads.wait(running, options.signal);
@@ -383,21 +401,21 @@ export class Cache<K, V> {
         this.#staleHits += 1;
         return this.#entries.valueAt(slot);
       }
-      // A refresh that hung, and that this caller has only met, says nothing about his own loader.
+      // This caller joined a background refresh that timed out. Its own loader may still succeed.
       const hung = running.inBackground && error === running.controller.signal.reason;
       if (hung) return this.#loadOrFallBack(key, load, options);
       throw error;
     }
   }
 
-  /** The load of `key` that is under way, which then keeps its result as `options` say, too. */
+  /** Joins the load in flight for `key`, if any, and merges the caller's TTL and tags into it. */
   #join(key: K, options: EntryOptions): Load<K, V> | undefined {
     const running = this.#loads.get(key);
     running?.keepAs(this.#ttlMs, options);
     return running;
   }
 
-  /** Loads in the background; a failure is counted and published, and the old value stays. */
+  /** Reloads in the background. A failure is counted and published, and the old value stays. */
   #refresh(key: K, load: Loader<K, V>, { signal: _, ...options }: FetchOptions): void {
     if (this.#join(key, options) === undefined) this.#start(key, load, options, true);
   }
@@ -420,8 +438,8 @@ export class Cache<K, V> {
       return load(key, { signal: started.controller.signal, previous, keep });
     };
     const running = this.#loads.start(key, run, (value, loaded) => {
-      this.#time.renew();
-      this.#durations.note(this.#time.now() - startedMs);
+      this.#time.invalidate();
+      this.#durations.record(this.#time.now() - startedMs);
       const tags = [...loaded.tags];
       loaded.outdated = tags.some((tag) => loaded.deletedTags.has(tag));
       if (!loaded.outdated) this.#storeLoaded(key, value, { ttlMs: ttlMs ?? loaded.ttlMs, tags });
@@ -443,6 +461,32 @@ export class Cache<K, V> {
       const slot = this.#entries.index.find(key);
       if (slot >= 0) this.#entries.remove(slot, 'replaced');
     }
-    this.#entries.tell();
+    this.#entries.flushRemovalCallbacks();
   }
+}
+
+/**
+ * Decides whether to refresh an entry before it expires.
+ *
+ * `earlyRefresh` is XFetch: a refresh becomes more likely as expiry approaches and as loads get
+ * slower. Source: Vattani and others, "Optimal Probabilistic Cache Stampede Prevention", VLDB 2015.
+ *
+ * `refreshAheadMs` is capped at half the entry's TTL. Otherwise every fetch would refresh an entry
+ * with a shorter TTL.
+ */
+function isDueEarly(
+  remainingMs: number,
+  lifetimeMs: number,
+  meanLoadMs: number,
+  { refreshAheadMs = 0, earlyRefresh = 0 }: EarlyRefreshOptions,
+  random: () => number,
+): boolean {
+  if (remainingMs < Math.min(refreshAheadMs, lifetimeMs / 2)) return true;
+  if (earlyRefresh === 0 || remainingMs === Number.POSITIVE_INFINITY) return false;
+  return -meanLoadMs * earlyRefresh * Math.log(random()) >= remainingMs;
+}
+
+interface EarlyRefreshOptions {
+  readonly refreshAheadMs?: number;
+  readonly earlyRefresh?: number;
 }

@@ -1,53 +1,53 @@
 /**
- * The time of a cache, which one reading of the clock serves for a while.
+ * Caches the clock reading, because reading a clock costs more than a cache lookup.
  *
- * Reading a clock costs more than a lookup. So a reading counts until a timer of 1 ms has fired.
- * The timer is set only when somebody asks, so an idle cache has none.
+ * A reading is valid until a 1 ms timer fires. The timer is set on demand, so an idle cache has
+ * none.
  *
- * While the event loop is kept busy no timer fires. So a reading serves only {@link MOST_ANSWERS},
- * and the cache calls {@link Time.renew} after what may have taken long: a load, and whatever its
- * user did between a miss and the `set` that follows.
+ * No timer fires while the event loop is blocked, so a reading also expires after
+ * {@link MAX_READS_PER_SAMPLE} uses. The cache calls {@link CachedClock.invalidate} after
+ * potentially slow work: a load, or the user's code between a miss and the following `set`.
  */
 import type { Clock } from '@ds/clock';
 
 const RESOLUTION_MS = 1;
-export const MOST_ANSWERS = 4_096;
+export const MAX_READS_PER_SAMPLE = 4_096;
 
-export class Time {
+export class CachedClock {
   readonly #clock: Clock;
-  /** NaN when the clock has to be read: no comparison with it is true. */
+  /** NaN when the clock must be read, which makes every comparison false. */
   #nowMs = Number.NaN;
-  #answers = 0;
+  #reads = 0;
   #hasTimer = false;
   readonly #expire = (): void => {
     this.#hasTimer = false;
-    this.renew();
+    this.invalidate();
   };
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** By the clock's monotonic reading, so that a wall clock that jumps expires nothing. */
+  /** Monotonic time, so that wall-clock jumps do not affect expiry. */
   now(): number {
     const nowMs = this.#nowMs;
-    this.#answers += 1;
-    return nowMs >= 0 && this.#answers < MOST_ANSWERS ? nowMs : this.#read();
+    this.#reads += 1;
+    return nowMs >= 0 && this.#reads < MAX_READS_PER_SAMPLE ? nowMs : this.#read();
   }
 
-  /** As `now() < atMs`, and quicker when that is so: the caller has to count those answers. */
+  /** A faster `now() < atMs`. It does not count uses of the reading, so the caller must. */
   isBefore(atMs: number): boolean {
     return this.#nowMs < atMs || this.now() < atMs;
   }
 
-  /** The next who asks reads the clock. */
-  renew(): void {
+  /** Forces the next call to read the clock. */
+  invalidate(): void {
     this.#nowMs = Number.NaN;
   }
 
   #read(): number {
     this.#nowMs = this.#clock.monotonic();
-    this.#answers = 0;
+    this.#reads = 0;
     if (!this.#hasTimer) this.#clock.setTimer(RESOLUTION_MS, this.#expire);
     this.#hasTimer = true;
     return this.#nowMs;

@@ -1,13 +1,14 @@
 export {
-  BroadcastDeletions,
-  type BroadcastDeletionsOptions,
-} from './cluster/invalidation-bus.ts';
-export {
   ClusterCache,
   type ClusterCacheStatus,
   type DeleteOptions,
   type UpdateOptions,
 } from './cluster/cluster-cache.ts';
+export {
+  InvalidationBus,
+  type InvalidationBusOptions,
+} from './cluster/invalidation-bus.ts';
 export type { ClusterCacheOptions } from './cluster/options.ts';
 export type { ClusterView } from './cluster/view.ts';
+export { BroadcastDeletions, type BroadcastDeletionsOptions } from './deprecated.ts';
 export { CacheError, type CacheErrorCode } from './errors.ts';

@@ -1,7 +1,6 @@
 /**
- * What the host offers and a bundle for browsers must not hold: diagnostics channels, and the
- * memory of which load is asking. Both are asked for by name at run time, and absent where there
- * are none.
+ * Optional Node.js features: diagnostics channels and `AsyncLocalStorage`. They are looked up at
+ * run time, so that browser bundles do not import them.
  */
 interface Channel {
   readonly hasSubscribers: boolean;
@@ -23,16 +22,17 @@ interface Host {
 const host = (globalThis as Host).process;
 const SILENT: Channel = { hasSubscribers: false, publish: () => {} };
 
-/** `ds:cache:load-failed` tells of each load that failed, also of those nobody waits for. */
+/** `ds:cache:load-failed` reports every failed load, including background refreshes. */
 export const loadFailed: Channel =
   host?.getBuiltinModule?.('node:diagnostics_channel').channel('ds:cache:load-failed') ?? SILENT;
 
-/** `ds:cache:tier-away` tells of each failure to reach the store beneath a cache. */
-export const tierAway: Channel =
+/** `ds:cache:tier-away` reports every failure to reach the shared tier. */
+export const tierUnavailable: Channel =
   host?.getBuiltinModule?.('node:diagnostics_channel').channel('ds:cache:tier-away') ?? SILENT;
 
 /**
- * Remembers a value through everything that `run` starts; without a host for it, only during it.
+ * Returns an `AsyncLocalStorage`, or a fallback that holds the value only during the synchronous
+ * part of `run`.
  */
 export function asyncStorage<T>(): Storage<T> {
   const hooks = host?.getBuiltinModule?.('node:async_hooks');

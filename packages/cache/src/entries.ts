@@ -1,11 +1,11 @@
 /**
- * The entries of a cache: a map that never holds more than it may.
+ * Bounded storage for the entries of a cache.
  *
- * Each entry has a slot. What belongs to it lies at the slot's place in columns, and columns that a
- * cache does not need (times, weights) do not exist. The policy says who goes.
+ * Each entry has a slot, which indexes parallel arrays. The arrays for expiry times and weights are
+ * allocated only when needed. The eviction policy chooses victims.
  *
- * Invariants: `index` has exactly the entries; entries and weight are within bounds after each
- * call; whoever listens for removals is told only when the entries are consistent again.
+ * Invariants: `index` contains exactly the entries; count and weight are within bounds after each
+ * call; the removal listener runs only when the state is consistent.
  */
 import { show } from '@ds/internal';
 import { KeyIndex } from './key-index.ts';
@@ -14,7 +14,7 @@ import { grown } from './policies/lists.ts';
 import type { Policy } from './policies/policy.ts';
 import { Tags } from './tags.ts';
 
-/** Why an entry went. */
+/** Why an entry was removed. */
 export type RemovalCause = 'evicted' | 'expired' | 'deleted' | 'replaced';
 
 export type RemovalListener<K, V> = (value: V, key: K, cause: RemovalCause) => void;
@@ -27,7 +27,7 @@ export interface EntriesOptions<K, V> {
   readonly onRemove?: RemovalListener<K, V> | undefined;
 }
 
-/** The time of an entry that does not expire. */
+/** Expiry time of an entry without a TTL. */
 const NEVER = Number.POSITIVE_INFINITY;
 
 export class Entries<K, V> {
@@ -35,7 +35,7 @@ export class Entries<K, V> {
   readonly tags: Tags = new Tags();
   size = 0;
   weight = 0;
-  /** Apart from the others, since a full cache counts one for nearly each write. */
+  /** A separate field for speed: a full cache increments it on nearly every write. */
   #evicted = 0;
   #replaced = 0;
   readonly #otherRemovals = { expired: 0, deleted: 0 };
@@ -46,7 +46,7 @@ export class Entries<K, V> {
   readonly #maxEntries: number;
   readonly #maxWeight: number;
   readonly #onRemove: RemovalListener<K, V> | undefined;
-  #untold: [V, K, RemovalCause][] = [];
+  #pendingRemovals: [V, K, RemovalCause][] = [];
   #expiresAt: Float64Array | undefined;
   #weights: Float64Array | undefined;
 
@@ -61,12 +61,12 @@ export class Entries<K, V> {
     this.#policy = createPolicy(policy, { capacity, hashOf, random });
   }
 
-  /** Whether any entry has a time. */
+  /** Whether expiry times are tracked. */
   get timed(): boolean {
     return this.#expiresAt !== undefined;
   }
 
-  /** How many entries went for each cause. */
+  /** Removal counts by cause. */
   get removals(): Record<RemovalCause, number> {
     return { evicted: this.#evicted, replaced: this.#replaced, ...this.#otherRemovals };
   }
@@ -83,8 +83,8 @@ export class Entries<K, V> {
     this.#policy.hit(slot);
   }
 
-  /** Gives each entry a place for its time; until then none has one. */
-  keepTimes(): void {
+  /** Allocates the array of expiry times on first use. */
+  enableExpiry(): void {
     this.#expiresAt ??= new Float64Array(Math.max(64, this.index.places)).fill(NEVER);
   }
 
@@ -93,23 +93,25 @@ export class Entries<K, V> {
     this.#expiresAt![slot] = atMs;
   }
 
-  /** Puts an entry in, or another value into it; returns its slot. */
+  /** Inserts or updates an entry, and returns its slot. */
   put(key: K, value: V): number {
     const slot = this.index.findAgain(key);
     if (slot < 0) return this.#add(key, value);
-    if (this.#values[slot] !== value) this.#note(slot, 'replaced');
+    if (this.#values[slot] !== value) this.#recordRemoval(slot, 'replaced');
     this.#values[slot] = value;
     this.#policy.hit(slot);
     return slot;
   }
 
-  /** As {@link put}; returns -1 when it does not fit, or when the policy keeps others instead. */
+  /**
+   * Like {@link put}, but returns -1 if the entry is too heavy or the policy evicts it immediately.
+   */
   putWeighed(key: K, value: V, weigh: (value: V, key: K) => number): number {
     let weight = NEVER;
     try {
       weight = checkWeight(weigh(value, key));
     } finally {
-      // The old value goes also when the new one cannot be weighed, since it is outdated.
+      // Remove the outdated old value even if `weigh` throws.
       if (weight > this.#maxWeight) this.#removeKey(key);
     }
     if (weight > this.#maxWeight) return -1;
@@ -133,14 +135,14 @@ export class Entries<K, V> {
   }
 
   /**
-   * Tells the listener of all removals since the last call. What it throws is an unhandled
-   * rejection, as it is when the listener is async: the caller's own work has been done.
+   * Calls the listener for each removal since the last flush. An exception becomes an unhandled
+   * rejection, as it would from an async listener, because the caller's operation has succeeded.
    */
-  tell(): void {
-    if (this.#untold.length === 0) return;
-    const untold = this.#untold;
-    this.#untold = [];
-    for (const [value, key, cause] of untold) {
+  flushRemovalCallbacks(): void {
+    if (this.#pendingRemovals.length === 0) return;
+    const pending = this.#pendingRemovals;
+    this.#pendingRemovals = [];
+    for (const [value, key, cause] of pending) {
       try {
         this.#onRemove!(value, key, cause);
       } catch (error) {
@@ -154,13 +156,13 @@ export class Entries<K, V> {
     const slot = this.#free.pop() ?? this.index.places;
     this.index.add(key, slot);
     this.#values[slot] = value;
-    if (this.#hasRoom && this.index.places === this.#maxEntries) this.#giveRoomBack();
+    if (this.#hasRoom && this.index.places === this.#maxEntries) this.#shrinkToFit();
     this.size += 1;
     this.#policy.add(slot, key);
     return slot;
   }
 
-  /** In a full cache, which is most of the time, a newcomer gets the slot of whoever goes. */
+  /** Fast path for a full cache: the new entry reuses the victim's slot. */
   #replaceVictim(key: K, value: V): number {
     const slot = this.#policy.victim(key);
     const victim = this.index.keyAt(slot);
@@ -172,23 +174,23 @@ export class Entries<K, V> {
     return slot;
   }
 
-  /** A list that has grown has room for half as many again; a copy has none. */
-  #giveRoomBack(): void {
+  /** Copies the arrays to release the spare capacity (up to 50%) left by their growth. */
+  #shrinkToFit(): void {
     this.#hasRoom = false;
-    this.index.giveRoomBack();
+    this.index.shrinkToFit();
     this.#values = this.#values.slice();
   }
 
-  /** What an entry leaves behind when it goes. */
+  /** Records a removal, and releases the entry's tags and weight. */
   #leave(slot: number, cause: RemovalCause): void {
-    this.#note(slot, cause);
+    this.#recordRemoval(slot, cause);
     if (this.tags.size > 0) this.tags.delete(slot);
     if (this.#weights === undefined) return;
     this.weight -= this.#weights[slot]!;
     this.#weights[slot] = 0;
   }
 
-  /** Notes the weight of `slot`, and lets others go until all fit. Returns whether it stayed. */
+  /** Sets the weight of `slot` and evicts until the total fits. Returns whether `slot` survived. */
   #makeRoom(slot: number, weight: number): boolean {
     if (slot >= this.#weights!.length) this.#weights = grown(this.#weights!, slot * 2);
     this.weight += weight - this.#weights![slot]!;
@@ -202,18 +204,18 @@ export class Entries<K, V> {
     return true;
   }
 
-  #note(slot: number, cause: RemovalCause): void {
+  #recordRemoval(slot: number, cause: RemovalCause): void {
     if (cause === 'evicted') this.#evicted += 1;
     else if (cause === 'replaced') this.#replaced += 1;
     else this.#otherRemovals[cause] += 1;
     if (this.#onRemove === undefined) return;
-    this.#untold.push([this.#values[slot] as V, this.index.keyAt(slot), cause]);
+    this.#pendingRemovals.push([this.#values[slot] as V, this.index.keyAt(slot), cause]);
   }
 }
 
 function checkWeight(weight: unknown): number {
   if (typeof weight === 'number' && weight >= 0 && weight < NEVER) return weight;
   throw new RangeError(
-    `Cache: weigh has to return a finite number of at least 0, got ${show(weight)}`,
+    `Cache: weigh must return a finite number of at least 0, got ${show(weight)}`,
   );
 }

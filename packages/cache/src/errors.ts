@@ -11,13 +11,13 @@ export type CacheErrorCode =
   | 'CACHE_FORMAT';
 
 /**
- * What can go wrong while a value is loaded or written; errors of your own functions pass through
- * unchanged.
+ * A failure to load, invalidate or write a value; see docs/errors.md. Errors from user callbacks
+ * pass through unchanged.
  */
 export class CacheError extends CodedError<CacheErrorCode> {
   protected static override readonly codePrefix = 'CACHE_';
   override readonly name = 'CacheError';
-  /** With `CACHE_UNWRITTEN`: the changes that are not in the database. */
+  /** For `CACHE_UNWRITTEN`: the changes that did not reach the database. */
   readonly unwritten: readonly { readonly key: unknown; readonly value: unknown }[];
 
   constructor(

@@ -1,68 +1,69 @@
 /**
- * Finds the slot of a key. For text and numbers a table of our own, for all else a `Map`.
+ * Maps keys to slots. Strings and numbers use a chained hash table, and other keys use a `Map`.
  *
- * A full cache takes out a key and puts in another for each new entry. A `Map` needs 100 ns for
- * that, and this table 20, since the new key's hash is known from looking for it.
+ * A full cache removes one key and inserts another on each miss. That takes 100 ns in a `Map` and
+ * 20 ns here, because the insert reuses the hash from the failed lookup.
  *
- * The hash of a text is made of {@link SAMPLED} of its characters: those that differ most among the
- * keys at hand, chosen whenever the table grows. In `user:12345:session` they are the digits.
- * Whoever knows this can make keys that all have one hash. When too many keys meet in one place,
- * the characters are chosen anew, and if that does not help, a `Map` takes over for good: its hash
- * is secret.
+ * A string's hash samples {@link SAMPLED} characters: the positions that vary most among the
+ * current keys, chosen whenever the table grows. In `user:12345:session` these are the digits. An
+ * attacker can craft collisions for such a hash. If chains get too long, the positions are chosen
+ * again. If that fails, the index switches permanently to a `Map`, whose hash is seeded.
  *
- * Invariants: each entry is found by its key and no other; equal means what it means to a `Map`.
- * Cost: O(1); 16 to 32 bytes an entry beside its key.
+ * Invariant: key equality is that of a `Map`. Cost: O(1); 16 to 32 bytes per entry plus the key.
  */
 import { hashKey } from './policies/hash-key.ts';
 import { grown } from './policies/lists.ts';
 
 const SAMPLED = 6;
-/** Characters after these are not looked at, so that a short text can be hashed whole. */
+/**
+ * Positions beyond this are never sampled, which bounds the length of strings that are hashed in
+ * full.
+ */
 const FARTHEST = 96;
-/** A place tells little when two keys have the same character there more often than this. */
+/** A position is uninformative if two keys match there with more than this probability. */
 const SAME = 0.3;
-/** Keys that are looked at to choose from. */
-const LOOKED_AT = 256;
-/** In a good table one chain in a billion is longer. */
+/** Number of keys examined to choose the positions. */
+const SAMPLE_KEYS = 256;
+/** With a good hash, one chain in a billion is longer than this. */
 const LONG_CHAIN = 12;
-/** So many encounters with long chains are no accident. */
-const MOST_LONG_CHAINS = 64;
+/** This many lookups that hit long chains indicate systematic collisions. */
+const MAX_LONG_CHAINS = 64;
 
-const MOST_SLOTS = 2 ** 24;
+const MAX_SLOTS = 2 ** 24;
 const PLACE_BITS = 25;
 const PLACE = 2 ** PLACE_BITS - 1;
 
-/** In place of the key where there is no entry; `undefined` may be a key. */
+/** Marks a free slot. `undefined` cannot, because it is a valid key. */
 const NONE = Symbol('no entry');
 
 export class KeyIndex<K> {
-  /** By slot. */
+  /** Keys by slot. */
   #keys: (K | typeof NONE)[] = [];
-  /** Instead of everything below. */
+  /** Once set, replaces the hash table below. */
   #map: Map<K, number> | undefined;
   /**
-   * The first place of each chain. A place is a slot + 1, or 0 for none. Its upper bits are those
-   * of the key's hash, so that most keys that are not wanted need not be looked at.
+   * The first link of each chain. A link is slot + 1, or 0 for none. Its upper bits hold bits of
+   * the key's hash, which avoids most key comparisons.
    */
   #heads = new Int32Array(4);
   #next = new Int32Array(16);
   #hashes = new Int32Array(16);
   #size = 0;
   #longChains = 0;
-  #hasChosenAnew = false;
-  /** Which characters are sampled, in ascending order. A text that is too short is hashed whole. */
+  #hasResampled = false;
+  /** The sampled positions in ascending order. Shorter strings are hashed in full. */
   #a = 0;
   #b = 1;
   #c = 2;
   #d = 3;
   #e = 4;
   #f = 5;
-  /** The last key that was looked for and not found, unless it was put in since; and its hash. */
+  /** The key and hash of the last failed lookup, valid until the next insert. */
   #missing: K | undefined;
   #isMissing = false;
   #hash = 0;
 
-  /** Slots are below this number. */
+  /** Exclusive upper bound of the slots in use. */
   get places(): number {
     return this.#keys.length;
   }
@@ -95,14 +96,14 @@ export class KeyIndex<K> {
     return -1;
   }
 
-  /** As {@link find}, and quicker for a key that was just looked for in vain. */
+  /** Like {@link find}, but skips the lookup for the key that just missed. */
   findAgain(key: K): number {
     return this.#isMissing && this.#missing === key ? -1 : this.find(key);
   }
 
-  /** Puts in the key that {@link find} was just asked for and did not find. */
+  /** Inserts the key that the last {@link find} missed. */
   add(key: K, slot: number): void {
-    if (slot >= MOST_SLOTS) throw new RangeError(`Cache: there is no room for ${slot} entries`);
+    if (slot >= MAX_SLOTS) throw new RangeError(`Cache: cannot hold more than ${slot} entries`);
     this.#keys[slot] = key;
     this.#isMissing = false;
     if (this.#map === undefined && !isPlain(key)) this.#becomeMap();
@@ -117,7 +118,7 @@ export class KeyIndex<K> {
     }
     if (2 * this.#size > this.#heads.length) {
       this.#heads = new Int32Array(this.#heads.length * 2);
-      this.#hasChosenAnew = false;
+      this.#hasResampled = false;
       this.#rebuild();
       this.#hash = this.#hashes[slot]!;
     } else {
@@ -145,13 +146,13 @@ export class KeyIndex<K> {
     next[before] = next[slot]!;
   }
 
-  /** The hash of the key that was looked for last, which is not searched for twice. */
+  /** Returns the hash of `key`, which must be the key of the last lookup. */
   hashOf(key: K): number {
     return this.#map === undefined ? this.#hash : hashKey(key);
   }
 
-  /** A list that has grown has room for half as many again; a copy has none. */
-  giveRoomBack(): void {
+  /** Copies the array to release the spare capacity (up to 50%) left by its growth. */
+  shrinkToFit(): void {
     this.#keys = this.#keys.slice();
   }
 
@@ -163,7 +164,7 @@ export class KeyIndex<K> {
       (key.charCodeAt(this.#c) << 16) ^
       (key.charCodeAt(this.#d) << 24);
     const other = key.charCodeAt(this.#e) ^ (key.charCodeAt(this.#f) << 8) ^ (key.length << 16);
-    // A processor does both multiplications at a time.
+    // Two independent multiplications, which the CPU runs in parallel.
     const hash = Math.imul(one, 0x9e3779b1) ^ Math.imul(other, 0x85ebca6b);
     return hash ^ (hash >>> 16);
   }
@@ -177,23 +178,26 @@ export class KeyIndex<K> {
 
   #noteLongChain(key: K): void {
     this.#longChains += 1;
-    if (this.#longChains < MOST_LONG_CHAINS) return;
-    if (this.#hasChosenAnew) {
+    if (this.#longChains < MAX_LONG_CHAINS) return;
+    if (this.#hasResampled) {
       this.#becomeMap();
       return;
     }
-    this.#hasChosenAnew = true;
+    this.#hasResampled = true;
     this.#heads.fill(0);
     this.#rebuild();
     this.#hash = this.#hashOf(key);
   }
 
-  /** Chooses characters by the keys that are there, and links all into the empty heads. */
+  /**
+   * Chooses the sampled positions from the current keys, and relinks all keys. `#heads` must be
+   * empty.
+   */
   #rebuild(): void {
     this.#longChains = 0;
-    const step = Math.ceil(this.#keys.length / LOOKED_AT);
+    const step = Math.ceil(this.#keys.length / SAMPLE_KEYS);
     const texts = this.#keys.filter((key, slot) => slot % step === 0 && typeof key === 'string');
-    const chosen = mostTelling(texts as string[]);
+    const chosen = bestPositions(texts as string[]);
     [this.#a, this.#b, this.#c] = chosen as [number, number, number];
     [this.#d, this.#e, this.#f] = chosen.slice(3) as [number, number, number];
     for (let slot = 0; slot < this.#keys.length; slot += 1) {
@@ -210,16 +214,18 @@ export class KeyIndex<K> {
   }
 }
 
-/** Text and numbers, but not `NaN`, which does not equal itself. */
+/**
+ * Whether the hash table supports the key: strings, and numbers except `NaN` (which fails `===`).
+ */
 function isPlain(key: unknown): boolean {
   return typeof key === 'string' || (typeof key === 'number' && !Number.isNaN(key));
 }
 
 /**
- * The places in these texts at which they differ most; nearly all texts are longer. If there are
- * too few such places, the ones after them are next: numbers grow, and become longer.
+ * The positions at which these strings differ most, limited to those that 90% of them have. If too
+ * few positions vary, prefers the ones right after them, because numeric ids get longer.
  */
-function mostTelling(texts: readonly string[]): number[] {
+function bestPositions(texts: readonly string[]): number[] {
   const lengths = texts.map(({ length }) => length).sort((a, b) => a - b);
   const end = lengths[Math.floor(lengths.length / 10)] ?? 0;
   const places = Array.from({ length: Math.min(FARTHEST, Math.max(SAMPLED, end)) }, (_, i) => i);
@@ -230,7 +236,7 @@ function mostTelling(texts: readonly string[]): number[] {
   return places.slice(0, SAMPLED).sort((a, b) => a - b);
 }
 
-/** How likely it is that two of the texts have the same character there. */
+/** Probability that two of the strings have the same character at this position. */
 function samenessAt(place: number, texts: readonly string[]): number {
   const counts = new Map<number, number>();
   for (const text of texts) {

@@ -1,8 +1,8 @@
 /**
- * A cache as the store of a `Keyv`, for libraries that ask for one.
+ * Adapts a `Cache` to the Keyv store interface.
  *
- * Unlike a plain `Map` it is bounded, and expired entries leave it by themselves. Keyv turns values
- * into text, so that whoever changes an object that it got changes nobody else's.
+ * Unlike a plain `Map`, it is bounded and removes expired entries. Keyv serializes values, so
+ * callers never share objects.
  */
 import { argument, arrayOf, object, text } from '@ds/internal';
 import type { Cache } from './cache.ts';
@@ -10,9 +10,9 @@ import type { Cache } from './cache.ts';
 const KEYS = arrayOf(text);
 const CACHE = object<Cache<string, unknown>>('a Cache', 'get', 'set', 'has', 'delete', 'entries');
 
-/** Each `Keyv` needs one of its own; several with different namespaces may share one cache. */
+/** Create one store per `Keyv`. Stores with different namespaces may share a cache. */
 export class KeyvStore {
-  /** Keyv keeps its own notes here. */
+  /** Required by Keyv, which stores its options here. */
   readonly opts: Record<string, unknown> = {};
   #namespace: string | undefined;
   readonly #cache: Cache<string, unknown>;
@@ -26,13 +26,13 @@ export class KeyvStore {
   }
 
   /**
-   * Set by Keyv; its keys then begin with it and a colon. A second Keyv would set another, and
-   * `clear` of the first would delete what the second has.
+   * Set by Keyv, which prefixes keys with `namespace:`. It cannot change: if two Keyv instances
+   * shared the store, `clear` on the first would delete the keys of the second.
    */
   set namespace(namespace: string | undefined) {
     if (this.#namespace !== undefined && namespace !== this.#namespace) {
       throw new TypeError(
-        `this KeyvStore is that of the namespace '${this.#namespace}': make one for each Keyv, ` +
+        `this KeyvStore belongs to the namespace '${this.#namespace}': make one for each Keyv; ` +
           'they may share a cache',
       );
     }
@@ -48,7 +48,7 @@ export class KeyvStore {
     return keys.map((key) => this.#cache.get(key) as Value | undefined);
   }
 
-  /** Keeps the value for `ttlMs`, or as long as the cache does. */
+  /** Stores the value for `ttlMs`, or for the cache's default TTL. */
   async set(key: string, value: unknown, ttlMs?: number): Promise<boolean> {
     return this.#cache.set(key, value, ttlMs ? { ttlMs } : undefined);
   }
@@ -61,13 +61,13 @@ export class KeyvStore {
     return this.#cache.delete(key);
   }
 
-  /** Whether any of them was there. */
+  /** Returns whether any of the keys was present. */
   async deleteMany(keys: readonly string[]): Promise<boolean> {
     argument('KeyvStore.deleteMany: the keys', keys, KEYS);
     return keys.map((key) => this.#cache.delete(key)).includes(true);
   }
 
-  /** Deletes the keys of its namespace alone, or all when it has none. */
+  /** Deletes the keys in this namespace, or all keys if there is no namespace. */
   async clear(): Promise<void> {
     if (this.#namespace === undefined) {
       this.#cache.clear();
@@ -77,7 +77,7 @@ export class KeyvStore {
     for (const [key] of this.#cache.entries()) if (key.startsWith(prefix)) this.#cache.delete(key);
   }
 
-  /** Keyv listens for errors of its stores; this one has none. */
+  /** Keyv subscribes to store errors. This store emits none. */
   on(): this {
     return this;
   }

@@ -1,20 +1,20 @@
 /**
- * How long things took: counts in buckets, each some 19% wider than the one before, so that a
- * percentile is at most that much too high, however many there were. Cost: 1 KB, O(1) to note one.
+ * Latency histogram with logarithmic buckets. Each is about 19% wider than the previous one, which
+ * bounds the overestimate of a percentile. Cost: 1 KB, O(1) per sample.
  */
 const BUCKETS_PER_DOUBLING = 4;
 const SHORTEST_MS = 1 / 64;
 const BUCKETS = 128;
-/** How much the latest counts for the average. */
+/** Weight of the latest sample in the moving average. */
 const LATEST = 0.1;
 
-export class Durations {
+export class LatencyHistogram {
   readonly #counts = new Float64Array(BUCKETS);
   #total = 0;
-  /** A moving average over some ten of them. */
+  /** Exponential moving average over about ten samples. */
   meanMs = 0;
 
-  note(ms: number): void {
+  record(ms: number): void {
     const doublings = Math.log2(Math.max(ms, SHORTEST_MS) / SHORTEST_MS);
     const bucket = Math.ceil(doublings * BUCKETS_PER_DOUBLING);
     this.#counts[Math.min(BUCKETS - 1, bucket)]! += 1;
@@ -22,7 +22,7 @@ export class Durations {
     this.meanMs += (ms - this.meanMs) * (this.#total === 1 ? 1 : LATEST);
   }
 
-  /** So long, or less, did this share of all take; 0 when there were none. */
+  /** The latency at quantile `share`, or 0 without samples. */
   percentileMs(share: number): number {
     let left = share * this.#total;
     if (left === 0) return 0;

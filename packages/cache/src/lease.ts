@@ -1,12 +1,12 @@
 /**
- * Until when this process may serve what it has of somebody else.
+ * A lease: the period in which this process may serve values granted by another.
  *
- * A lease is counted from when the question was *sent*, so it ends here before it ends there,
- * however long the answer took. One lease covers all that came from one place. Renewing it costs a
- * message now and then, and no read waits for it.
+ * It starts when the request was *sent*, so it expires here before it expires at the grantor,
+ * whatever the response latency. One lease covers all values from one grantor. Renewal costs a
+ * periodic message, and no read waits for it.
  *
- * The monotonic clock stands still while a machine sleeps, and the wall clock may be set back. So
- * both are asked, and the one that shows more time counts.
+ * The monotonic clock stops while the host is suspended, and the wall clock can be set back. The
+ * lease therefore expires as soon as either clock says so.
  */
 import type { Clock } from '@ds/clock';
 

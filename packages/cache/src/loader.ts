@@ -1,4 +1,4 @@
-/** What `fetch` is given: a function that loads, and what to do with its result. */
+/** Per-entry options of `set` and `fetch`. */
 import {
   arrayOf,
   type Fields,
@@ -11,27 +11,24 @@ import {
 } from '@ds/internal';
 
 export interface EntryOptions {
-  /** Instead of the cache's `ttlMs`. A value that `fetch` finds in memory keeps the time it has. */
+  /** Overrides the cache's `ttlMs`. On a `fetch` hit, the entry keeps its existing TTL. */
   readonly ttlMs?: number | undefined;
-  /** For `deleteTag` and `expireTag`. */
+  /** Tags for `deleteTag` and `expireTag`. */
   readonly tags?: readonly string[] | undefined;
 }
 
 export interface FetchOptions extends EntryOptions {
-  /** Stops waiting. The load itself stops when nobody waits for it any more. */
+  /** Cancels this caller's wait. The load is aborted when its last caller cancels. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** What a loader is told. */
+/** The second argument of a loader. */
 export interface LoadContext<V> {
-  /** Aborts when nobody waits any more, or when the load takes too long. */
+  /** Aborts when the last caller cancels or the load times out. */
   readonly signal: AbortSignal;
-  /** The value whose time is up, if it is still here: for loaders that ask "has it changed?". */
+  /** The previous value, if it is still retained. Useful for conditional requests. */
   readonly previous: V | undefined;
-  /**
-   * Keeps the result for another time, or under more tags, which only the loader knows. `ttlMs: 0`
-   * keeps nothing.
-   */
+  /** Sets the TTL of the result or adds tags to it. `ttlMs: 0` prevents caching. */
   keep(options: EntryOptions): void;
 }
 
@@ -41,36 +38,36 @@ export const ENTRY_FIELDS: Fields<EntryOptions> = { ttlMs: positive, tags: array
 export const KEEP_FIELDS: Fields<EntryOptions> = { ...ENTRY_FIELDS, ttlMs: number(0) };
 export const FETCH_FIELDS: Fields<FetchOptions> = { ...ENTRY_FIELDS, signal };
 
-/** Not a text: one key given as it is would become a key for each of its characters. */
+/** Rejects a string, which would be iterated as one key per character. */
 export const KEYS: Validator<Iterable<never>> = validator(
-  'something to loop over, such as an array',
+  'an iterable, such as an array',
   (value) => {
     if (typeof value === 'string') return false;
     return typeof (value as Partial<Iterable<never>> | null)?.[Symbol.iterator] === 'function';
   },
 );
 /**
- * No two promises are equal, so what is kept under one is never found again. And whoever asks for
- * `undefined` has misspelt the name of a key, and would get what the others got who did.
+ * Rejects two likely mistakes. A promise never matches a later key. `undefined` usually comes from
+ * a misspelled property, and would give unrelated callers the same value.
  */
 export const KEY: Validator = validator(
-  'a value that is there already',
+  'a value other than undefined or a promise',
   (value) => value !== undefined && !(value instanceof Promise),
 );
 
-const NOTHING_TO_LOAD_WITH = new Error('this was asked for without a loader');
+const NOTHING_TO_LOAD_WITH = new Error('prefetch missed and has no loader');
 
-/** For whoever asks only whether somebody else has the value. */
+/** The loader of a prefetch, which only takes a value that another node already has. */
 export function noLoader(): never {
   throw NOTHING_TO_LOAD_WITH;
 }
 
-/** Then nothing was loaded, so nothing has failed. */
+/** Whether the error came from {@link noLoader}, which does not count as a failed load. */
 export function hadNoLoader(error: unknown): boolean {
   return error === NOTHING_TO_LOAD_WITH;
 }
 
-/** The options as they are now: their caller may change the list of tags while a load runs. */
-export function asTheyAre(options: EntryOptions): EntryOptions {
+/** Copies the options, because the caller may mutate `tags` while the operation is in flight. */
+export function copyOptions(options: EntryOptions): EntryOptions {
   return options.tags === undefined ? options : { ...options, tags: [...options.tags] };
 }

@@ -1,4 +1,4 @@
-/** A function that remembers its answers, in a cache of its own. */
+/** Memoization of a function in a dedicated cache. */
 import { argument, callable } from '@ds/internal';
 import { Cache } from './cache.ts';
 import { KEY } from './loader.ts';
@@ -6,7 +6,9 @@ import type { CacheOptions } from './options.ts';
 
 export interface MemoizeOptions<Args extends readonly unknown[], V>
   extends CacheOptions<unknown, V> {
-  /** What makes two calls the same. @default the arguments, which then have to be one primitive */
+  /**
+   * Derives the cache key from the arguments. @default the only argument, which must be a primitive
+   */
   readonly key?: (...args: Args) => unknown;
 }
 
@@ -14,7 +16,7 @@ export type Memoized<Args extends readonly unknown[], V> = ((...args: Args) => P
   readonly cache: Cache<unknown, V>;
 };
 
-/** Calls `work` once for calls that are the same, also while the first is still under way. */
+/** Wraps `work` so that calls with the same key, including concurrent ones, share one result. */
 export function memoize<Args extends readonly unknown[], V>(
   work: (...args: Args) => V | Promise<V>,
   options: MemoizeOptions<Args, V>,
@@ -24,11 +26,11 @@ export function memoize<Args extends readonly unknown[], V>(
   argument('memoize: key', key, callable);
   const cache = new Cache<unknown, V>(rest);
   const memoized = async (...args: Args): Promise<V> => {
-    const same = argument('memoize: what key returns', key(...args), KEY);
-    // Then nothing would ever be found.
+    const same = argument('memoize: the result of key()', key(...args), KEY);
+    // A fresh object per call would never hit.
     if (typeof same === 'object' && same !== key(...args)) {
       throw new TypeError(
-        'memoize: key makes a new object for each call, so no two are the same: join it to a string',
+        'memoize: key() returns a new object for each call, so no call would hit: return a string',
       );
     }
     return cache.fetch(same, () => work(...args));
@@ -43,7 +45,5 @@ function onlyPrimitive(...args: readonly unknown[]): unknown {
   const [key = NOTHING] = args;
   const isObject = (typeof key === 'object' && key !== null) || typeof key === 'function';
   if (args.length <= 1 && !isObject) return key;
-  throw new TypeError(
-    'memoize: these arguments need the option `key`, which makes one value of them',
-  );
+  throw new TypeError('memoize: object arguments and multiple arguments need the option `key`');
 }

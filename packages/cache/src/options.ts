@@ -13,59 +13,62 @@ import type { RemovalListener } from './entries.ts';
 import { POLICY_NAMES, type PolicyName } from './policies/create.ts';
 
 export interface CacheOptions<K, V> {
-  /** At most this many entries. Needed unless there is `maxWeight`. */
+  /** Maximum number of entries. Required unless `maxWeight` is set. */
   readonly maxEntries?: number;
-  /** At most this much weight in all, in the unit of `weigh`, such as bytes. */
+  /** Maximum total weight, in the unit of `weigh`, such as bytes. */
   readonly maxWeight?: number;
-  /** What an entry weighs, at least 0. Needed with `maxWeight`. */
+  /** Returns the weight of an entry, at least 0. Required with `maxWeight`. */
   readonly weigh?: (value: V, key: K) => number;
-  /** How long an entry is served, in ms. @default for as long as there is room */
+  /** Time to live, in ms. @default no expiry */
   readonly ttlMs?: number;
-  /** Each read begins `ttlMs` anew. @default false */
+  /** Whether each read restarts the TTL. @default false */
   readonly sliding?: boolean;
   /**
-   * Shortens each `ttlMs` by a draw of up to this part of it, so that entries that came together
-   * do not expire together. From 0 to 1. @default 0
+   * Shortens each TTL by a random fraction up to this value (0 to 1), so that entries written
+   * together do not expire together. @default 0
    */
   readonly ttlJitter?: number;
   /**
-   * For this long after its time `fetch` answers with the old value at once and loads a new one in
-   * the background. In ms. @default 0
+   * For this many ms after expiry, `fetch` returns the stale value immediately and reloads in the
+   * background. @default 0
    */
   readonly staleWhileRevalidateMs?: number;
-  /** For this long after its time the old value stands in for a load that fails. @default 0 */
+  /**
+   * For this many ms after expiry, `fetch` returns the stale value if the load fails. @default 0
+   */
   readonly staleIfErrorMs?: number;
   /**
-   * When an entry has less time left than this, and than half of its whole time, `fetch` answers
-   * with it and loads a new value in the background. In ms. @default 0
+   * `fetch` refreshes an entry in the background when its remaining TTL is below this many ms, and
+   * below half its full TTL. @default 0
    */
   readonly refreshAheadMs?: number;
   /**
-   * Loads anew a little before the time is up, the earlier the longer loads take, so that callers
-   * do not wait and nodes do not load at once: XFetch's beta. 1 suits most, 0 is off. @default 0
+   * Beta of XFetch, which refreshes at a random time before expiry, earlier for slower loads. It
+   * prevents stampedes across nodes. 1 suits most uses, and 0 disables it. @default 0
    */
   readonly earlyRefresh?: number;
   /**
-   * How long `fetch` remembers that there is nothing: `undefined` or `null`. `weigh` is asked for
-   * these, too. @default 0
+   * Negative caching: the TTL for a load that returns `undefined` or `null`. `weigh` is called for
+   * these values too. @default 0
    */
   readonly missingTtlMs?: number;
-  /** A load that takes longer is aborted, and rejects with `CACHE_LOAD_TIMEOUT`. @default 30_000 */
+  /** A slower load is aborted and rejects with `CACHE_LOAD_TIMEOUT`. @default 30_000 */
   readonly loadTimeoutMs?: number;
   /**
-   * Freezes plain objects and arrays, so that no caller can change what others get. @default false
+   * Deeply freezes plain objects and arrays, so that callers cannot mutate shared values. @default
+   * false
    */
   readonly freeze?: boolean;
-  /** Who goes when there is no room. @default 'adaptive' */
+  /** The eviction policy. @default 'adaptive' */
   readonly policy?: PolicyName;
   /**
-   * Called after an entry has gone or has got another value. What it throws is an unhandled
+   * Called after an entry is removed or its value is replaced. An exception becomes an unhandled
    * rejection.
    */
   readonly onRemove?: RemovalListener<K, V>;
   /** @default systemClock */
   readonly clock?: Clock;
-  /** A number in [0, 1). @default Math.random */
+  /** Returns a number in [0, 1). @default Math.random */
   readonly random?: () => number;
 }
 

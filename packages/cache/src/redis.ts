@@ -1,6 +1,6 @@
 export { CacheError, type CacheErrorCode } from './errors.ts';
-export { RedisTier, type RedisTierOptions } from './redis/redis-tier.ts';
 export type { RedisClient } from './redis/connection-pair.ts';
+export { RedisTier, type RedisTierOptions } from './redis/redis-tier.ts';
 export type { Found, Taken, Tier } from './redis/tier.ts';
 export {
   TieredCache,

@@ -1,16 +1,16 @@
 /**
- * What each policy would have made of past requests, beside the best that anybody could: Belady's,
- * which knows the future.
+ * Replays a request trace through an eviction policy, or through Belady's offline optimum.
  *
- * The requests are run through the very policies that the cache uses. Cost: some 50 to 200 ns a
- * request for each policy and capacity.
+ * It uses the cache's own policy classes. Cost: about 50 to 200 ns per request for each policy and
+ * capacity.
+ *
  * Source: Belady, "A study of replacement algorithms for a virtual-storage computer", 1966.
  */
 import { argument, integer, oneOf, validator } from '@ds/internal';
 import { createPolicy, POLICY_NAMES, type PolicyName } from './policies/create.ts';
 import { hashKey } from './policies/hash-key.ts';
 
-/** `'belady'` is the bound, not a policy: it needs to know what comes. */
+/** `'belady'` is an upper bound rather than a usable policy, because it needs future requests. */
 export type SimulatedPolicy = PolicyName | 'belady';
 
 export const SIMULATED_POLICIES: readonly SimulatedPolicy[] = ['belady', ...POLICY_NAMES];
@@ -19,7 +19,7 @@ const requestsKind = validator<ArrayLike<unknown>>('an array of keys', (value) =
   return typeof value === 'object' && Number.isSafeInteger((value as ArrayLike<unknown>)?.length);
 });
 
-/** How many of `requests` find their key in a cache of `capacity` entries that begins empty. */
+/** Counts the hits of `requests` in an initially empty cache of `capacity` entries. */
 export function countHits(
   policy: SimulatedPolicy,
   capacity: number,
@@ -60,7 +60,7 @@ export function countHits(
   return hits;
 }
 
-/** Whoever is needed latest goes: a heap by next use, in which outdated uses stay until met. */
+/** Evicts the key whose next use is furthest away, using a max-heap with lazy deletion. */
 function beladyHits(capacity: number, requests: ArrayLike<unknown>): number {
   const nextUse = nextUses(requests);
   const cached = new Map<unknown, number>();
@@ -91,7 +91,7 @@ function evictLatest(
   }
 }
 
-/** For each request, when its key is asked for next; `Infinity` for the last time. */
+/** For each request, the index of the next request for its key, or `Infinity`. */
 function nextUses(requests: ArrayLike<unknown>): Float64Array {
   const next = new Float64Array(requests.length);
   const seen = new Map<unknown, number>();
@@ -102,7 +102,7 @@ function nextUses(requests: ArrayLike<unknown>): Float64Array {
   return next;
 }
 
-/** A binary heap of requests, the one whose key is needed latest first. */
+/** Pushes a request onto a binary max-heap ordered by next use. */
 function push(heap: number[], request: number, nextUse: Float64Array): void {
   let at = heap.length;
   while (at > 0) {

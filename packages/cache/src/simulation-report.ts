@@ -1,4 +1,4 @@
-/** Hit rates over capacities, as a table and as a picture. */
+/** Hit rate as a function of capacity, as a text table and as an SVG plot. */
 import { countHits, SIMULATED_POLICIES, type SimulatedPolicy } from './simulate.ts';
 
 export interface Curve {
@@ -6,7 +6,7 @@ export interface Curve {
   readonly points: readonly { readonly capacity: number; readonly rate: number }[];
 }
 
-/** Every policy with a quarter, half, once, twice and four times the capacity. */
+/** Simulates every policy at 1/4, 1/2, 1, 2 and 4 times the capacity. */
 export function curves(
   requests: readonly string[],
   capacity: number,
@@ -48,7 +48,7 @@ const HEIGHT = 420;
 const EDGE = { left: 50, right: 110, top: 20, bottom: 40 };
 const COLOURS = ['#888', '#d22', '#27c', '#2a2', '#a5c', '#e80', '#099', '#a63', '#bbb'];
 
-/** The same as curves: capacity to the right, doubling from mark to mark; hit rate upwards. */
+/** Plots hit rate against capacity, with a logarithmic x axis. */
 export function picture(rates: readonly Curve[]): string {
   const [first] = rates;
   const count = first!.points.length;
@@ -86,7 +86,7 @@ ${[...grid, ...marks, ...lines].join('\n')}
 `;
 }
 
-/** Moves labels apart that would lie on each other; keeps their order. */
+/** Moves overlapping labels apart, preserving their order. */
 function spread(places: readonly number[]): number[] {
   const order = places.map((place, index) => ({ place, index })).sort((a, b) => a.place - b.place);
   const result: number[] = [];

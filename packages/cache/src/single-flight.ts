@@ -1,16 +1,16 @@
 /**
- * Loads that are under way: one for each key, however many ask.
+ * Request coalescing (single flight): at most one current load per key.
  *
  * Invariants:
- *  - While a load of a key runs, whoever asks for that key waits for it, unless the key was set or
- *    deleted after the load began. Such a load is *outdated*: its result still reaches those who
- *    already waited, is never stored, and the next who asks begins a new one. When a tag was
- *    deleted, whoever asks waits to see whether the result carries it, and if so begins a new one.
- *  - A load is aborted when the last who waited has left, and by its deadline, and never because
- *    its key was evicted. A timer runs only while somebody waits, so that a load in the background
- *    that hangs keeps no process alive; it is aborted when the next one begins or is asked for.
- *  - Nobody waits for himself: a load that asks, also by way of others, for a key whose load waits
- *    for it is refused with `CACHE_REENTRANT`.
+ * - Callers join the load in flight, unless the key was set or deleted after it started. Such a
+ *   load is *outdated*: existing waiters still get its result, the result is not stored, and the
+ *   next caller starts a new load. After a tag deletion, a new caller waits for the result and
+ *   reloads if it carries the tag.
+ * - A load is aborted when its last waiter cancels or at its deadline, never by eviction. The
+ *   deadline timer runs only while there are waiters, so a hung background load does not keep the
+ *   process alive. Such a load is aborted at the next lookup of any load.
+ * - Loads cannot deadlock. A load that waits for itself, directly or through other loads, fails
+ *   with `CACHE_REENTRANT`.
  */
 
 import type { Clock, Timer } from '@ds/clock';
@@ -22,19 +22,19 @@ import type { EntryOptions } from './loader.ts';
 export class Load<K, V> {
   readonly key: K;
   readonly controller: AbortController = new AbortController();
-  /** Settles as the loader does, or when the load is aborted. */
+  /** Settles with the loader's outcome, or rejects when the load is aborted. */
   promise!: Promise<V>;
-  /** The key was set or deleted meanwhile. */
+  /** Whether the key was set or deleted during the load. */
   outdated = false;
-  /** Tags that were deleted meanwhile; a result that carries one is outdated. */
+  /** Tags deleted during the load. A result that carries one is outdated. */
   readonly deletedTags: Set<string> = new Set();
-  /** Under these the result is kept: the tags of all who asked, and those that the loader named. */
+  /** Tags of the result: the union of those from all callers and from the loader. */
   readonly tags: Set<string> = new Set();
-  /** The shortest time that anybody asked for, in ms. */
+  /** The shortest TTL that any caller requested, in ms. */
   ttlMs: number = Number.POSITIVE_INFINITY;
-  /** Nobody had to wait when it began. */
+  /** Whether it started as a background refresh. */
   inBackground = false;
-  /** By the monotonic clock. */
+  /** On the monotonic clock. */
   readonly deadlineMs: number;
   timer: Timer | undefined;
   waiting = 0;
@@ -46,7 +46,7 @@ export class Load<K, V> {
     this.deadlineMs = deadlineMs;
   }
 
-  /** Notes what one of those who asked has said; `usualMs` counts for who gave no `ttlMs`. */
+  /** Merges one caller's options. `usualMs` is the TTL for a caller that passed none. */
   keepAs(usualMs: number, { ttlMs = usualMs, tags = [] }: EntryOptions): void {
     this.ttlMs = Math.min(this.ttlMs, ttlMs);
     for (const tag of tags) this.tags.add(tag);
@@ -55,9 +55,9 @@ export class Load<K, V> {
 
 type AnyLoad = Load<never, never>;
 
-const asking = asyncStorage<AnyLoad>();
+const currentLoad = asyncStorage<AnyLoad>();
 
-export class Loads<K, V> {
+export class InFlightLoads<K, V> {
   readonly #loads = new Map<K, Load<K, V>>();
   readonly #clock: Clock;
   readonly #timeoutMs: number;
@@ -67,7 +67,7 @@ export class Loads<K, V> {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** How many keys are being loaded. */
+  /** Number of loads in flight. */
   size = 0;
 
   get(key: K): Load<K, V> | undefined {
@@ -75,7 +75,7 @@ export class Loads<K, V> {
     return this.#loads.get(key);
   }
 
-  /** Begins a load. `store` gets the result before anybody who waits, unless it is outdated. */
+  /** Starts a load. Unless the load is outdated, `store` receives the result before any waiter. */
   start(
     key: K,
     run: (load: Load<K, V>) => V | Promise<V>,
@@ -84,25 +84,25 @@ export class Loads<K, V> {
     const load = new Load<K, V>(key, this.#clock.monotonic() + this.#timeoutMs);
     this.#loads.set(key, load);
     this.size = this.#loads.size;
-    // The loader runs at once, and may ask for a key whose loader asks for this one.
+    // Set `promise` first: the loader starts synchronously, and may indirectly fetch this key.
     let settle!: (work: Promise<V>) => void;
     load.promise = new Promise((resolve) => {
       settle = resolve;
     });
     settle(this.#run(load, run, store));
-    // Those who wait learn of a failure; without any, it is the starter's to report.
+    // Avoids an unhandled rejection. Waiters receive the error, and the starter reports it.
     load.promise.catch(() => {});
     return load;
   }
 
-  /** Waits for `load` until `signal` aborts; the last to leave aborts the load. */
+  /** Waits for `load` until `signal` aborts. The last waiter to cancel aborts the load. */
   async wait(load: Load<K, V>, signal: AbortSignal | undefined): Promise<V> {
-    const waiter = asking.getStore();
-    if (waiter !== undefined) refuseCircle(waiter, load as unknown as AnyLoad);
+    const waiter = currentLoad.getStore();
+    if (waiter !== undefined) assertNoCycle(waiter, load as unknown as AnyLoad);
     load.waiting += 1;
     load.timer ??= this.#clock.setTimer(
       Math.max(0, load.deadlineMs - this.#clock.monotonic()),
-      () => this.#abort(load, this.#tooLate()),
+      () => this.#abort(load, this.#timeoutError()),
     );
     waiter?.needs.add(load as unknown as AnyLoad);
     try {
@@ -118,20 +118,20 @@ export class Loads<K, V> {
     }
   }
 
-  /** What is loaded for `key` from before now must not be stored. */
-  outdate(key: K): void {
+  /** Marks the load in flight for `key` as outdated, so that its result is not stored. */
+  invalidate(key: K): void {
     const load = this.#loads.get(key);
     if (load === undefined) return;
     load.outdated = true;
     this.#forget(load);
   }
 
-  outdateTag(tag: string): void {
+  invalidateTag(tag: string): void {
     for (const load of this.#loads.values()) load.deletedTags.add(tag);
   }
 
-  outdateAll(): void {
-    for (const key of [...this.#loads.keys()]) this.outdate(key);
+  invalidateAll(): void {
+    for (const key of [...this.#loads.keys()]) this.invalidate(key);
   }
 
   async #run(
@@ -143,7 +143,7 @@ export class Loads<K, V> {
     try {
       const work = async (): Promise<V> => run(load);
       const value = await unlessAborted(
-        asking.run(load as unknown as AnyLoad, work),
+        currentLoad.run(load as unknown as AnyLoad, work),
         controller.signal,
       );
       if (!load.outdated) store(value, load);
@@ -153,17 +153,20 @@ export class Loads<K, V> {
     }
   }
 
-  /** They stand in the order in which they began, so the first that is in time ends the search. */
+  /**
+   * Aborts overdue loads. The map is in start order, so the scan stops at the first that is not
+   * due.
+   */
   #abortLate(): void {
     const now = this.#clock.monotonic();
     for (const load of this.#loads.values()) {
       if (now < load.deadlineMs) return;
-      this.#abort(load, this.#tooLate());
+      this.#abort(load, this.#timeoutError());
     }
   }
 
-  #tooLate(): CacheError {
-    const message = `the value was not loaded within ${this.#timeoutMs} ms`;
+  #timeoutError(): CacheError {
+    const message = `the value was not loaded within ${this.#timeoutMs} ms (loadTimeoutMs)`;
     return new CacheError('CACHE_LOAD_TIMEOUT', message);
   }
 
@@ -179,7 +182,7 @@ export class Loads<K, V> {
   }
 }
 
-function refuseCircle(waiter: AnyLoad, wanted: AnyLoad): void {
+function assertNoCycle(waiter: AnyLoad, wanted: AnyLoad): void {
   const seen = new Set<AnyLoad>();
   const pending = [wanted];
   for (let load = pending.pop(); load !== undefined; load = pending.pop()) {

@@ -1,17 +1,17 @@
 /**
- * Which entries carry which tag, so that all that belong to one thing go together.
+ * Two-way index of entries and tags, for invalidation by tag.
  *
- * Invariant: a tag is known only while an entry carries it. Cost: O(tags of the entry) when it
- * comes or goes; nothing for entries without tags.
+ * Invariant: a tag is indexed only while an entry carries it. Cost: O(tags of the entry) per insert
+ * or removal, and none for untagged entries.
  */
 export class Tags {
   readonly #slots = new Map<string, Set<number>>();
   readonly #tags = new Map<number, readonly string[]>();
 
-  /** How many entries carry any. */
+  /** Number of tagged entries. */
   size = 0;
 
-  /** How many tags are carried by any. */
+  /** Number of distinct tags. */
   get known(): number {
     return this.#slots.size;
   }
@@ -20,7 +20,7 @@ export class Tags {
     this.delete(slot);
     if (tags.length === 0) return;
     this.size += 1;
-    // A copy: were the caller to change the list, a tag would keep a slot that is another's by now.
+    // Copy the list. If the caller mutated it, a tag could keep pointing to a reused slot.
     this.#tags.set(slot, [...tags]);
     for (const tag of tags) {
       const slots = this.#slots.get(tag);
@@ -29,7 +29,7 @@ export class Tags {
     }
   }
 
-  /** Puts these beside the tags that the entry carries. */
+  /** Adds to the entry's existing tags. */
   add(slot: number, tags: readonly string[]): void {
     const carried = this.#tags.get(slot) ?? [];
     if (tags.every((tag) => carried.includes(tag))) return;
@@ -48,7 +48,7 @@ export class Tags {
     }
   }
 
-  /** The entries that carry `tag` now; safe to remove while looking. */
+  /** A snapshot of the slots that carry `tag`, so entries can be removed while iterating. */
   slotsOf(tag: string): readonly number[] {
     return [...(this.#slots.get(tag) ?? [])];
   }

@@ -1,19 +1,19 @@
 /**
- * Write-behind: changes are in the cache and in a queue at once, and in the database a little
- * later, in batches.
+ * Write-behind: changes go to the cache and a queue immediately, and to the database later, in
+ * batches.
  *
  * Invariants:
- *  - A key's changes are written in their order. Those that come while one waits become one.
- *  - `get` and `fetch` see a change from the call on, also before it is acknowledged, and when the
- *    cache has let it go and the database does not have it yet. So of two who add to one value at
- *    the same time, neither undoes what the other did. One that the store refuses is taken back.
- *  - With a `store`, a change is acknowledged when its record is on disk. After a crash whatever
- *    was acknowledged is written, some of it for the second time.
- *  - The database gets each value as it was when it was set, though its owner changes it later.
- *  - Nothing is dropped: what the database refuses is tried again until it is closed.
+ * - Changes to a key are written in order. Changes that are waiting for the same key are coalesced.
+ * - `get` and `fetch` see a change from the moment of the call, even before it is acknowledged or
+ *   after the cache evicts it. Concurrent read-modify-write sequences therefore lose no update. A
+ *   change that the store rejects is rolled back.
+ * - With a `store`, a change is acknowledged once its record is durable. After a crash, every
+ *   acknowledged change is written at least once.
+ * - The database receives the value as it was at `set`, even if the caller mutates it later.
+ * - No change is dropped: failed writes are retried until the queue is closed.
  *
- * The rules of the queue are in write-behind/queue.ts; this file connects them to time, store and
- * database.
+ * The queue logic is in write-behind/queue.ts. This file connects it to the clock, the store and
+ * the database.
  */
 
 import { type Clock, systemClock } from '@ds/clock';
@@ -38,7 +38,7 @@ import {
 } from '@ds/internal';
 import type { Cache, EntryOptions, FetchOptions, Loader } from './cache.ts';
 import { CacheError } from './errors.ts';
-import { asTheyAre, ENTRY_FIELDS } from './loader.ts';
+import { copyOptions, ENTRY_FIELDS } from './loader.ts';
 import { ChangeLog, type ChangeStore } from './write-behind/log.ts';
 import { type Change, plainChange, type Queued, WriteQueue } from './write-behind/queue.ts';
 
@@ -59,38 +59,40 @@ const plainKey: Validator<unknown> = /* @__PURE__ */ validator(
 export interface WriteBehindOptions<K, V> {
   readonly cache: Cache<K, V>;
   /**
-   * Writes changes to the database, at most one for each key; one call at a time. When it rejects,
-   * all of them are written again, so writing a value twice has to do no harm.
+   * Writes a batch to the database, with at most one change per key. Calls never overlap. If it
+   * rejects, all its changes are retried, so it must be idempotent.
    */
   readonly write: (changes: readonly Change<K, V>[], signal: AbortSignal) => Promise<unknown>;
-  /** Keeps the queue through a crash: any store of `@ds/storage`. @default memory alone */
+  /** Makes the queue durable. Any store of `@ds/storage` works. @default memory only */
   readonly store?: ChangeStore;
-  /** Tells several queues in one store apart. @default 'write-behind' */
+  /** Distinguishes queues that share a store. @default 'write-behind' */
   readonly name?: string;
-  /** How long changes are gathered before they are written, in ms. @default 100 */
+  /** How long changes are collected before a write, in ms. @default 100 */
   readonly delayMs?: number;
-  /** At most this many changes go into one call of `write`. @default 500 */
+  /** Maximum number of changes per call of `write`. @default 500 */
   readonly maxBatch?: number;
-  /** When so many changes wait, another one is refused. @default 100_000 */
+  /** Maximum queue length. Further changes reject with `CACHE_QUEUE_FULL`. @default 100_000 */
   readonly maxWaiting?: number;
-  /** Hears of each call that failed, of `write` or of the store. It is tried again by itself. */
+  /**
+   * Called when `write` or the cleanup of the store fails. The operation is retried automatically.
+   */
   readonly onError?: (error: unknown, changes: readonly Change<K, V>[]) => void;
   /** @default systemClock */
   readonly clock?: Clock;
-  /** A number in [0, 1). @default Math.random */
+  /** Returns a number in [0, 1). @default Math.random */
   readonly random?: () => number;
 }
 
 export interface WriteBehindStatus {
-  /** Changes that are not in the database yet. */
+  /** Changes that have not reached the database yet. */
   readonly unwritten: number;
   readonly written: number;
-  /** Calls of `write` that failed since the last that went well. */
+  /** Consecutive failed calls of `write`. */
   readonly failures: number;
   readonly lastError: unknown;
 }
 
-/** Somebody who waits until all changes up to a number are written. */
+/** A pending `flush`, which waits for all changes up to an id. */
 interface Flush {
   readonly upTo: number;
   settle(error?: unknown): void;
@@ -114,7 +116,7 @@ const LONGEST_RETRY_MS = 5_000;
 
 export type WriteBehind<K, V> = WriteBehindQueue<K, V>;
 
-/** Opens the queue; what a former one has left in the store is written first. */
+/** Opens the queue. Changes that a previous queue left in the store are written first. */
 export async function openWriteBehind<K, V>(
   options: WriteBehindOptions<K, V>,
 ): Promise<WriteBehind<K, V>> {
@@ -129,18 +131,20 @@ class WriteBehindQueue<K, V> {
   readonly #log: ChangeLog<K, V> | undefined;
   readonly #aborted = new AbortController();
   #lastId = 0;
-  /** Changes whose record is being written; they are taken in, in order. */
+  /** Chains the changes whose log record is being written, so that they are enqueued in order. */
   #entering: Promise<unknown> = Promise.resolve();
   #enteringCount = 0;
-  /** The latest of these for each key. */
+  /** For each key, the latest change whose log record is being written. */
   readonly #latestEntering = new Map<K, Queued<K, V>>();
   #isWorking = false;
-  /** Ends the present wait before a batch. */
+  /** Ends the current delay before a batch. */
   #wake: (() => void) | undefined;
   #flushes: Flush[] = [];
   #closing: Promise<void> | undefined;
-  /** The size of the next batch: less after a failure, until the change to blame is alone. */
-  #most: number;
+  /**
+   * Size of the next batch. It halves after each failure, to isolate a change that always fails.
+   */
+  #batchSize: number;
   #written = 0;
   #failures = 0;
   #lastError: unknown;
@@ -149,14 +153,14 @@ class WriteBehindQueue<K, V> {
     const { store, name = 'write-behind', clock = systemClock } = options;
     this.#options = options;
     this.#clock = clock;
-    this.#most = options.maxBatch ?? 500;
+    this.#batchSize = options.maxBatch ?? 500;
     if (store === undefined) return;
     this.#log = new ChangeLog(store, name);
     try {
       for (const change of this.#log.read()) {
         this.#lastId = change.id;
         this.#enter(change);
-        // Its record has no tags, so in the cache `deleteTag` would not find it.
+        // Records do not store tags, so `deleteTag` would miss this value if it were cached.
         options.cache.delete(change.key);
       }
     } catch (error) {
@@ -166,33 +170,34 @@ class WriteBehindQueue<K, V> {
   }
 
   /**
-   * `get` and `fetch` see the change at once; resolves when it is acknowledged.
-   * @param options those of the entry in the cache
+   * Queues a change, which `get` and `fetch` see immediately. Resolves when it is acknowledged.
+   * @param options the options of the cache entry
    */
   async set(key: K, value: V, options?: EntryOptions): Promise<void> {
-    if (value === undefined) throw new TypeError('WriteBehind.set: the value is undefined');
+    if (value === undefined)
+      throw new TypeError('WriteBehind.set: the value is undefined; use delete() to remove a key');
     if (options !== undefined) checkOptions('WriteBehind.set', options, ENTRY_FIELDS);
-    return this.#accept(key, value, options && asTheyAre(options));
+    return this.#accept(key, value, options && copyOptions(options));
   }
 
-  /** As {@link set}: the key is gone at once, and gone from the database a little later. */
+  /** Like {@link set}, for a deletion. */
   async delete(key: K): Promise<void> {
     return this.#accept(key, undefined);
   }
 
-  /** The value that is not written yet, or else the cache's. */
+  /** Returns the key's unwritten change if there is one, and otherwise the cached value. */
   get(key: K): V | undefined {
     const change = this.#latest(key);
     return change === undefined ? this.#options.cache.get(key) : change.value;
   }
 
-  /** As `Cache.fetch`; asks the database only for keys without a change that it does not have. */
+  /** Like `Cache.fetch`, but an unwritten change takes precedence over the cache and the loader. */
   async fetch(key: K, load: Loader<K, V>, options?: FetchOptions): Promise<V | undefined> {
     const change = this.#latest(key);
     return change === undefined ? this.#options.cache.fetch(key, load, options) : change.value;
   }
 
-  /** Writes now, without waiting for more; resolves when all that was acknowledged is written. */
+  /** Writes without the batching delay. Resolves when all acknowledged changes are written. */
   async flush(options: { readonly signal?: AbortSignal } = {}): Promise<void> {
     const { signal: given } = checkOptions('WriteBehind.flush', options, { signal });
     given?.throwIfAborted();
@@ -214,9 +219,8 @@ class WriteBehindQueue<K, V> {
   }
 
   /**
-   * Accepts nothing more, and writes all that is left.
-   * @throws {CacheError} `CACHE_UNWRITTEN`, with the changes, when that is not done in `timeoutMs`
-   *   (30 s)
+   * Stops accepting changes and writes the remaining ones.
+   * @throws {CacheError} `CACHE_UNWRITTEN`, with the remaining changes, after `timeoutMs` (30 s)
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     const { timeoutMs = 30_000 } = checkOptions('WriteBehind.close', options, CLOSE_FIELDS);
@@ -243,11 +247,11 @@ class WriteBehindQueue<K, V> {
 
   async #accept(key: K, value: V | undefined, options?: EntryOptions): Promise<void> {
     if (this.#closing !== undefined) {
-      throw new CacheError('CACHE_CLOSED', 'the queue is closed and takes no more changes');
+      throw new CacheError('CACHE_CLOSED', 'the queue is closed and accepts no more changes');
     }
     const { cache, maxWaiting = 100_000 } = this.#options;
     if (this.#queue.size + this.#enteringCount >= maxWaiting) {
-      const message = `${maxWaiting} changes wait to be written; no more are taken`;
+      const message = `the queue is full: ${maxWaiting} changes are waiting to be written (maxWaiting)`;
       throw new CacheError('CACHE_QUEUE_FULL', message, { cause: this.#lastError });
     }
     if (this.#log !== undefined) {
@@ -257,7 +261,7 @@ class WriteBehindQueue<K, V> {
     this.#lastId += 1;
     const change = { id: this.#lastId, key, value, written: deepCopy(value) };
     const recorded = this.#log?.append(change);
-    // Its failure is heard below, when it is this change's turn.
+    // Avoids an unhandled rejection. The promise is awaited below, after earlier changes.
     recorded?.catch(() => {});
     const before = this.#entering;
     this.#enteringCount += 1;
@@ -286,7 +290,7 @@ class WriteBehindQueue<K, V> {
     else if (this.#queue.waiting >= maxBatch && this.#failures === 0) this.#wake?.();
   }
 
-  /** Writes batch after batch until nothing is left. */
+  /** Writes batches until the queue is empty. */
   async #work(): Promise<void> {
     const { delayMs = 100, maxBatch = 500 } = this.#options;
     this.#isWorking = true;
@@ -295,7 +299,7 @@ class WriteBehindQueue<K, V> {
       if (this.#failures > 0) await this.#pause(this.#retryMs());
       else if (!isHurried) await this.#pause(delayMs);
       if (this.#aborted.signal.aborted) return;
-      await this.#writeBatch(this.#queue.begin(this.#most));
+      await this.#writeBatch(this.#queue.begin(this.#batchSize));
     }
     this.#isWorking = false;
   }
@@ -308,12 +312,12 @@ class WriteBehindQueue<K, V> {
       this.#log?.outdate(changes);
       this.#written += changes.length;
       this.#failures = 0;
-      this.#most = Math.min(maxBatch, 2 * this.#most);
+      this.#batchSize = Math.min(maxBatch, 2 * this.#batchSize);
     } catch (error) {
       const replaced = this.#queue.fail();
       this.#log?.outdate(replaced);
       this.#failures += 1;
-      this.#most = Math.ceil(changes.length / 2);
+      this.#batchSize = Math.ceil(changes.length / 2);
       void this.#report(error, changes);
     }
     await this.#log?.clean().catch((error: unknown) => void this.#report(error, []));
@@ -322,7 +326,10 @@ class WriteBehindQueue<K, V> {
     }
   }
 
-  /** Whatever a listener throws is an unhandled rejection, and does not stop the queue. */
+  /**
+   * Async, so that an exception from `onError` becomes an unhandled rejection and does not stop the
+   * queue.
+   */
   async #report(error: unknown, changes: readonly Queued<K, V>[]): Promise<void> {
     this.#lastError = error;
     this.#options.onError?.(error, changes.map(plainChange));
@@ -360,7 +367,7 @@ class WriteBehindQueue<K, V> {
     }
   }
 
-  /** Tells what is left, also to those who wait for it to be written. */
+  /** Builds the `CACHE_UNWRITTEN` error, and rejects pending flushes with it. */
   #unwritten(): CacheError {
     const unwritten = [...this.#queue].map(plainChange);
     const where = this.#log === undefined ? 'and are lost' : 'and stay in the store';

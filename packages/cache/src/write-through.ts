@@ -1,24 +1,25 @@
 /**
- * Writes to the database at once: write-through keeps the new value in the cache, write-around does
- * not, for values that nobody reads soon. (Write-behind has an entry of its own.)
+ * Write-through and write-around: both update the database before resolving. Write-through then
+ * caches the new value. Write-around invalidates the key, which suits values that are rarely read
+ * soon. For write-behind, see `@ds/cache/write-behind`.
  *
- * Invariants: writes of one key go one after the other, so cache and database agree on the last.
- * When a write fails nobody knows what the database has, so the cache forgets the key.
+ * Invariants: writes to a key are serialized, so the cache and the database agree on the last one.
+ * A failed write leaves the database state unknown, so the key is invalidated.
  */
 import { argument, callable, checkOptions, object } from '@ds/internal';
 import type { Cache } from './cache.ts';
-import { asTheyAre, ENTRY_FIELDS, type EntryOptions } from './loader.ts';
+import { copyOptions, ENTRY_FIELDS, type EntryOptions } from './loader.ts';
 
-/** Writes one value to the database; `undefined` means that the key is to go. */
+/** Writes one value to the database. `undefined` means delete the key. */
 export type Write<K, V> = (key: K, value: V | undefined) => Promise<unknown>;
 
 export interface Writer<K, V> {
-  /** Resolves when the database has the value. `options` are those of the entry in the cache. */
+  /** Resolves once the database has the value. `options` apply to the cache entry. */
   set(key: K, value: V, options?: EntryOptions): Promise<void>;
   delete(key: K): Promise<void>;
 }
 
-/** The cache has each value as soon as the database has it. */
+/** Returns a writer that caches each value after writing it to the database. */
 export function writeThrough<K, V>(cache: Cache<K, V>, write: Write<K, V>): Writer<K, V> {
   return writer('writeThrough', cache, write, (key, value, options) => {
     if (value === undefined) cache.delete(key);
@@ -26,7 +27,7 @@ export function writeThrough<K, V>(cache: Cache<K, V>, write: Write<K, V>): Writ
   });
 }
 
-/** The cache forgets each key as soon as the database has a new value. */
+/** Returns a writer that invalidates each key after writing it to the database. */
 export function writeAround<K, V>(cache: Cache<K, V>, write: Write<K, V>): Writer<K, V> {
   return writer('writeAround', cache, write, (key) => cache.delete(key));
 }
@@ -41,12 +42,12 @@ function writer<K, V>(
 ): Writer<K, V> {
   argument(`${name}: the cache`, cache, CACHE);
   argument(`${name}: the function`, write, callable);
-  /** The last write of each key that is under way. */
+  /** The latest pending write of each key. */
   const last = new Map<K, Promise<void>>();
   const change = async (key: K, value: V | undefined, options?: EntryOptions): Promise<void> => {
     if (options !== undefined) checkOptions(`${name}: set`, options, ENTRY_FIELDS);
     const before = last.get(key);
-    const turn = inTurn(before, key, value, options && asTheyAre(options));
+    const turn = inTurn(before, key, value, options && copyOptions(options));
     last.set(key, turn);
     try {
       await turn;
@@ -60,7 +61,7 @@ function writer<K, V>(
     value: V | undefined,
     options: EntryOptions | undefined,
   ): Promise<void> => {
-    // Whoever asked for the one before has heard how it went.
+    // The previous write's error goes to its own caller.
     await before?.catch(() => {});
     try {
       await write(key, value);

@@ -1,11 +1,11 @@
 /**
- * Clusters with one wrong decision each: the simulation, which sees only what callers get, has to
- * notice. `npm run planted -- cache` prints the table, with the mistakes of write-behind-bugs.ts.
+ * Mutation tests: each cluster has one faulty rule, which the simulation must detect from callers'
+ * results alone. `npm run planted -- cache` prints the table, including write-behind-bugs.ts.
  */
 import type { Clock } from '@ds/clock';
 import { type CaughtBug, hunt, SimulationError, type SoakOptions } from '@ds/sim';
 import type { ClusterRules } from '../src/cluster/safety-rules.ts';
-import { BroadcastDeletions, ClusterCache, type ClusterCacheOptions } from '../src/cluster.ts';
+import { ClusterCache, type ClusterCacheOptions, InvalidationBus } from '../src/cluster.ts';
 import { runBroadcast } from './cluster/broadcast-scenario.ts';
 import { type CacheFactory, runCluster } from './cluster/scenario.ts';
 import { lateCaller } from './cluster/stories.ts';
@@ -15,15 +15,15 @@ interface PlantedBug {
   readonly name: string;
   readonly rules?: Partial<ClusterRules>;
   readonly clock?: (clock: Clock) => Clock;
-  /** What has to happen for it to show. */
+  /** The fault that exposes the bug. */
   readonly shownBy?: 'sleeps' | 'changes';
-  /** Takes hundreds of seeds: for `npm run planted`, and not for each test run. */
+  /** Needs hundreds of seeds, so only `npm run planted` runs it. */
   readonly isRare?: true;
-  /** Instead of a whole cluster. Returns what was wrong. */
+  /** A scripted run that replaces the full simulation. Returns the violation, if any. */
   readonly story?: (create: CacheFactory, seed: number) => Promise<string | undefined>;
 }
 
-/** Both readings stand still while the machine sleeps. */
+/** A clock whose wall time also stops during a suspend. */
 function sleepy(clock: Clock): Clock {
   return {
     now: () => clock.monotonic(),
@@ -32,8 +32,8 @@ function sleepy(clock: Clock): Clock {
   };
 }
 
-/** Heeds only what it hears. */
-class Heedless extends BroadcastDeletions<number> {
+/** A bus that never detects gaps. */
+class GapIgnoringBus extends InvalidationBus<number> {
   protected override isGap(): boolean {
     return false;
   }
@@ -41,7 +41,7 @@ class Heedless extends BroadcastDeletions<number> {
 
 async function deafToGaps(_: CacheFactory, seed: number): Promise<string | undefined> {
   try {
-    await runBroadcast(seed, (options) => new Heedless(options));
+    await runBroadcast(seed, (options) => new GapIgnoringBus(options));
     return undefined;
   } catch (error) {
     await runBroadcast(seed);
@@ -52,44 +52,44 @@ async function deafToGaps(_: CacheFactory, seed: number): Promise<string | undef
 export const plantedBugs: readonly PlantedBug[] = [
   { name: 'a load that began before a deletion is kept', rules: { mayKeep: () => true } },
   {
-    name: 'a holder goes on when its owner knows it no longer',
+    name: 'a sharer keeps serving after its owner drops the lease',
     rules: { isRenewed: () => true },
     shownBy: 'sleeps',
   },
-  { name: 'a deletion does not wait for holders', rules: { toWaitFor: () => [] } },
+  { name: 'a deletion does not wait for sharers', rules: { toWaitFor: () => [] } },
   {
-    name: 'what was kept under an older view still counts',
+    name: 'entries from an earlier ownership stay valid',
     rules: { isStillOwned: () => true },
     shownBy: 'changes',
   },
   {
-    name: 'a new owner confirms before the leases of the former one have run out',
+    name: "a new owner confirms before the previous owner's leases expire",
     rules: { confirmsFromMs: (start) => start.atMs },
     shownBy: 'changes',
   },
   {
-    name: 'a new owner hands out values while others still ask the former one',
+    name: 'a new owner serves values while other nodes still use the previous one',
     rules: { grantsFromMs: (start) => start.atMs },
     shownBy: 'changes',
   },
   {
-    name: 'an owner with an older view than the asker confirms',
+    name: "an owner confirms with an older view than the requester's",
     rules: { isAbreast: () => true },
     isRare: true,
   },
   {
-    name: 'an owner does not allow for clocks that drift',
+    name: 'an owner ignores clock drift',
     rules: { waitMs: (leaseMs) => leaseMs },
     isRare: true,
   },
   {
     name: 'callers join a fetch that no lease covers',
     rules: { mayJoin: () => true },
-    // Chance needs thousands of seeds for this.
+    // Random runs need thousands of seeds to find this.
     story: lateCaller,
   },
   { name: 'a missed message is not noticed', story: deafToGaps },
-  { name: 'a lease outlives the sleep of its machine', clock: sleepy, shownBy: 'sleeps' },
+  { name: 'a lease survives a host suspend', clock: sleepy, shownBy: 'sleeps' },
 ];
 
 function createWith({ rules = {}, clock }: PlantedBug) {
@@ -103,7 +103,7 @@ function createWith({ rules = {}, clock }: PlantedBug) {
   };
 }
 
-/** Runs seed after seed until one notices the bug; without the bug that seed has to pass. */
+/** Runs seeds until one detects the bug. That seed must pass without the bug. */
 export function huntBug(bug: PlantedBug, options: SoakOptions): Promise<CaughtBug> {
   return hunt(bug.name, options, async (seed) => {
     if (bug.story !== undefined) {

@@ -1,6 +1,6 @@
 /**
- * The write-behind queue with one plausible mistake each: the simulation, which sees only what
- * callers and the database see, has to notice.
+ * Mutation tests of the write-behind queue. The simulation must detect each bug from the
+ * observations of callers and the database alone.
  */
 import { type CaughtBug, hunt, SimulationError, type SoakOptions } from '@ds/sim';
 import { ChangeLog } from '../src/write-behind/log.ts';
@@ -27,7 +27,7 @@ export const WRITE_BEHIND_BUGS: readonly Bug[] = [
     }),
   },
   {
-    name: 'a batch that failed takes the place of later changes',
+    name: 'a failed batch overwrites later changes',
     queue: (sound) => ({
       fail() {
         const failed = this.begin!(0);
@@ -38,7 +38,7 @@ export const WRITE_BEHIND_BUGS: readonly Bug[] = [
     }),
   },
   {
-    name: 'a batch that failed is not written again',
+    name: 'a failed batch is not retried',
     queue: (sound) => ({
       fail() {
         const failed = this.begin!(0);
@@ -48,7 +48,7 @@ export const WRITE_BEHIND_BUGS: readonly Bug[] = [
     }),
   },
   {
-    name: 'readers do not see what is being written',
+    name: 'readers do not see changes in flight',
     queue: (sound) => ({
       latest(key) {
         const writing = this.begin!(0);
@@ -67,7 +67,7 @@ export const WRITE_BEHIND_BUGS: readonly Bug[] = [
   },
 ];
 
-/** Runs `work` with the mistake in place, for all queues that are opened meanwhile. */
+/** Runs `work` with the bug patched into every queue opened meanwhile. */
 async function planted<T>({ log, queue }: Bug, work: () => Promise<T>): Promise<T> {
   const changed = [
     [ChangeLog.prototype, log],

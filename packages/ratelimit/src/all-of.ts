@@ -1,7 +1,7 @@
 /**
- * Several limits at once: all of them allow a request and take for it, or none does.
+ * All-or-nothing checks against several limits.
  *
- * So a request that the tenant's limit refuses takes nothing from the user's.
+ * For example, a request that the tenant's limit denies consumes nothing from the user's limit.
  */
 import {
   argument,
@@ -17,12 +17,12 @@ import {
 } from '@ds/internal';
 import { type AsyncLimiter, DECISION, type Decision, type Limiter } from './limiter.ts';
 
-/** A limiter that gives back, wherever it counts. */
+/** A local or remote limiter that supports refunds. */
 export interface RefundingLimiter extends AsyncLimiter {
   refund(key: string, cost?: number): void | Promise<void>;
 }
 
-/** One of the limits that a request has to pass. */
+/** One of the limits that a request must pass. */
 export interface Check<Of extends RefundingLimiter = Limiter> {
   readonly limiter: Of;
   readonly key: string;
@@ -33,7 +33,7 @@ export interface Check<Of extends RefundingLimiter = Limiter> {
 const FIELDS: Fields<Check> = {
   limiter: /* @__PURE__ */ required(
     /* @__PURE__ */ object<Limiter>(
-      'a limiter that answers at once (for others: await decideAllAsync)',
+      'a synchronous limiter (for others: await decideAllAsync)',
       ...(['decide', 'peek', 'refund'] as const),
     ),
   ),
@@ -52,9 +52,8 @@ const CHECKS: Validator<readonly Check[]> = /* @__PURE__ */ validator(
 );
 
 /**
- * Asks them in this order, as in
- * `decideAll([{ limiter: perUser, key: user }, { limiter: perTenant, key: tenant }])`.
- * The answer holds the least that remains, and the longest wait.
+ * Checks the limits in order, as in `decideAll([{ limiter: perUser, key: user }, { limiter:
+ * perTenant, key: tenant }])`. The result has the smallest `remaining` and the longest wait.
  */
 export function decideAll(checks: readonly Check[]): Decision {
   argument('decideAll: the limits', checks, CHECKS);
@@ -67,22 +66,25 @@ export function decideAll(checks: readonly Check[]): Decision {
       const { limiter, key, cost } = check;
       const isRefused = taken.length < decisions.length;
       const decision = isRefused ? limiter.peek(key, cost) : limiter.decide(key, cost);
-      // It has no number in it, and would admit whoever only looks for one.
-      rejectPromise(decision, 'decideAll: a limiter answers later: use await decideAllAsync(...)');
-      decisions.push(argument('decideAll: what a limiter answers', decision, DECISION));
+      // A promise has none of a decision's fields, so it must not be combined as one.
+      rejectPromise(
+        decision,
+        'decideAll: a limiter returned a promise: use await decideAllAsync(...)',
+      );
+      decisions.push(argument("decideAll: a limiter's decision", decision, DECISION));
       if (!isRefused && decision.allowed) taken.push(check);
     }
     allowed = taken.length === checks.length;
   } finally {
-    // Also when a limiter has thrown, as a quota does that was closed.
+    // Also refund if a limiter threw, as a closed quota does.
     if (!allowed) for (const { limiter, key, cost } of taken) limiter.refund(key, cost);
   }
   return together(allowed, decisions);
 }
 
 /**
- * The same where some of the limiters count on Redis or over several processes. Asks all at once.
- * When one refuses or fails, the others get back what they have taken.
+ * Like {@link decideAll}, for Redis or distributed limiters. Checks them concurrently. If one
+ * denies or fails, the others are refunded.
  */
 export async function decideAllAsync(
   checks: readonly Check<RefundingLimiter>[],
@@ -92,7 +94,7 @@ export async function decideAllAsync(
   const taken: Check<RefundingLimiter>[] = [];
   const ask = async (check: Check<RefundingLimiter>): Promise<Decision> => {
     const decision = argument(
-      'decideAllAsync: what a limiter answers',
+      "decideAllAsync: a limiter's decision",
       await check.limiter.decide(check.key, check.cost),
       DECISION,
     );
@@ -104,7 +106,7 @@ export async function decideAllAsync(
   if (!allowed) {
     const giveBack = async ({ limiter, key, cost }: Check<RefundingLimiter>): Promise<void> =>
       limiter.refund(key, cost);
-    // What cannot be given back now comes back with time, and nobody gets too much.
+    // A failed refund is safe: the limit is not exceeded, and the tokens refill over time.
     await Promise.allSettled(taken.map(giveBack));
   }
   const decisions = asked.map((each) => {
@@ -114,7 +116,7 @@ export async function decideAllAsync(
   return together(allowed, decisions);
 }
 
-/** The least that remains, and the longest wait. */
+/** Combines decisions into the smallest `remaining` and the longest wait. */
 function together(allowed: boolean, decisions: readonly Decision[]): Decision {
   return {
     allowed,

@@ -1,6 +1,6 @@
-/** Keys that get nothing until some time, whatever their limit says. */
+/** Keys that are denied until a given time, regardless of their limit. */
 import { grown } from './algorithms/algorithm.ts';
-import { NOBODY, Slots, type Usage } from './slots.ts';
+import { NO_SLOT, Slots, type Usage } from './slots.ts';
 
 class Ends implements Usage {
   #ends = new Float64Array(0);
@@ -13,7 +13,7 @@ class Ends implements Usage {
     this.#ends[slot] = 0;
   }
 
-  /** How long the slot's key is still blocked. */
+  /** Remaining block time of the slot's key. */
   used(slot: number, now: number): number {
     return Math.max(0, this.#ends[slot]! - now);
   }
@@ -23,7 +23,7 @@ class Ends implements Usage {
   }
 }
 
-export class Blocks {
+export class Blocklist {
   readonly #ends = new Ends();
   readonly #slots: Slots;
 
@@ -31,7 +31,7 @@ export class Blocks {
     this.#slots = new Slots(this.#ends, maxKeys);
   }
 
-  /** How long a key is still blocked; 0 when it is not. Costs next to nothing while none is. */
+  /** Remaining block time in ticks, or 0. Skips the lookup while no key is blocked. */
   left(key: string, now: number): number {
     return this.#slots.keys === 0 ? 0 : this.#ends.used(this.#slots.find(key), now);
   }
@@ -42,6 +42,6 @@ export class Blocks {
 
   unblock(key: string): void {
     const slot = this.#slots.find(key);
-    if (slot !== NOBODY) this.#slots.release(slot);
+    if (slot !== NO_SLOT) this.#slots.release(slot);
   }
 }

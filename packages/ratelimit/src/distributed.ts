@@ -1,8 +1,9 @@
+export type { WhenAway } from './deprecated.ts';
 export { RateLimitError, type RateLimitErrorCode } from './errors.ts';
+export type { WhenUnavailable } from './fallback.ts';
 export {
   DistributedLimiter,
   type DistributedLimiterOptions,
   type DistributedLimiterStatus,
   type Owner,
 } from './leases/distributed-limiter.ts';
-export type { WhenAway } from './fallback.ts';

@@ -1,6 +1,6 @@
 /**
- * What decides while whoever counts for all processes cannot be asked: a stated policy, at once.
- * Nobody is told that a quota is used up because of it.
+ * The fallback while a shared limiter's backend is unavailable: fail open, fail closed, or limit
+ * locally. An outage is never reported to clients as an exhausted quota.
  */
 import { argument, type Validator, validator } from '@ds/internal';
 import { RateLimitError } from './errors.ts';
@@ -8,47 +8,49 @@ import { type AsyncLimiter, DECISION, type Decision } from './limiter.ts';
 import type { RateLimiterOptions } from './policy.ts';
 import { RateLimiter } from './rate-limiter.ts';
 
-/** A limiter of your own, also one on another server: it has to answer within its own time. */
-export interface OwnSubstitute extends AsyncLimiter {
+/** A user-supplied fallback limiter. If it is remote, it must enforce its own timeout. */
+export interface CustomFallback extends AsyncLimiter {
   peek(key: string, cost?: number): Decision | Promise<Decision>;
 }
 
 /**
- * - `'alone'`: this process counts by itself, so that each one allows as much as the limit says
- * - `'refuse'`: the call rejects with `RATELIMIT_UNAVAILABLE`; the middleware answers 503
- * - `'allow'`: everything is allowed
- * - a limiter of your own decides, such as one with a part of the limit for each process
+ * - `'local'`: each process enforces the full limit independently
+ * - `'deny'`: the call rejects with `RATELIMIT_UNAVAILABLE`, and the middleware responds with 503
+ * - `'allow'`: every request is allowed
+ * - a limiter: that limiter decides, for example with a per-process share of the limit
  */
-export type WhenAway = 'alone' | 'refuse' | 'allow' | OwnSubstitute;
+export type WhenUnavailable = 'local' | 'deny' | 'allow' | CustomFallback;
 
-export const WHEN_AWAY: Validator<WhenAway> = /* @__PURE__ */ validator(
-  "'alone', 'refuse', 'allow' or a limiter",
+export const WHEN_UNAVAILABLE: Validator<WhenUnavailable> = /* @__PURE__ */ validator(
+  "'local', 'deny', 'allow' or a limiter",
   (value) =>
-    ['alone', 'refuse', 'allow'].includes(value as string) ||
+    // 'alone' and 'refuse' are the deprecated spellings of 'local' and 'deny'.
+    ['local', 'deny', 'allow', 'alone', 'refuse'].includes(value as string) ||
     ['decide', 'peek'].every((name) => typeof (value as never)?.[name] === 'function'),
 );
 
-export class Substitute {
-  readonly #limiter: OwnSubstitute | undefined;
+export class FallbackLimiter {
+  readonly #limiter: CustomFallback | undefined;
   readonly #allowsAll: boolean;
-  /** How much was allowed in this way: no bound of the shared limit holds for it. */
+  /** Total cost allowed by the fallback, outside the shared limit. */
   allowed = 0;
 
-  constructor(whenAway: WhenAway, options: RateLimiterOptions) {
-    this.#allowsAll = whenAway === 'allow';
-    if (whenAway === 'alone') this.#limiter = new RateLimiter(options);
-    else if (typeof whenAway === 'object') this.#limiter = whenAway;
+  constructor(whenUnavailable: WhenUnavailable, options: RateLimiterOptions) {
+    this.#allowsAll = whenUnavailable === 'allow';
+    const isLocal = ['local', 'alone'].includes(whenUnavailable as string);
+    if (isLocal) this.#limiter = new RateLimiter(options);
+    else if (typeof whenUnavailable === 'object') this.#limiter = whenUnavailable;
   }
 
-  /** @throws {RateLimitError} `RATELIMIT_UNAVAILABLE` when the policy is to refuse */
+  /** @throws {RateLimitError} `RATELIMIT_UNAVAILABLE` if the fallback is `'deny'` */
   async decide(key: string, cost: number, why: string, cause?: unknown): Promise<Decision> {
     const decision = await (this.#limiter?.decide(key, cost) ?? this.#fixed(why, cause));
-    argument('what the limiter of whenAway answers', decision, DECISION);
+    argument('the decision of the whenUnavailable limiter', decision, DECISION);
     if (decision.allowed) this.allowed += cost;
     return decision;
   }
 
-  /** What `decide` would answer. Takes nothing. */
+  /** Like `decide`, but consumes nothing. */
   async peek(key: string, cost: number, why: string, cause?: unknown): Promise<Decision> {
     return this.#limiter?.peek(key, cost) ?? this.#fixed(why, cause);
   }

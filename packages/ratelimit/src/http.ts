@@ -1,3 +1,4 @@
+export type { ShedOptions } from './http/admit-request.ts';
 export { addressKey, clientAddress, type IncomingRequest } from './http/client-address.ts';
 export { ExpressStore, type ExpressStoreOptions } from './http/express-store.ts';
 export {
@@ -6,8 +7,8 @@ export {
   rateLimitFastify,
 } from './http/fastify.ts';
 export { type Handler, type HonoContext, rateLimitFetch, rateLimitHono } from './http/fetch.ts';
-export type { GateOptions, Limit } from './http/rate-limit-request.ts';
 export { type NodeMiddleware, type OutgoingResponse, rateLimit } from './http/node.ts';
+export type { GateOptions, Limit } from './http/rate-limit-request.ts';
 export {
   type Capacity,
   type ClosingResponse,
@@ -16,4 +17,3 @@ export {
   shedLoadFetch,
   shedLoadHono,
 } from './http/shed-load.ts';
-export type { ShedOptions } from './http/admit-request.ts';

@@ -1,22 +1,21 @@
-/** What every limiter answers, whatever its algorithm and wherever it counts. */
+/** Interfaces shared by all limiters, regardless of algorithm and storage. */
 import { type Validator, validator } from '@ds/internal';
 
-/** The answer to one request. */
+/** The outcome of one request. */
 export interface Decision {
   readonly allowed: boolean;
-  /** What the key may still take at this moment. */
+  /** Cost that the key may still consume now. */
   readonly remaining: number;
   /**
-   * Whole ms to wait until the same request is allowed, if nobody else takes anything meanwhile.
-   * 0 when it is allowed, Infinity when it costs more than the key may ever take at once. JSON has
-   * no Infinity, and makes it null.
+   * Integer ms until the same request would be allowed, assuming no other requests. 0 if it is
+   * allowed, and `Infinity` (`null` in JSON) if its cost exceeds the capacity.
    */
   readonly retryAfterMs: number;
-  /** Whole ms until everything is available again, if nobody takes anything meanwhile. */
+  /** Integer ms until the full capacity is available, assuming no other requests. */
   readonly resetAfterMs: number;
 }
 
-/** Limiters of other makers are welcome, so their answers are checked. */
+/** Validates decisions, which may come from third-party limiters. */
 export const DECISION: Validator<Decision> = /* @__PURE__ */ validator(
   '{ allowed, remaining, retryAfterMs, resetAfterMs }: true or false, and three numbers',
   (value) => {
@@ -30,19 +29,19 @@ export const DECISION: Validator<Decision> = /* @__PURE__ */ validator(
   },
 );
 
-/** A limiter that may have to ask somebody else first. */
+/** A limiter whose decisions may be asynchronous. */
 export interface AsyncLimiter {
-  /** What is allowed in the long run; told to clients in the headers of responses. */
+  /** The sustained rate, which the middleware reports in response headers. */
   readonly policy: { readonly limit: number; readonly windowMs: number };
-  /** Takes `cost` for `key` if there is that much, and nothing otherwise. @param cost default 1 */
+  /** Consumes `cost` (default 1) for `key` if it is available, and otherwise consumes nothing. */
   decide(key: string, cost?: number): Decision | Promise<Decision>;
 }
 
-/** A limiter that answers at once. */
+/** A synchronous limiter. */
 export interface Limiter extends AsyncLimiter {
   decide(key: string, cost?: number): Decision;
-  /** What `decide` would answer. Takes nothing. */
+  /** Like `decide`, but consumes nothing. */
   peek(key: string, cost?: number): Decision;
-  /** Gives back what was taken and not used. */
+  /** Returns cost that was consumed but not used. */
   refund(key: string, cost?: number): void;
 }

@@ -1,9 +1,9 @@
 /**
- * What a limit says, in whole numbers.
+ * Converts limiter options to integer arithmetic.
  *
- * Fractions of a millisecond, and of what a key has left, would be rounded again with each request,
- * and some day one too many would be let in. So time counts in whole microseconds (milliseconds
- * where the numbers would become too large), and every sum is a whole number below 2^53.
+ * Rounding errors in fractional times and tokens would accumulate and eventually admit an extra
+ * request. Time is therefore counted in integer ticks (microseconds, or milliseconds for very large
+ * limits), and every sum is an integer below 2^53.
  */
 
 import type { Clock } from '@ds/clock';
@@ -35,34 +35,35 @@ export type AlgorithmName =
   | 'sliding-log';
 
 export interface RateLimiterOptions {
-  /** How much a key may take in a period. */
+  /** Cost that a key may consume per period. */
   readonly limit: number;
-  /** The period by name; a month has 30 days. Needed unless there is `windowMs`. */
+  /** The period by name; a month is 30 days. Required unless `windowMs` is set. */
   readonly per?: Period;
   /** The period in ms. */
   readonly windowMs?: number;
-  /** How much a key may take at one moment, for the buckets. @default limit */
+  /** Bucket capacity: the largest burst. Only for the bucket algorithms. @default limit */
   readonly burst?: number;
   /**
-   * `token-bucket` (the same rule as `leaky-bucket` and `gcra`): refills steadily.
-   * `fixed-window`: `limit` in each period, which begins with a key's first request.
-   * `sliding-window`: the last period, estimated from two windows.
-   * `sliding-log`: the last period exactly; remembers each request. @default 'token-bucket'
+   * - `token-bucket` (aliases `leaky-bucket` and `gcra`): refills continuously.
+   * - `fixed-window`: `limit` per window, starting at a key's first request.
+   * - `sliding-window`: estimates the last period from two windows.
+   * - `sliding-log`: exact; records every request.
+   * @default 'token-bucket'
    */
   readonly algorithm?: AlgorithmName;
   /**
-   * How many keys are remembered. With more at a time, those that took the least are forgotten:
-   * see `status().forgotten`. @default 1_000_000
+   * Maximum number of tracked keys. Beyond it, keys with low usage are evicted; see
+   * `status().forgotten`. @default 1_000_000
    */
   readonly maxKeys?: number;
   /** @default systemClock */
   readonly clock?: Clock;
 }
 
-/** The options of what counts by a bucket, whatever else it does. */
+/** Options of the limiters that always use a token bucket. */
 export type BucketOptions = Omit<RateLimiterOptions, 'algorithm'>;
 
-/** A key's log has at most so many entries, of 16 bytes each. */
+/** Maximum length of a key's sliding log, at 16 bytes per entry. */
 const MAX_LOG = 10_000;
 
 export const BUCKET_FIELDS: Fields<BucketOptions> = {
@@ -82,7 +83,7 @@ const FIELDS: Fields<RateLimiterOptions> = {
   ),
 };
 
-/** A limit in the units of the algorithms. */
+/** A limit in integer ticks. */
 export interface Policy {
   readonly limit: number;
   /** The period in ticks. */
@@ -91,21 +92,21 @@ export interface Policy {
   readonly ticksPerMs: number;
 }
 
-/** The period of a limit, which is told in one of two ways. */
+/** Returns the period in ms. Exactly one of `per` and `windowMs` must be set. */
 export function readPeriodMs(
   who: string,
   per: Period | undefined,
   windowMs: number | undefined,
 ): number {
   if ((per === undefined) === (windowMs === undefined)) {
-    throw new TypeError(`${who}: say for how long: per: 'minute', or windowMs: 10_000`);
+    throw new TypeError(`${who}: pass exactly one period: per: 'minute', or windowMs: 10_000`);
   }
   return windowMs ?? MS[per!];
 }
 
 /**
- * @param who the function that its user called
- * @throws {TypeError} for options of a wrong type, {RangeError} for impossible ones
+ * @param who the public function to name in errors
+ * @throws {TypeError} for an option of the wrong type, {RangeError} for one out of range
  */
 export function readPolicy(options: RateLimiterOptions, who = 'RateLimiter'): Policy {
   const { limit, per, windowMs, burst = limit } = checkOptions(who, options, FIELDS);
@@ -116,14 +117,14 @@ export function readPolicy(options: RateLimiterOptions, who = 'RateLimiter'): Po
   }
   if (algorithm === 'sliding-log' && limit > MAX_LOG) {
     throw new RangeError(
-      `${who}: 'sliding-log' remembers each request, so its limit is at most ${MAX_LOG}`,
+      `${who}: 'sliding-log' records each request, so its limit must be at most ${MAX_LOG}`,
     );
   }
   const most = Math.max(limit, burst) * periodMs;
   const ticksPerMs = most * 1_000 < 2 ** 52 ? 1_000 : 1;
   const window = Math.round(periodMs * ticksPerMs);
   if (most >= 2 ** 52 || window < 1) {
-    throw new RangeError(`${who}: ${limit} in ${periodMs} ms is beyond what can be counted`);
+    throw new RangeError(`${who}: ${limit} per ${periodMs} ms is out of range for exact counting`);
   }
   return { limit, window, burst, ticksPerMs };
 }

@@ -1,16 +1,14 @@
 /**
- * A quota for a long time, such as a month, which a restart does not forget: it is kept in any
- * `KeyValueStore`.
+ * A long-period limit, such as a monthly quota, that is persisted in a `KeyValueStore`.
  *
- * Decisions are made in memory and saved together, so a decision never waits for a disk. What was
- * taken since the last save is forgotten by a crash, and may be taken once more: at most what
- * `status().unsaved` says, and nothing after `close`. Only keys that were asked for since the last
- * save are in memory.
+ * Decisions are made in memory and saved in batches, so they never wait for a write. A crash loses
+ * the usage since the last save, at most `status().unsaved`. Nothing is lost after `close`. Only
+ * keys used since the last save are held in memory.
  *
- * Time is the wall clock's when the quota is opened, and monotonic from there on. A wall clock that
- * was set back between two lives begins the period anew, with what was taken in it.
+ * Time starts from the wall clock at opening and then advances monotonically. If the wall clock was
+ * set back between runs, the period restarts and keeps its usage.
  *
- * docs/format.md draws the entries. Cost: a read of the store for the first request after a save.
+ * See docs/format.md for the entries. Cost: one store read for a key's first request after a save.
  */
 
 import { type Clock, systemClock, type Timer } from '@ds/clock';
@@ -28,24 +26,23 @@ import type { KeyValueStore, Operation } from '@ds/storage';
 import { RateLimitError } from './errors.ts';
 import type { Decision, Limiter } from './limiter.ts';
 import { BUCKET_FIELDS, type BucketOptions, readPeriodMs } from './policy.ts';
-import { decodeCount, encodeCount, keyOf, prefixOf } from './quota-format.ts';
 import { checkKeyAndCost } from './rate-limiter.ts';
 
 export interface QuotaOptions extends Omit<BucketOptions, 'burst' | 'maxKeys'> {
-  /** It stays yours to close, after the quota. */
+  /** The caller must close the store, after closing the quota. */
   readonly store: KeyValueStore;
-  /** Tells several quotas in one store apart: each needs its own. @default 'default' */
+  /** Distinguishes quotas that share a store, and must be unique in it. @default 'default' */
   readonly name?: string;
-  /** How much time passes at most until what was taken is saved. @default 1_000 */
+  /** Maximum delay before usage is saved. @default 1_000 */
   readonly saveEveryMs?: number;
-  /** Told when a save has failed; it is tried again. `status().problem` has the last one. */
+  /** Called when a save fails. The save is retried, and `status().problem` has the last error. */
   readonly onProblem?: (error: unknown) => unknown;
 }
 
 export interface QuotaStatus {
-  /** How much was taken since the last save: a crash would let it be taken again. */
+  /** Usage since the last save, which a crash would lose. */
   readonly unsaved: number;
-  /** Why the last save failed; undefined when it did not. */
+  /** The error of the last save, or undefined if it succeeded. */
   readonly problem: unknown;
 }
 
@@ -58,18 +55,18 @@ const FIELDS: Fields<QuotaOptions> = {
   onProblem: callable,
 };
 
-/** What a key has taken in the period that began at `startMs`. */
+/** A key's usage in the period that started at `startMs`. */
 interface Count {
   startMs: number;
   taken: number;
-  /** What of it no save has begun to write. */
+  /** The part of `taken` that no save has started to write. */
   unsaved: number;
 }
 
-/** The names under which each store has an open quota; two of one name would mix their counts. */
+/** Names of the open quotas in each store. Two with one name would mix their counts. */
 const open = new WeakMap<KeyValueStore, Set<string>>();
 
-/** For each entry that is written so many are looked at, and removed when they are over. */
+/** Entries checked for expiry per entry written. */
 const LOOKED_AT = 4;
 
 export class Quota implements Limiter, AsyncDisposable {
@@ -82,7 +79,7 @@ export class Quota implements Limiter, AsyncDisposable {
   readonly #prefix: Uint8Array;
   readonly #zeroMs: number;
   #counts = new Map<string, Count>();
-  /** Being written at this moment. */
+  /** Counts in the save that is in flight. */
   #saving = new Map<string, Count>();
   #save: Promise<void> | undefined;
   #timer: Timer | undefined;
@@ -93,7 +90,7 @@ export class Quota implements Limiter, AsyncDisposable {
   constructor(options: QuotaOptions) {
     const checked = checkOptions('Quota', options, FIELDS);
     const { limit, per, windowMs, store, clock = systemClock } = checked;
-    // Only what was taken is counted, and not by the time as in a bucket: any limit will do.
+    // A quota stores plain counts, so the range check of `readPolicy` does not apply.
     this.policy = { limit, windowMs: readPeriodMs('Quota', per, windowMs) };
     this.#store = store;
     this.#clock = clock;
@@ -105,8 +102,8 @@ export class Quota implements Limiter, AsyncDisposable {
     const names = open.get(store) ?? new Set();
     if (names.has(this.#name)) {
       throw new TypeError(
-        `Quota: one named '${this.#name}' is open in this store already: give each a name of its ` +
-          'own, and keep it for as long as you count',
+        `Quota: one named '${this.#name}' is open in this store already: give each quota its own ` +
+          'name, and reuse one instance per name',
       );
     }
     open.set(store, names.add(this.#name));
@@ -140,7 +137,7 @@ export class Quota implements Limiter, AsyncDisposable {
     return { unsaved, problem: this.#problem };
   }
 
-  /** Saves now. Rejects when that fails; what was taken is kept, and saved later. */
+  /** Saves now. If that fails, it rejects, and the usage is kept for the next save. */
   async flush(): Promise<void> {
     while (this.#save) await this.#save.catch(() => {});
     if (this.#counts.size === 0) return;
@@ -152,7 +149,7 @@ export class Quota implements Limiter, AsyncDisposable {
     await this.#save;
   }
 
-  /** Saves what was taken, and takes no more. Call it before the store is closed. */
+  /** Saves the usage and rejects further calls. Call it before closing the store. */
   async close(): Promise<void> {
     if (!this.#closed) {
       this.#closed = true;
@@ -191,7 +188,7 @@ export class Quota implements Limiter, AsyncDisposable {
     if (this.#closed) return;
     this.#timer ??= this.#clock.setTimer(this.#saveEveryMs, () => {
       this.#timer = undefined;
-      // The problem is told by then.
+      // `#write` has already reported the error.
       this.flush().catch(() => {});
     });
   }
@@ -220,7 +217,7 @@ export class Quota implements Limiter, AsyncDisposable {
       this.#problem = undefined;
     } catch (error) {
       this.#problem = error;
-      // Nothing can be saved any more, and trying again would keep the process alive for ever.
+      // The store is closed, so stop retrying, which would keep the process alive indefinitely.
       if ((error as { code?: unknown } | undefined)?.code === 'STORAGE_CLOSED') this.#closed = true;
       this.#keepUnsaved();
       if (this.#onProblem)
@@ -231,7 +228,7 @@ export class Quota implements Limiter, AsyncDisposable {
     }
   }
 
-  /** What a failed save was to write is written by the next one. */
+  /** Moves the counts of a failed save into the next one. */
   #keepUnsaved(): void {
     for (const [key, count] of this.#saving) {
       const newer = this.#counts.get(key);
@@ -240,7 +237,7 @@ export class Quota implements Limiter, AsyncDisposable {
     }
   }
 
-  /** Deletes some entries whose period is over, going round through all of them. */
+  /** Builds deletions for some expired entries, cycling through the quota's key range. */
   #sweep(written: number): Operation[] {
     const nowMs = this.#zeroMs + this.#clock.monotonic();
     const after = this.#sweptTo && { gt: this.#sweptTo };
@@ -251,4 +248,46 @@ export class Quota implements Limiter, AsyncDisposable {
       .filter(({ value }) => nowMs - decodeCount(value).startMs >= this.policy.windowMs)
       .map(({ key }) => ({ type: 'delete', key }));
   }
+}
+
+/** Storage format of quotas; see docs/format.md. */
+const VERSION = 1;
+const encoder = new TextEncoder();
+
+/** The key prefix of a quota's entries. The name must not contain a NUL byte. */
+function prefixOf(name: string): Uint8Array {
+  const bytes = encoder.encode(`quota\0${name}`);
+  if (bytes.indexOf(0, 6) !== -1) throw new RangeError('Quota: the name must not contain "\\0"');
+  return Uint8Array.of(...bytes, 0);
+}
+
+function keyOf(prefix: Uint8Array, key: string, maxKeyBytes: number): Uint8Array {
+  const text = encoder.encode(key);
+  const bytes = new Uint8Array(prefix.length + text.length);
+  if (bytes.length > maxKeyBytes) {
+    throw new RangeError(
+      `Quota: the prefixed key has ${bytes.length} bytes, but the store allows ` +
+        `${maxKeyBytes}: hash it`,
+    );
+  }
+  bytes.set(prefix);
+  bytes.set(text, prefix.length);
+  return bytes;
+}
+
+function encodeCount({ startMs, taken }: { startMs: number; taken: number }): Uint8Array {
+  const value = new Uint8Array(17);
+  const view = new DataView(value.buffer);
+  view.setUint8(0, VERSION);
+  view.setFloat64(1, startMs);
+  view.setFloat64(9, taken);
+  return value;
+}
+
+function decodeCount(value: Uint8Array): { startMs: number; taken: number } {
+  const view = new DataView(value.buffer, value.byteOffset, value.byteLength);
+  if (value.length !== 17 || view.getUint8(0) !== VERSION) {
+    throw new Error('Quota: a stored entry is from a newer version, or is not a quota entry');
+  }
+  return { startMs: view.getFloat64(1), taken: view.getFloat64(9) };
 }

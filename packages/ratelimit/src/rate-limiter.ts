@@ -1,47 +1,46 @@
 /**
- * The limiter of one process.
+ * The in-process rate limiter.
  *
- * Every call is answered at once and in full, so calls cannot interleave: what `decide` has allowed
- * is taken. Time is the clock's monotonic reading, so a wall clock that is set changes nothing.
- * There is no timer, neither for a key nor for the limiter, and nothing to close.
+ * Every call is synchronous, so checking and consuming are atomic. It uses the monotonic clock, so
+ * wall-clock changes have no effect. It has no timers and needs no closing.
  */
 
 import { type Clock, systemClock } from '@ds/clock';
 import { argument, integer, positive, text, type Validator } from '@ds/internal';
 import type { Algorithm } from './algorithms/algorithm.ts';
-import { Bucket } from './algorithms/token-bucket.ts';
 import { FixedWindow } from './algorithms/fixed-window.ts';
 import { SlidingLog } from './algorithms/sliding-log.ts';
 import { SlidingWindow } from './algorithms/sliding-window.ts';
-import { Blocks } from './blocklist.ts';
+import { TokenBucket } from './algorithms/token-bucket.ts';
+import { Blocklist } from './blocklist.ts';
 import type { Decision, Limiter } from './limiter.ts';
 import { type Policy, type RateLimiterOptions, readPolicy } from './policy.ts';
-import { NOBODY, Slots } from './slots.ts';
+import { NO_SLOT, Slots } from './slots.ts';
 
 export interface RateLimiterStatus {
-  /** Keys that are remembered, some of which may be as good as new. */
+  /** Tracked keys, including idle ones that have not been reclaimed yet. */
   readonly keys: number;
   readonly allowed: number;
   readonly refused: number;
   /**
-   * How much the keys had taken that were forgotten for want of room: as much may have been allowed
-   * beyond their limits. 0 unless more than `maxKeys` were in use at once.
+   * Total usage of keys evicted because of `maxKeys`. Up to this much may have been allowed beyond
+   * the limits.
    */
   readonly forgotten: number;
 }
 
-/** Longer keys would let callers decide how much memory a limiter takes. */
+/** Bounds the memory that a client-chosen key can use. */
 const MAX_KEY_LENGTH = 1_024;
 const COST: Validator<number> = /* @__PURE__ */ integer(0);
 
 export class RateLimiter implements Limiter {
-  /** The limit in words: how much, and in which time. */
+  /** The sustained rate: `limit` per `windowMs`. */
   readonly policy: { readonly limit: number; readonly windowMs: number };
   readonly #clock: Clock;
   readonly #policy: Policy;
   readonly #algorithm: Algorithm;
   readonly #slots: Slots;
-  readonly #blocks: Blocks;
+  readonly #blocks: Blocklist;
   #allowed = 0;
   #refused = 0;
 
@@ -54,9 +53,9 @@ export class RateLimiter implements Limiter {
     if (algorithm === 'fixed-window') this.#algorithm = new FixedWindow(policy);
     else if (algorithm === 'sliding-window') this.#algorithm = new SlidingWindow(policy);
     else if (algorithm === 'sliding-log') this.#algorithm = new SlidingLog(policy);
-    else this.#algorithm = new Bucket(policy);
+    else this.#algorithm = new TokenBucket(policy);
     this.#slots = new Slots(this.#algorithm, maxKeys);
-    this.#blocks = new Blocks(maxKeys);
+    this.#blocks = new Blocklist(maxKeys);
   }
 
   decide(key: string, cost = 1): Decision {
@@ -83,29 +82,29 @@ export class RateLimiter implements Limiter {
   refund(key: string, cost = 1): void {
     checkKeyAndCost(key, cost);
     const slot = this.#slots.find(key);
-    if (slot !== NOBODY) this.#algorithm.charge(slot, this.#now(), -cost);
+    if (slot !== NO_SLOT) this.#algorithm.charge(slot, this.#now(), -cost);
   }
 
-  /** Takes `cost` also where that is beyond the limit, as after a failed login. */
+  /** Consumes `cost` even beyond the limit, for example after a failed login. */
   penalize(key: string, cost = 1): void {
     checkKeyAndCost(key, cost);
     const now = this.#now();
     this.#algorithm.charge(this.#slots.claim(key, now), now, cost);
   }
 
-  /** Refuses everything for `key` for so long, whatever it has left. */
+  /** Denies all requests for `key` for the duration, regardless of its remaining capacity. */
   block(key: string, durationMs: number): void {
     checkKeyAndCost(key, 0);
     argument('block: durationMs', durationMs, positive);
     this.#blocks.block(key, this.#now(), Math.ceil(durationMs * this.#policy.ticksPerMs));
   }
 
-  /** Makes a key as good as new, also when it is blocked. */
+  /** Clears the key's usage and any block. */
   reset(key: string): void {
     checkKeyAndCost(key, 0);
     this.#blocks.unblock(key);
     const slot = this.#slots.find(key);
-    if (slot !== NOBODY) this.#slots.release(slot);
+    if (slot !== NO_SLOT) this.#slots.release(slot);
   }
 
   status(): RateLimiterStatus {
@@ -129,7 +128,7 @@ export class RateLimiter implements Limiter {
   }
 }
 
-/** Plain tests first: this is on the path of every request. */
+/** Runs on every request, so cheap checks come before the validators. */
 export function checkKeyAndCost(key: string, cost: number): void {
   if (
     typeof key === 'string' &&
@@ -141,6 +140,6 @@ export function checkKeyAndCost(key: string, cost: number): void {
   argument('the key of a limit', key, text);
   argument('the cost', cost, COST);
   throw new RangeError(
-    `the key of a limit has at most ${MAX_KEY_LENGTH} characters, got ${key.length}: hash it`,
+    `the key of a limit must have at most ${MAX_KEY_LENGTH} characters, got ${key.length}: hash it`,
   );
 }

@@ -1,8 +1,9 @@
+export type { WhenAway } from './deprecated.ts';
 export { RateLimitError, type RateLimitErrorCode } from './errors.ts';
+export type { WhenUnavailable } from './fallback.ts';
 export type { IoredisClient, NodeRedisClient, RedisClient } from './redis/client.ts';
 export {
   RedisLimiter,
   type RedisLimiterOptions,
   type RedisLimiterStatus,
 } from './redis/redis-limiter.ts';
-export type { WhenAway } from './fallback.ts';

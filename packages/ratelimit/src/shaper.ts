@@ -1,8 +1,9 @@
 /**
- * The leaky bucket as a queue: lets one through after the other, evenly, however they come.
+ * Traffic shaper (the leaky bucket as a queue): releases callers at an even rate, regardless of how
+ * they arrive.
  *
- * For calls of a service that allows so many a second, and refuses the others. Whoever gives up
- * leaves the line, and all behind move up. One timer runs while anybody waits.
+ * Use it to call a rate-limited service. A cancelled caller leaves the queue without using a turn.
+ * One timer runs while the queue is not empty.
  */
 
 import { type Clock, systemClock, type Timer } from '@ds/clock';
@@ -19,7 +20,7 @@ import { RateLimitError } from './errors.ts';
 import { BUCKET_FIELDS, type BucketOptions, readPolicy } from './policy.ts';
 
 export interface ShaperOptions extends Pick<BucketOptions, 'limit' | 'per' | 'windowMs' | 'clock'> {
-  /** How many may wait; who comes then is refused. @default 1_000 */
+  /** Maximum queue length. Further calls are rejected. @default 1_000 */
   readonly maxWaiting?: number;
 }
 
@@ -38,12 +39,12 @@ const WAIT: Fields<WaitOptions> = { signal: signalKind };
 const MOST_LATE_MS = 20;
 
 export class Shaper {
-  /** Time from one to the next. */
+  /** Interval between two releases. */
   readonly #gapMs: number;
   readonly #maxWaiting: number;
   readonly #clock: Clock;
-  /** In the order in which they came. */
-  readonly #line = new Set<() => void>();
+  /** Waiting callers in FIFO order. */
+  readonly #queue = new Set<() => void>();
   #nextAtMs = Number.NEGATIVE_INFINITY;
   #timer: Timer | undefined;
 
@@ -60,23 +61,26 @@ export class Shaper {
   }
 
   get waiting(): number {
-    return this.#line.size;
+    return this.#queue.size;
   }
 
   /**
-   * Resolves when it is the caller's turn.
-   * @throws {RateLimitError} `RATELIMIT_OVERLOADED` when too many wait already
+   * Resolves when the caller may proceed.
+   * @throws {RateLimitError} `RATELIMIT_OVERLOADED` if the queue is full
    */
   async turn(options?: WaitOptions): Promise<void> {
     const { signal } = checkOptions('turn', options, WAIT);
     signal?.throwIfAborted();
     const nowMs = this.#clock.monotonic();
-    if (this.#line.size === 0 && nowMs >= this.#nextAtMs) {
+    if (this.#queue.size === 0 && nowMs >= this.#nextAtMs) {
       this.#nextAtMs = nowMs + this.#gapMs;
       return;
     }
-    if (this.#line.size >= this.#maxWaiting) {
-      throw new RateLimitError('RATELIMIT_OVERLOADED', `${this.#maxWaiting} wait already`);
+    if (this.#queue.size >= this.#maxWaiting) {
+      throw new RateLimitError(
+        'RATELIMIT_OVERLOADED',
+        `the queue is full: ${this.#maxWaiting} calls are waiting`,
+      );
     }
     await new Promise<void>((resolve, reject) => {
       const start = (): void => {
@@ -84,17 +88,17 @@ export class Shaper {
         resolve();
       };
       const abort = (): void => {
-        this.#line.delete(start);
+        this.#queue.delete(start);
         reject(signal?.reason);
       };
       onAbort(signal, abort);
-      this.#line.add(start);
-      this.#keepTime(nowMs);
+      this.#queue.add(start);
+      this.#armTimer(nowMs);
     });
   }
 
-  #keepTime(nowMs: number): void {
-    if (this.#timer || this.#line.size === 0) return;
+  #armTimer(nowMs: number): void {
+    if (this.#timer || this.#queue.size === 0) return;
     this.#timer = this.#clock.setTimer(Math.max(0, this.#nextAtMs - nowMs), () => {
       this.#timer = undefined;
       this.#admit(this.#clock.monotonic());
@@ -102,18 +106,17 @@ export class Shaper {
   }
 
   /**
-   * Timers are often a little late: whose turn has come meanwhile goes now, or the rate would be
-   * too low. After a longer pause, as when the event loop was busy, that would be a burst, which
-   * the service behind refuses: those wait on.
+   * Releases all callers that are due, since late timers would otherwise lower the rate. Catch-up
+   * is limited to `MOST_LATE_MS`, so that a long event-loop stall does not cause a burst.
    */
   #admit(nowMs: number): void {
     this.#nextAtMs = Math.max(this.#nextAtMs, nowMs - MOST_LATE_MS);
-    for (const start of this.#line) {
+    for (const start of this.#queue) {
       if (this.#nextAtMs > nowMs) break;
-      this.#line.delete(start);
+      this.#queue.delete(start);
       this.#nextAtMs += this.#gapMs;
       start();
     }
-    this.#keepTime(nowMs);
+    this.#armTimer(nowMs);
   }
 }

@@ -1,22 +1,21 @@
 /**
- * Which key has which slot: a bounded table without a timer.
+ * Bounded table that maps keys to slots, without timers.
  *
- * Whenever a new key comes, a hand passes over the next few slots and frees those whose keys are as
- * good as new. So the table follows the number of keys in use, and nobody ever waits for a sweep.
- * With `maxKeys` in use at once, the one that took the least among some is forgotten: it could then
- * take that much again, which is counted. Whoever floods the table with new keys thereby pushes out
- * keys like their own, and not those that are held back.
+ * Each new key advances a hand over a few slots and frees those with no usage. The table thus
+ * tracks the active keys without sweep pauses. When `maxKeys` are active, the key with the lowest
+ * usage in a sample is evicted, and its lost usage is counted. A flood of new keys therefore evicts
+ * similar keys rather than throttled ones.
  *
- * Cost: O(1) for a key that is there; some 40 bytes a key, without the key itself.
+ * Cost: O(1) for a known key; about 40 bytes per key, plus the key itself.
  */
 const FIRST_SIZE = 256;
-/** Slots looked at for each new key: two or more, or the table could grow faster than it is freed. */
-const LOOKED_AT = 4;
-/** Slots to choose from when somebody has to go. */
+/** Slots checked per new key. At least two, or the table could grow faster than it is freed. */
+const SWEEP_SLOTS = 4;
+/** Sample size for eviction. */
 const CANDIDATES = 16;
 
-/** Where a key that nobody knows is looked up: it never takes anything. */
-export const NOBODY = 0;
+/** The reserved slot of unknown keys. Its usage is always 0. */
+export const NO_SLOT = 0;
 
 export interface Usage {
   resize(slots: number): void;
@@ -32,8 +31,8 @@ export class Slots {
   readonly #keys: (string | undefined)[] = [undefined];
   readonly #free: number[] = [];
   #size = 0;
-  #hand = NOBODY;
-  /** What forgotten keys had taken and not got back: it may have been admitted a second time. */
+  #hand = NO_SLOT;
+  /** Total usage of evicted keys, which may have been admitted a second time. */
   forgotten = 0;
 
   constructor(usage: Usage, maxKeys: number) {
@@ -46,12 +45,12 @@ export class Slots {
     return this.#slots.size;
   }
 
-  /** The slot of a key, or {@link NOBODY}. */
+  /** The slot of a key, or {@link NO_SLOT}. */
   find(key: string): number {
-    return this.#slots.get(key) ?? NOBODY;
+    return this.#slots.get(key) ?? NO_SLOT;
   }
 
-  /** The slot of a key, which is given one if it has none. */
+  /** The slot of a key, allocated if necessary. */
   claim(key: string, now: number): number {
     return this.#slots.get(key) ?? this.#add(key, now);
   }
@@ -64,11 +63,11 @@ export class Slots {
   }
 
   #add(key: string, now: number): number {
-    for (let i = 0; i < LOOKED_AT; i += 1) {
+    for (let i = 0; i < SWEEP_SLOTS; i += 1) {
       const slot = this.#next();
-      if (slot !== NOBODY && this.#usage.used(slot, now) === 0) this.release(slot);
+      if (slot !== NO_SLOT && this.#usage.used(slot, now) === 0) this.release(slot);
     }
-    if (this.#slots.size === this.#maxKeys) this.#forget(now);
+    if (this.#slots.size === this.#maxKeys) this.#evict(now);
     const slot = this.#free.pop() ?? this.#keys.length;
     if (slot === this.#size) this.#grow();
     this.#keys[slot] = key;
@@ -76,17 +75,17 @@ export class Slots {
     return slot;
   }
 
-  /** The next slot under the hand that has a key, or NOBODY. */
+  /** Advances the hand, and returns its slot if occupied or else `NO_SLOT`. */
   #next(): number {
-    this.#hand = this.#hand + 1 < this.#keys.length ? this.#hand + 1 : NOBODY;
-    return this.#keys[this.#hand] === undefined ? NOBODY : this.#hand;
+    this.#hand = this.#hand + 1 < this.#keys.length ? this.#hand + 1 : NO_SLOT;
+    return this.#keys[this.#hand] === undefined ? NO_SLOT : this.#hand;
   }
 
-  #forget(now: number): void {
-    let [least, leastUsed] = [NOBODY, Number.POSITIVE_INFINITY];
+  #evict(now: number): void {
+    let [least, leastUsed] = [NO_SLOT, Number.POSITIVE_INFINITY];
     for (let seen = 0; seen < CANDIDATES; ) {
       const slot = this.#next();
-      if (slot === NOBODY) continue;
+      if (slot === NO_SLOT) continue;
       seen += 1;
       const used = this.#usage.used(slot, now);
       if (used < leastUsed) [least, leastUsed] = [slot, used];

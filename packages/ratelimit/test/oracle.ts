@@ -1,4 +1,4 @@
-/** Limits by their definitions, over the whole history of a key: slow, and nothing is kept. */
+/** Reference models that check a key's full history against each algorithm's definition. */
 
 export interface Taken {
   readonly at: number;
@@ -19,14 +19,14 @@ export function fitsLog(taken: readonly Taken[], next: Taken, { limit, windowMs 
   return sum + next.cost <= limit;
 }
 
-/** No span of time, however long, holds more than the burst and what the span brings. */
+/** No interval contains more than the burst plus the refill during that interval. */
 export function fitsBucket(taken: readonly Taken[], next: Taken, rule: Rule): boolean {
   let sum = next.cost;
   if (sum > rule.burst) return false;
   for (let i = taken.length - 1; i >= 0; i -= 1) {
     const { at, cost } = taken[i]!;
     sum += cost;
-    // Multiplied out, so that whole numbers are compared.
+    // Cross-multiplied, to compare integers.
     const most = rule.burst * rule.windowMs + rule.limit * (next.at - at);
     if (sum * rule.windowMs > most) return false;
   }

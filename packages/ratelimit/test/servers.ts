@@ -3,13 +3,13 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach } from 'vitest';
 
-/** What else to close. */
+/** Additional cleanup functions. */
 export const closing: (() => unknown)[] = [];
 afterEach(async () => {
   for (const close of closing.splice(0)) await close();
 });
 
-/** @returns the address to ask */
+/** @returns the server's URL */
 export async function listen(listener: RequestListener): Promise<string> {
   const server = createServer(listener);
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -17,7 +17,7 @@ export async function listen(listener: RequestListener): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** As the adapters of fetch handlers do: what a handler throws is answered by a 500. */
+/** Like the usual Fetch API adapters, turns a handler's exception into a 500. */
 export function listenFetch(
   handler: (request: Request) => Response | Promise<Response>,
 ): Promise<string> {

@@ -1,29 +1,29 @@
 /**
- * One attempt at an operation: it ends with the operation, at its time limit, or when its caller
- * gives up, whichever is first.
+ * One attempt at an operation. It ends when the operation settles, times out or is cancelled,
+ * whichever comes first.
  *
- * Whoever waits learns of the end at once, also when the operation takes no notice of its signal.
+ * The caller's promise settles immediately on a timeout or abort, even if the operation ignores its
+ * signal.
  *
- * Invariant: no timer and no listener is left behind when it settles. Cost: a timer where there is
- * a limit. The `AbortSignal` is only made for an operation that asks for it, since making one costs
- * more than all the rest.
+ * Invariant: no timer or listener outlives the attempt. Cost: one timer if there is a timeout. The
+ * `AbortSignal` is created lazily, because it costs more than everything else here.
  */
 
 import type { Clock, Timer } from '@ds/clock';
 import { offAbort, onAbort, type Validator, validator } from '@ds/internal';
 
-/** How often to try in all. */
+/** Validates a total number of attempts. */
 export const ATTEMPTS: Validator<number> = /* @__PURE__ */ validator(
-  'a whole number of at least 1, since the first try counts as well',
+  'an integer of at least 1, since the first attempt counts too',
   (value) => Number.isSafeInteger(value) && (value as number) >= 1,
   'number',
 );
 
-/** What an operation is given. */
+/** The argument of an operation. */
 export interface Attempt {
-  /** 1 for the first. */
+  /** The attempt number, starting at 1. */
   readonly attempt: number;
-  /** Aborts at the time limit, or when the caller gives up. Hand it to what you wait for. */
+  /** Aborts on timeout or cancellation. Pass it to any I/O that the operation awaits. */
   readonly signal: AbortSignal;
 }
 
@@ -31,14 +31,14 @@ export type Operation<T> = (attempt: Attempt) => T | PromiseLike<T>;
 
 export interface AttemptLimits {
   readonly clock: Clock;
-  /** `Infinity` for none. */
+  /** `Infinity` disables the timeout. */
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
 }
 
 /**
- * Rejects with a `TimeoutError` at the time limit, with the signal's reason on abort, else as the
- * operation does.
+ * Settles like the operation, but rejects with a `TimeoutError` on timeout and with the signal's
+ * reason on abort.
  */
 export function attemptOnce<T>(
   operation: Operation<T>,

@@ -1,13 +1,13 @@
 /**
- * How long to wait before trying again, so that many who fail together do not return together.
+ * Exponential backoff with jitter.
  *
- * Exponential growth takes load off what is failing; jitter spreads those who wait. Waits without
- * jitter keep clients in step, and each wave fails like the one before it.
+ * Exponential growth reduces the load on a failing service. Jitter desynchronizes clients, which
+ * would otherwise retry in waves that fail in the same way.
  *
- * Invariant: 0 <= delay <= maxMs, for every attempt and every draw. Cost: O(1), one draw per delay.
+ * Invariant: 0 <= delay <= maxMs. Cost: O(1), and one random number per delay.
  *
- * Source: Marc Brooker, "Exponential Backoff And Jitter", AWS Architecture Blog, 2015, whose names
- * and formulas these are (base = `initialMs`, cap = `maxMs`).
+ * Source of the names and formulas: Marc Brooker, "Exponential Backoff And Jitter", AWS
+ * Architecture Blog, 2015 (base = `initialMs`, cap = `maxMs`).
  */
 import {
   argument,
@@ -22,17 +22,19 @@ import {
 export interface BackoffOptions {
   /** The first delay's upper bound; decorrelated jitter's lower bound. @default 50 */
   readonly initialMs?: number;
-  /** No delay is longer. @default 5_000 */
+  /** Maximum delay. @default 5_000 */
   readonly maxMs?: number;
-  /** What the bound grows by with each failure, at least 1. Decorrelated: 3 there. @default 2 */
+  /** Growth of the bound per failure, at least 1. @default 2, or 3 with decorrelated jitter */
   readonly factor?: number;
   /**
-   * `full`: anywhere between 0 and the bound; least work in total, and what to take unless a delay
-   * near 0 is a problem. `decorrelated`: between `initialMs` and `factor` times the last delay.
-   * `none`: the bound itself, for tests and for a single client. @default 'full'
+   * - `full`: uniform between 0 and the bound. It minimizes total work, so prefer it unless very
+   *   short delays are a problem.
+   * - `decorrelated`: uniform between `initialMs` and `factor` times the previous delay.
+   * - `none`: exactly the bound, for tests or a single client.
+   * @default 'full'
    */
   readonly jitter?: 'full' | 'decorrelated' | 'none';
-  /** A number in [0, 1). @default Math.random */
+  /** Returns a number in [0, 1). @default Math.random */
   readonly random?: () => number;
 }
 
@@ -43,16 +45,16 @@ export function exponentialMs(
   factor: number,
   attempt: number,
 ): number {
-  // A power that overflows is Infinity, which the minimum takes care of.
+  // On overflow the power is Infinity, which `Math.min` caps.
   return Math.min(maxMs, initialMs * factor ** attempt);
 }
 
-/** "Full jitter": a draw in [0, 1) spread over everything below the bound. */
+/** Full jitter: scales a random `draw` in [0, 1) to the bound. */
 export function fullJitterMs(boundMs: number, draw: number): number {
   return boundMs * draw;
 }
 
-/** "Decorrelated jitter": between `initialMs` and `factor` times the last, at most `maxMs`. */
+/** Decorrelated jitter: between `initialMs` and `factor * lastMs`, capped at `maxMs`. */
 export function decorrelatedJitterMs(
   initialMs: number,
   maxMs: number,
@@ -74,7 +76,9 @@ const FIELDS: Fields<BackoffOptions> = {
   random: syncFunction,
 };
 
-/** The delays of one client of one resource: grow with each failure, start over on success. */
+/**
+ * Retry delays for one client of one resource. They grow with each failure and reset on success.
+ */
 export class Backoff {
   readonly #initialMs: number;
   readonly #maxMs: number;
@@ -90,7 +94,9 @@ export class Backoff {
     const { initialMs = 50, maxMs = 5_000, jitter = 'full', random = Math.random } = options;
     const { factor = jitter === 'decorrelated' ? 3 : 2 } = options;
     if (initialMs > maxMs) {
-      throw new RangeError(`Backoff: initialMs is at most maxMs, got ${initialMs} and ${maxMs}`);
+      throw new RangeError(
+        `Backoff: initialMs must be at most maxMs, got ${initialMs} and ${maxMs}`,
+      );
     }
     this.#initialMs = initialMs;
     this.#maxMs = maxMs;
@@ -105,7 +111,7 @@ export class Backoff {
     return this.#attempt;
   }
 
-  /** Call after a failure: how long to wait before the next attempt. */
+  /** Returns the delay before the next attempt. Call it after a failure. */
   nextMs(): number {
     const attempt = this.#attempt++;
     if (this.#jitter === 'decorrelated') {
@@ -122,13 +128,13 @@ export class Backoff {
     return this.#jitter === 'none' ? boundMs : fullJitterMs(boundMs, this.#draw());
   }
 
-  /** Call after a success: the next failure starts from the shortest delay again. */
+  /** Restarts from the shortest delay. Call it after a success. */
   reset(): void {
     this.#attempt = 0;
     this.#lastMs = this.#initialMs;
   }
 
   #draw(): number {
-    return argument('Backoff: what random() returns', this.#random(), DRAW);
+    return argument('Backoff: the result of random()', this.#random(), DRAW);
   }
 }

@@ -1,10 +1,10 @@
 /**
- * Bounds how much of one thing is under way at once, so that a slow service cannot take all memory
- * and connections of those who call it.
+ * Bulkhead: limits concurrent operations, so that a slow service cannot exhaust its caller's memory
+ * and connections.
  *
- * Invariants: at most `maxConcurrent` operations run and at most `maxQueue` wait, first come first
- * served. Whoever gives up waiting leaves the queue at once. An operation holds its place until it
- * has ended, and not only until its caller has lost patience. Cost: O(1).
+ * Invariants: at most `maxConcurrent` operations run, and at most `maxQueue` wait in FIFO order. A
+ * cancelled caller leaves the queue immediately. An operation holds its slot until it settles, even
+ * if its caller has timed out. Cost: O(1).
  */
 import {
   checkOperation,
@@ -19,9 +19,9 @@ import {
 import { ResilienceError } from './errors.ts';
 
 export interface BulkheadOptions {
-  /** At most this many at once. */
+  /** Maximum number of concurrent operations. */
   readonly maxConcurrent: number;
-  /** At most this many more wait for a place. @default 0 */
+  /** Maximum number of operations waiting for a slot. @default 0 */
   readonly maxQueue?: number | undefined;
 }
 
@@ -33,7 +33,7 @@ const FIELDS: Fields<BulkheadOptions> = {
 export class Bulkhead {
   readonly #maxConcurrent: number;
   readonly #maxQueue: number;
-  /** In the order of arrival, which a `Set` keeps. */
+  /** Waiting callers in FIFO order. */
   readonly #queue = new Set<() => void>();
   #running = 0;
 
@@ -48,9 +48,9 @@ export class Bulkhead {
   }
 
   /**
-   * Does `operation` as soon as there is a place.
-   * @param options `signal` gives up waiting; the operation itself has to heed it
-   * @throws {ResilienceError} `RESILIENCE_FULL` when the queue is full, too
+   * Runs `operation` once a slot is free.
+   * @param options `signal` cancels the wait for a slot, but not a running operation
+   * @throws {ResilienceError} `RESILIENCE_FULL` if all slots and the queue are full
    */
   async run<T>(
     operation: () => T | PromiseLike<T>,
@@ -60,20 +60,20 @@ export class Bulkhead {
     const { signal } = checkOptions('Bulkhead.run', options, { signal: signalKind });
     signal?.throwIfAborted();
     if (this.#running < this.#maxConcurrent) this.#running += 1;
-    else await this.#place(signal);
+    else await this.#acquire(signal);
     try {
       return await operation();
     } finally {
-      this.#leave();
+      this.#release();
     }
   }
 
-  /** Resolves with a place taken over from whoever has left. */
-  #place(signal: AbortSignal | undefined): Promise<void> {
+  /** Resolves when a finishing operation hands its slot to this caller. */
+  #acquire(signal: AbortSignal | undefined): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#queue.size >= this.#maxQueue) {
-        const running = `${this.#maxConcurrent} are under way, and ${this.#maxQueue} wait`;
-        throw new ResilienceError('RESILIENCE_FULL', `there is no place: ${running}`);
+        const running = `${this.#maxConcurrent} operations are running and ${this.#maxQueue} are queued`;
+        throw new ResilienceError('RESILIENCE_FULL', `the bulkhead is full: ${running}`);
       }
       const enter = (): void => {
         offAbort(signal, giveUp);
@@ -88,7 +88,7 @@ export class Bulkhead {
     });
   }
 
-  #leave(): void {
+  #release(): void {
     const [next] = this.#queue;
     if (!next) {
       this.#running -= 1;

@@ -1,5 +1,6 @@
 /**
- * Stops calling what is failing, so that callers learn at once and the sick service can recover.
+ * Circuit breaker: stops calling a failing service, so that callers fail fast and the service can
+ * recover.
  *
  * ```
  *            too many failures              openMs have passed
@@ -10,13 +11,12 @@
  * ```
  *
  * Invariants:
- *  1. While it is open no call is made; while half-open one at a time, the trial.
- *  2. A call that began before the last change of state says nothing about the state after it.
- *  3. A trial that its caller gave up decides nothing, and one that never ends makes room for the
- *     next after the time that the breaker was open.
+ * 1. No call is admitted while open, and one trial call at a time while half-open.
+ * 2. The outcome of a call that started before the last state change is ignored.
+ * 3. A cancelled trial is inconclusive. A hung trial is superseded after the current open duration.
  *
- * The decisions are plain and synchronous: {@link CircuitBreaker.admit} and
- * {@link CircuitBreaker.report}; `run` does both around an operation. Cost: O(1), no timer.
+ * The core is the synchronous pair {@link CircuitBreaker.admit} and {@link CircuitBreaker.report},
+ * which `run` wraps around an operation. Cost: O(1), no timer.
  *
  * Source: Michael Nygard, "Release It!", 2007, chapter "Circuit Breaker".
  */
@@ -37,13 +37,12 @@ import {
   signal as signalKind,
   syncFunction,
 } from '@ds/internal';
+import { classifyError } from './classify-error.ts';
 import { ResilienceError } from './errors.ts';
-import { FailureRate } from './failure-rate.ts';
-import { judge } from './classify-error.ts';
 
 export type CircuitState = 'closed' | 'open' | 'half-open';
 
-/** A state that other processes and the next start of this one understand. */
+/** Serializable state, for other processes or for a restart. */
 export interface SavedCircuit {
   readonly state: 'closed' | 'open';
   /** Wall time of the change, in ms. */
@@ -53,21 +52,21 @@ export interface SavedCircuit {
 }
 
 export interface CircuitBreakerOptions {
-  /** Opens when this share of the calls fails. @default 0.5 */
+  /** The failure rate at which the breaker opens. @default 0.5 */
   readonly failureRate?: number | undefined;
-  /** The calls of this last while count. @default 10_000 */
+  /** Length of the sliding window for the failure rate. @default 10_000 */
   readonly windowMs?: number | undefined;
-  /** Does not open before this many calls in the window. @default 10 */
+  /** Minimum number of calls in the window before the breaker can open. @default 10 */
   readonly minimumCalls?: number | undefined;
-  /** How long no call is made before one is tried. @default 10_000 */
+  /** How long the breaker stays open before a trial call. @default 10_000 */
   readonly openMs?: number | undefined;
-  /** Each failed trial doubles that time, up to this. @default openMs: it does not grow */
+  /** Each failed trial doubles the open duration, up to this value. @default openMs (no growth) */
   readonly maxOpenMs?: number | undefined;
-  /** This many trials have to succeed, one after the other, until it closes. @default 1 */
+  /** Consecutive successful trials needed to close. @default 1 */
   readonly trials?: number | undefined;
-  /** Whether an error means a sick service; answers at once. @default every error */
+  /** Whether an error counts as a service failure. Must be synchronous. @default every error */
   readonly isFailure?: ((error: unknown) => boolean) | undefined;
-  /** Told of each change: to log, to save or to `adopt` it elsewhere. May be async. */
+  /** Called when the breaker opens or closes, to log, persist or share the state. May be async. */
   readonly onChange?: ((circuit: SavedCircuit) => unknown) | undefined;
   /** @default systemClock */
   readonly clock?: Clock | undefined;
@@ -76,7 +75,7 @@ export interface CircuitBreakerOptions {
 const FIELDS: Fields<CircuitBreakerOptions> = {
   failureRate: {
     ...number(Number.MIN_VALUE, 1),
-    words: 'a share of the calls, above 0 and up to 1, such as 0.5 for half of them',
+    words: 'a fraction above 0 and up to 1, such as 0.5 for half of the calls',
   },
   windowMs: positive,
   minimumCalls: integer(1),
@@ -102,21 +101,21 @@ const SAVED: Fields<SavedCircuit> = {
   openMs: { ...positive, needed: true },
 };
 
-/** What a call came to. `unknown`: its caller gave up, which says nothing about the service. */
+/** The outcome of a call. `unknown` is inconclusive, for example because the caller cancelled. */
 export type Outcome = 'success' | 'failure' | 'unknown';
 
-/** One for each service that can be sick on its own. */
+/** Create one breaker per service that can fail independently. */
 export class CircuitBreaker {
   readonly #options: Settings;
   readonly #rate: FailureRate;
   readonly #zeroMs: number;
-  /** Grows with each change of state and each trial: a permit of an older one counts no more. */
-  #era = 0;
+  /** Incremented on each state change and each trial, which invalidates earlier permits. */
+  #generation = 0;
   #open = false;
-  /** Wall time in ms; 0 before the first change, which every saved one is newer than. */
+  /** Wall time of the last change in ms. Initially 0, so that any saved change is newer. */
   #changedAt = 0;
   #openMs: number;
-  /** While open: when the next trial may begin, by the monotonic clock. */
+  /** While open, the monotonic time at which the next trial may start. */
   #trialAt = 0;
   #trying = false;
   #succeeded = 0;
@@ -127,7 +126,7 @@ export class CircuitBreaker {
     const { openMs = 10_000, maxOpenMs = openMs, clock = systemClock } = given;
     const { isFailure = () => true, onChange = () => {} } = given;
     if (maxOpenMs < openMs) {
-      const message = `maxOpenMs is at least openMs, got ${maxOpenMs} and ${openMs}`;
+      const message = `maxOpenMs must be at least openMs, got ${maxOpenMs} and ${openMs}`;
       throw new RangeError(`CircuitBreaker: ${message}`);
     }
     this.#options = {
@@ -144,16 +143,15 @@ export class CircuitBreaker {
     return this.#trying || this.#now() >= this.#trialAt ? 'half-open' : 'open';
   }
 
-  /** For people and tests; the counts are those of the window. */
+  /** The state, and the counts in the current window. */
   status(): { readonly state: CircuitState; readonly calls: number; readonly failures: number } {
     this.#rate.moveTo(this.#now());
     return { state: this.state, calls: this.#rate.calls, failures: this.#rate.failures };
   }
 
   /**
-   * Does `operation` unless the service is known to be sick.
-   * @param options `signal`: the one that the operation heeds; once it has aborted, an error says
-   *   nothing about the service
+   * Runs `operation` unless the circuit is open.
+   * @param options `signal` is the operation's own signal; errors after it aborts are not counted
    * @throws {ResilienceError} `RESILIENCE_OPEN`, with `retryAfterMs`
    */
   async run<T>(
@@ -177,52 +175,56 @@ export class CircuitBreaker {
   }
 
   /**
-   * Allows one call, whose end has to be told to {@link report}: for callers that are not functions
-   * with a promise.
+   * Admits one call, whose outcome must be passed to {@link report}. For calls that `run` cannot
+   * wrap.
    * @returns the call's permit
    * @throws {ResilienceError} `RESILIENCE_OPEN`, with `retryAfterMs`
    */
   admit(): number {
-    if (!this.#open) return this.#era;
+    if (!this.#open) return this.#generation;
     const leftMs = this.#trialAt - this.#now();
     if (leftMs > 0) {
-      throw new ResilienceError('RESILIENCE_OPEN', 'the service fails, and is not called for now', {
-        retryAfterMs: leftMs,
-      });
+      throw new ResilienceError(
+        'RESILIENCE_OPEN',
+        'the circuit is open because the service is failing',
+        {
+          retryAfterMs: leftMs,
+        },
+      );
     }
-    // Nobody else is let through before this one has ended, or has taken too long.
+    // Admit no other call until this trial ends or exceeds the open duration.
     this.#trying = true;
     this.#trialAt = this.#now() + this.#openMs;
-    this.#era += 1;
-    return this.#era;
+    this.#generation += 1;
+    return this.#generation;
   }
 
-  /** What an error says of the service: `isFailure` decides. */
+  /** Classifies an error with `isFailure`. */
   outcomeOf(error: unknown): Outcome {
-    // What was refused on this side never reached the service.
+    // The call was rejected locally and never reached the service.
     if (error instanceof ResilienceError) return 'unknown';
-    return judge('isFailure', this.#options.isFailure, error) ? 'failure' : 'success';
+    return classifyError('isFailure', this.#options.isFailure, error) ? 'failure' : 'success';
   }
 
-  /** Ends the call that {@link admit} has allowed. */
+  /** Records the outcome of a call that {@link admit} admitted. */
   report(permit: number, outcome: Outcome): void {
     argument('CircuitBreaker.report: the outcome', outcome, OUTCOME);
-    if (permit !== this.#era) return;
-    if (this.#open) this.#judgeTrial(outcome);
+    if (permit !== this.#generation) return;
+    if (this.#open) this.#finishTrial(outcome);
     else if (outcome !== 'unknown') this.#count(outcome === 'failure');
   }
 
-  /** As found out elsewhere, or for repairs: makes no calls for `openMs`. */
+  /** Opens the circuit manually for `openMs`, for example during maintenance. */
   open(openMs: number = this.#openMs): void {
     this.#change(true, argument('CircuitBreaker.open: openMs', openMs, positive));
   }
 
-  /** Lets all calls through again, and forgets the failures. */
+  /** Closes the circuit and resets the failure counts. */
   close(): void {
     this.#change(false, this.#options.openMs);
   }
 
-  /** To be kept for the next start, or given to another process: see {@link adopt}. */
+  /** Returns the state to persist or send to another process; see {@link adopt}. */
   save(): SavedCircuit {
     return {
       state: this.#open ? 'open' : 'closed',
@@ -231,12 +233,12 @@ export class CircuitBreaker {
     };
   }
 
-  /** Takes over the state that another process, or an earlier run, found; unless ours is newer. */
+  /** Adopts the state of another process or an earlier run, unless the local state is newer. */
   adopt(saved: SavedCircuit): void {
     const { state, changedAt, openMs } = checkOptions('CircuitBreaker.adopt', saved, SAVED);
     if (changedAt <= this.#changedAt) return;
     const { clock } = this.#options;
-    // Wall clocks differ: one that is ahead must not keep a breaker open for longer than was meant.
+    // Clamp, so that a timestamp from a clock that is ahead cannot extend the open duration.
     const passedMs = Math.max(0, clock.now() - changedAt);
     this.#enter(state === 'open', openMs);
     this.#trialAt = this.#now() + Math.max(0, openMs - passedMs);
@@ -255,7 +257,7 @@ export class CircuitBreaker {
     if (rate.failures >= failureRate * rate.calls) this.#change(true, this.#options.openMs);
   }
 
-  #judgeTrial(outcome: Outcome): void {
+  #finishTrial(outcome: Outcome): void {
     this.#trying = false;
     if (outcome === 'failure') {
       this.#change(true, Math.min(2 * this.#openMs, this.#options.maxOpenMs));
@@ -268,7 +270,7 @@ export class CircuitBreaker {
 
   #change(open: boolean, openMs: number): void {
     this.#enter(open, openMs);
-    // Two changes in one millisecond still have an order.
+    // Keep timestamps strictly increasing, even within one millisecond.
     this.#changedAt = Math.max(this.#changedAt + 1, this.#options.clock.now());
     invokeSafely(
       '@ds/resilience: onChange of a CircuitBreaker',
@@ -278,12 +280,67 @@ export class CircuitBreaker {
   }
 
   #enter(open: boolean, openMs: number): void {
-    this.#era += 1;
+    this.#generation += 1;
     this.#open = open;
     this.#openMs = openMs;
     this.#trialAt = this.#now() + openMs;
     this.#trying = false;
     this.#succeeded = 0;
     this.#rate.clear();
+  }
+}
+
+const SLICES = 10;
+
+/**
+ * Counts calls and failures in a sliding window.
+ *
+ * The window is a ring of ten time slices. An expired slice is subtracted from the totals and
+ * reused, so the counts cover between 90% and 100% of the window.
+ *
+ * Cost: O(1) time and memory at any call rate.
+ */
+class FailureRate {
+  readonly #sliceMs: number;
+  readonly #calls: number[] = new Array(SLICES).fill(0);
+  readonly #failures: number[] = new Array(SLICES).fill(0);
+  /** Index of the current slice, counted from time zero. */
+  #slice = 0;
+  calls = 0;
+  failures = 0;
+
+  constructor(windowMs: number) {
+    this.#sliceMs = windowMs / SLICES;
+  }
+
+  record(atMs: number, failed: boolean): void {
+    this.moveTo(atMs);
+    const at = this.#slice % SLICES;
+    this.#calls[at]! += 1;
+    this.calls += 1;
+    if (!failed) return;
+    this.#failures[at]! += 1;
+    this.failures += 1;
+  }
+
+  /** Advances the window, dropping expired slices. */
+  moveTo(atMs: number): void {
+    const slice = Math.floor(atMs / this.#sliceMs);
+    const from = Math.max(this.#slice + 1, slice - SLICES + 1);
+    for (let passed = from; passed <= slice; passed += 1) {
+      const at = passed % SLICES;
+      this.calls -= this.#calls[at]!;
+      this.failures -= this.#failures[at]!;
+      this.#calls[at] = 0;
+      this.#failures[at] = 0;
+    }
+    this.#slice = Math.max(this.#slice, slice);
+  }
+
+  clear(): void {
+    this.#calls.fill(0);
+    this.#failures.fill(0);
+    this.calls = 0;
+    this.failures = 0;
   }
 }

@@ -1,19 +1,23 @@
 /**
- * What its caller's function says of an error, as `isFailure` and `retryable` do.
+ * Calls a user's error predicate, such as `isFailure` or `retryable`.
  *
- * Such functions often look for a part that only some errors have, as in
- * `error.response.status >= 500`, and throw for the others. That must not hide the error itself,
- * nor keep a breaker from counting it: then the answer is yes, as without such a function.
+ * Predicates such as `error.response.status >= 500` throw for errors of another shape. That must
+ * not hide the original error or stop a breaker from counting it, so an exception counts as true,
+ * the default without a predicate.
  *
- * A promise would be yes as well, whatever comes of it. An `async` function was refused when it was
- * handed over. A function that returns the promise of another one is only noticed here.
+ * A promise would always be truthy. Option validation rejects `async` functions, and this function
+ * detects others that return a promise.
  */
 import { rejectPromise } from '@ds/internal';
 
-export function judge(name: string, says: (error: unknown) => boolean, error: unknown): boolean {
+export function classifyError(
+  name: string,
+  classifier: (error: unknown) => boolean,
+  error: unknown,
+): boolean {
   try {
-    const verdict = says(error);
-    rejectPromise(verdict, `${name} has to return true or false at once, got a promise`);
+    const verdict = classifier(error);
+    rejectPromise(verdict, `${name} must return true or false synchronously, got a promise`);
     return verdict;
   } catch (thrown) {
     console.warn(`@ds/resilience: ${name} threw, which counts as true:`, thrown);

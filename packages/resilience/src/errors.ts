@@ -1,6 +1,6 @@
 import { CodedError } from '@ds/internal';
 
-/** Why a call was not made, by code; the README has a heading for each. */
+/** The reason why a call was not made; see docs/errors.md. */
 export type ResilienceErrorCode =
   | 'RESILIENCE_OPEN'
   | 'RESILIENCE_FULL'
@@ -8,11 +8,11 @@ export type ResilienceErrorCode =
   | 'RESILIENCE_UNCERTAIN';
 
 export interface ResilienceErrorOptions extends ErrorOptions {
-  /** When it makes sense to ask again, in ms from now. */
+  /** Suggested delay before a retry, in ms. */
   readonly retryAfterMs?: number | undefined;
 }
 
-/** The call was refused here, and never reached whom it was for. Match on `code`. */
+/** The call was rejected locally and never reached the service. Match on `code`. */
 export class ResilienceError extends CodedError<ResilienceErrorCode> {
   protected static override readonly codePrefix = 'RESILIENCE_';
   override readonly name = 'ResilienceError';

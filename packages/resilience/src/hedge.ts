@@ -1,13 +1,12 @@
 /**
- * Asks a second time while the first answer is late, and takes whichever comes first: the few
- * slowest answers of a service cost its callers no more than the usual ones.
+ * Hedged requests: starts another attempt while the first is slow and takes the first success,
+ * which cuts tail latency.
  *
- * Only for what may be done twice. With `afterMs` at the 95th percentile of the answers' time, one
- * call in twenty is made twice.
+ * Use it only for idempotent operations. With `afterMs` at the 95th latency percentile, one call in
+ * twenty is duplicated.
  *
- * Invariants: the next attempt begins when all before it have failed, or when the last of them has
- * taken `afterMs`. When one succeeds the others are aborted. No timer and no listener is left
- * behind.
+ * Invariants: the next attempt starts when all earlier ones have failed, or when the latest has run
+ * for `afterMs`. The first success aborts the others. No timer or listener outlives the call.
  *
  * Source: Dean and Barroso, "The Tail at Scale", CACM 2013.
  */
@@ -27,9 +26,9 @@ import {
 import { ATTEMPTS, attemptOnce, type Operation } from './attempt.ts';
 
 export interface HedgeOptions {
-  /** How long an attempt is waited for alone. */
+  /** Delay before the next attempt starts. */
   readonly afterMs: number;
-  /** At most this many attempts. @default 2 */
+  /** Maximum number of attempts. @default 2 */
   readonly attempts?: number | undefined;
   readonly signal?: AbortSignal | undefined;
   /** @default systemClock */
@@ -76,6 +75,6 @@ export async function hedge<T>(operation: Operation<T>, options: HedgeOptions): 
   } finally {
     timer?.cancel();
     offAbort(signal, abort);
-    others.abort(new DOMException('another attempt was answered first', 'AbortError'));
+    others.abort(new DOMException('another attempt succeeded first', 'AbortError'));
   }
 }

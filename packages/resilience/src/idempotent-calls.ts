@@ -1,21 +1,21 @@
 /**
- * The same request gives the same answer: what is asked twice, since an answer was lost or a button
- * was clicked twice, is done once.
+ * Idempotency keys: a repeated request, for example after a lost response or a double click, runs
+ * once and gets the same result.
  *
- * Each request carries a key that its sender chose. The beginning is on disk before the operation
- * starts, and the answer before it is given. So after a crash in between it is known that nobody
- * knows whether it was done, and it is not done again blindly.
+ * The client chooses a key per request. A start record is durable before the operation runs, and
+ * the result is durable before it is returned. A crash in between is therefore detected as an
+ * uncertain outcome, and the operation is not blindly repeated.
  *
  * ```
- * nothing ──begin──▶ begun ──answer──▶ answered: the answer, without the operation
+ * absent ──start──▶ started ──result──▶ completed: repeats get the stored result
  *    ▲                 │
- *    │                 ├── failed: the key is free, and the next request tries again
+ *    │                 ├── failed: the key is released, and the next request retries
  *    └─────────────────┤
- *                      └── crashed, or no answer in time: `whenUncertain` decides
+ *                      └── crashed or timed out: `whenUncertain` decides
  * ```
  *
- * Cost: two durable writes for each new key, one read for each known one. The oldest keys are
- * removed as new ones come.
+ * Cost: two durable writes per new key, and one read per known key. Expired keys are removed as new
+ * ones arrive.
  */
 
 import { type Clock, systemClock } from '@ds/clock';
@@ -29,21 +29,24 @@ import {
   name,
   object,
   positive,
+  renameOptions,
   required,
   syncFunction,
   text,
   validator,
 } from '@ds/internal';
 import type { KeyValueStore, Operation } from '@ds/storage';
+import { classifyError } from './classify-error.ts';
 import { ResilienceError } from './errors.ts';
-import { judge } from './classify-error.ts';
 
 export interface IdempotentCallsOptions {
-  /** Where keys and answers are kept. Share it with other data: the prefix keeps them apart. */
+  /** Stores keys and results. It may hold other data outside `prefix`. */
   readonly store: KeyValueStore;
-  /** Begins every key in the store. @default 'idempotency/' */
+  /** Prefix of all store keys. @default 'idempotency/' */
   readonly prefix?: string | undefined;
-  /** How long an answer is remembered, in ms. @default 24 hours */
+  /** How long a result is retained, in ms. @default 24 hours */
+  readonly retentionMs?: number | undefined;
+  /** @deprecated Use `retentionMs`. */
   readonly keepMs?: number | undefined;
   /** @default systemClock */
   readonly clock?: Clock | undefined;
@@ -51,27 +54,27 @@ export interface IdempotentCallsOptions {
 
 export interface IdempotentOptions<T> {
   /**
-   * The request itself, as text. A key that comes again with another request is refused, since the
-   * answer would be to the wrong question. @default not compared
+   * The serialized request. Reusing a key with a different request is rejected, because the stored
+   * result would not match it. @default not compared
    */
   readonly request?: string | undefined;
   /**
-   * Called instead of the operation when an earlier one was begun and nobody knows whether it took
-   * effect: find out and answer, or do it again where that does no harm.
-   * @default `RESILIENCE_UNCERTAIN`
+   * Called instead of the operation if an earlier attempt has an unknown outcome. It should
+   * determine the result, or repeat the operation if that is safe.
+   * @default reject with `RESILIENCE_UNCERTAIN`
    */
   readonly whenUncertain?: (() => T | PromiseLike<T>) | undefined;
   /**
-   * Whether an error leaves open if something was done; answers at once.
-   * @default for a `TimeoutError`, an `AbortError`, and a connection that was lost
+   * Whether the operation may have taken effect despite this error. Must be synchronous.
+   * @default true for a `TimeoutError`, an `AbortError` and a lost connection
    */
   readonly isUncertain?: ((error: unknown) => boolean) | undefined;
 }
 
-const FIELDS: Fields<IdempotentCallsOptions> = {
+const FIELDS: Fields<Omit<IdempotentCallsOptions, 'keepMs'>> = {
   store: required(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write')),
   prefix: name,
-  keepMs: positive,
+  retentionMs: positive,
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
 };
 
@@ -90,8 +93,8 @@ const KEY = validator<string>(
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/** What is kept for a key, as JSON. Without `answer` the operation has begun, and not ended. */
-interface Kept {
+/** The JSON record of a key. Without `answer`, the operation has started but not completed. */
+interface StoredCall {
   readonly at: number;
   readonly request: string | undefined;
   readonly answer?: { readonly value?: unknown };
@@ -103,34 +106,35 @@ interface Running {
 }
 
 /**
- * What is under way, by the store and the key in it: so two that were made for the same store and
- * prefix, such as one for each request, do not both begin.
+ * Calls in flight, by store and store key. Shared, so that two instances with the same store and
+ * prefix do not both run an operation.
  */
 const RUNNING = new WeakMap<KeyValueStore, Map<string, Running>>();
 
 export class IdempotentCalls {
   readonly #store: KeyValueStore;
   readonly #prefix: string;
-  readonly #keepMs: number;
+  readonly #retentionMs: number;
   readonly #clock: Clock;
-  /** By the names in the store. */
+  /** Keyed by store key. */
   readonly #running: Map<string, Running>;
 
   constructor(options: IdempotentCallsOptions) {
-    const given = checkOptions('IdempotentCalls', options, FIELDS);
+    const renamed = renameOptions('IdempotentCalls', options, { keepMs: 'retentionMs' });
+    const given = checkOptions('IdempotentCalls', renamed, FIELDS);
     this.#store = given.store;
     this.#prefix = given.prefix ?? 'idempotency/';
-    this.#keepMs = given.keepMs ?? 24 * 3_600_000;
+    this.#retentionMs = given.retentionMs ?? 24 * 3_600_000;
     this.#clock = given.clock ?? systemClock;
     this.#running = RUNNING.get(given.store) ?? new Map();
     RUNNING.set(given.store, this.#running);
   }
 
   /**
-   * Does `operation`, unless it was done for this key before: then its answer comes again. Whoever
-   * asks while it is under way gets the same answer.
-   * @param key names the request; 1 to 200 characters, chosen by whoever sends it
-   * @param operation answers with what JSON can hold, or with nothing
+   * Runs `operation`, or returns the stored result if it already ran for this key. Concurrent calls
+   * with the key share one run.
+   * @param key the client's idempotency key, 1 to 200 characters
+   * @param operation must return a JSON value or `undefined`
    * @throws {ResilienceError} `RESILIENCE_KEY_REUSED`, `RESILIENCE_UNCERTAIN`
    */
   async run<T>(
@@ -145,7 +149,7 @@ export class IdempotentCalls {
     const running = this.#running.get(this.#nameOf(key));
     if (running) {
       checkRequest(key, request, running.request);
-      // A copy: whoever changes an answer changes nobody else's.
+      // Copy the result, so that callers cannot mutate each other's.
       return running.answer.then((answer) => structuredClone(answer)) as Promise<T>;
     }
     const kept = this.#read(key);
@@ -153,7 +157,7 @@ export class IdempotentCalls {
     if (kept?.answer) return kept.answer.value as T;
     const work = kept ? (given.whenUncertain ?? (() => refuse(key))) : operation;
     const isUncertain = given.isUncertain ?? hasNoAnswer;
-    // It is noted as running before anything is awaited, so that two cannot begin.
+    // Register the call synchronously, so that a concurrent call cannot start as well.
     const answer = this.#do(key, request, kept, work, isUncertain).finally(() =>
       this.#running.delete(this.#nameOf(key)),
     );
@@ -164,11 +168,11 @@ export class IdempotentCalls {
   async #do(
     key: string,
     request: string | undefined,
-    before: Kept | undefined,
+    before: StoredCall | undefined,
     work: () => unknown,
     isUncertain: (error: unknown) => boolean,
   ): Promise<unknown> {
-    const begun: Kept = before ?? { at: this.#clock.now(), request };
+    const begun: StoredCall = before ?? { at: this.#clock.now(), request };
     if (!before) {
       await this.#write([...this.#removalOfOld(), ...this.#record(key, begun)]);
     }
@@ -176,7 +180,7 @@ export class IdempotentCalls {
     try {
       value = await work();
     } catch (error) {
-      const leavesOpen = before !== undefined || judge('isUncertain', isUncertain, error);
+      const leavesOpen = before !== undefined || classifyError('isUncertain', isUncertain, error);
       if (!leavesOpen) await this.#write(this.#removal(key, begun));
       throw error;
     }
@@ -186,18 +190,18 @@ export class IdempotentCalls {
     return value;
   }
 
-  #read(key: string): Kept | undefined {
+  #read(key: string): StoredCall | undefined {
     const bytes = this.#store.get(this.#keyOf(key));
     if (!bytes) return undefined;
-    const kept = JSON.parse(decoder.decode(bytes)) as Kept;
-    return kept.at + this.#keepMs <= this.#clock.now() ? undefined : kept;
+    const kept = JSON.parse(decoder.decode(bytes)) as StoredCall;
+    return kept.at + this.#retentionMs <= this.#clock.now() ? undefined : kept;
   }
 
   #write(batch: readonly Operation[]): Promise<void> {
     return this.#store.write(batch, { durable: true });
   }
 
-  #record(key: string, kept: Kept): Operation[] {
+  #record(key: string, kept: StoredCall): Operation[] {
     const value = encoder.encode(JSON.stringify(kept));
     return [
       { type: 'put', key: this.#keyOf(key), value },
@@ -205,28 +209,28 @@ export class IdempotentCalls {
     ];
   }
 
-  #removal(key: string, { at }: Kept): Operation[] {
+  #removal(key: string, { at }: StoredCall): Operation[] {
     return [
       { type: 'delete', key: this.#keyOf(key) },
       { type: 'delete', key: this.#timeOf(at, key) },
     ];
   }
 
-  /** Two for each new key: so the old ones go faster than new ones come. */
+  /** Removes up to two expired keys per new key, so that cleanup outpaces inserts. */
   *#removalOfOld(): Iterable<Operation> {
-    const before = this.#timeOf(Math.max(0, this.#clock.now() - this.#keepMs), '');
+    const before = this.#timeOf(Math.max(0, this.#clock.now() - this.#retentionMs), '');
     const old = { gte: encoder.encode(`${this.#prefix}at/`), lt: before, limit: 2 };
     for (const entry of this.#store.range(old)) {
       const key = decoder.decode(entry.value);
       yield { type: 'delete', key: entry.key };
-      // The key may have come again since: that record is younger, and stays.
+      // If the key was reused after it expired, keep the newer record.
       if (!this.#running.has(this.#nameOf(key)) && !this.#read(key)) {
         yield { type: 'delete', key: this.#keyOf(key) };
       }
     }
   }
 
-  /** The word keeps prefix and key apart: `a` and `bc` are not `ab` and `c`. */
+  /** The `key/` separator distinguishes prefix `a` with key `bc` from prefix `ab` with key `c`. */
   #nameOf(key: string): string {
     return `${this.#prefix}key/${key}`;
   }
@@ -235,7 +239,7 @@ export class IdempotentCalls {
     return encoder.encode(this.#nameOf(key));
   }
 
-  /** In the order of time: all numbers have the same length. */
+  /** Key in the expiry index. Zero padding makes byte order equal time order. */
   #timeOf(at: number, key: string): Uint8Array {
     return encoder.encode(
       `${this.#prefix}at/${Math.floor(at).toString().padStart(16, '0')}/${key}`,
@@ -245,27 +249,27 @@ export class IdempotentCalls {
 
 function checkRequest(key: string, request: string | undefined, before: string | undefined): void {
   if (request === before || request === undefined || before === undefined) return;
-  const message = `the key ${JSON.stringify(key)} came before, with another request`;
+  const message = `the key ${JSON.stringify(key)} was already used with another request`;
   throw new ResilienceError('RESILIENCE_KEY_REUSED', message);
 }
 
 function refuse(key: string): never {
   throw new ResilienceError(
     'RESILIENCE_UNCERTAIN',
-    `the request ${JSON.stringify(key)} was begun, and nobody knows whether it took effect`,
+    `the request ${JSON.stringify(key)} was started, but its outcome is unknown: pass whenUncertain`,
   );
 }
 
 /**
- * Codes of Node and of its `fetch` for a connection that ended before the answer: the request may
- * have arrived. One that was never made, such as `ECONNREFUSED`, leaves nothing open.
+ * Error codes of Node.js and its `fetch` for a connection lost before the response, so the request
+ * may have arrived. A failure to connect, such as `ECONNREFUSED`, is not uncertain.
  */
 const LOST = new Set([
   ...['ECONNRESET', 'ECONNABORTED', 'EPIPE', 'ETIMEDOUT', 'ERR_STREAM_PREMATURE_CLOSE'],
   ...['UND_ERR_SOCKET', 'UND_ERR_HEADERS_TIMEOUT', 'UND_ERR_BODY_TIMEOUT'],
 ]);
 
-/** Also looks at what caused the error, since `fetch` says no more than that it failed. */
+/** Also follows `cause`, because `fetch` wraps network errors in a generic one. */
 function hasNoAnswer(error: unknown): boolean {
   let each = error as { name?: unknown; code?: unknown; cause?: unknown } | null | undefined;
   for (let depth = 0; each && depth < 5; depth += 1) {
@@ -276,7 +280,7 @@ function hasNoAnswer(error: unknown): boolean {
   return false;
 }
 
-/** Enough to notice a mistake: two sums of 32 bits, and the length. */
+/** Two 32-bit hashes and the length. Detects accidental key reuse, and is not cryptographic. */
 function digest(request: string): string {
   let one = 0x811c9dc5;
   let two = 0x9e3779b9;

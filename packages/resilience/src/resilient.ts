@@ -1,14 +1,14 @@
 /**
- * All of it around one service, in the order that works:
+ * Combines the policies for one service, in this order:
  *
  * ```
- * fallback ( retries ( breaker ( time limit ( bulkhead ( operation )))))
+ * fallback ( retry ( breaker ( timeout ( bulkhead ( operation )))))
  * ```
  *
- * A retry is a call like any other, so the breaker counts it; when the breaker is open there is no
- * retry. The time limit holds for waiting in the queue as well. An operation that does not heed its
- * signal keeps its place in the bulkhead until it has ended: so the bulkhead tells the truth.
- * Whoever needs another order nests the parts by hand.
+ * The breaker counts every retry, and an open breaker stops retries. The timeout includes time in
+ * the bulkhead's queue. An operation that ignores its signal keeps its bulkhead slot until it
+ * settles, so the bulkhead reflects the real concurrency. For another order, nest the policies
+ * manually.
  */
 
 import { type Clock, systemClock } from '@ds/clock';
@@ -33,19 +33,19 @@ import { repeat } from './retry.ts';
 import { RetryBudget } from './retry-budget.ts';
 
 export interface ResilientOptions {
-  /** Gives up an attempt after this many ms. @default 10_000 */
+  /** Timeout per attempt, in ms. @default 10_000 */
   readonly timeoutMs?: number | undefined;
-  /** At most this many attempts. More than one only for what may be done twice. @default 1 */
+  /** Maximum number of attempts. Use more than 1 only for idempotent operations. @default 1 */
   readonly attempts?: number | undefined;
-  /** The waits between attempts. */
+  /** Delays between attempts. */
   readonly backoff?: BackoffOptions | undefined;
-  /** Whether to try again after an error; answers at once. @default every error */
+  /** Whether to retry after an error. Must be synchronous. @default every error */
   readonly retryable?: ((error: unknown) => boolean) | undefined;
-  /** A breaker, options for one, or `false` for none. @default one of its own */
+  /** A breaker, options for a new one, or `false` for none. @default a new breaker */
   readonly breaker?: CircuitBreaker | CircuitBreakerOptions | false | undefined;
-  /** At most this many operations at once. @default no limit */
+  /** Maximum number of concurrent operations. @default no limit */
   readonly maxConcurrent?: number | undefined;
-  /** At most this many more wait for a place. @default 0 */
+  /** Maximum number of operations waiting for a slot. @default 0 */
   readonly maxQueue?: number | undefined;
   /** @default systemClock */
   readonly clock?: Clock | undefined;
@@ -66,15 +66,15 @@ const FIELDS: Fields<ResilientOptions> = {
 };
 
 export interface CallOptions<F> {
-  /** Gives up at once: rejects with the signal's reason. */
+  /** Cancels the call, which rejects immediately with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
-  /** Answers instead, when all has failed. Not asked when the caller has given up. */
+  /** Supplies the result if the call fails. Not called after cancellation. */
   readonly fallback?: ((error: unknown) => F | PromiseLike<F>) | undefined;
 }
 
 const CALL_FIELDS: Fields<CallOptions<unknown>> = { signal: signalKind, fallback: callable };
 
-/** Calls one service. Keep it for as long as you call that service: it remembers the failures. */
+/** Calls one service. Reuse it for all calls, because it holds the breaker's state. */
 export interface Resilient {
   <T, F = never>(operation: Operation<T>, options?: CallOptions<F>): Promise<T | F>;
   readonly breaker: CircuitBreaker | undefined;
@@ -82,10 +82,10 @@ export interface Resilient {
 }
 
 /**
- * Protects the calls to one service, and the service from its callers.
+ * Protects a caller from a failing service, and the service from overload.
  *
- * A call rejects with the operation's last error, with a `TimeoutError`, with the signal's reason,
- * or with a {@link ResilienceError} when it was not made.
+ * A call rejects with the operation's last error, a `TimeoutError`, the signal's reason, or a
+ * {@link ResilienceError} if it was not attempted.
  */
 export function resilient(options: ResilientOptions = {}): Resilient {
   const given = checkOptions('resilient', options, FIELDS);
@@ -94,7 +94,7 @@ export function resilient(options: ResilientOptions = {}): Resilient {
   if (maxQueue !== undefined && maxConcurrent === undefined) {
     throw new TypeError('resilient: maxQueue needs maxConcurrent');
   }
-  // Wrong options are refused here, and not at the first failure.
+  // Validate the backoff options now rather than at the first failure.
   const backoff = (): Backoff => new Backoff(waits);
   backoff();
   const breaker = breakerOf(given.breaker, clock);
@@ -136,7 +136,7 @@ function breakerOf(
   clock: Clock,
 ): CircuitBreaker | undefined {
   if (given === false) return undefined;
-  // Not by `instanceof`: `require` and `import` load a copy of this package each.
+  // Not `instanceof`, because `require` and `import` load separate copies of this package.
   if (given && 'admit' in given) return given;
   return new CircuitBreaker({ clock, ...given });
 }

@@ -1,23 +1,22 @@
 /**
- * Bounds the retries of all callers together, so that they cannot multiply the load on a service
- * that fails because of its load.
+ * Retry budget: bounds the total retries of all callers, so that they cannot amplify an overload.
  *
- * Invariant: after n calls at most `capacity + ratio * n` retries have been made. Cost: O(1).
+ * Invariant: after n calls, at most `capacity + ratio * n` retries have been made. Cost: O(1).
  *
- * Source: the retry throttling of gRPC (proposal A6) has the same aim and bound.
+ * Source: gRPC's retry throttling (proposal A6) has the same aim and bound.
  */
 import { checkOptions, type Fields, number } from '@ds/internal';
 
 export interface RetryBudgetOptions {
-  /** Retries for each call, in the long run. @default 0.1 */
+  /** Retries earned per call. @default 0.1 */
   readonly ratio?: number | undefined;
-  /** Retries that a quiet time saves up. @default 10 */
+  /** Maximum number of saved retries. @default 10 */
   readonly capacity?: number | undefined;
 }
 
 const FIELDS: Fields<RetryBudgetOptions> = { ratio: number(0, 1), capacity: number(1) };
 
-/** Share one among all who call the same service. */
+/** Share one budget among all callers of a service. */
 export class RetryBudget {
   readonly #ratio: number;
   readonly #capacity: number;
@@ -30,7 +29,7 @@ export class RetryBudget {
     this.#balance = capacity;
   }
 
-  /** Retries that could be made now. */
+  /** Retries available now. */
   get balance(): number {
     return this.#balance;
   }
@@ -40,7 +39,7 @@ export class RetryBudget {
     this.#balance = Math.min(this.#capacity, this.#balance + this.#ratio);
   }
 
-  /** Takes one retry, if there is one. */
+  /** Consumes one retry. Returns false if none is available. */
   take(): boolean {
     if (this.#balance < 1) return false;
     this.#balance -= 1;

@@ -1,11 +1,11 @@
 /**
- * Trying again, with an end: by a number of attempts, by a deadline, or both.
+ * Retries, bounded by a number of attempts, a deadline, or both.
  *
- * Only the caller knows whether doing the operation twice is safe, and which errors are worth it:
- * `retryable` says so. What fails for good rejects with the operation's own last error, so that
- * code which matches on errors reads the same with and without retries.
+ * Only the caller knows whether the operation is idempotent and which errors are transient, and
+ * states that with `retryable`. The final rejection is the operation's own last error, so error
+ * handling is the same with and without retries.
  *
- * Invariants: one attempt at a time; no timer and no listener is left behind when it settles.
+ * Invariants: one attempt runs at a time, and no timer or listener outlives the call.
  */
 
 import { type Clock, sleep, systemClock } from '@ds/clock';
@@ -21,25 +21,25 @@ import {
 } from '@ds/internal';
 import { ATTEMPTS, attemptOnce, type Operation } from './attempt.ts';
 import { Backoff, type BackoffOptions } from './backoff.ts';
-import { judge } from './classify-error.ts';
+import { classifyError } from './classify-error.ts';
 import { RetryBudget } from './retry-budget.ts';
 
 export interface RetryOptions {
   /** @default systemClock */
   readonly clock?: Clock;
-  /** The waits between attempts: its own `Backoff` (reset on success), or options for a new one. */
+  /** Delays between attempts: a `Backoff`, which is reset on success, or options for a new one. */
   readonly backoff?: Backoff | BackoffOptions;
-  /** At most this many attempts. Needed unless there is `deadlineMs`. */
+  /** Maximum number of attempts. Required unless `deadlineMs` is set. */
   readonly attempts?: number;
-  /** Gives up after this many ms in all. Needed unless there is `attempts`. */
+  /** Total time limit in ms. Required unless `attempts` is set. */
   readonly deadlineMs?: number;
-  /** Gives up an attempt after this many ms, and counts it as failed. @default no limit */
+  /** Timeout per attempt, in ms. A timed-out attempt counts as failed. @default no limit */
   readonly timeoutMs?: number;
-  /** Bounds the retries of all who share it; without one to spare, the last error is the answer. */
+  /** A shared retry budget. When it is exhausted, the call rejects with the last error. */
   readonly budget?: RetryBudget;
-  /** Gives up at once: rejects with the signal's reason. */
+  /** Cancels the call, which rejects immediately with the signal's reason. */
   readonly signal?: AbortSignal;
-  /** Whether to try again after `error`; answers at once. @default every error */
+  /** Whether to retry after `error`. Must be synchronous. @default every error */
   readonly retryable?: (error: unknown) => boolean;
 }
 
@@ -71,7 +71,7 @@ export async function retry<T>(operation: Operation<T>, options: RetryOptions): 
   const { clock = systemClock, signal, deadlineMs, budget, retryable = () => true } = given;
   const { attempts = Number.POSITIVE_INFINITY, timeoutMs = Number.POSITIVE_INFINITY } = given;
   if (deadlineMs === undefined && attempts === Number.POSITIVE_INFINITY) {
-    throw new RangeError('retry: it has to end: give attempts, deadlineMs, or both');
+    throw new RangeError('retry: retries must be bounded: pass attempts, deadlineMs, or both');
   }
   const backoff = given.backoff instanceof Backoff ? given.backoff : new Backoff(given.backoff);
   const once = (attempt: number, leftMs: number): Promise<T> =>
@@ -82,7 +82,7 @@ export async function retry<T>(operation: Operation<T>, options: RetryOptions): 
   return result;
 }
 
-/** What {@link repeat} goes by; all of it has been checked. */
+/** Validated options of {@link repeat}. */
 export interface RetryPlan {
   readonly clock: Clock;
   readonly attempts: number;
@@ -90,11 +90,14 @@ export interface RetryPlan {
   readonly signal: AbortSignal | undefined;
   readonly budget: RetryBudget | undefined;
   readonly retryable: (error: unknown) => boolean;
-  /** Asked for after the first failure, since most calls have none. */
+  /** Called after the first failure, because most calls never need a backoff. */
   readonly backoff: () => Backoff;
 }
 
-/** Calls `once` until it succeeds or the plan ends, with the time left until the deadline. */
+/**
+ * Calls `once`, passing the time left until the deadline, until it succeeds or the plan is
+ * exhausted.
+ */
 export async function repeat<T>(
   once: (attempt: number, leftMs: number) => Promise<T>,
   { clock, attempts, deadlineMs, signal, budget, retryable, backoff }: RetryPlan,
@@ -108,7 +111,7 @@ export async function repeat<T>(
       return await once(attempt, leftMs);
     } catch (error) {
       signal?.throwIfAborted();
-      if (attempt >= attempts || !judge('retryable', retryable, error)) throw error;
+      if (attempt >= attempts || !classifyError('retryable', retryable, error)) throw error;
       waits ??= backoff();
       const delayMs = waits.nextMs();
       if (clock.monotonic() + delayMs >= endsAt) throw error;

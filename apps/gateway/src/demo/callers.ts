@@ -1,14 +1,14 @@
 /**
- * People and programs that use the shop through its gateways: `node callers.js '[{ ... }]'`.
+ * Load generator for the demo's callers: `node callers.js '[{ ... }]'`.
  *
- * The load is autocannon's. It sends what belongs to a second at its beginning, so each caller is
- * played by ten instances that begin one after the other, and no two callers at the same moment.
+ * autocannon sends each second's requests in a burst at its start. To smooth the load, each caller
+ * runs as ten staggered instances, and no two callers start at the same moment.
  */
 import autocannon from 'autocannon';
 import type { CallerReport, CallerRole } from './state.ts';
 
 const PARTS = 10;
-/** A connection sends one request after the other, so it gets through so many for sure. */
+/** Requests per second that one connection can safely sustain without pipelining. */
 const PER_CONNECTION = 3;
 const TELL_EVERY_MS = 250;
 const FOREVER_SECONDS = 1_000_000;
@@ -26,7 +26,7 @@ roles.forEach(({ name, key, urls, perSecond, paths }, place) => {
       overallRate: perSecond / PARTS,
       duration: FOREVER_SECONDS,
       headers: { 'X-Api-Key': key },
-      // Not all begin with the same.
+      // Each instance starts at a different path.
       requests: paths.map((_, index) => ({ path: paths[(index + part) % paths.length]! })),
     };
     autocannon(options, () => {}).on('response', (_, status, __, elapsedMs) => {

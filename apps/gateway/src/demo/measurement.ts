@@ -1,4 +1,4 @@
-/** What callers have got over a while, by their own account. */
+/** Throughput and latency over an interval, as measured by the callers. */
 import type { CallerReport } from './state.ts';
 
 export class Measurement {
@@ -12,13 +12,13 @@ export class Measurement {
     }
   }
 
-  /** 0 for who was away. */
+  /** Returns 0 for a caller that sent no reports. */
   servedPerSecond(caller: string): number {
     const served = this.#servedMs.get(caller)?.length ?? 0;
     return (1_000 * served) / (this.#elapsedMs.get(caller) ?? Infinity);
   }
 
-  /** Of what these callers waited, the 99th percentile. */
+  /** The 99th percentile latency across these callers. */
   p99Ms(callers: readonly string[]): number {
     return p99(callers.flatMap((caller) => this.#servedMs.get(caller) ?? [])) ?? Infinity;
   }

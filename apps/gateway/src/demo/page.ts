@@ -1,34 +1,34 @@
-/** The page: the pictures that it draws, and the commands behind its buttons. */
+/** Serves the demo page, its stream of snapshots, and the commands of its buttons. */
 import { PageServer } from '@ds/demo';
-import type { Painter } from './sampler.ts';
-import type { Stage } from './processes.ts';
+import type { DemoProcesses } from './processes.ts';
+import type { Sampler } from './sampler.ts';
 
 export interface PageOptions {
-  readonly stage: Stage;
-  readonly painter: Painter;
-  /** The built page. */
+  readonly demo: DemoProcesses;
+  readonly sampler: Sampler;
+  /** Directory of the built page. */
   readonly directory: string;
-  /** 0 for a free one. */
+  /** 0 picks a free port. */
   readonly port: number;
 }
 
-export function openPage({ stage, painter, directory, port }: PageOptions): Promise<PageServer> {
+export function openPage({ demo, sampler, directory, port }: PageOptions): Promise<PageServer> {
   return PageServer.listen({
     directory,
     port,
     follows: {
-      '/pictures': (send) => painter.onPicture((picture) => void send('message', picture)),
+      '/pictures': (send) => sampler.onPicture((picture) => void send('message', picture)),
     },
-    obey: (path) => obey(stage, path),
+    obey: (path) => obey(demo, path),
   });
 }
 
 /** `/kill/search-2`, `/start/search-2`, `/call/abusive`, `/hush/abusive`. */
-function obey(stage: Stage, path: string): Promise<void> | undefined {
-  if (path === '/call/abusive') return stage.call('abusive');
-  if (path === '/hush/abusive') return stage.hush('abusive');
+function obey(demo: DemoProcesses, path: string): Promise<void> | undefined {
+  if (path === '/call/abusive') return demo.call('abusive');
+  if (path === '/hush/abusive') return demo.stopCallers('abusive');
   const [, verb, id = ''] = path.split('/');
-  if (!stage.services.has(id)) return undefined;
-  if (verb === 'kill') return stage.kill(id);
-  return verb === 'start' ? stage.start(id) : undefined;
+  if (!demo.services.has(id)) return undefined;
+  if (verb === 'kill') return demo.kill(id);
+  return verb === 'start' ? demo.start(id) : undefined;
 }

@@ -1,6 +1,6 @@
 /**
- * Everything that takes part, each a process of its own: the services of a small shop, two gateways
- * before them, and those who call, good and abusive ones.
+ * Manages the demo's processes: the shop's backends, two gateways, and the good and abusive
+ * callers.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -9,11 +9,11 @@ import { join } from 'node:path';
 import { freePorts } from '@ds/demo';
 import type { GatewayStatus } from '../open-gateway.ts';
 import type { Settings } from '../settings.ts';
-import { CAST, PLANS, PROCESSES, ROUTES } from './tenants.ts';
 import { Program } from './program.ts';
 import type { CallerReport, CallerRole } from './state.ts';
+import { PLANS, PROCESSES, ROUTES, TENANTS } from './tenants.ts';
 
-export type Crowd = 'good' | 'abusive';
+export type CallerGroup = 'good' | 'abusive';
 export type Reports = Readonly<Record<string, CallerReport>>;
 
 interface ServiceProcess {
@@ -21,15 +21,17 @@ interface ServiceProcess {
   readonly url: string;
 }
 
-export class Stage {
-  /** By name, such as `search-2`. The dead stay here, as they do in the gateways' file. */
+export class DemoProcesses {
+  /**
+   * Backends by name, such as `search-2`. Killed ones stay listed, as they do in the services file.
+   */
   readonly services: ReadonlyMap<string, ServiceProcess>;
   readonly #services = new Map<string, ServiceProcess>();
   readonly #directory = mkdtempSync(join(tmpdir(), 'ds-gateway-'));
   readonly #keys = new Map(
-    Object.keys(CAST).map((name) => [name, randomBytes(16).toString('hex')]),
+    Object.keys(TENANTS).map((name) => [name, randomBytes(16).toString('hex')]),
   );
-  readonly #callers = new Map<Crowd, Promise<Program>>();
+  readonly #callers = new Map<CallerGroup, Promise<Program>>();
   readonly #listeners = new Set<(reports: Reports) => void>();
   #addresses: Settings['gateways'] = {};
   #gateways: readonly Program[] = [];
@@ -47,7 +49,7 @@ export class Stage {
     };
     const callers = [...this.#keys].map(([name, key]) => {
       const keyHash = createHash('sha256').update(key).digest('hex');
-      return [name, { plan: CAST[name]!.plan, keyHash }];
+      return [name, { plan: TENANTS[name]!.plan, keyHash }];
     });
     const settings: Settings = {
       gateways: this.#addresses,
@@ -64,7 +66,7 @@ export class Stage {
     this.#gateways = started.map(({ program }) => program);
   }
 
-  /** Starts a process of a service, and tells the gateways where it is. */
+  /** Starts a backend and adds its address to the services file. */
   async start(id: string): Promise<void> {
     if (this.#services.get(id)?.program.isRunning) return;
     const { program, message: port } = await Program.start<number>('shop', [serviceOf(id)]);
@@ -74,17 +76,17 @@ export class Stage {
     this.#write('services.json', JSON.stringify(named));
   }
 
-  /** Kills it without a warning. Nobody tells the gateways. */
+  /** Sends SIGKILL, without notifying the gateways. */
   async kill(id: string): Promise<void> {
     await this.#services.get(id)?.program.kill();
   }
 
-  /** Lets them call, until told otherwise. */
-  async call(crowd: Crowd): Promise<void> {
-    if (this.#callers.has(crowd)) return;
+  /** Starts a group of callers, which runs until it is stopped. */
+  async call(group: CallerGroup): Promise<void> {
+    if (this.#callers.has(group)) return;
     const urls = Object.values(this.#addresses).map(({ listen }) => `http://${listen}`);
-    const roles = Object.entries(CAST)
-      .filter(([, { isGood }]) => isGood === (crowd === 'good'))
+    const roles = Object.entries(TENANTS)
+      .filter(([, { isGood }]) => isGood === (group === 'good'))
       .map(([name, { perSecond, paths }]): CallerRole => {
         return { name, key: this.#keys.get(name)!, urls, perSecond, paths };
       });
@@ -94,17 +96,17 @@ export class Stage {
       });
       return program;
     });
-    this.#callers.set(crowd, started);
+    this.#callers.set(group, started);
     await started;
   }
 
-  async hush(crowd: Crowd): Promise<void> {
-    const program = await this.#callers.get(crowd);
-    this.#callers.delete(crowd);
+  async stopCallers(group: CallerGroup): Promise<void> {
+    const program = await this.#callers.get(group);
+    this.#callers.delete(group);
     await program?.kill();
   }
 
-  /** What callers say they got, four times a second. */
+  /** Subscribes to the callers' reports, which arrive four times per second. */
   onReports(listener: (reports: Reports) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -119,14 +121,14 @@ export class Stage {
   }
 
   async close(): Promise<void> {
-    // A crowd that could not start has nothing to end.
-    await Promise.allSettled([...this.#callers.keys()].map((crowd) => this.hush(crowd)));
+    // Ignore a group that failed to start.
+    await Promise.allSettled([...this.#callers.keys()].map((group) => this.stopCallers(group)));
     await Promise.all(this.#gateways.map((each) => each.stop()));
     await Program.killAll();
     rmSync(this.#directory, { recursive: true, force: true });
   }
 
-  /** Replaces a file as a whole, so that nobody reads half of it. */
+  /** Replaces a file atomically, so that no reader sees a partial write. */
   #write(name: string, content: string | Uint8Array): string {
     const path = join(this.#directory, name);
     writeFileSync(`${path}.new`, content, { mode: 0o600 });

@@ -1,6 +1,6 @@
 /**
- * A program of this app as a process of its own, which ends with the demo however that ends. It has
- * its own group, so that a Ctrl-C in the terminal reaches the demo alone, which then ends the rest.
+ * Runs one of this app's programs as a child process that always exits with the demo. It has its
+ * own process group, so that Ctrl-C reaches only the demo, which then stops its children.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -12,13 +12,13 @@ export class Program {
   static readonly #running = new Set<Program>();
   readonly #child: ChildProcess;
   readonly #exited: Promise<void>;
-  #lastWords = '';
+  #stderrTail = '';
 
   private constructor(name: string, args: readonly string[]) {
     const file = fileURLToPath(new URL(`./${name}.js`, import.meta.url));
     this.#child = fork(file, args, { detached: true, stdio: ['ignore', 'ignore', 'pipe', 'ipc'] });
     this.#child.stderr!.setEncoding('utf8').on('data', (text: string) => {
-      this.#lastWords = (this.#lastWords + text).slice(-2_000);
+      this.#stderrTail = (this.#stderrTail + text).slice(-2_000);
     });
     Program.#running.add(this);
     this.#exited = new Promise((resolve) => {
@@ -29,12 +29,12 @@ export class Program {
     });
   }
 
-  /** Also those that are just starting: each of them would keep the demo from ending. */
+  /** Includes processes that are still starting, since any of them would keep the demo alive. */
   static async killAll(): Promise<void> {
     await Promise.all([...Program.#running].map((program) => program.kill()));
   }
 
-  /** Resolves with the first message that it sends: it is ready then. */
+  /** Resolves with the process's first message, which signals readiness. */
   static async start<Message>(
     name: string,
     args: readonly string[],
@@ -43,7 +43,7 @@ export class Program {
     const message = await new Promise<Message>((resolve, reject) => {
       program.#child.once('message', (said) => resolve(said as Message));
       void program.#exited.then(() => {
-        reject(new DemoError(`${name} ${args[0]} ended:\n${program.#lastWords}`));
+        reject(new DemoError(`${name} ${args[0]} ended:\n${program.#stderrTail}`));
       });
     });
     return { program, message };
@@ -57,7 +57,7 @@ export class Program {
     this.#child.on('message', (said) => listener(said as Message));
   }
 
-  /** Without a warning. */
+  /** Sends SIGKILL. */
   kill(): Promise<void> {
     this.#child.kill('SIGKILL');
     return this.#exited;

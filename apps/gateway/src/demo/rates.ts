@@ -1,4 +1,4 @@
-/** Requests per second, of counts that only grow: over the last second, since load comes in gusts. */
+/** Converts cumulative counts to requests per second, averaged over one second to smooth bursts. */
 import type { Flow } from '../metrics.ts';
 import type { FlowView } from './state.ts';
 
@@ -7,7 +7,7 @@ const SAMPLES = 5;
 export class Rates {
   readonly #samples: { readonly atMs: number; readonly counts: ReadonlyMap<string, number> }[] = [];
 
-  /** @param flows what each gateway has counted up to now */
+  /** @param flows the cumulative counts of all gateways */
   next(flows: readonly Flow[], atMs: number): FlowView[] {
     const counts = new Map<string, number>();
     const all = new Map<string, Flow>();

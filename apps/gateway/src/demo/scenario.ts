@@ -1,25 +1,28 @@
 /**
- * What the demo shows by itself: good callers alone, then among abusive ones, while a process of a
- * service dies and returns. Everybody should get what the policy says, all the time.
+ * The scripted scenario: good callers alone, then with abusive ones, while a backend crashes and
+ * restarts. Every caller should get the throughput of its plan throughout.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CAST, PLANS } from './tenants.ts';
 import { Measurement } from './measurement.ts';
-import type { Stage } from './processes.ts';
+import type { DemoProcesses } from './processes.ts';
+import { PLANS, TENANTS } from './tenants.ts';
 
 export interface CallerResult {
   readonly name: string;
   readonly servedPerSecond: number;
-  /** What it asks for, up to its limit; undefined for who gets what others leave. */
+  /**
+   * The request rate, capped at the limit. Undefined for a low-priority caller, which gets spare
+   * capacity.
+   */
   readonly duePerSecond: number | undefined;
 }
 
 export interface Result {
-  /** What each got among the others, while a process died and returned. */
+  /** Each caller's throughput under abuse, including the backend crash. */
   readonly callers: readonly CallerResult[];
-  /** Whether everybody got what is due, within 5%. */
+  /** Whether every caller's throughput was within 5% of the expected value. */
   readonly isFair: boolean;
-  /** Of what good callers wait, the 99th percentile. */
+  /** The 99th percentile latency of good callers. */
   readonly aloneP99Ms: number;
   readonly underAbuseP99Ms: number;
 }
@@ -27,8 +30,8 @@ export interface Result {
 const TOLERANCE = 0.05;
 const VICTIM = 'search-2';
 
-export async function rehearse(
-  stage: Stage,
+export async function runScenario(
+  demo: DemoProcesses,
   tell: (line: string) => void,
   signal: AbortSignal,
 ): Promise<Result> {
@@ -36,21 +39,21 @@ export async function rehearse(
     tell(caption);
     await sleep(ms, undefined, { signal });
   };
-  await stage.call('good');
+  await demo.call('good');
   await act('Ada, Ben and Cleo go shopping', 2_000);
-  const alone = await measure(stage, () => act('They have the shop to themselves', 6_000));
-  await stage.call('abusive');
-  // What a new caller may take at once is no part of its share.
-  await act('A scraper and a crawler come, and ask for all they can', 2_000);
-  const together = await measure(stage, async () => {
-    await act('Each gets what its plan says', 4_000);
-    await stage.kill(VICTIM);
-    await act(`${VICTIM} is killed: half of the search is gone`, 5_000);
-    await stage.start(VICTIM);
+  const alone = await measure(demo, () => act('Measuring latency without abusive callers', 6_000));
+  await demo.call('abusive');
+  // Warm-up, so that a new caller's initial burst is not measured.
+  await act('A scraper and a crawler start flooding the gateways', 2_000);
+  const together = await measure(demo, async () => {
+    await act('Each caller is limited to its plan', 4_000);
+    await demo.kill(VICTIM);
+    await act(`${VICTIM} is killed: search loses half its capacity`, 5_000);
+    await demo.start(VICTIM);
     await act(`${VICTIM} is back, at another address`, 5_000);
   });
-  const good = Object.keys(CAST).filter((name) => CAST[name]!.isGood);
-  const callers = Object.entries(CAST).map(([name, { plan, perSecond }]): CallerResult => {
+  const good = Object.keys(TENANTS).filter((name) => TENANTS[name]!.isGood);
+  const callers = Object.entries(TENANTS).map(([name, { plan, perSecond }]): CallerResult => {
     const { limit, priority } = PLANS[plan]!;
     const duePerSecond = priority === 'low' ? undefined : Math.min(perSecond, limit);
     return { name, servedPerSecond: together.servedPerSecond(name), duePerSecond };
@@ -63,10 +66,10 @@ export async function rehearse(
   };
 }
 
-/** What callers get while this is played. */
-async function measure(stage: Stage, play: () => Promise<void>): Promise<Measurement> {
+/** Collects the callers' reports while `play` runs. */
+async function measure(demo: DemoProcesses, play: () => Promise<void>): Promise<Measurement> {
   const measurement = new Measurement();
-  const stop = stage.onReports((reports) => measurement.add(reports));
+  const stop = demo.onReports((reports) => measurement.add(reports));
   await play();
   stop();
   return measurement;

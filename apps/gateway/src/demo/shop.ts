@@ -1,7 +1,7 @@
 /**
- * The services of a small shop, each process one of them: `node shop.js prices`.
+ * The demo's backend services, one per process: `node shop.js prices`.
  *
- * Like a real one, a process can do only so much at a time; what comes meanwhile waits.
+ * Each process has limited concurrency and queues further requests, like a real service.
  */
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -12,7 +12,7 @@ const GOODS = ['bread', 'butter', 'cheese', 'coffee', 'honey', 'lemons', 'olives
 
 interface Work {
   readonly takesMs: number;
-  readonly atOnce: number;
+  readonly concurrency: number;
   answer(request: IncomingMessage): unknown;
 }
 
@@ -21,19 +21,19 @@ const lastPart = (url = ''): string => decodeURIComponent(url.split(/[/=]/).at(-
 const SERVICES: Readonly<Record<string, Work>> = {
   prices: {
     takesMs: 10,
-    atOnce: 50,
+    concurrency: 50,
     answer: ({ url }) => ({ of: lastPart(url), cents: 100 + Math.floor(Math.random() * 900) }),
   },
   search: {
     takesMs: 40,
-    atOnce: 4,
+    concurrency: 4,
     answer: ({ url }) => GOODS.filter((each) => each.includes(lastPart(url))),
   },
-  orders: { takesMs: 5, atOnce: 50, answer: () => ({ ordered: new Date().toISOString() }) },
+  orders: { takesMs: 5, concurrency: 50, answer: () => ({ ordered: new Date().toISOString() }) },
 };
 
-const { takesMs, atOnce, answer } = SERVICES[process.argv[2]!]!;
-const places = new Bulkhead({ maxConcurrent: atOnce, maxQueue: 10_000 });
+const { takesMs, concurrency, answer } = SERVICES[process.argv[2]!]!;
+const places = new Bulkhead({ maxConcurrent: concurrency, maxQueue: 10_000 });
 
 const server = createServer(async (request, response) => {
   if (request.url !== '/ready') await places.run(() => sleep(takesMs));

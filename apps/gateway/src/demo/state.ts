@@ -1,33 +1,33 @@
-/** What the demo knows, as plain data: for its page, which imports these names and nothing else. */
+/** Plain-data types of the demo's state. The page imports only this file. */
 import type { Outcome } from '../metrics.ts';
 
-/** How a caller behaves. */
+/** A caller's workload. */
 export interface CallerRole {
   readonly name: string;
   readonly key: string;
-  /** The gateways, in turn. */
+  /** Gateway addresses, used round-robin. */
   readonly urls: readonly string[];
   readonly perSecond: number;
   readonly paths: readonly string[];
 }
 
-/** What callers have seen since their last report. */
+/** A caller's measurements since its last report. */
 export interface CallerReport {
   readonly elapsedMs: number;
-  /** How long each request took that was served. */
+  /** The latency of each successful request. */
   readonly servedMs: readonly number[];
 }
 
 export interface CallerView {
   readonly name: string;
   readonly isGood: boolean;
-  /** What its plan allows, per second. */
+  /** Its plan's limit, per second. */
   readonly limit: number;
   readonly asked: number;
   readonly served: number;
 }
 
-/** Requests per second that came to the same. */
+/** The request rate for one combination of caller, route and outcome. */
 export interface FlowView {
   readonly caller: string;
   readonly route: string;
@@ -36,7 +36,7 @@ export interface FlowView {
 }
 
 export interface ProcessView {
-  /** Its service and its number, such as `search-2`. */
+  /** Service name and instance number, such as `search-2`. */
   readonly id: string;
   readonly isUp: boolean;
   /** Whether any gateway sends it requests. */
@@ -47,6 +47,6 @@ export interface Picture {
   readonly callers: readonly CallerView[];
   readonly flows: readonly FlowView[];
   readonly processes: readonly ProcessView[];
-  /** Of the good callers, over the last seconds; null without answers. */
+  /** p99 latency of good callers over the last three seconds, or null without responses. */
   readonly goodP99Ms: number | null;
 }

@@ -1,7 +1,7 @@
-/** Who calls the shop, what their plans allow, and what they do. */
+/** The demo's callers, plans and routes. */
 import type { Settings } from '../settings.ts';
 
-export interface Part {
+export interface Tenant {
   readonly isGood: boolean;
   readonly plan: 'customer' | 'bulk';
   readonly perSecond: number;
@@ -11,13 +11,13 @@ export interface Part {
 const SHOPPING = ['bread', 'butter', 'cheese', 'coffee'].map((each) => `/prices/${each}`);
 const customer = { isGood: true, plan: 'customer', perSecond: 60 } as const;
 
-export const CAST: Readonly<Record<string, Part>> = {
+export const TENANTS: Readonly<Record<string, Tenant>> = {
   ada: { ...customer, paths: [...SHOPPING, '/search?for=tea', '/orders/ada'] },
   ben: { ...customer, paths: [...SHOPPING, '/search?for=oli', '/orders/ben'] },
   cleo: { ...customer, paths: [...SHOPPING, '/search?for=hon', '/orders/cleo'] },
-  // Asks for five times its limit.
+  // Sends five times its limit.
   scraper: { isGood: false, plan: 'customer', perSecond: 500, paths: SHOPPING },
-  // Stays within its limit, and asks for more than the service can do.
+  // Stays within its limit, but exceeds the capacity of the search service.
   crawler: { isGood: false, plan: 'bulk', perSecond: 300, paths: ['/search?for=e'] },
 };
 
@@ -32,7 +32,7 @@ export const ROUTES: Settings['routes'] = {
   '/orders': { service: 'orders' },
 };
 
-/** The processes of the services. */
+/** The backend processes. */
 export const PROCESSES: readonly string[] = [
   ...['prices-1', 'prices-2', 'search-1', 'search-2', 'orders-1', 'orders-2'],
 ];

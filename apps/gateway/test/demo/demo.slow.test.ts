@@ -1,4 +1,4 @@
-/** The demo as its users run it. */
+/** Runs the built demo from the command line. */
 import type { BuiltDemo } from '@ds/demo/built';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Result } from '../../src/demo/scenario.ts';
@@ -10,14 +10,14 @@ beforeAll(async () => {
 }, 90_000);
 afterAll(() => built?.remove());
 
-it('ends with the verdict as its exit code, and leaves nothing behind', async () => {
+it('exits with its verdict as the exit code, and cleans up', async () => {
   const demo = built.run(['--headless', '--json']);
   const code = await demo.exited;
   const result = demo.result<Result>();
-  // On a machine that is too busy callers may get less than their share, and the demo says so.
+  // On an overloaded host callers may get less than their share, which the demo reports.
   expect(code).toBe(result.isFair ? 0 : 1);
   expect(result.callers.map(({ name }) => name)).toContain('scraper');
-  // But never does anybody get more than the limit.
+  // No caller ever exceeds its limit.
   for (const { servedPerSecond, duePerSecond = Infinity } of result.callers) {
     expect(servedPerSecond).toBeGreaterThan(0);
     expect(servedPerSecond).toBeLessThan(1.05 * duePerSecond);
@@ -26,7 +26,7 @@ it('ends with the verdict as its exit code, and leaves nothing behind', async ()
   await demo.close();
 }, 120_000);
 
-it('ends with 2 and a sentence for options that make no sense', async () => {
+it('exits with 2 and an error message for invalid options', async () => {
   for (const args of [['--port', 'x'], ['--colour'], ['extra']]) {
     const demo = built.run(args);
     expect(await demo.exited).toBe(2);

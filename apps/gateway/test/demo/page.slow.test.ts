@@ -44,7 +44,7 @@ describe.skipIf(executablePath === undefined)('the page, in Chromium', () => {
   const text = (selector: string) => page.locator(selector).textContent();
   const press = (name: string) => page.getByRole('button', { name }).click();
 
-  it('shows what callers get, and their requests on their way', async () => {
+  it("shows each caller's throughput and animates requests", async () => {
     await expect.poll(() => text('[data-caller=ada]'), WITHIN).toMatch(/gets [1-9]\d* of/);
     await expect.poll(() => text('[data-route="/search"]'), WITHIN).toMatch(/admitted[1-9]/);
     const drawn = () =>
@@ -56,24 +56,24 @@ describe.skipIf(executablePath === undefined)('the page, in Chromium', () => {
     await expect.poll(drawn, WITHIN).toBe(true);
   }, 90_000);
 
-  it('kills a process and starts it again, and tells what that means', async () => {
+  it('kills and restarts a backend, and explains the effect', async () => {
     await press('Kill orders-1');
     await expect.poll(() => text('h1'), WITHIN).toMatch(/orders-1.* dead/);
     await press('Start orders-1');
     await expect.poll(() => text('h1'), WITHIN).not.toContain('orders-1');
   }, 90_000);
 
-  it('shows how abusers are limited, sends them away, and lets them in again', async () => {
-    // They come by themselves, after a while.
+  it('shows abusive callers being limited, and stops and restarts them', async () => {
+    // The scenario starts them automatically.
     const limited = () => text('[data-route="/prices"]');
     await expect.poll(limited, WITHIN).toMatch(/limited[1-9]/);
-    await press('Send the abusers away');
-    await expect.poll(() => text('[data-caller=scraper]'), WITHIN).toContain('is away');
-    await press('Let the abusers in');
+    await press('Stop the abusers');
+    await expect.poll(() => text('[data-caller=scraper]'), WITHIN).toContain('is idle');
+    await press('Start the abusers');
     await expect.poll(limited, WITHIN).toMatch(/limited[1-9]/);
   }, 90_000);
 
-  it('asked nobody but the demo, and met no error', () => {
+  it('contacted only the demo server, and logged no error', () => {
     expect(outside).toEqual([]);
     expect(complaints).toEqual([]);
   });

@@ -1,18 +1,18 @@
-/** Callers of different importance who ask for the same. */
+/** Coalesced requests with different priorities. */
 import type { ServerResponse } from 'node:http';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { Route } from '../../src/route.ts';
-import { Town, until } from '../support/deployment.ts';
+import { Deployment, until } from '../support/deployment.ts';
 
-let town: Town;
+let deployment: Deployment;
 beforeEach(() => {
-  town = new Town();
+  deployment = new Deployment();
 });
-afterEach(() => town.close());
+afterEach(() => deployment.close());
 
-it('whoever waits for an answer that somebody less important has asked for is served', async () => {
+it('a high-priority request is served although it joined a low-priority load', async () => {
   const waiting: ServerResponse[] = [];
-  const { url } = await town.serve((_, response) => void waiting.push(response));
+  const { url } = await deployment.serve((_, response) => void waiting.push(response));
   const route = new Route('/', { service: 'shop', cacheMs: 60_000, maxConcurrent: 1 });
   route.service.update([url]);
   const { signal } = new AbortController();

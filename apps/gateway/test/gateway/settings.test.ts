@@ -1,4 +1,4 @@
-/** Mistakes in the file of settings, which would otherwise be noticed by callers. */
+/** Settings errors that would otherwise surface only at request time. */
 import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -29,20 +29,28 @@ function read(settings: object): unknown {
 const caller = (key: string, plan = 'standard') => ({ plan, keyHash: hashOf(key) });
 
 it.each([
-  ['a plan that is not there', { callers: { ben: caller('b', 'gold') } }, "no plan 'gold'"],
-  ['a key of two', { callers: { ada: caller('a'), ben: caller('a') } }, "same keyHash as 'ada'"],
-  ['a key of everybody', { callers: { ben: caller('') } }, 'whoever sends no key'],
-  ['a name that no header takes', { callers: { Łucja: caller('a') } }, 'has to be ASCII'],
+  ['an unknown plan', { callers: { ben: caller('b', 'gold') } }, "no plan 'gold'"],
+  [
+    'a key shared by two callers',
+    { callers: { ada: caller('a'), ben: caller('a') } },
+    "same keyHash as 'ada'",
+  ],
+  ['an empty key', { callers: { ben: caller('') } }, 'the empty key'],
+  [
+    'a name that is invalid in a header',
+    { callers: { Łucja: caller('a') } },
+    'must be printable ASCII',
+  ],
   ['a path without /', { routes: { prices: { service: 'a' } } }, "written '/prices'"],
   ['a path with a query', { routes: { '/a?b': { service: 'a' } } }, "written '/a'"],
   ['a path that is not encoded', { routes: { '/ä': { service: 'a' } } }, "written '/%C3%A4'"],
-])('%s is refused', (_, mistake, words) => {
+])('%s is rejected', (_, mistake, words) => {
   expect(read(GOOD)).toEqual(GOOD);
   expect(() => read({ ...GOOD, ...mistake })).toThrow(words);
   expect(() => read({ ...GOOD, ...mistake })).toThrow(join(directory, 'settings.json'));
 });
 
-it('each mistake names the file that it is in', () => {
+it('every error names the settings file', () => {
   const file = join(directory, 'settings.json');
   const plan = { limit: 0, per: 'second' };
   expect(() => read({ ...GOOD, plans: { standard: plan } })).toThrow(`${file}: plan 'standard'`);

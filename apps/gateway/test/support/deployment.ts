@@ -1,4 +1,4 @@
-/** Gateways in this process, before services that do what the test says. */
+/** In-process gateways in front of scripted backends. */
 import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
@@ -11,7 +11,7 @@ import type { Plan, RouteSettings, Settings } from '../../src/settings.ts';
 
 export type Serve = (request: IncomingMessage, response: ServerResponse) => void;
 
-export interface TownOptions {
+export interface DeploymentOptions {
   readonly gateways?: number;
   readonly plan?: Plan;
   readonly routes?: Readonly<Record<string, Partial<RouteSettings>>>;
@@ -19,7 +19,7 @@ export interface TownOptions {
 
 const PLENTY: Plan = { limit: 1_000_000, per: 'second' };
 
-export class Town {
+export class Deployment {
   readonly problems: string[] = [];
   readonly #directory = mkdtempSync(join(tmpdir(), 'ds-gateway-test-'));
   readonly #servers: Server[] = [];
@@ -27,7 +27,7 @@ export class Town {
   #internal: readonly string[] = [];
 
   /** Every route leads to the service `shop`. */
-  async open({ gateways = 1, plan = PLENTY, routes = {} }: TownOptions = {}): Promise<void> {
+  async open({ gateways = 1, plan = PLENTY, routes = {} }: DeploymentOptions = {}): Promise<void> {
     const names = Array.from({ length: gateways }, (_, index) => `g${index}`);
     const ports = await freePorts(2 * gateways);
     this.#internal = names.map((_, index) => `127.0.0.1:${ports[2 * index]}`);
@@ -63,7 +63,7 @@ export class Town {
     return join(this.#directory, 'services.json');
   }
 
-  /** Starts a process of a service, or what the gateways take for one. */
+  /** Starts a fake backend. */
   async serve(serve: Serve): Promise<{ url: string; stop(): Promise<void> }> {
     const server = createServer((request, response) => {
       if (request.url === '/ready') response.end();
@@ -75,7 +75,7 @@ export class Town {
     return { url, stop: () => stop(server) };
   }
 
-  /** Writes the file that says where the processes of the service are. */
+  /** Writes the services file. */
   name(...urls: readonly string[]): void {
     writeFileSync(this.#file, JSON.stringify({ shop: urls }));
   }
@@ -84,12 +84,12 @@ export class Town {
     writeFileSync(this.#file, text);
   }
 
-  /** Of the first gateway. */
+  /** The URL of the first gateway. */
   get url(): string {
     return this.#gateways[0]!.url;
   }
 
-  /** Asks a gateway, as Ada unless told otherwise. */
+  /** Sends a request to a gateway, as Ada by default. */
   ask(path: string, init: RequestInit = {}, gateway = 0): Promise<Response> {
     const headers = { 'x-api-key': 'ada', ...(init.headers as Record<string, string>) };
     return fetch(`${this.#gateways[gateway]!.url}${path}`, { ...init, headers });

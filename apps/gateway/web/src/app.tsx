@@ -1,4 +1,4 @@
-/** The page: who calls, what becomes of the requests, and who answers. */
+/** The page: callers, request outcomes per route, and backends. */
 import { useRef, useState } from 'preact/hooks';
 import type { CallerView, Picture, ProcessView } from '../../src/demo/state.ts';
 import { useDots } from './dots.ts';
@@ -23,10 +23,10 @@ export function App() {
   return (
     <>
       <Headline now={now} order={order} />
-      {!isConnected && <p role="alert">The demo does not answer. This page waits for it.</p>}
+      {!isConnected && <p role="alert">Disconnected from the demo. Reconnecting.</p>}
       {trouble !== '' && <p role="alert">{trouble}</p>}
       <main>
-        <canvas ref={canvas} role="img" aria-label="Requests on their way" />
+        <canvas ref={canvas} role="img" aria-label="Requests in flight" />
         <ul class="callers" aria-label="Callers">
           {now.callers.map((caller) => (
             <Caller key={caller.name} caller={caller} />
@@ -54,11 +54,11 @@ function Headline({ now, order }: { now: Picture; order: Do }) {
     <header>
       <h1>{headlineOf(now, isAbused)}</h1>
       <dl>
-        <dt>Good callers wait (p99)</dt>
+        <dt>Good callers' p99 latency</dt>
         <dd>{now.goodP99Ms === null ? '–' : Math.round(now.goodP99Ms)} ms</dd>
       </dl>
       <button type="button" onClick={() => order(isAbused ? 'hush/abusive' : 'call/abusive')}>
-        {isAbused ? 'Send the abusers away' : 'Let the abusers in'}
+        {isAbused ? 'Stop the abusers' : 'Start the abusers'}
       </button>
     </header>
   );
@@ -70,12 +70,12 @@ function headlineOf({ processes, flows }: Picture, isAbused: boolean): string {
   if (dead.length > 0) {
     const names = new Intl.ListFormat('en').format(dead);
     const who = `${names} ${dead.length === 1 ? 'is' : 'are'} dead`;
-    return isBroken ? `${who}: what needs them is refused at once` : `${who}, and no call fails`;
+    return isBroken ? `${who}: requests for that service fail fast` : `${who}, and no call fails`;
   }
-  return isAbused ? 'Everybody gets what the plan says' : 'Good callers among themselves';
+  return isAbused ? 'Every caller is held to its plan' : 'Only good callers are active';
 }
 
-/** The ring is what it got of what it asked for. */
+/** The ring shows the share of the caller's requests that were served. */
 function Caller({ caller: { name, isGood, asked, served } }: { caller: CallerView }) {
   const share = asked === 0 ? 0 : served / asked;
   return (
@@ -89,7 +89,7 @@ function Caller({ caller: { name, isGood, asked, served } }: { caller: CallerVie
       </svg>
       <b>{name}</b>
       <span>
-        {asked === 0 ? 'is away' : `gets ${Math.round(served)} of ${Math.round(asked)}/s`}
+        {asked === 0 ? 'is idle' : `gets ${Math.round(served)} of ${Math.round(asked)}/s`}
       </span>
     </li>
   );
@@ -107,7 +107,7 @@ function Process({ process: { id, isUp, isCalled }, order }: { process: ProcessV
         onClick={() => order(`${isUp ? 'kill' : 'start'}/${id}`)}
       >
         {id}
-        <small>{isUp ? (isCalled ? '' : 'wakes up') : 'dead: start it'}</small>
+        <small>{isUp ? (isCalled ? '' : 'starting up') : 'dead: start it'}</small>
       </button>
     </li>
   );

@@ -1,10 +1,10 @@
 /**
- * Requests as dots between the parts of the page: they leave a caller, meet the gateway at the card
- * of their route, and take the colour of what becomes of them.
+ * Animates requests as dots. Each leaves a caller, reaches the card of its route, and takes the
+ * colour of its outcome.
  *
  * ```
- * limited   bounces off the card        cached    turns round there
- * shed      falls behind it             admitted  reaches a process      broken   ends there
+ * limited   bounces off the card        cached    turns around at the card
+ * shed      falls behind the card       admitted  reaches a backend      broken   ends there
  * ```
  */
 import type { RefObject } from 'preact';
@@ -25,13 +25,13 @@ interface Dot {
   readonly outcome: Outcome;
   readonly bornAtMs: number;
   readonly caller: Point;
-  /** Where the card begins, and where it ends. */
+  /** The entry and exit points of the card. */
   readonly gate: Point;
   readonly exit: Point;
   readonly process: Point;
 }
 
-/** Draws what the newest picture says, until the next one comes. */
+/** Animates the latest snapshot until the next one arrives. */
 export function useDots(
   canvas: RefObject<HTMLCanvasElement | null>,
   picture: Picture | undefined,
@@ -54,7 +54,7 @@ export function useDots(
 class Dots {
   readonly #canvas: HTMLCanvasElement;
   readonly #context: CanvasRenderingContext2D;
-  /** Parts of a dot that have come together, by flow. */
+  /** Accumulated fractions of a dot, by flow. */
   readonly #parts = new Map<string, number>();
   #dots: Dot[] = [];
   #lastMs = 0;
@@ -65,7 +65,7 @@ class Dots {
   }
 
   draw(picture: Picture, nowMs: number): void {
-    // A page that was in the background does not make up for it.
+    // Do not catch up after the page was in the background.
     const elapsedMs = Math.min(100, nowMs - this.#lastMs);
     this.#lastMs = nowMs;
     const { clientWidth: width, clientHeight: height } = this.#canvas;
@@ -104,14 +104,14 @@ class Dots {
     this.#parts.set(id, parts);
   }
 
-  /** Where a part of the page is, seen from the canvas. */
+  /** The bounding box of an element, relative to the canvas. */
   #boxOf(selector: string): DOMRect {
     const origin = this.#canvas.getBoundingClientRect();
     const { x, y, width, height } = document.querySelector(selector)!.getBoundingClientRect();
     return new DOMRect(x - origin.x, y - origin.y, width, height);
   }
 
-  /** @param age in legs of the way @returns whether there is more to come */
+  /** @param age progress in path segments @returns whether the dot is still moving */
   #drawDot({ outcome, caller, gate, exit, process }: Dot, age: number): boolean {
     if (age < 1) return this.#disc(between(caller, gate, age), 'asked', 0.55);
     const [leg, left] = [age - 1, 2 - age];
@@ -136,7 +136,7 @@ class Dots {
   }
 }
 
-/** Part of the way from one point to another: level at both ends. */
+/** Interpolates along a curve that is horizontal at both ends. */
 function between(from: Point, to: Point, part: number): Point {
   const eased = part * part * (3 - 2 * part);
   return { x: from.x + (to.x - from.x) * part, y: from.y + (to.y - from.y) * eased };

@@ -1,4 +1,4 @@
-/** What can become of a request, in the order and the colours in which the page shows it. */
+/** Request outcomes, in display order. */
 import type { Outcome } from '../../src/metrics.ts';
 
 export const OUTCOMES: readonly Outcome[] = ['admitted', 'cached', 'limited', 'shed', 'broken'];
@@ -6,9 +6,9 @@ export const OUTCOMES: readonly Outcome[] = ['admitted', 'cached', 'limited', 's
 export const colourOf = (outcome: Outcome): string => `var(--${outcome})`;
 
 export const MEANING: Readonly<Record<Outcome, string>> = {
-  admitted: 'answered by a process of the service',
-  cached: 'answered by the gateway, which remembered',
-  limited: 'the caller has used up its limit',
-  shed: 'the service is busy, and others go first',
+  admitted: 'served by a backend',
+  cached: "served from the gateway's cache",
+  limited: 'the caller exceeded its rate limit',
+  shed: 'dropped because the service is overloaded',
   broken: 'the service failed',
 };

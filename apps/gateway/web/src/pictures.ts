@@ -1,8 +1,8 @@
-/** The pictures that the demo sends, newest last, and what the page's buttons tell it. */
+/** Receives the demo's snapshots (newest last), and sends the commands of the page's buttons. */
 import { useEffect, useState } from 'preact/hooks';
 import type { Picture } from '../../src/demo/state.ts';
 
-/** A minute. */
+/** One minute of snapshots. */
 const KEPT = 240;
 
 export function usePictures(): { pictures: readonly Picture[]; isConnected: boolean } {
@@ -21,7 +21,7 @@ export function usePictures(): { pictures: readonly Picture[]; isConnected: bool
   return { pictures, isConnected };
 }
 
-/** As in `tell('kill/search-2')`. */
+/** Sends a command, as in `tell('kill/search-2')`. */
 export async function tell(command: string): Promise<void> {
   const { ok, status } = await fetch(command, { method: 'POST' });
   if (!ok) throw new Error(`${command}: the demo answered ${status}`);

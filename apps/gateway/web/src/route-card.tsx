@@ -1,9 +1,9 @@
-/** What becomes of the requests for one route: now, and over the last minute. */
+/** Shows one route's request outcomes, now and over the last minute. */
 import type { Picture } from '../../src/demo/state.ts';
 import type { Outcome } from '../../src/metrics.ts';
 import { colourOf, MEANING, OUTCOMES } from './outcomes.ts';
 
-/** The chart's own units: one across for each picture. */
+/** In chart units, in which each snapshot is one unit wide. */
 const HEIGHT = 100;
 const LEAST_WIDTH = 60;
 const LEAST_TOP = 20;
@@ -43,7 +43,7 @@ function rateOf({ flows }: Picture, route: string, outcome: Outcome): number {
     .reduce((sum, { perSecond }) => sum + perSecond, 0);
 }
 
-/** One area for each outcome, each standing on the one before. */
+/** Paths of a stacked area chart, one per outcome. */
 function areas(history: readonly (readonly number[])[], width: number): string[] {
   const total = (rates: readonly number[]): number => rates.reduce((sum, rate) => sum + rate, 0);
   const top = Math.max(LEAST_TOP, ...history.map(total)) * 1.05;

@@ -1,10 +1,10 @@
 /**
- * One cache on many nodes: each value is loaded once, kept where it is used, and gone everywhere
- * when a deletion has returned.
+ * A coherent cache across nodes. Each value is loaded once and cached on the nodes that use it.
+ * When a deletion resolves, no node serves the old value.
  *
- * Each key has an owner among the nodes, and the owner knows who holds the key. Its rules stand in
- * directory.ts, those of a holder in fetching.ts and memory.ts. This file connects them to the
- * ports: time, and messages.
+ * Each key has an owner node, which tracks the nodes that hold a copy (the sharers). The owner's
+ * protocol is in directory.ts, the sharer's in remote-fetch.ts and local-store.ts. This file
+ * connects them to the clock and the transport.
  */
 
 import { type Clock, sleep, systemClock, type Timer } from '@ds/clock';
@@ -24,9 +24,9 @@ import { CacheError } from '../errors.ts';
 import { instant, Lease } from '../lease.ts';
 import { hadNoLoader, noLoader } from '../loader.ts';
 import { Directory } from './directory.ts';
-import { Fetching } from './remote-fetch.ts';
+import { DirectoryDriver, type Exchange } from './directory-driver.ts';
 import { Leases, type OwnerLease } from './leases.ts';
-import { ClusterMemory, type Held, handOut } from './local-store.ts';
+import { type Held, LocalStore, valueForCaller } from './local-store.ts';
 import {
   type ClusterRequest,
   type ClusterResponse,
@@ -35,37 +35,35 @@ import {
   type Scope,
 } from './messages.ts';
 import { CLUSTER_FIELDS, type ClusterCacheOptions } from './options.ts';
-import { type Exchange, Owner } from './directory-driver.ts';
+import { OwnershipTracker } from './ownership-tracker.ts';
+import { RemoteFetcher } from './remote-fetch.ts';
 import { type ClusterRules, clusterRules } from './safety-rules.ts';
-import { Tenure } from './ownership-tracker.ts';
 import { type ClusterView, nodesOf } from './view.ts';
 
 export interface DeleteOptions {
-  /**
-   * Gives up after this long. @default four leases, and the time that a new view takes
-   */
+  /** Timeout in ms. @default 4 * leaseMs + 2 * viewLagMs */
   readonly timeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Those of `delete`, and those of `fetch`. */
+/** The options of `delete` and of `fetch`. */
 export interface UpdateOptions extends DeleteOptions, FetchOptions {}
 
 export interface ClusterCacheStatus {
   readonly entries: number;
   readonly hits: number;
   readonly misses: number;
-  /** Loads by this node. */
+  /** Loads run by this node. */
   readonly loads: number;
-  /** Those of them whose result was not kept, since the key's owner was not to be asked. */
+  /** Loads whose result was not cached because the key's owner was unavailable. */
   readonly loadsAlone: number;
-  /** Owners that do not answer, with the reason. */
+  /** Unresponsive owners, with the last error of each. */
   readonly silentOwners: Readonly<Record<NodeId, string>>;
-  /** Keys of this node that others may hold. */
+  /** Keys owned by this node that other nodes may hold. */
   readonly trackedKeys: number;
-  /** Deletions that wait for others. */
+  /** Invalidations that are waiting for confirmation from other nodes. */
   readonly pendingDeletions: number;
-  /** Of the cache beneath. */
+  /** Removals from the local cache, by cause. */
   readonly removals: CacheStatus['removals'];
 }
 
@@ -77,31 +75,34 @@ const FETCH_FIELDS: Fields<FetchOptions> = {
 const DELETE_FIELDS: Fields<DeleteOptions> = { timeoutMs: positive, signal: signalKind };
 const UPDATE_FIELDS: Fields<UpdateOptions> = { ...FETCH_FIELDS, ...DELETE_FIELDS };
 
-/** Times in a lease at which it is renewed. */
+/** Renewals per lease period. */
 const RENEWALS = 4;
-/** Keys that were deleted elsewhere, and of which a new value may be offered. */
+/** Maximum number of recently invalidated keys for which this node accepts an update offer. */
 const MAX_RECALLED = 1_000;
 
 export class ClusterCache<V> implements AsyncDisposable {
   readonly #cache: Cache<string, Held>;
-  readonly #memory: ClusterMemory;
-  readonly #fetching: Fetching<V>;
+  readonly #memory: LocalStore;
+  readonly #fetcher: RemoteFetcher<V>;
   readonly #directory: Directory;
-  readonly #owner: Owner;
+  readonly #owner: DirectoryDriver;
   readonly #exchange: Exchange;
   readonly #leases = new Leases();
-  /** On itself: ends when this node does not look at the view. */
+  /** Lease that covers this node's own keys. It expires if the node stops observing the view. */
   readonly #own = new Lease();
-  readonly #tenure: Tenure;
+  readonly #ownership: OwnershipTracker;
   readonly #view: () => ClusterView | undefined;
   readonly #clock: Clock;
   readonly #self: NodeId;
   readonly #leaseMs: number;
   readonly #viewLagMs: number;
-  /** What this node had until it was deleted. */
+  /** Keys that this node held until they were invalidated. */
   readonly #recalled = new Set<string>();
   #timer: Timer | undefined;
-  /** The latest deletion's number, by which its owner knows it again. No two lives share any. */
+  /**
+   * Id of the latest invalidation, by which the owner recognizes a retry. It starts at a random
+   * value, so that incarnations do not share ids.
+   */
   #deletions: number;
   #hits = 0;
   #misses = 0;
@@ -115,8 +116,8 @@ export class ClusterCache<V> implements AsyncDisposable {
     const { ttlMs, missingTtlMs = 0, maxTrackedKeys = 100_000, loadTimeoutMs = 30_000 } = given;
     if (3 * viewLagMs > 2 * leaseMs) {
       throw new RangeError(
-        `ClusterCache: leaseMs (${leaseMs}) has to be at least 1.5 times viewLagMs (${viewLagMs}), ` +
-          'or no owner could be sure that it still is one',
+        `ClusterCache: leaseMs (${leaseMs}) must be at least 1.5 times viewLagMs (${viewLagMs}), ` +
+          'or an owner could not confirm its ownership in time',
       );
     }
     const { rules } = this;
@@ -129,15 +130,19 @@ export class ClusterCache<V> implements AsyncDisposable {
     this.#leaseMs = leaseMs;
     this.#viewLagMs = viewLagMs;
     this.#deletions = draw();
-    this.#tenure = new Tenure({ self, viewLagMs, maxGapMs: Math.max(0, leaseMs - viewLagMs) });
+    this.#ownership = new OwnershipTracker({
+      self,
+      viewLagMs,
+      maxGapMs: Math.max(0, leaseMs - viewLagMs),
+    });
     this.#cache = new Cache(localOptions(given));
-    const [cache, tenure, own, leases] = [this.#cache, this.#tenure, this.#own, this.#leases];
-    this.#memory = new ClusterMemory({ cache, clock, tenure, rules, own });
+    const [cache, ownership, own, leases] = [this.#cache, this.#ownership, this.#own, this.#leases];
+    this.#memory = new LocalStore({ cache, clock, ownership, rules, own });
     const memory = this.#memory;
     const forget = (scope: Scope): void => this.#forget(scope);
     this.#directory = new Directory({
-      ...{ self, tenure, rules, leaseMs, maxClockDrift, maxTrackedKeys },
-      // By a clock that runs fast, the others seem to learn of a view later than they do.
+      ...{ self, ownership, rules, leaseMs, maxClockDrift, maxTrackedKeys },
+      // Measured on a fast clock, a view takes longer to reach the other nodes.
       viewLagMs: viewLagMs * (1 + maxClockDrift),
       home: {
         get: (key) => memory.get(key),
@@ -149,31 +154,31 @@ export class ClusterCache<V> implements AsyncDisposable {
     this.#exchange = new Requests({
       ...{ transport, clock, name, random, decodeRequest, decodeResponse },
     });
-    this.#owner = new Owner({
+    this.#owner = new DirectoryDriver({
       ...{ directory: this.#directory, exchange: this.#exchange, clock, forget },
       offered: (key) => this.#takeOffer(key),
       repeatMs: leaseMs / RENEWALS,
     });
-    this.#fetching = new Fetching({
+    this.#fetcher = new RemoteFetcher({
       ...{ cache, memory, leases, rules, clock, self, life, own, leaseMs, ttlMs, missingTtlMs },
       loadTimeoutMs,
-      ownerOf: (key) => this.#look()?.ownerOf(key).node,
+      ownerOf: (key) => this.#observeView()?.ownerOf(key).node,
       request: (to, body, how) => this.#request(to, body, how),
     });
     this.#exchange.serve((from, request, context) => {
-      this.#look();
+      this.#observeView();
       return this.#owner.answer(from, request, context);
     });
-    this.#look();
-    this.#beat();
+    this.#observeView();
+    this.#heartbeat();
   }
 
-  /** @internal For tests, which replace one. */
+  /** @internal The safety rules. Mutation tests override them. */
   protected get rules(): ClusterRules {
     return clusterRules;
   }
 
-  /** What this node holds and may serve now, without asking anybody. */
+  /** Returns the local copy if it is valid. Sends no message. */
   get(key: string): V | undefined {
     const held = this.#memory.read(key);
     if (held === undefined) {
@@ -181,12 +186,12 @@ export class ClusterCache<V> implements AsyncDisposable {
       return undefined;
     }
     this.#hits += 1;
-    return handOut(held) as V;
+    return valueForCaller(held) as V;
   }
 
   /**
-   * The value of `key`, from this node, from its owner, or else from `load`, which one node at a
-   * time runs. What it returns is plain data. All callers share it, so it is frozen.
+   * Returns the value of `key` from this node, from its owner, or from `load`, which runs on one
+   * node at a time. The result is plain data, and frozen because callers share it.
    */
   async fetch(key: string, load: Loader<string, V>, options: FetchOptions = {}): Promise<V> {
     argument('ClusterCache.fetch: the key', key, text);
@@ -200,26 +205,26 @@ export class ClusterCache<V> implements AsyncDisposable {
     } else {
       this.#misses += 1;
       try {
-        held = await this.#fetching.fetch(key, load, entry, signal);
+        held = await this.#fetcher.fetch(key, load, entry, signal);
       } catch (error) {
         if (hadNoLoader(error)) return this.fetch(key, load, options);
         throw error;
       }
     }
     const { tags = [] } = entry;
-    // What no node keeps has no version, and nobody needs to find it by its tags.
+    // Version 0 marks an uncached value, which needs no tags.
     if (held.version === 0 || tags.every((tag) => held.tags.includes(tag))) {
-      return handOut(held) as V;
+      return valueForCaller(held) as V;
     }
-    // A deletion by tag has to find every copy, so all nodes let go of those without the tag.
+    // A deletion by tag must find every copy, so invalidate the copies that lack the tag.
     await this.delete(key, { signal });
     return this.fetch(key, load, { ...options, tags: [...held.tags, ...tags] });
   }
 
   /**
-   * When this has resolved, no node serves the value that `key` had when it was called. Delete
-   * after you have written to where the value comes from.
-   * @throws {CacheError} `CACHE_NOT_INVALIDATED` when the key's owner cannot be reached
+   * Invalidates `key` on all nodes. Once this resolves, no node serves the value that the key had
+   * when it was called. Write to the source of truth first.
+   * @throws {CacheError} `CACHE_NOT_INVALIDATED` if the key's owner is unreachable
    */
   async delete(key: string, options?: DeleteOptions): Promise<void> {
     argument('ClusterCache.delete: the key', key, text);
@@ -227,8 +232,8 @@ export class ClusterCache<V> implements AsyncDisposable {
   }
 
   /**
-   * As {@link delete}, then loads the new value, and has all nodes take it that had the old one, so
-   * that nobody waits there. Returns the new value.
+   * Like {@link delete}, then loads the new value and has every node that held the old one prefetch
+   * it. Returns the new value.
    */
   async update(key: string, load: Loader<string, V>, options: UpdateOptions = {}): Promise<V> {
     argument('ClusterCache.update: load', load, callable);
@@ -236,28 +241,28 @@ export class ClusterCache<V> implements AsyncDisposable {
     const { timeoutMs, ...entry } = given;
     await this.delete(key, { timeoutMs, signal: entry.signal });
     const value = await this.fetch(key, load, entry);
-    for (const node of nodesOf(this.#look() ?? NO_VIEW)) {
+    for (const node of nodesOf(this.#observeView() ?? NO_VIEW)) {
       if (node === this.#self) continue;
-      // Should it be lost, that node asks when somebody wants the value.
+      // A lost offer is harmless: that node fetches the value on its next miss.
       const how = { timeoutMs: this.#leaseMs };
       this.#exchange.request(node, { type: 'offer', key }, how).catch(() => {});
     }
     return value;
   }
 
-  /** As {@link delete}, for all that was loaded with this tag. Asks every node. */
+  /** Like {@link delete}, for all entries loaded with this tag. Contacts every node. */
   async deleteTag(tag: string, options?: DeleteOptions): Promise<void> {
     argument('ClusterCache.deleteTag: the tag', tag, text);
     await this.#invalidate({ by: 'tag', text: tag }, options);
   }
 
-  /** As {@link delete}, for all keys that begin with `prefix`. Asks every node. */
+  /** Like {@link delete}, for all keys that start with `prefix`. Contacts every node. */
   async deletePrefix(prefix: string, options?: DeleteOptions): Promise<void> {
     argument('ClusterCache.deletePrefix: the prefix', prefix, text);
     await this.#invalidate({ by: 'prefix', text: prefix }, options);
   }
 
-  /** As {@link delete}, for everything. */
+  /** Like {@link delete}, for all keys. */
   async clear(options?: DeleteOptions): Promise<void> {
     await this.#invalidate({ by: 'prefix', text: '' }, options);
   }
@@ -265,16 +270,16 @@ export class ClusterCache<V> implements AsyncDisposable {
   status(): ClusterCacheStatus {
     const { entries, removals } = this.#cache.status();
     const { trackedKeys, recalls } = this.#directory.status();
-    const { loads, alone } = this.#fetching.counts;
+    const { loads, alone } = this.#fetcher.counts;
     return {
       ...{ entries, removals, loads, trackedKeys, hits: this.#hits, misses: this.#misses },
       loadsAlone: alone,
-      silentOwners: this.#fetching.silent(),
+      silentOwners: this.#fetcher.silent(),
       pendingDeletions: recalls,
     };
   }
 
-  /** Tells the others that this node serves nothing any more. Idempotent. */
+  /** Stops serving and releases this node's leases. Idempotent. */
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
@@ -284,7 +289,7 @@ export class ClusterCache<V> implements AsyncDisposable {
     for (const [owner, lease] of this.#leases) {
       lease.end();
       const options = { timeoutMs: this.#leaseMs };
-      // Should it be lost, the lease runs out by itself.
+      // If this message is lost, the lease simply expires.
       this.#exchange.request(owner, { type: 'leave', lease: lease.id }, options).catch(() => {});
     }
     this.#owner.close();
@@ -296,30 +301,32 @@ export class ClusterCache<V> implements AsyncDisposable {
   }
 
   #checkOpen(): void {
-    if (this.#closed) throw new CacheError('CACHE_CLOSED', 'this cache was closed');
+    if (this.#closed) throw new CacheError('CACHE_CLOSED', 'the cache is closed');
   }
 
-  /** The view at hand. Everything that depends on who owns what looks first. */
-  #look(): ClusterView | undefined {
+  /**
+   * Reads the current view and records it. Call it before any decision that depends on ownership.
+   */
+  #observeView(): ClusterView | undefined {
     const now = instant(this.#clock);
     const latest = this.#view();
-    if (this.#tenure.look(latest, now)) {
+    if (this.#ownership.observe(latest, now)) {
       this.#directory.viewChanged();
-      this.#fetching.viewChanged(nodesOf(latest!));
+      this.#fetcher.viewChanged(nodesOf(latest!));
     }
-    const { view } = this.#tenure;
+    const { view } = this.#ownership;
     if (view !== undefined) this.#own.extend(now, this.#leaseMs);
     return view;
   }
 
-  #beat(): void {
+  #heartbeat(): void {
     this.#timer = this.#clock.setTimer(this.#leaseMs / RENEWALS, () => {
-      // Leases run out without it, and a timer would keep the process from ending.
+      // Stop once the transport is closed: leases expire, and a timer would keep the process alive.
       if (this.#exchange.isClosed()) return;
-      this.#look();
+      this.#observeView();
       this.#owner.tick();
       for (const [owner, lease] of this.#leases) void this.#renew(owner, lease);
-      this.#beat();
+      this.#heartbeat();
     });
   }
 
@@ -331,7 +338,7 @@ export class ClusterCache<V> implements AsyncDisposable {
       if (this.rules.isRenewed(response)) lease.extend(sentAt, this.#leaseMs);
       else this.#leases.lose(owner, lease);
     } catch {
-      // Without an answer it runs out. What it covered is then asked for again.
+      // An unrenewed lease expires, and the values it covered are fetched again.
       if (!lease.holds(this.#clock)) this.#leases.lose(owner, lease);
     }
   }
@@ -345,12 +352,12 @@ export class ClusterCache<V> implements AsyncDisposable {
     return this.#owner.answer(to, body, { signal: options.signal });
   }
 
-  /** Asks for a new value as every reader does, so all that holds for readers holds here. */
+  /** Prefetches an offered value through the normal read path, so the same guarantees apply. */
   #takeOffer(key: string): void {
     if (this.#closed || !this.#recalled.delete(key)) return;
-    // Somebody here has asked since the deletion.
+    // A local caller has already fetched it since the invalidation.
     if (this.#memory.read(key) !== undefined) return;
-    this.#fetching.fetch(key, noLoader, {}, undefined).catch(() => {});
+    this.#fetcher.fetch(key, noLoader, {}, undefined).catch(() => {});
   }
 
   #forget(scope: Scope): void {
@@ -361,8 +368,8 @@ export class ClusterCache<V> implements AsyncDisposable {
       if (this.#recalled.size > MAX_RECALLED) this.#recalled.delete(first!);
     }
     this.#memory.forget(scope);
-    // Which tags a value will have is known only when it is there.
-    this.#fetching.detach((key) => {
+    // The tags of a value in flight are unknown, so a tag invalidation detaches every fetch.
+    this.#fetcher.detach((key) => {
       return by === 'tag' || (by === 'key' ? key === what : key.startsWith(what));
     });
   }
@@ -389,7 +396,7 @@ export class ClusterCache<V> implements AsyncDisposable {
         const { type } = await this.#request(owner, { type: 'invalidate', id, epoch, scope }, how);
         if (type === 'done') confirmed.add(owner);
         if (type !== 'refused') return;
-        cause = new Error(`'${owner}' does not own it, or does not know yet`);
+        cause = new Error(`'${owner}' is not the owner, or has not seen the current view yet`);
       } catch (error) {
         signal?.throwIfAborted();
         cause = error;
@@ -398,8 +405,9 @@ export class ClusterCache<V> implements AsyncDisposable {
     };
     for (;;) {
       this.#checkOpen();
-      const view = this.#look();
-      // A node that has left since may still serve it: those who stay wait for that.
+      const view = this.#observeView();
+      // Restart on a new view: a removed node may still serve the value, and the remaining nodes
+      // must wait out its leases.
       if (view !== undefined && view.epoch !== epoch) confirmed.clear();
       epoch = view?.epoch ?? epoch;
       const left = view && ownersOf(scope, view).filter((owner) => !confirmed.has(owner));
@@ -412,7 +420,7 @@ export class ClusterCache<V> implements AsyncDisposable {
   }
 }
 
-/** While nobody knows who the nodes are. */
+/** Placeholder while the membership is unknown. */
 const NO_VIEW: Pick<ClusterView, 'nodes'> = { nodes: [] };
 
 function ownersOf({ by, text: key }: Scope, view: ClusterView): readonly NodeId[] {
@@ -434,7 +442,7 @@ function localOptions<V>(options: ClusterCacheOptions<V>) {
 }
 
 function silence(left: readonly NodeId[] | undefined): string {
-  return left === undefined ? 'the nodes are not known' : `no answer from ${left.join(', ')}`;
+  return left === undefined ? 'the membership is unknown' : `no response from ${left.join(', ')}`;
 }
 
 function notInvalidated({ by, text }: Scope, why: string, cause: unknown): CacheError {

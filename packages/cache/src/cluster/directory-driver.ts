@@ -1,39 +1,39 @@
 /**
- * Drives the directory of this node: answers what others ask it, and recalls what they hold.
+ * Connects this node's directory to the transport: handles requests and sends recalls.
  *
- * The node's own questions take the same way, without a message.
+ * The node's own requests take the same path, without a message.
  */
 
 import { type Clock, sleep } from '@ds/clock';
 import { offAbort, onAbort } from '@ds/internal';
 import type { NodeId, Requests } from '@ds/transport';
-import type { Asker, Directory, Effect } from './directory.ts';
+import type { Directory, Effect, RequesterId } from './directory.ts';
 import type { ClusterRequest, ClusterResponse, Scope } from './messages.ts';
 
 export type Exchange = Requests<ClusterRequest, ClusterResponse>;
 
-export interface OwnerOptions {
+export interface DirectoryDriverOptions {
   readonly directory: Directory;
   readonly exchange: Exchange;
   readonly clock: Clock;
-  /** How long to wait for the answer to a recall before it is sent again. */
+  /** Timeout after which a recall is sent again. */
   readonly repeatMs: number;
-  /** This node holds it no more. */
+  /** Drops this node's copies in `scope`. */
   readonly forget: (scope: Scope) => void;
-  /** Somebody has a new value of the key. */
+  /** Called when another node announces a new value of the key. */
   readonly offered: (key: string) => void;
 }
 
 const DONE: ClusterResponse = { type: 'done' };
 const REFUSED: ClusterResponse = { type: 'refused' };
 
-export class Owner {
-  readonly #options: OwnerOptions;
-  readonly #waiting = new Map<Asker, (response: ClusterResponse) => void>();
+export class DirectoryDriver {
+  readonly #options: DirectoryDriverOptions;
+  readonly #waiting = new Map<RequesterId, (response: ClusterResponse) => void>();
   #lastAsker = 0;
   #closed = false;
 
-  constructor(options: OwnerOptions) {
+  constructor(options: DirectoryDriverOptions) {
     this.#options = options;
   }
 
@@ -62,7 +62,7 @@ export class Owner {
     }
   }
 
-  /** Time has passed, or the view has changed. */
+  /** Advances the directory's time and sends the resulting messages. */
   tick(): void {
     this.#options.directory.tick(this.#options.clock.monotonic());
     this.#flush();
@@ -94,21 +94,21 @@ export class Owner {
           return true;
       }
     };
-    const isWelcome = note();
+    const isAccepted = note();
     this.#flush();
-    return isWelcome;
+    return isAccepted;
   }
 
   async #wait(
     context: { readonly signal: AbortSignal | undefined },
-    begin: (asker: Asker) => void,
+    begin: (asker: RequesterId) => void,
   ): Promise<ClusterResponse> {
     this.#lastAsker += 1;
     const asker = this.#lastAsker;
     const answered = new Promise<ClusterResponse>((resolve) => this.#waiting.set(asker, resolve));
     begin(asker);
     this.#flush();
-    // Most are answered by now, and a signal has its price.
+    // Most requests are already answered here, which avoids the cost of creating their signal.
     if (!this.#waiting.has(asker)) return answered;
     const { signal } = context;
     const leave = (): void => this.#leave(asker);
@@ -116,13 +116,13 @@ export class Owner {
     return answered.finally(() => offAbort(signal, leave));
   }
 
-  #leave(asker: Asker): void {
+  #leave(asker: RequesterId): void {
     if (!this.#waiting.has(asker)) return;
     this.#options.directory.leave(asker);
     this.#settle(asker, REFUSED);
   }
 
-  #settle(asker: Asker, response: ClusterResponse): void {
+  #settle(asker: RequesterId, response: ClusterResponse): void {
     this.#waiting.get(asker)?.(response);
     this.#waiting.delete(asker);
   }
@@ -134,7 +134,7 @@ export class Owner {
     }
   }
 
-  /** Asks a holder until it has confirmed, or its lease has run out. */
+  /** Resends a recall until the sharer confirms it or its lease expires. */
   async #recall({ recall, session, scope }: Effect & { type: 'recall' }): Promise<void> {
     const { directory, exchange, clock, repeatMs } = this.#options;
     while (!this.#closed && clock.monotonic() < session.untilMs) {
@@ -149,7 +149,7 @@ export class Owner {
         this.#flush();
         return;
       }
-      // Lost, or the node is not there. Its lease ends this if nothing else does.
+      // The message was lost or the node is down. Lease expiry ends this loop at the latest.
       directory.miss(session);
       await sleep(clock, repeatMs / 4);
     }

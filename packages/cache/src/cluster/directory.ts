@@ -1,34 +1,35 @@
 /**
- * The owner's side: who loads a key, who may hold it, and when it is gone everywhere.
+ * The owner's side of directory-based coherence. Tracks which node loads each key, which nodes may
+ * hold it (the sharers), and when an invalidation is complete.
  *
- * A pure core. It has no timer, promise or clock: events come with the time, and what is to be sent
- * is taken from {@link Directory.take}.
+ * Pure core with no timers, promises or clock. Each event carries the time, and the driver collects
+ * outgoing messages from {@link Directory.take}.
  *
  * Invariants:
- *  1. A node that may serve a key is among its holders, from before it gets the value until it
- *     has confirmed a recall, or its session has ended.
- *  2. An invalidation is confirmed when every holder of that moment has, and when whatever a former
- *     owner may have granted has run out.
- *  3. One node loads a key at a time. What it loads is kept only if nothing was invalidated since
- *     it was told to, and its right to load ends when it is no longer heard of.
- *  4. A session is renewed only under the view that it began in: of keys that move to another
- *     owner, no copy is served for longer than one lease.
+ * 1. A node that may serve a key is among its sharers, from before it receives the value until it
+ *    confirms a recall or its session expires.
+ * 2. An invalidation is confirmed once all sharers at its start have confirmed, and all leases that
+ *    a previous owner may have granted have expired.
+ * 3. One node loads a key at a time. Its result is cached only if the key was not invalidated since
+ *    the load was granted. The grant expires unless the loader renews it.
+ * 4. A session is renewed only under the view in which it started. So when a key moves to another
+ *    owner, no copy is served for more than one lease period.
  *
  * Sources: Gray and Cheriton, "Leases", SOSP 1989 (invariant 2); Yin, Alvisi, Dahlin and Lin,
  * "Volume Leases for Consistency in Large-Scale Systems", 1999 (one lease for all keys of an
  * owner); Nishtala and others, "Scaling Memcache at Facebook", NSDI 2013 (invariant 3).
  */
 import type { NodeId } from '@ds/transport';
-import { Holders, type Session } from './sharers.ts';
 import type { ClusterRequest, ClusterResponse, Scope, Shared } from './messages.ts';
+import type { OwnershipTracker, Start } from './ownership-tracker.ts';
 import type { ClusterRules } from './safety-rules.ts';
-import type { Start, Tenure } from './ownership-tracker.ts';
+import { type Session, SharerSet } from './sharers.ts';
 
-/** The values that this node keeps as their owner. */
-export interface Home {
+/** Storage for the values of the keys that this node owns. */
+export interface OwnedValues {
   get(key: string): Stored | undefined;
   set(key: string, stored: Stored): void;
-  /** Neither serves what is in `scope` now, nor keeps what is being loaded for it. */
+  /** Removes the entries in `scope`, and discards the results of their loads in flight. */
   forget(scope: Scope): void;
 }
 
@@ -36,11 +37,11 @@ export interface Stored extends Shared {
   readonly version: number;
 }
 
-/** Whoever waits for an answer, by the number that the driver has given it. */
-export type Asker = number;
+/** Id that the driver assigns to a request awaiting its response. */
+export type RequesterId = number;
 
 export type Effect =
-  | { readonly type: 'answer'; readonly asker: Asker; readonly response: ClusterResponse }
+  | { readonly type: 'answer'; readonly asker: RequesterId; readonly response: ClusterResponse }
   | {
       readonly type: 'recall';
       readonly recall: string;
@@ -49,15 +50,15 @@ export type Effect =
     };
 
 interface Waiting {
-  readonly asker: Asker;
+  readonly asker: RequesterId;
   readonly from: NodeId;
   readonly session: Session | undefined;
   readonly sinceMs: number;
-  /** The asker's number for its question; it grows. */
+  /** The requesting node's sequence number for this request. */
   readonly id: number;
 }
 
-/** A load that somebody was told to do, and who else wants to know. */
+/** A load granted to one node, and the requests waiting for its result. */
 interface Load {
   readonly token: number;
   readonly from: NodeId;
@@ -68,42 +69,45 @@ interface Load {
 }
 
 interface Recall {
-  /** Tells a request that is repeated from a new one. */
+  /** Distinguishes a retried invalidation from a new one. */
   readonly name: string;
   readonly scope: Scope;
   readonly epoch: number;
-  /** Of the holders; who asks after it gets what is newer. */
+  /** The sharer set's logical time at the start. Later requests receive a newer value. */
   readonly moment: number;
   readonly confirmsFromMs: number;
   readonly waitsFor: Set<Session>;
-  askers: { readonly asker: Asker; readonly sinceMs: number }[];
+  askers: { readonly asker: RequesterId; readonly sinceMs: number }[];
 }
 
 export interface DirectoryOptions {
   readonly self: NodeId;
-  readonly tenure: Tenure;
-  readonly home: Home;
+  readonly ownership: OwnershipTracker;
+  readonly home: OwnedValues;
   readonly rules: ClusterRules;
   readonly leaseMs: number;
   readonly maxClockDrift: number;
   readonly viewLagMs: number;
   readonly maxTrackedKeys: number;
-  /** Numbers for sessions, loads and versions begin here, so that no two lives share any. */
+  /** First id for sessions, loads and versions. Random, so that incarnations do not share ids. */
   readonly firstId: number;
 }
 
-/** Keys that are recalled at once when there is no room for another. */
-const ROOM = 64;
+/** Keys recalled together when the sharer table is full. */
+const RECALL_BATCH = 64;
 const REFUSED: ClusterResponse = { type: 'refused' };
 const DONE: ClusterResponse = { type: 'done' };
 
 export class Directory {
   readonly #options: DirectoryOptions;
-  readonly #holders: Holders;
+  readonly #sharers: SharerSet;
   readonly #waitMs: number;
-  /** Whoever waits for longer gets a sign of life, and asks again. */
-  readonly #patienceMs: number;
-  /** All that have not ended, and of each node the one that may be renewed. */
+  /**
+   * A request that has waited this long gets an `again` response, which shows that the owner is
+   * alive.
+   */
+  readonly #longPollMs: number;
+  /** All unexpired sessions, and for each node the one that may be renewed. */
   readonly #sessions = new Set<Session>();
   readonly #renewable = new Map<NodeId, Session>();
   readonly #loads = new Map<string, Load>();
@@ -114,40 +118,40 @@ export class Directory {
   constructor(options: DirectoryOptions) {
     const { rules, leaseMs, maxClockDrift, maxTrackedKeys, firstId } = options;
     this.#options = options;
-    this.#holders = new Holders(maxTrackedKeys);
+    this.#sharers = new SharerSet(maxTrackedKeys);
     this.#waitMs = rules.waitMs(leaseMs, maxClockDrift);
-    this.#patienceMs = leaseMs / 2;
+    this.#longPollMs = leaseMs / 2;
     this.#lastId = firstId;
   }
 
   status(): { sessions: number; trackedKeys: number; loads: number; recalls: number } {
     return {
       sessions: this.#sessions.size,
-      trackedKeys: this.#holders.size,
+      trackedKeys: this.#sharers.size,
       loads: this.#loads.size,
       recalls: this.#recalls.size,
     };
   }
 
-  /** What is to be sent since the last call. */
+  /** Returns and clears the pending outgoing effects. */
   take(): readonly Effect[] {
     const effects = this.#effects;
     if (effects.length > 0) this.#effects = [];
     return effects;
   }
 
-  /** The nodes have another view. */
+  /** Stops renewing the sessions of the previous view (invariant 4). */
   viewChanged(): void {
     this.#renewable.clear();
   }
 
   ask(
     nowMs: number,
-    question: Omit<ClusterRequest & { type: 'ask' }, 'type'> & { from: NodeId; asker: Asker },
+    question: Omit<ClusterRequest & { type: 'ask' }, 'type'> & { from: NodeId; asker: RequesterId },
   ): void {
     const { from, life, id, key, version, asker } = question;
-    const { self, tenure, rules, viewLagMs, home } = this.#options;
-    const start = tenure.of(key);
+    const { self, ownership, rules, viewLagMs, home } = this.#options;
+    const start = ownership.of(key);
     if (start === undefined || nowMs < rules.grantsFromMs(start, viewLagMs)) {
       this.#answer(asker, REFUSED);
       return;
@@ -165,17 +169,17 @@ export class Directory {
     }
     const waiting: Waiting = { asker, from, session, sinceMs: nowMs, id };
     const load = this.#loads.get(key);
-    // Who is loading and asks anew has given up on that load, or has never heard of it.
+    // A newer request from the loader means that it abandoned the load or never received the grant.
     if (load !== undefined && !(load.from === from && load.id < id)) {
-      if (load.from === from && load.id === id) this.#tellToLoad(waiting, load.token);
+      if (load.from === from && load.id === id) this.#grantLoad(waiting, load.token);
       else load.waiting.push(waiting);
       return;
     }
     this.#beginLoad(key, waiting, load?.waiting ?? [], nowMs);
   }
 
-  /** Whoever waited for an answer is gone. */
-  leave(asker: Asker): void {
+  /** Removes a cancelled request from all wait lists. */
+  leave(asker: RequesterId): void {
     for (const load of this.#loads.values()) {
       load.waiting = load.waiting.filter((each) => each.asker !== asker);
     }
@@ -184,12 +188,12 @@ export class Directory {
     }
   }
 
-  /** A loaded value. Returns whether it may be kept. */
+  /** Accepts the result of a load. Returns whether it may be cached. */
   fill(key: string, token: number, shared: Shared): boolean {
-    const { rules, home, tenure } = this.#options;
+    const { rules, home, ownership } = this.#options;
     const load = this.#loads.get(key);
     if (!rules.mayKeep(load, token)) return false;
-    const isOwned = load === undefined || rules.isStillOwned(load.epoch, tenure.of(key));
+    const isOwned = load === undefined || rules.isStillOwned(load.epoch, ownership.of(key));
     const { value, keepMs, tags } = shared;
     const stored: Stored = { ...(value !== undefined && { value }), keepMs, tags, version: token };
     this.#loads.delete(key);
@@ -200,13 +204,13 @@ export class Directory {
     return isOwned;
   }
 
-  /** A load has failed: the next who waits may try. */
+  /** Records a failed load, and grants the load to the next waiting node. */
   fail(nowMs: number, key: string, token: number): void {
     const load = this.#loads.get(key);
-    if (load?.token === token) this.#passOn(key, load, nowMs);
+    if (load?.token === token) this.#reassignLoad(key, load, nowMs);
   }
 
-  /** Returns whether the session goes on. */
+  /** Extends a session and its loads. Returns false if the session cannot be renewed. */
   renew(
     nowMs: number,
     from: NodeId,
@@ -223,7 +227,7 @@ export class Directory {
     return true;
   }
 
-  /** A node has closed its cache, and serves nothing any more. */
+  /** Ends the session of a node that has closed its cache. */
   end(nowMs: number, from: NodeId, id: number): void {
     for (const session of this.#sessions) {
       if (session.node === from && session.id === id) session.untilMs = nowMs;
@@ -233,44 +237,45 @@ export class Directory {
 
   invalidate(
     nowMs: number,
-    request: { from: NodeId; id: number; epoch: number; scope: Scope; asker: Asker },
+    request: { from: NodeId; id: number; epoch: number; scope: Scope; asker: RequesterId },
   ): void {
     const { from, id, epoch, scope, asker } = request;
-    const { rules, viewLagMs, home, tenure } = this.#options;
+    const { rules, viewLagMs, home, ownership } = this.#options;
     const name = `${id} ${from}`;
     const start = this.#startOf(scope);
     const running = this.#recalls.get(name);
-    // Somebody who left with the asker's view may still serve it, and only who has that view waits.
-    const isBehind = !rules.isAbreast(tenure.latest?.epoch, epoch);
+    // A node removed in the requester's view may still serve the value. Only an owner that has seen
+    // that view waits out the node's leases.
+    const isBehind = !rules.isAbreast(ownership.latest?.epoch, epoch);
     if (running !== undefined) {
       running.askers.push({ asker, sinceMs: nowMs });
     } else if (start === undefined || isBehind) {
       this.#answer(asker, REFUSED);
     } else {
-      this.#outdateLoads(scope);
+      this.#invalidateLoads(scope);
       home.forget(scope);
       const confirmsFromMs = rules.confirmsFromMs(start, viewLagMs, this.#waitMs);
       this.#recall(nowMs, { name, scope, confirmsFromMs, askers: [{ asker, sinceMs: nowMs }] });
     }
   }
 
-  /** A holder does not answer a recall. It is not trusted with more time until it does. */
+  /** Records an unanswered recall. The session is not renewed until the sharer responds. */
   miss(session: Session): void {
     session.isSilent = true;
   }
 
-  /** A holder no longer serves what it was told to forget. */
+  /** Records a sharer's confirmation that it dropped the recalled entries. */
   confirm(nowMs: number, name: string, session: Session): void {
     session.isSilent = false;
     const recall = this.#recalls.get(name);
     if (recall === undefined) return;
     recall.waitsFor.delete(session);
     const { by, text } = recall.scope;
-    if (by === 'key') this.#holders.remove(text, session, recall.moment);
+    if (by === 'key') this.#sharers.remove(text, session, recall.moment);
     this.#settle(recall, nowMs);
   }
 
-  /** Time has passed: to be called a few times in each lease. */
+  /** Expires sessions, loads and long polls. Call it several times per lease period. */
   tick(nowMs: number): void {
     for (const session of this.#sessions) {
       if (nowMs < session.untilMs) continue;
@@ -279,18 +284,18 @@ export class Directory {
     }
     for (const recall of this.#recalls.values()) this.#settle(recall, nowMs);
     for (const [key, load] of this.#loads) {
-      if (nowMs >= load.untilMs) this.#passOn(key, load, nowMs);
-      const isDue = ({ sinceMs }: Waiting): boolean => nowMs - sinceMs >= this.#patienceMs;
+      if (nowMs >= load.untilMs) this.#reassignLoad(key, load, nowMs);
+      const isDue = ({ sinceMs }: Waiting): boolean => nowMs - sinceMs >= this.#longPollMs;
       for (const { asker, session } of load.waiting.filter(isDue)) this.#again(asker, session);
       load.waiting = load.waiting.filter((each) => !isDue(each));
     }
   }
 
-  #answer(asker: Asker, response: ClusterResponse): void {
+  #answer(asker: RequesterId, response: ClusterResponse): void {
     this.#effects.push({ type: 'answer', asker, response });
   }
 
-  #again(asker: Asker, session: Session | undefined): void {
+  #again(asker: RequesterId, session: Session | undefined): void {
     this.#answer(asker, { type: 'again', lease: session?.id ?? 0 });
   }
 
@@ -299,12 +304,15 @@ export class Directory {
     return this.#lastId;
   }
 
-  /** Notes that `session` may hold `key`, and renews it. Returns whether that was possible. */
+  /**
+   * Adds `session` to the sharers of `key` and renews it. Returns false if the session is
+   * unresponsive or the table is full.
+   */
   #admit(key: string, session: Session, nowMs: number): boolean {
     if (session.isSilent) return false;
     session.untilMs = nowMs + this.#waitMs;
-    if (this.#holders.add(key, session)) return true;
-    for (const oldest of this.#holders.oldestKeys(ROOM)) {
+    if (this.#sharers.add(key, session)) return true;
+    for (const oldest of this.#sharers.oldestKeys(RECALL_BATCH)) {
       const name = `room ${oldest}`;
       const scope: Scope = { by: 'key', text: oldest };
       if (!this.#recalls.has(name)) this.#recall(nowMs, { name, scope, confirmsFromMs: 0 });
@@ -323,31 +331,31 @@ export class Directory {
   }
 
   #beginLoad(key: string, loader: Waiting, waiting: Waiting[], nowMs: number): void {
-    const { self, tenure } = this.#options;
+    const { self, ownership } = this.#options;
     const { from, id } = loader;
     const token = this.#nextId();
-    // The node's own loads need no sign of life: they end when it does.
+    // The owner's own loads need no renewal, because they die with it.
     const untilMs = from === self ? Number.POSITIVE_INFINITY : nowMs + this.#waitMs;
-    const epoch = tenure.latest?.epoch ?? 0;
+    const epoch = ownership.latest?.epoch ?? 0;
     this.#loads.set(key, { token, from, id, epoch, untilMs, waiting });
-    this.#tellToLoad(loader, token);
+    this.#grantLoad(loader, token);
   }
 
-  #tellToLoad({ asker, session }: Waiting, token: number): void {
+  #grantLoad({ asker, session }: Waiting, token: number): void {
     this.#answer(asker, { type: 'load', lease: session?.id ?? 0, token });
   }
 
-  #passOn(key: string, load: Load, nowMs: number): void {
+  #reassignLoad(key: string, load: Load, nowMs: number): void {
     const [next, ...others] = load.waiting;
     this.#loads.delete(key);
     load.waiting = [];
     if (next !== undefined) this.#beginLoad(key, next, others, nowMs);
   }
 
-  /** Results of loads that run now are not kept, and whoever waits for one asks again. */
-  #outdateLoads({ by, text }: Scope): void {
+  /** Revokes the loads in flight in this scope, and tells their waiters to retry. */
+  #invalidateLoads({ by, text }: Scope): void {
     for (const [key, load] of by === 'key' ? this.#loadOf(text) : this.#loads) {
-      // Which tags a value will have is known only when it is loaded.
+      // The tags of a value in flight are unknown, so a tag invalidation revokes every load.
       if (by === 'prefix' && !key.startsWith(text)) continue;
       this.#loads.delete(key);
       for (const { asker, session } of load.waiting) this.#again(asker, session);
@@ -360,22 +368,22 @@ export class Directory {
   }
 
   #startOf({ by, text }: Scope): Start | undefined {
-    const { tenure } = this.#options;
-    return by === 'key' ? tenure.of(text) : tenure.latest;
+    const { ownership } = this.#options;
+    return by === 'key' ? ownership.of(text) : ownership.latest;
   }
 
   #recall(
     nowMs: number,
     begun: Pick<Recall, 'name' | 'scope' | 'confirmsFromMs'> & Partial<Pick<Recall, 'askers'>>,
   ): void {
-    const { rules, tenure } = this.#options;
+    const { rules, ownership } = this.#options;
     const { name, scope } = begun;
-    const holders = scope.by === 'key' ? [...this.#holders.of(scope.text)] : [...this.#sessions];
+    const holders = scope.by === 'key' ? [...this.#sharers.of(scope.text)] : [...this.#sessions];
     const recall: Recall = {
       askers: [],
       ...begun,
-      epoch: tenure.latest?.epoch ?? 0,
-      moment: this.#holders.moment,
+      epoch: ownership.latest?.epoch ?? 0,
+      moment: this.#sharers.moment,
       waitsFor: new Set(rules.toWaitFor(holders)),
     };
     this.#recalls.set(name, recall);
@@ -385,13 +393,15 @@ export class Directory {
     this.#settle(recall, nowMs);
   }
 
-  /** Confirms an invalidation that is complete; tells those who wait for another to ask again. */
+  /**
+   * Confirms the invalidation if it is complete. Otherwise tells long-waiting requesters to retry.
+   */
   #settle(recall: Recall, nowMs: number): void {
     const { scope, waitsFor, moment } = recall;
     for (const session of waitsFor) {
       if (this.#sessions.has(session)) continue;
       waitsFor.delete(session);
-      if (scope.by === 'key') this.#holders.remove(scope.text, session, moment);
+      if (scope.by === 'key') this.#sharers.remove(scope.text, session, moment);
     }
     const start = this.#startOf(scope);
     const isOwned = this.#options.rules.isStillOwned(recall.epoch, start);
@@ -402,7 +412,7 @@ export class Directory {
       return;
     }
     const isDue = ({ sinceMs }: { sinceMs: number }): boolean => {
-      return nowMs - sinceMs >= this.#patienceMs;
+      return nowMs - sinceMs >= this.#longPollMs;
     };
     for (const { asker } of recall.askers.filter(isDue)) this.#again(asker, undefined);
     recall.askers = recall.askers.filter((each) => !isDue(each));

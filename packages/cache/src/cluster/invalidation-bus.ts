@@ -1,14 +1,12 @@
 /**
- * The weaker way to share deletions: every node has a cache of its own, and tells the others what
- * it deletes. There is no owner, nobody waits, and nothing is loaded for others.
+ * Best-effort invalidation: every node has its own cache and broadcasts its deletions. Keys have no
+ * owner, deletions do not wait, and loads are not shared.
  *
- * Each message carries a number. A node that has missed one sees that by the next, and forgets
- * everything it holds. A node that deletes nothing repeats its last number now and then, so that
- * its last deletion, too, is missed for no longer than that.
+ * Each message carries a sequence number. A node that detects a gap clears its cache. A heartbeat
+ * repeats the sender's latest number, so a lost final message is detected within one interval.
  *
- * Promise: a node that has heard from another serves nothing that the other had deleted before it
- * spoke. While two are cut off from one another, only the time of an entry bounds how long it is
- * served.
+ * Guarantee: after receiving a message, a node serves no value that the sender deleted before
+ * sending it. During a partition, only the TTL bounds staleness.
  */
 
 import { type Clock, systemClock, type Timer } from '@ds/clock';
@@ -20,6 +18,7 @@ import {
   name as nameKind,
   object,
   positive,
+  renameOptions,
   required,
   text,
   validator,
@@ -27,60 +26,63 @@ import {
 import type { Channel, NodeId, Transport } from '@ds/transport';
 import type { Cache } from '../cache.ts';
 
-export interface BroadcastDeletionsOptions<V> {
-  /** Its values are this node's own. Give it a `ttlMs`, for when nodes are cut off. */
+export interface InvalidationBusOptions<V> {
+  /** This node's cache. Give it a `ttlMs` to bound staleness during partitions. */
   readonly cache: Cache<string, V>;
   readonly transport: Pick<Transport, 'channel' | 'peers' | 'onPeer'>;
-  /** Caches of the same name belong together, one on each node. @default 'deletions' */
+  /** Buses with the same name form a group, one per node. @default 'deletions' */
   readonly name?: string;
-  /** How often a node repeats the number of its last deletion. @default 1_000 */
+  /** How often a node repeats its latest sequence number. @default 1_000 */
+  readonly heartbeatIntervalMs?: number;
+  /** @deprecated Use `heartbeatIntervalMs`. */
   readonly repeatMs?: number;
   /** @default systemClock */
   readonly clock?: Clock;
-  /** A number in [0, 1). @default Math.random */
+  /** Returns a number in [0, 1). @default Math.random */
   readonly random?: () => number;
 }
 
-/** What was deleted: one key, all with a tag, or everything. */
+/** The scope of a deletion: one key, one tag, or all entries. */
 type Deleted = { readonly key: string } | { readonly tag: string } | { readonly all: true };
 
 interface Message {
-  /** Drawn when the sender starts. */
+  /** The sender's incarnation id, chosen at random on startup. */
   readonly life: number;
-  /** How many deletions there were in that life, this one included. */
+  /** Sequence number: the deletions in this incarnation, including this one. */
   readonly count: number;
-  /** Absent when the sender repeats the count alone. */
+  /** Absent in a heartbeat. */
   readonly deleted?: Deleted;
 }
 
-/** The last that was heard of a node. */
-export type Heard = Pick<Message, 'life' | 'count'>;
+/** The latest message position received from a node. */
+export type LastSeen = Pick<Message, 'life' | 'count'>;
 
-const FIELDS: Fields<BroadcastDeletionsOptions<never>> = {
+const FIELDS: Fields<Omit<InvalidationBusOptions<never>, 'repeatMs'>> = {
   cache: required(object<Cache<string, never>>('a Cache', 'delete', 'deleteTag', 'clear')),
   transport: required(object<Transport>('a Transport', 'channel', 'peers', 'onPeer')),
   name: nameKind,
-  repeatMs: positive,
+  heartbeatIntervalMs: positive,
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
   random: validator('a function', (value) => typeof value === 'function'),
 };
 const COUNT = integer(0);
 
-export class BroadcastDeletions<V> implements Disposable {
+export class InvalidationBus<V> implements Disposable {
   readonly #cache: Cache<string, V>;
   readonly #transport: Pick<Transport, 'peers'>;
   readonly #channel: Channel<Message>;
-  readonly #heard = new Map<NodeId, Heard>();
+  readonly #lastSeen = new Map<NodeId, LastSeen>();
   readonly #life: number;
   readonly #endListening: () => void;
   #timer: Timer | undefined;
   #count = 0;
   #gaps = 0;
 
-  constructor(options: BroadcastDeletionsOptions<V>) {
-    const fields = FIELDS as Fields<BroadcastDeletionsOptions<V>>;
-    const given = checkOptions('BroadcastDeletions', options, fields);
-    const { cache, transport, name = 'deletions', repeatMs = 1_000 } = given;
+  constructor(options: InvalidationBusOptions<V>) {
+    const fields = FIELDS as Fields<InvalidationBusOptions<V>>;
+    const renamed = renameOptions('InvalidationBus', options, { repeatMs: 'heartbeatIntervalMs' });
+    const given = checkOptions('InvalidationBus', renamed, fields);
+    const { cache, transport, name = 'deletions', heartbeatIntervalMs = 1_000 } = given;
     const { clock = systemClock, random = Math.random } = given;
     this.#cache = cache;
     this.#transport = transport;
@@ -91,37 +93,37 @@ export class BroadcastDeletions<V> implements Disposable {
       if (what === 'up') this.#send(peer);
     });
     const repeat = (): void => {
-      // Nobody hears it any more, and a timer would keep the process from ending.
+      // Stop once the transport is closed, or the timer would keep the process alive.
       if (this.#channel.isClosed()) return;
-      this.#tell();
-      this.#timer = clock.setTimer(repeatMs, repeat);
+      this.#broadcast();
+      this.#timer = clock.setTimer(heartbeatIntervalMs, repeat);
     };
     repeat();
   }
 
-  /** Deletes the key here, and on the others as soon as they hear of it. */
+  /** Deletes the key locally now, and on other nodes when they receive the broadcast. */
   delete(key: string): void {
-    argument('BroadcastDeletions.delete: the key', key, text);
+    argument('InvalidationBus.delete: the key', key, text);
     this.#delete({ key });
   }
 
-  /** As {@link delete}, for all entries with this tag. */
+  /** Like {@link delete}, for all entries with this tag. */
   deleteTag(tag: string): void {
-    argument('BroadcastDeletions.deleteTag: the tag', tag, text);
+    argument('InvalidationBus.deleteTag: the tag', tag, text);
     this.#delete({ tag });
   }
 
-  /** As {@link delete}, for everything. */
+  /** Like {@link delete}, for all entries. */
   clear(): void {
     this.#delete({ all: true });
   }
 
-  /** `gaps` is how often this node had missed a message, and so forgot everything. */
+  /** `gaps` counts how often this node detected a missed message and cleared its cache. */
   status(): { readonly deletions: number; readonly gaps: number } {
     return { deletions: this.#count, gaps: this.#gaps };
   }
 
-  /** The cache remains, and is this node's own again. Idempotent. */
+  /** Leaves the group. The cache stays usable locally. Idempotent. */
   close(): void {
     this.#timer?.cancel();
     this.#endListening();
@@ -132,38 +134,38 @@ export class BroadcastDeletions<V> implements Disposable {
     this.close();
   }
 
-  /** @internal For tests, which replace it. Whether something was missed before this message. */
-  protected isGap(heard: Heard | undefined, { life, count }: Heard, isNew: boolean): boolean {
-    return heard?.life !== life || heard.count < (isNew ? count - 1 : count);
+  /** @internal Whether a message was missed before this one. Mutation tests override it. */
+  protected isGap(last: LastSeen | undefined, { life, count }: LastSeen, isNew: boolean): boolean {
+    return last?.life !== life || last.count < (isNew ? count - 1 : count);
   }
 
   #delete(deleted: Deleted): void {
     this.#count += 1;
-    this.#forget(deleted);
-    this.#tell(deleted);
+    this.#apply(deleted);
+    this.#broadcast(deleted);
   }
 
-  #tell(deleted?: Deleted): void {
+  #broadcast(deleted?: Deleted): void {
     for (const peer of this.#transport.peers()) this.#send(peer, deleted);
   }
 
   #send(peer: NodeId, deleted?: Deleted): void {
-    // Whatever does not get through is missed by its number.
+    // A failed send needs no retry: the receiver detects the gap in the sequence.
     this.#channel.send(peer, { life: this.#life, count: this.#count, ...(deleted && { deleted }) });
   }
 
   #receive(from: NodeId, { life, count, deleted }: Message): void {
-    const heard = this.#heard.get(from);
-    const isLate = heard?.life === life && count <= heard.count;
+    const last = this.#lastSeen.get(from);
+    const isLate = last?.life === life && count <= last.count;
     if (isLate) return;
-    if (this.isGap(heard, { life, count }, deleted !== undefined)) {
+    if (this.isGap(last, { life, count }, deleted !== undefined)) {
       this.#gaps += 1;
       this.#cache.clear();
-    } else if (deleted !== undefined) this.#forget(deleted);
-    this.#heard.set(from, { life, count });
+    } else if (deleted !== undefined) this.#apply(deleted);
+    this.#lastSeen.set(from, { life, count });
   }
 
-  #forget(deleted: Deleted): void {
+  #apply(deleted: Deleted): void {
     if ('key' in deleted) this.#cache.delete(deleted.key);
     else if ('tag' in deleted) this.#cache.deleteTag(deleted.tag);
     else this.#cache.clear();
@@ -176,6 +178,7 @@ function decode(plain: unknown): Message {
   argument('count', count, COUNT);
   if (deleted === undefined) return plain as Message;
   const { key, tag, all } = (deleted ?? {}) as { key?: unknown; tag?: unknown; all?: unknown };
-  if (typeof (key ?? tag) !== 'string' && all !== true) throw new TypeError('nothing is deleted');
+  if (typeof (key ?? tag) !== 'string' && all !== true)
+    throw new TypeError('deleted must name a key, a tag or all');
   return plain as Message;
 }

@@ -1,11 +1,11 @@
 import type { NodeId } from '@ds/transport';
 import { Lease } from '../lease.ts';
 
-/** What one owner has granted. */
+/** The lease that one owner has granted to this node. */
 export class OwnerLease extends Lease {
-  /** The owner's number for it. A lease with another number covers nothing of this one. */
+  /** The owner's session id. A lease with a different id does not cover this lease's entries. */
   readonly id: number;
-  /** What this node is loading under it: the load's token by key. */
+  /** Tokens of the loads that this node runs under the lease, by key. */
   readonly loads: Map<string, number> = new Map();
 
   constructor(id: number) {
@@ -14,7 +14,7 @@ export class OwnerLease extends Lease {
   }
 }
 
-/** The leases of one node, by owner. */
+/** This node's leases, by owner. */
 export class Leases {
   readonly #leases = new Map<NodeId, OwnerLease>();
 
@@ -22,7 +22,7 @@ export class Leases {
     return this.#leases.entries();
   }
 
-  /** The lease `id` of `owner`, which is new unless it is the one at hand. */
+  /** Returns the lease `id` of `owner`, replacing the current lease if its id differs. */
   take(owner: NodeId, id: number): OwnerLease {
     const known = this.#leases.get(owner);
     if (known?.id === id) return known;
@@ -31,7 +31,7 @@ export class Leases {
     return lease;
   }
 
-  /** The owner knows this lease no longer. */
+  /** Ends a lease that the owner no longer recognizes. */
   lose(owner: NodeId, lease: OwnerLease): void {
     lease.end();
     if (this.#leases.get(owner) === lease) this.#leases.delete(owner);

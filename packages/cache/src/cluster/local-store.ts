@@ -1,9 +1,9 @@
 /**
- * What this node holds: values of keys that it owns, and copies that other owners have granted it.
+ * This node's entries: the values of keys it owns, and copies granted by other owners.
  *
- * Invariant: {@link ClusterMemory.read} returns only what no confirmed invalidation concerns. A
- * copy is covered by its lease. A value of the node's own is covered by the node's ownership, and
- * by a lease on itself: it ends when the node has not looked at the view for too long.
+ * Invariant: {@link LocalStore.read} never returns a value whose invalidation was confirmed. A copy
+ * is covered by its lease. An owned value is covered by uninterrupted ownership, and by the node's
+ * own lease, which expires if the node stops observing the view.
  */
 
 import type { Clock } from '@ds/clock';
@@ -11,12 +11,12 @@ import { deepFreeze } from '@ds/internal';
 import { copyPlain } from '@ds/transport';
 import type { Cache } from '../cache.ts';
 import type { Lease } from '../lease.ts';
-import type { Home, Stored } from './directory.ts';
+import type { OwnedValues, Stored } from './directory.ts';
 import type { KeepMs, Scope, Shared } from './messages.ts';
+import type { OwnershipTracker } from './ownership-tracker.ts';
 import type { ClusterRules } from './safety-rules.ts';
-import type { Tenure } from './ownership-tracker.ts';
 
-/** One entry of the cache beneath. */
+/** An entry of the local cache. */
 export interface Held {
   /** Deeply frozen, so that callers can share it. */
   readonly value: unknown;
@@ -24,66 +24,69 @@ export interface Held {
   readonly version: number;
   readonly tags: readonly string[];
   readonly lease: Lease;
-  /** A copy has none; a value of the node's own the latest at which the node was its owner. */
+  /** For an owned value, the latest epoch at which ownership was verified. Undefined for a copy. */
   epoch: number | undefined;
-  /** Grows with each entry. */
+  /** Insertion sequence number. */
   readonly order: number;
 }
 
-/** Removes what begins with `prefix` and is older than `order`. Until it is done, reads look. */
+/**
+ * An incremental deletion of the entries up to `order` whose key starts with `prefix`. Reads check
+ * unfinished sweeps.
+ */
 interface Sweep {
   readonly prefix: string;
   readonly order: number;
 }
 
-/** More sweeps at one time, and everything goes. */
+/** Beyond this many concurrent sweeps, the whole cache is cleared. */
 const MAX_SWEEPS = 16;
-/** Entries looked at before others have their turn. */
+/** Entries that a sweep visits before it yields to the event loop. */
 const SWEEP_ENTRIES = 2_000;
 
-export interface ClusterMemoryOptions {
+export interface LocalStoreOptions {
   readonly cache: Cache<string, Held>;
   readonly clock: Clock;
-  readonly tenure: Tenure;
+  readonly ownership: OwnershipTracker;
   readonly rules: ClusterRules;
-  /** The lease of this node on itself. */
+  /** The lease that covers this node's own keys. */
   readonly own: Lease;
 }
 
-export class ClusterMemory implements Home {
-  readonly #options: ClusterMemoryOptions;
+export class LocalStore implements OwnedValues {
+  readonly #options: LocalStoreOptions;
   readonly #sweeps = new Set<Sweep>();
   #order = 0;
 
-  constructor(options: ClusterMemoryOptions) {
+  constructor(options: LocalStoreOptions) {
     this.#options = options;
   }
 
-  /** What may be served at this moment. */
+  /** Returns the entry if it may be served now. */
   read(key: string): Held | undefined {
     const { cache, clock } = this.#options;
     const held = cache.get(key);
-    return held?.lease.holds(clock) && this.#isRight(key, held) ? held : undefined;
+    return held?.lease.holds(clock) && this.#isValid(key, held) ? held : undefined;
   }
 
-  /** What is there, be it to be served or not: its version may still be the latest. */
+  /** Returns the entry even if it may not be served, since its version may still be current. */
   peek(key: string): Held | undefined {
     return this.#options.cache.peek(key);
   }
 
-  /** An entry for the cache beneath. */
+  /** Builds an entry for the local cache. */
   hold(shared: Shared, version: number, lease: Lease): Held {
     this.#order += 1;
     const { tags, value } = shared;
     const isOwn = lease === this.#options.own;
-    const epoch = isOwn ? this.#options.tenure.latest?.epoch : undefined;
+    const epoch = isOwn ? this.#options.ownership.latest?.epoch : undefined;
     return { value, hasBytes: deepFreeze(value), version, tags, lease, epoch, order: this.#order };
   }
 
   get(key: string): Stored | undefined {
     const { cache, own } = this.#options;
     const held = cache.get(key);
-    if (held?.lease !== own || !this.#isRight(key, held)) return undefined;
+    if (held?.lease !== own || !this.#isValid(key, held)) return undefined;
     const { value, version, tags } = held;
     const remainingMs = cache.remainingMs(key);
     const keepMs = remainingMs === Number.POSITIVE_INFINITY ? null : remainingMs;
@@ -103,15 +106,15 @@ export class ClusterMemory implements Home {
     else this.#sweep(text);
   }
 
-  #isRight(key: string, held: Held): boolean {
+  #isValid(key: string, held: Held): boolean {
     for (const { prefix, order } of this.#sweeps) {
       if (held.order <= order && key.startsWith(prefix)) return false;
     }
     if (held.epoch === undefined) return true;
-    const { tenure, rules } = this.#options;
-    const epoch = tenure.latest?.epoch;
+    const { ownership, rules } = this.#options;
+    const epoch = ownership.latest?.epoch;
     if (held.epoch === epoch) return true;
-    if (epoch === undefined || !rules.isStillOwned(held.epoch, tenure.of(key))) return false;
+    if (epoch === undefined || !rules.isStillOwned(held.epoch, ownership.of(key))) return false;
     held.epoch = epoch;
     return true;
   }
@@ -149,6 +152,6 @@ export function entryOptions(
 }
 
 /** Returns the value for one caller. Bytes cannot be frozen, so a value with bytes is copied. */
-export function handOut({ value, hasBytes }: Held): unknown {
+export function valueForCaller({ value, hasBytes }: Held): unknown {
   return hasBytes ? copyPlain(value) : value;
 }

@@ -1,65 +1,65 @@
-/** What the nodes say to one another. */
+/** Messages of the coherence protocol, and their validation. */
 import { arrayOf, integer, name, number, text, type Validator, validator } from '@ds/internal';
 
-/** What an invalidation concerns: one key, or all that have a tag, or that begin alike. */
+/** The entries that an invalidation covers: one key, one tag or one key prefix. */
 export interface Scope {
   readonly by: 'key' | 'tag' | 'prefix';
   readonly text: string;
 }
 
-/** How long a value may be kept, from when this was sent: null is for ever, 0 not at all. */
+/** TTL in ms from the time of sending. `null` means no expiry, and 0 means do not cache. */
 export type KeepMs = number | null;
 
 export interface Shared {
-  /** Absent when the loader has found nothing: `undefined` does not travel. */
+  /** Absent if the loader found nothing, because `undefined` cannot be encoded. */
   readonly value?: unknown;
   readonly keepMs: KeepMs;
   readonly tags: readonly string[];
 }
 
 export type ClusterRequest =
-  /** What is the value of `key`? `version` is the one that the asker has, or 0. */
+  /** Requests the value of `key`. `version` is that of the sender's copy, or 0. */
   | {
       readonly type: 'ask';
-      /** Drawn when the asker starts: what it held before, it holds no longer. */
+      /** The sender's incarnation id. A new id means that it holds no earlier copies. */
       readonly life: number;
       readonly id: number;
       readonly key: string;
       readonly version: number;
     }
-  /** The asker was told to load, and has. */
+  /** Delivers the result of a granted load. */
   | ({ readonly type: 'fill'; readonly key: string; readonly token: number } & Shared)
-  /** The asker was told to load, and could not. */
+  /** Reports that a granted load failed. */
   | { readonly type: 'fail'; readonly key: string; readonly token: number }
-  /** The asker is there, and is loading these: keys and tokens. */
+  /** Renews the sender's lease and its loads in flight. */
   | {
       readonly type: 'renew';
       readonly lease: number;
       readonly loads: readonly (readonly [key: string, token: number])[];
     }
-  /** The asker is leaving, and serves nothing any more. */
+  /** Releases the lease of a sender that has stopped serving. */
   | { readonly type: 'leave'; readonly lease: number }
-  /** To an owner: see to it that nobody serves this any more. The asker goes by view `epoch`. */
+  /** Asks an owner to invalidate `scope` on all sharers. `epoch` is that of the sender's view. */
   | {
       readonly type: 'invalidate';
       readonly id: number;
       readonly epoch: number;
       readonly scope: Scope;
     }
-  /** There is a new value: whoever had the old one may want it. */
+  /** Announces a new value, which previous sharers may prefetch. */
   | { readonly type: 'offer'; readonly key: string }
-  /** From an owner: serve this no more. */
+  /** Orders a sharer to drop its copies in `scope`. */
   | { readonly type: 'recall'; readonly scope: Scope };
 
 export type ClusterResponse =
   | ({ readonly type: 'value'; readonly lease: number; readonly version: number } & Shared)
-  /** The asker's version is the latest. */
+  /** The requester's version is current. */
   | { readonly type: 'same'; readonly lease: number; readonly keepMs: KeepMs }
-  /** The asker is to load the value, and to tell. */
+  /** Grants the load to the requester, which must reply with `fill` or `fail`. */
   | { readonly type: 'load'; readonly lease: number; readonly token: number }
-  /** Not yet: ask again. */
+  /** The result is not ready, and the requester should retry. */
   | { readonly type: 'again'; readonly lease: number }
-  /** This node does not own the key, or cannot speak for it yet. */
+  /** This node does not own the key, or its ownership is not in effect yet. */
   | { readonly type: 'refused' }
   | { readonly type: 'done' };
 
@@ -114,10 +114,10 @@ function decode(plain: unknown, shapes: Readonly<Record<string, Shape>>): unknow
   const message = (plain ?? {}) as Readonly<Record<string, unknown>>;
   const type = name.accepts(message.type) ? (message.type as string) : '';
   const shape = Object.hasOwn(shapes, type) ? shapes[type]! : undefined;
-  if (shape === undefined) throw new TypeError('a message of no known type');
+  if (shape === undefined) throw new TypeError('unknown message type');
   for (const field in shape) {
     if (!shape[field]!.accepts(message[field])) {
-      throw new TypeError(`${type}: ${field} has to be ${shape[field]!.words}`);
+      throw new TypeError(`${type}: ${field} must be ${shape[field]!.words}`);
     }
   }
   return message;

@@ -12,7 +12,7 @@ import type { Transport } from '@ds/transport';
 import { CACHE_FIELDS, type CacheOptions } from '../options.ts';
 import type { ClusterView } from './view.ts';
 
-/** Those of a cache in one process that mean the same here. */
+/** Options that have the same meaning as in `Cache`. */
 type LocalOptions<V> = Pick<
   CacheOptions<string, V>,
   | 'maxEntries'
@@ -30,24 +30,27 @@ type LocalOptions<V> = Pick<
 export interface ClusterCacheOptions<V> extends LocalOptions<V> {
   readonly transport: Pick<Transport, 'self' | 'channel' | 'onPeer' | 'problemWith'>;
   /**
-   * Who owns which key now. Asked often, so it returns what is at hand. `undefined` while this node
-   * cannot know, such as when it is cut off from whoever decides on the nodes.
+   * Returns the current assignment of keys to owners. Called often, so it must be cheap. It must
+   * return `undefined` while this node cannot know the view, for example when it is partitioned
+   * from the membership service.
    */
   readonly view: () => ClusterView | undefined;
-  /** Caches of the same name belong together, one on each node. @default 'cache' */
+  /** Caches with the same name form one cluster cache, one per node. @default 'cache' */
   readonly name?: string;
   /**
-   * A node that is silent may serve what it holds for this long. So it is also how long a deletion
-   * waits for a node that has crashed. @default 3_000
+   * How long a disconnected node may serve its copies, and therefore how long a deletion waits for
+   * a crashed node. @default 3_000
    */
   readonly leaseMs?: number;
-  /** For how long some nodes may still go by an older view: two thirds of a lease at most. @default 1_000 */
+  /**
+   * Maximum time for a new view to reach all nodes. At most two thirds of `leaseMs`. @default 1_000
+   */
   readonly viewLagMs?: number;
-  /** By how much clocks run fast or slow: 0.01 is a percent. @default 0.01 */
+  /** Maximum clock rate error: 0.01 is 1%. @default 0.01 */
   readonly maxClockDrift?: number;
   /**
-   * Keys of this node that it lets others keep. Beyond that, the ones asked for longest ago are
-   * recalled. @default 100_000
+   * Maximum number of this node's keys that other nodes may hold. Beyond it, the least recently
+   * requested keys are recalled. @default 100_000
    */
   readonly maxTrackedKeys?: number;
 }

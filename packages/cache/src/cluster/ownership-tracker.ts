@@ -1,24 +1,22 @@
 /**
- * Since when this node has owned a key without a break.
+ * Tracks when this node's uninterrupted ownership of each key started.
  *
- * Views reach the nodes one after another: for up to `viewLagMs` some may still go by an older one.
- * So whoever becomes the owner of a key lets that time pass before it hands out anything, or it
- * could hand out what the former owner was told to forget. Before it confirms that a value is gone,
- * it also lets every lease run out that the former owner may have granted.
+ * A view takes up to `viewLagMs` to reach all nodes. A new owner waits that long before serving,
+ * because invalidations may still go to the previous owner. Before confirming an invalidation, it
+ * also waits for all leases of the previous owner to expire.
  *
- * An owner that remains the owner from one view to the next goes on without a pause. If epochs
- * between the two are left out, this node may have missed a view with another owner, which has
- * handed out values that this node knows nothing of. Then it begins anew, as does a node that has
- * not looked often enough.
+ * Ownership continues without a pause across consecutive views. It restarts if epochs were skipped,
+ * or if the node did not observe the view often enough: a missed view may have had another owner,
+ * which granted copies unknown to this node.
  *
- * Invariant: while {@link Tenure.of} returns a start for a key, no other node has confirmed an
- * invalidation of that key since then.
+ * Invariant: while {@link OwnershipTracker.of} returns a start for a key, no other node has
+ * confirmed an invalidation of that key since that start.
  */
 import type { NodeId } from '@ds/transport';
 import type { Instant } from '../lease.ts';
 import type { ClusterView } from './view.ts';
 
-/** The beginning of an ownership, by the monotonic clock. */
+/** The start of an ownership, on the monotonic clock. */
 export interface Start {
   readonly epoch: number;
   readonly atMs: number;
@@ -26,61 +24,61 @@ export interface Start {
 
 interface Seen extends Start {
   readonly view: ClusterView;
-  /** No view between this one and the one before can have had an effect. */
-  readonly followsOn: boolean;
+  /** Whether no other view can have taken effect between the previous view and this one. */
+  readonly isContiguous: boolean;
 }
 
-/** What was kept through more views than this, and not asked for, begins anew. */
+/** Length of the view history. An entry that is not read during this many views becomes invalid. */
 const MAX_VIEWS = 16;
 const NEVER: Instant = { monotonicMs: Number.NEGATIVE_INFINITY, wallMs: Number.NEGATIVE_INFINITY };
 
-export interface TenureOptions {
+export interface OwnershipTrackerOptions {
   readonly self: NodeId;
   readonly viewLagMs: number;
-  /** Looks that are at most this far apart miss nothing. */
+  /** Maximum gap between observations that is guaranteed to miss no view. */
   readonly maxGapMs: number;
 }
 
-export class Tenure {
-  readonly #options: TenureOptions;
+export class OwnershipTracker {
+  readonly #options: OwnershipTrackerOptions;
   #seen: readonly Seen[] = [];
-  #lookedAt = NEVER;
-  /** Before this, the view at hand may be one that the others have left behind. */
+  #observedAt = NEVER;
+  /** Until this time the local view may be outdated. */
   #trustedFromMs = 0;
   #isTrusted = false;
 
-  constructor(options: TenureOptions) {
+  constructor(options: OwnershipTrackerOptions) {
     this.#options = options;
   }
 
-  /** The newest view; undefined while this node cannot know who the owners are. */
+  /** The latest view, or undefined while it cannot be trusted. */
   get view(): ClusterView | undefined {
     return this.#isTrusted ? this.#seen.at(-1)?.view : undefined;
   }
 
-  /** When the newest view came, for what concerns all keys. */
+  /** The start of the latest view, for operations that cover all keys. */
   get latest(): Start | undefined {
     return this.#isTrusted ? this.#seen.at(-1) : undefined;
   }
 
-  /** Takes note of the view at hand. Returns whether it is another one. */
-  look(view: ClusterView | undefined, now: Instant): boolean {
+  /** Records the current view. Returns whether it changed. */
+  observe(view: ClusterView | undefined, now: Instant): boolean {
     const { viewLagMs, maxGapMs } = this.#options;
     const last = this.#seen.at(-1);
-    // One that is older than the last was read from a copy that lags behind.
+    // An older epoch than the last one comes from a lagging replica.
     if (view === undefined || (last !== undefined && view.epoch < last.epoch)) {
       this.#isTrusted = false;
       return false;
     }
     const { monotonicMs, wallMs } = now;
-    // The monotonic clock stands still while a machine sleeps.
+    // Also use the wall clock, because the monotonic clock stops while the host is suspended.
     const sinceMs = Math.max(
-      monotonicMs - this.#lookedAt.monotonicMs,
-      wallMs - this.#lookedAt.wallMs,
+      monotonicMs - this.#observedAt.monotonicMs,
+      wallMs - this.#observedAt.wallMs,
     );
-    const followsOn = sinceMs <= maxGapMs;
-    if (!followsOn) this.#trustedFromMs = monotonicMs + viewLagMs;
-    this.#lookedAt = now;
+    const isContiguous = sinceMs <= maxGapMs;
+    if (!isContiguous) this.#trustedFromMs = monotonicMs + viewLagMs;
+    this.#observedAt = now;
     this.#isTrusted = monotonicMs >= this.#trustedFromMs;
     if (view.epoch === last?.epoch) return false;
     const isNext = view.epoch - 1 === last?.epoch;
@@ -88,20 +86,20 @@ export class Tenure {
       view,
       epoch: view.epoch,
       atMs: monotonicMs,
-      followsOn: followsOn && isNext,
+      isContiguous: isContiguous && isNext,
     };
     this.#seen = [...this.#seen.slice(1 - MAX_VIEWS), seen];
     return true;
   }
 
-  /** Since when this node has owned `key`; undefined when it does not. */
+  /** The start of this node's ownership of `key`, or undefined if it is not the owner. */
   of(key: string): Start | undefined {
     let start: Seen | undefined;
     for (let i = this.#seen.length - 1; this.#isTrusted && i >= 0; i -= 1) {
       const seen = this.#seen[i]!;
       if (seen.view.ownerOf(key).node !== this.#options.self) break;
       start = seen;
-      if (!seen.followsOn) break;
+      if (!seen.isContiguous) break;
     }
     return start;
   }

@@ -1,11 +1,11 @@
 /**
- * How a node gets a value that it does not hold: it asks the owner, and loads when told to.
+ * Handles a local miss: requests the value from the key's owner, and runs the loader if the owner
+ * grants the load.
  *
- * However many callers want a key, one fetch runs on a node, and they share its result. But a
- * caller must not get a result that had become old before he came. So a fetch can be joined only
- * while a lease covers it: until then, no invalidation is confirmed before this node has heard of
- * it. A value that is loaded without an owner, who could tell of invalidations, is for those alone
- * who came before the load began.
+ * Concurrent callers on a node share one fetch, but a caller must not receive a value that was
+ * invalidated before its call. A fetch can therefore be joined only while a lease covers it, since
+ * no invalidation is confirmed without this node during the lease. A load without an owner receives
+ * no invalidations, so it serves only callers that arrived before it started.
  */
 
 import type { Clock } from '@ds/clock';
@@ -13,21 +13,21 @@ import { show } from '@ds/internal';
 import { copyPlain, type NodeId, TransportError } from '@ds/transport';
 import type { Cache, EntryOptions, LoadContext, Loader } from '../cache.ts';
 import { instant, Lease } from '../lease.ts';
-import { asTheyAre, noLoader } from '../loader.ts';
-import { Loads } from '../single-flight.ts';
+import { copyOptions, noLoader } from '../loader.ts';
+import { InFlightLoads } from '../single-flight.ts';
 import type { Leases } from './leases.ts';
-import { type ClusterMemory, entryOptions, type Held } from './local-store.ts';
+import { entryOptions, type Held, type LocalStore } from './local-store.ts';
 import type { ClusterRequest, ClusterResponse, KeepMs, Shared } from './messages.ts';
 import type { ClusterRules } from './safety-rules.ts';
 
-export interface FetchingOptions {
+export interface RemoteFetcherOptions {
   readonly cache: Cache<string, Held>;
-  readonly memory: ClusterMemory;
+  readonly memory: LocalStore;
   readonly leases: Leases;
   readonly rules: ClusterRules;
   readonly clock: Clock;
   readonly self: NodeId;
-  /** Drawn when this node started. */
+  /** This node's incarnation id, chosen at random on startup. */
   readonly life: number;
   readonly own: Lease;
   readonly leaseMs: number;
@@ -42,49 +42,52 @@ export interface FetchingOptions {
   ) => Promise<ClusterResponse>;
 }
 
-/** A fetch under way, and the lease that covers it. Without one it may be joined at any time. */
+/** A fetch in flight and the lease that covers it. Without a lease it can always be joined. */
 interface Fetch {
   cover: Lease | undefined;
 }
 
-const NOT_AT_ALL: EntryOptions = { ttlMs: 0 };
+const DO_NOT_CACHE: EntryOptions = { ttlMs: 0 };
 const REFUSED: ClusterResponse = { type: 'refused' };
 
-/** An owner that did not answer, and why. */
+/** An unresponsive owner, and the error of the last request to it. */
 interface Silence {
   readonly untilMs: number;
   readonly error: unknown;
 }
 
-export class Fetching<V> {
-  readonly #options: FetchingOptions;
+export class RemoteFetcher<V> {
+  readonly #options: RemoteFetcherOptions;
   readonly #fetches = new Map<string, Fetch>();
-  /** Loads without an owner: one for each key. */
-  readonly #alone: Loads<string, Shared>;
+  /** Loads that run without an owner, at most one per key. */
+  readonly #alone: InFlightLoads<string, Shared>;
   readonly #silent = new Map<NodeId, Silence>();
-  /** The latest question's number. They grow, also from one life to the next. */
+  /** Latest request id. It starts at the wall time, so it also increases across restarts. */
   #asked: number;
-  /** Loads since the beginning, and those of them that no owner had a part in. */
+  /** Total loads, and those that ran without an owner. */
   readonly counts = { loads: 0, alone: 0 };
 
-  constructor(options: FetchingOptions) {
+  constructor(options: RemoteFetcherOptions) {
     this.#options = options;
-    this.#alone = new Loads(options.clock, options.loadTimeoutMs);
+    this.#alone = new InFlightLoads(options.clock, options.loadTimeoutMs);
     this.#asked = Math.max(0, Math.floor(options.clock.now()));
   }
 
-  /** Owners that do not answer, and what was the matter. */
+  /** Unresponsive owners, with the last error of each. */
   silent(): Record<NodeId, string> {
     return Object.fromEntries([...this.#silent].map(([node, { error }]) => [node, String(error)]));
   }
 
-  /** These are the nodes now. What an owner that is no longer one loads is not for who comes now. */
+  /**
+   * Detaches all fetches on a view change, so that new callers do not join one granted by a
+   * previous owner.
+   */
   viewChanged(nodes: readonly NodeId[]): void {
     for (const node of this.#silent.keys()) if (!nodes.includes(node)) this.#silent.delete(node);
     this.detach(() => true);
   }
 
-  /** Lets nobody join the fetches under way of which `concerns` holds. */
+  /** Prevents new callers from joining the fetches in flight whose key matches `concerns`. */
   detach(concerns: (key: string) => boolean): void {
     for (const key of this.#fetches.keys()) if (concerns(key)) this.#options.cache.delete(key);
   }
@@ -96,12 +99,12 @@ export class Fetching<V> {
     signal: AbortSignal | undefined,
   ): Promise<Held> {
     const { cache, memory, clock, rules } = this.#options;
-    // What is there cannot be served, or nobody would have come here.
+    // Any cached entry is invalid, or the caller would have hit. Its version is still useful.
     const known = memory.peek(key);
     const cover = this.#fetches.get(key)?.cover;
     const mayJoin = cover === undefined || rules.mayJoin(cover.holds(clock));
     if (known !== undefined || !mayJoin) cache.delete(key);
-    const own = asTheyAre(entry);
+    const own = copyOptions(entry);
     return cache.fetch(key, (_, context) => this.#run(key, { load, entry: own, known, context }), {
       signal,
     });
@@ -125,14 +128,15 @@ export class Fetching<V> {
       const owner = ownerOf(key);
       const sentAt = instant(clock);
       if (owner === undefined || (this.#silent.get(owner)?.untilMs ?? 0) > sentAt.monotonicMs) {
-        return this.#loadAlone(key, work, fetch);
+        return this.#loadWithoutOwner(key, work, fetch);
       }
-      // Until the owner answers, this is for how long it would wait for this node.
+      // Provisional lease until the response arrives: the owner waits at least this long for this
+      // node.
       fetch.cover = new Lease();
       fetch.cover.extend(sentAt, leaseMs);
-      const response = await this.#question(owner, key, work);
+      const response = await this.#requestValue(owner, key, work);
       if (response.type === 'refused' || response.type === 'done') {
-        return this.#loadAlone(key, work, fetch);
+        return this.#loadWithoutOwner(key, work, fetch);
       }
       const granted = owner === self ? undefined : leases.take(owner, response.lease);
       granted?.extend(sentAt, leaseMs);
@@ -140,7 +144,7 @@ export class Fetching<V> {
       if (response.type === 'again') continue;
       if (response.type === 'load') {
         fetch.cover = lease;
-        // As long as the load is named with each renewal, the owner does not give it to another.
+        // Each renewal lists this load, which stops the owner from reassigning it.
         granted?.loads.set(key, response.token);
         try {
           return await this.#loadFor(owner, response.token, lease, key, work);
@@ -149,14 +153,14 @@ export class Fetching<V> {
         }
       }
       const found = response.type === 'same' ? work.known : response;
-      // Nobody is told that he has the latest when he has nothing.
-      if (found === undefined) return this.#loadAlone(key, work, fetch);
+      // Defensive: an owner sends `same` only to a node that reported a version.
+      if (found === undefined) return this.#loadWithoutOwner(key, work, fetch);
       const keepMs = aged(response.keepMs, clock.monotonic() - sentAt.monotonicMs);
       return this.#keep(work, { ...found, keepMs }, found.version, lease);
     }
   }
 
-  async #question(owner: NodeId, key: string, work: Work<V>): Promise<ClusterResponse> {
+  async #requestValue(owner: NodeId, key: string, work: Work<V>): Promise<ClusterResponse> {
     const { request, leaseMs, clock, life } = this.#options;
     const { context, known } = work;
     this.#asked += 1;
@@ -170,14 +174,14 @@ export class Fetching<V> {
     } catch (error) {
       context.signal.throwIfAborted();
       if (!(error instanceof TransportError)) throw error;
-      // The next callers do not wait for it as long as this one has.
+      // After a timeout, later callers skip this owner for one lease period.
       const pauseMs = error.code === 'REQUEST_TIMED_OUT' ? leaseMs : 0;
       this.#silent.set(owner, { untilMs: clock.monotonic() + pauseMs, error });
       return REFUSED;
     }
   }
 
-  /** Loads for all nodes, as the owner has told this one to. */
+  /** Runs a load that the owner granted, and sends it the result. */
   async #loadFor(
     owner: NodeId,
     token: number,
@@ -193,36 +197,40 @@ export class Fetching<V> {
     try {
       shared = await this.#load(key, work);
     } catch (error) {
-      // Should this be lost, the owner notices that the load is no longer renewed.
+      // If this message is lost, the grant expires because it is no longer renewed.
       tell({ type: 'fail', key, token }).catch(() => {});
       throw error;
     }
     const told = tell({ type: 'fill', key, token, ...shared });
     if (owner !== self) {
-      // A value that is too large to be sent is loaded by each node that wants it.
+      // If the value is too large to send, report a failure, so that each node loads it separately.
       told.catch(() => tell({ type: 'fail', key, token }).catch(() => {}));
       return this.#keep(work, shared, token, lease);
     }
-    // As the owner, this node has put it into the same cache by now, unless it may not be kept.
+    // This node is the owner, so `fill` has already cached the value if it was still valid.
     await told;
-    work.context.keep(NOT_AT_ALL);
+    work.context.keep(DO_NOT_CACHE);
     return memory.hold(shared, token, new Lease());
   }
 
-  /** Loads when there is no owner to ask. The value is not kept, and one load runs at a time. */
-  async #loadAlone(key: string, work: Work<V>, fetch: Fetch): Promise<Held> {
+  /**
+   * Loads while the owner is unavailable. The result is not cached, and loads of a key run one at a
+   * time.
+   */
+  async #loadWithoutOwner(key: string, work: Work<V>, fetch: Fetch): Promise<Held> {
     const { signal, keep } = work.context;
     fetch.cover = undefined;
     for (let other = this.#alone.get(key); other; other = this.#alone.get(key)) {
       try {
         await this.#alone.wait(other, signal);
       } catch (error) {
-        // A failure of the other load is gone with it. Any other problem is one of this load.
+        // Ignore the previous load's failure. If it is still in flight, the error is this caller's
+        // own.
         if (this.#alone.get(key) === other) throw error;
       }
     }
     signal.throwIfAborted();
-    // Whoever asks from now on must not get what is loaded now.
+    // An expired lease, so that later callers cannot join this load.
     fetch.cover = new Lease();
     if (work.load !== noLoader) this.counts.alone += 1;
     const loading = this.#alone.start(
@@ -231,7 +239,7 @@ export class Fetching<V> {
       () => {},
     );
     const shared = await this.#alone.wait(loading, signal);
-    keep(NOT_AT_ALL);
+    keep(DO_NOT_CACHE);
     return this.#options.memory.hold(shared, 0, new Lease());
   }
 
@@ -245,7 +253,7 @@ export class Fetching<V> {
       keep: (more) => {
         context.keep(more);
         const { ttlMs: keepMs = keep.ttlMs, tags: named = [] } = more;
-        // Whoever fetches with a tag asks again until the value carries it.
+        // Keep all tags: a caller that fetches with a tag retries until the value carries it.
         keep = { ttlMs: keepMs, tags: [...new Set([...(keep.tags ?? []), ...named])] };
       },
     };
@@ -257,18 +265,18 @@ export class Fetching<V> {
     return { value: copyLoaded(key, value), keepMs, tags };
   }
 
-  /** What the cache beneath is to keep, unless it was told meanwhile that this is old. */
+  /** Builds the entry that the local cache stores, unless the fetch was invalidated meanwhile. */
   #keep({ context }: Work<V>, shared: Shared, version: number, lease: Lease): Held {
     context.keep(entryOptions(shared.keepMs, shared.tags));
     return this.#options.memory.hold(shared, version, lease);
   }
 }
 
-/** What one fetch is about. */
+/** The arguments of one fetch. */
 interface Work<V> {
   readonly load: Loader<string, V>;
   readonly entry: EntryOptions;
-  /** What this node held before. */
+  /** The copy that this node held before. */
   readonly known: Held | undefined;
   readonly context: LoadContext<Held>;
 }
@@ -284,7 +292,7 @@ function copyLoaded(key: string, value: unknown): unknown {
   } catch (cause) {
     const { message } = cause as Error;
     throw new TypeError(
-      `ClusterCache: what was loaded for ${show(key)} cannot go to other nodes: ${message}`,
+      `ClusterCache: the value loaded for ${show(key)} cannot be sent to other nodes: ${message}`,
       { cause },
     );
   }

@@ -1,36 +1,37 @@
 /**
- * The decisions on which coherence rests, one function each, so that each can be read, and tested
- * by replacing it with a wrong one.
+ * The decisions that coherence depends on. Each is a separate function, so that mutation tests can
+ * replace it with a faulty one.
  */
-import type { Session } from './sharers.ts';
+
 import type { ClusterResponse } from './messages.ts';
 import type { Start } from './ownership-tracker.ts';
+import type { Session } from './sharers.ts';
 
 export interface ClusterRules {
   /**
-   * How long an owner waits for a holder that is silent, by its own clock, so that the holder's
-   * lease has run out by the holder's: this clock may be fast while the other one is slow.
+   * How long an owner waits for an unresponsive sharer, on the owner's clock. The sharer's lease
+   * must have expired by then, even if the owner's clock is fast and the sharer's is slow.
    */
   waitMs(leaseMs: number, maxClockDrift: number): number;
-  /** Whether the result of a load may be kept: nothing has made it old since it began. */
+  /** Whether a load's result may be cached: its token has not been revoked. */
   mayKeep(load: Running | undefined, token: number): boolean;
-  /** Those whose answer, or whose end, an invalidation has to wait for. */
+  /** The sessions that must confirm or expire before an invalidation completes. */
   toWaitFor(holders: readonly Session[]): readonly Session[];
-  /** When an owner may hand out values: all who go by an older view have learnt of this one. */
+  /** When a new owner may start serving: after every node has learned of the view. */
   grantsFromMs(start: Start, viewLagMs: number): number;
-  /** When it may say that a value is gone: what the former owner has granted has run out. */
+  /** When a new owner may confirm invalidations: after the previous owner's leases have expired. */
   confirmsFromMs(start: Start, viewLagMs: number, waitMs: number): number;
-  /** Whether an owner's view is at least as new as that of the node which asks it. */
+  /** Whether the owner's view is at least as new as the requester's. */
   isAbreast(epoch: number | undefined, asked: number): boolean;
-  /** Whether a lease goes on after this answer of the owner. */
+  /** Whether this response from the owner extends the lease. */
   isRenewed(response: ClusterResponse): boolean;
-  /** Whether a caller may share the result of a fetch that was under way when he came. */
+  /** Whether a caller may join a fetch that is already in flight. */
   mayJoin(isCovered: boolean): boolean;
-  /** Whether what an owner did at `epoch` still counts: it has been the owner ever since. */
+  /** Whether this node has owned the key without interruption since `epoch`. */
   isStillOwned(epoch: number, start: Start | undefined): boolean;
 }
 
-/** A load that somebody was told to do. */
+/** A granted load. */
 export interface Running {
   readonly token: number;
 }

@@ -1,26 +1,26 @@
 /**
- * Which nodes may hold a copy of which key: what an owner has to remember of all it has granted.
+ * The owner's record of which nodes may hold a copy of each key.
  *
- * Invariants: a node that may serve a key under a living session is known here; there are never
- * more than `maxKeys` keys. Whoever finds no room is told so, and the key that was asked for
- * longest ago is to be recalled, which makes room.
+ * Invariants: every node that may serve a key under a live session is recorded, and there are at
+ * most `maxKeys` keys. When the table is full, `add` fails and the directory recalls the least
+ * recently requested keys.
  */
 import type { NodeId } from '@ds/transport';
 
-/** One node's right to serve what this owner grants it, for as long as it is renewed. */
+/** A renewable lease that lets one node serve the copies granted by this owner. */
 export interface Session {
   readonly id: number;
   readonly node: NodeId;
-  /** Of the node: it gets another one when it starts again. */
+  /** The node's incarnation id, which changes on restart. */
   readonly life: number;
   untilMs: number;
-  /** It has not answered a recall. */
+  /** Whether the node has left a recall unanswered. */
   isSilent: boolean;
 }
 
-export class Holders {
+export class SharerSet {
   readonly #maxKeys: number;
-  /** By key: each session, and when it last asked, as a number that grows. */
+  /** For each key, its sessions and the logical time of each one's latest request. */
   readonly #keys = new Map<string, Map<Session, number>>();
   #asks = 0;
 
@@ -32,18 +32,18 @@ export class Holders {
     return this.#keys.size;
   }
 
-  /** A moment between two asks. */
+  /** The current logical time, which every request advances. */
   get moment(): number {
     return this.#asks;
   }
 
-  /** Notes that `session` may hold `key`. Returns whether there was room. */
+  /** Records that `session` may hold `key`. Returns false if the table is full. */
   add(key: string, session: Session): boolean {
     const sessions = this.#keys.get(key) ?? new Map<Session, number>();
     if (sessions.size === 0 && this.#keys.size >= this.#maxKeys) return false;
     this.#asks += 1;
     sessions.set(session, this.#asks);
-    // To the end: the first key is the one that was asked for longest ago.
+    // Reinsert the key, so that the map stays in LRU order.
     this.#keys.delete(key);
     this.#keys.set(key, sessions);
     return true;
@@ -53,7 +53,7 @@ export class Holders {
     return this.#keys.get(key)?.keys() ?? [];
   }
 
-  /** The keys that were asked for longest ago. */
+  /** The least recently requested keys. */
   *oldestKeys(count: number): Generator<string, void, undefined> {
     let left = count;
     for (const key of this.#keys.keys()) {
@@ -63,7 +63,9 @@ export class Holders {
     }
   }
 
-  /** `session` holds `key` no longer, unless it has asked again since `moment`. */
+  /**
+   * Removes `session` from the sharers of `key`, unless it requested the key again after `moment`.
+   */
   remove(key: string, session: Session, moment: number): void {
     const sessions = this.#keys.get(key);
     if (sessions === undefined || (sessions.get(session) ?? 0) > moment) return;

@@ -1,13 +1,13 @@
 import type { NodeId } from '@ds/transport';
 
-/** Who has which key: a view of `@ds/hashring`, or whatever has these three. */
+/** An assignment of keys to nodes, such as a view of `@ds/hashring`. */
 export interface ClusterView {
   /**
-   * Grows with every change. Of two views, the one with the greater epoch is newer. Grows by 1 if
-   * possible: after a gap in the numbers all owners begin anew.
+   * Increases with every change. Increase it by 1 if possible: after a gap, all owners restart
+   * their ownership.
    */
   readonly epoch: number;
-  /** Every node that may own a key: names, or objects with an `id`. */
+  /** Every node that may own a key, as ids or as objects with an `id`. */
   readonly nodes: readonly (NodeId | { readonly id: NodeId })[];
   ownerOf(key: string): { readonly node: NodeId };
 }

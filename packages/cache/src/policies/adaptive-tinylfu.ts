@@ -1,35 +1,37 @@
 /**
- * The default: keeps what is used often, also when much else passes by, and what was used just now,
- * as much of each as the requests at hand call for.
+ * The default policy: W-TinyLFU with an adaptive window, which balances recency and frequency and
+ * resists scans.
  *
- * As in W-TinyLFU, a newcomer enters a *window*. At its end it meets the next victim of the *main*
- * part, and the one that was used less often goes. The main part has a *probation* list, whose end
- * is the next victim, and a *protected* list for those that were used while on probation.
+ * A new entry enters the LRU *window*. When it reaches the tail, it competes with the next victim
+ * of the *main* region, and the less frequently used one is evicted. The main region has a
+ * *probation* list, whose tail is the next victim, and a *protected* list for entries that were hit
+ * while on probation.
  *
- * How large should the window be? Requests answer that themselves:
- *  - A key comes back soon after it was turned away at the end of the window. A slightly larger
- *    window would have kept it: the window grows by one entry.
- *  - An entry near the end of probation is used. A slightly smaller main part would have lost it:
- *    the window shrinks by one entry.
- *  - A key comes back late after it was turned away. A slightly larger window would not have
- *    helped: the window shrinks by {@link LATE_STEP} of an entry. Without this rule, a window that
- *    had grown large would stay so in a loop, in which nothing comes back soon.
- * The window rests where moving it gains nothing. "Soon" and "near" are the same number of entries,
- * {@link MARGIN} of the capacity.
+ * The window size adapts to three signals:
+ * - A key returns soon after admission rejected it. A slightly larger window would have kept it, so
+ *   the window grows by one entry.
+ * - An entry near the tail of probation is hit. A slightly smaller main region would have lost it,
+ *   so the window shrinks by one entry.
+ * - A rejected key returns late. A slightly larger window would not have helped, so the window
+ *   shrinks by {@link LATE_STEP} entries. Otherwise a large window would never shrink under a
+ *   looping workload, in which no key returns soon.
  *
- * A hit in the main part changes one byte. Its lists are put in order when a victim is looked for.
+ * The size converges where the marginal gains are equal. "Soon" and "near" both mean {@link MARGIN}
+ * of the capacity.
  *
- * Keys that have gone are remembered by a table of 32-bit marks: part of the key's hash, when it
- * was turned away, and how often it was used. A newer mark takes an older one's place, so the table
- * never grows and a wrong memory does no harm beyond a poorer choice.
+ * A hit in the main region writes one byte. Its lists are reordered lazily, during eviction.
  *
- * Counts are halved every 10 x capacity requests, or less often where the tables are much larger
- * than the capacity, as they are after a `clear`. Cost: O(1) on average, at most
- * {@link MOST_CHANCES} steps for a victim; no hashing for a hit; some 17 bytes an entry.
+ * Evicted keys are remembered in a direct-mapped table of 32-bit *marks*, each with part of the
+ * hash, the rejection time and the frequency. A new mark overwrites the old one, so the table is
+ * bounded, and a collision only worsens an eviction choice.
  *
- * Sources: Einziger, Friedman, Manes, "TinyLFU", ACM TOS 2017 (window, admission, aging); the
- * window is steered by marginal gain, as Megiddo and Modha do in ARC, and not by climbing hit
- * rates; a victim's second chance is that of CLOCK, Corbato 1968.
+ * Frequencies are halved every 10 x capacity requests, or less often if the tables are much larger
+ * than the capacity, as after `clear`. Cost: amortized O(1), at most {@link MAX_CHANCES} steps per
+ * victim; no hashing on a hit; about 17 bytes per entry.
+ *
+ * Sources: Einziger, Friedman, Manes, "TinyLFU", ACM TOS 2017 (window, admission, aging). The
+ * window adapts by marginal gain as in ARC (Megiddo and Modha), not by hill climbing. The second
+ * chance is that of CLOCK (Corbato 1968).
  */
 import { grown, Lists } from './lists.ts';
 import { Policy, type PolicyContext } from './policy.ts';
@@ -42,24 +44,27 @@ const FIRST_WINDOW = 0.02;
 const LARGEST_WINDOW = 0.99;
 const PROTECTED_SHARE = 0.6;
 const MARGIN = 0.2;
-/** By how many entries a late return shrinks the window. */
+/** Entries by which the late return of a rejected key shrinks the window. */
 const LATE_STEP = 0.05;
-/** How much more often a newcomer must have been used. Equals would only displace each other. */
+/**
+ * Factor by which a candidate's frequency must exceed the victim's. Admitting equals would only
+ * cause churn.
+ */
 const ADVANTAGE = 1.25;
-const MOST_USES = 15;
+const MAX_USES = 15;
 const AGING_PERIOD = 10;
 const SMALLEST_TABLE = 1_024;
-/** An entry's state: 4 bits of uses, 2 that say in which list it is, 1 for "used there". */
+/** An entry's state byte: 4 bits of frequency, 2 bits of list id, and a reference bit. */
 const LIST_SHIFT = 4;
 const LIST_BITS = 3;
 const USED = 0x40;
-/** How many entries that were used are passed over for one victim. */
-const MOST_CHANCES = 64;
-/** A mark's parts: 16 bits of hash, 11 of time, 1 that says "turned away", 4 of uses. */
+/** Maximum number of referenced entries skipped per eviction. */
+const MAX_CHANCES = 64;
+/** A mark: 16 bits of hash, 11 of time, 1 for "rejected by admission", and 4 of frequency. */
 const HASH_PART = 0xffff0000 | 0;
 const TIMES = 0x7ff;
-const TURNED_AWAY = 0x10;
-/** A margin's worth of entries in the units of a mark's time, or fewer where they are few. */
+const REJECTED = 0x10;
+/** The margin in ticks, the time unit of marks. In a small cache the margin spans fewer ticks. */
 const MARGIN_TICKS = 128;
 
 export class Adaptive<K> extends Policy<K> {
@@ -67,17 +72,17 @@ export class Adaptive<K> extends Policy<K> {
   readonly #lists = new Lists(3);
   #states = new Uint8Array(64);
   #hashes = new Uint32Array(64);
-  /** When each entry came on probation, counted in such arrivals. */
+  /** For each entry, the sequence number of its arrival on probation. */
   #arrivals = new Uint32Array(64);
   #arrived = 0;
   #marks = new Uint32Array(SMALLEST_TABLE);
-  /** The time that marks are measured in: it goes on as entries are turned away. */
+  /** Logical time for marks, advanced by rejections. */
   #tick = 0;
-  #turnedAwayInTick = 0;
-  /** How many entries are turned away in a tick. */
+  #rejectedInTick = 0;
+  /** Rejections per tick. */
   #tickLength = 1;
   #capacity = 1;
-  /** How many entries the window is meant to hold, with a fraction. */
+  /** Target size of the window, in fractional entries. */
   #window = FIRST_WINDOW;
   #requests = 0;
   #agingPeriod = AGING_PERIOD;
@@ -93,10 +98,10 @@ export class Adaptive<K> extends Policy<K> {
     this.#begin(slot, key);
   }
 
-  /** Entries of the main part move only when a victim is looked for, so that a hit is quick. */
+  /** A hit in the main region only sets the reference bit. The entry moves during eviction. */
   hit(slot: number): void {
     const state = this.#states[slot]!;
-    const uses = (state & MOST_USES) < MOST_USES ? 1 : 0;
+    const uses = (state & MAX_USES) < MAX_USES ? 1 : 0;
     this.#countRequest();
     if ((state & (LIST_BITS << LIST_SHIFT)) === 0) {
       this.#states[slot] = state + uses;
@@ -138,24 +143,24 @@ export class Adaptive<K> extends Policy<K> {
     this.#begin(slot, key);
   }
 
-  /** A new entry is at the front of the window. */
+  /** Initializes a new entry that is already at the head of the window. */
   #begin(slot: number, key: K): void {
     this.#resize(this.#context.capacity());
     const hash = this.#context.hashOf(key);
     this.#hashes[slot] = hash;
-    this.#states[slot] = Math.min(MOST_USES, 1 + this.#remember(hash));
+    this.#states[slot] = Math.min(MAX_USES, 1 + this.#remember(hash));
     this.#countRequest();
     while (this.#lists.sizes[WINDOW]! > Math.max(1, this.#window)) this.#toProbation(WINDOW);
   }
 
-  /** Remembers an entry that goes. */
+  /** Writes the mark of an evicted entry. */
   #mark(slot: number, from: number): void {
     if (this.#marks.length < 2 * this.#capacity) this.#growMarks();
     const hash = this.#hashes[slot]!;
-    const turnedAway = from === WINDOW ? TURNED_AWAY | (this.#tick << 5) : 0;
-    if (from === WINDOW) this.#countTurnedAway();
+    const rejected = from === WINDOW ? REJECTED | (this.#tick << 5) : 0;
+    if (from === WINDOW) this.#countRejection();
     this.#marks[hash & (this.#marks.length - 1)] =
-      (hash & HASH_PART) | turnedAway | this.#usesOf(slot);
+      (hash & HASH_PART) | rejected | this.#usesOf(slot);
   }
 
   #listOf(slot: number): number {
@@ -163,19 +168,22 @@ export class Adaptive<K> extends Policy<K> {
   }
 
   #usesOf(slot: number): number {
-    return this.#states[slot]! & MOST_USES;
+    return this.#states[slot]! & MAX_USES;
   }
 
-  /** How often a key that is not here was used; lets the window grow if it went too early. */
+  /**
+   * Returns the remembered frequency of an absent key, and adapts the window if the key was
+   * rejected.
+   */
   #remember(hash: number): number {
     const mark = this.#marks[hash & (this.#marks.length - 1)]!;
     if (mark === 0 || ((mark ^ hash) & HASH_PART) !== 0) return 0;
-    if ((mark & TURNED_AWAY) !== 0) {
+    if ((mark & REJECTED) !== 0) {
       const age = (this.#tick - (mark >>> 5)) & TIMES;
       const isSoon = age < Math.min(MARGIN_TICKS, MARGIN * this.#capacity);
       this.#moveWindow(isSoon ? 1 : -LATE_STEP);
     }
-    return mark & MOST_USES;
+    return mark & MAX_USES;
   }
 
   #noteLateUse(slot: number): void {
@@ -195,13 +203,13 @@ export class Adaptive<K> extends Policy<K> {
     this.#lists.push(list, slot);
   }
 
-  /** The next victim of the main part; those that were used on probation become protected. */
+  /** The next victim of the main region. Promotes referenced probation entries on the way. */
   #oldestOfMain(): number {
     const mostProtected = (this.#capacity - this.#window) * PROTECTED_SHARE;
     for (let chances = 0; ; chances += 1) {
       while (this.#lists.sizes[PROTECTED]! > mostProtected) {
         const last = this.#lists.last(PROTECTED);
-        if ((this.#states[last]! & USED) === 0 || chances >= MOST_CHANCES) {
+        if ((this.#states[last]! & USED) === 0 || chances >= MAX_CHANCES) {
           this.#toProbation(PROTECTED);
         } else {
           chances += 1;
@@ -211,7 +219,7 @@ export class Adaptive<K> extends Policy<K> {
       }
       const oldest = this.#lists.last(PROBATION);
       if (oldest < 0) return this.#lists.last(PROTECTED);
-      if ((this.#states[oldest]! & USED) === 0 || chances >= MOST_CHANCES) return oldest;
+      if ((this.#states[oldest]! & USED) === 0 || chances >= MAX_CHANCES) return oldest;
       this.#lists.remove(PROBATION, oldest);
       this.#enter(PROTECTED, oldest);
     }
@@ -222,7 +230,7 @@ export class Adaptive<K> extends Policy<K> {
     this.#window = Math.min(LARGEST_WINDOW * this.#capacity, Math.max(0, window));
   }
 
-  /** The window keeps its share when the capacity changes, as it does where only weight counts. */
+  /** Scales the window with the capacity, which varies in a cache bounded only by weight. */
   #resize(capacity: number): void {
     if (capacity === this.#capacity) return;
     this.#window *= capacity / this.#capacity;
@@ -231,11 +239,11 @@ export class Adaptive<K> extends Policy<K> {
     this.#agingPeriod = Math.max(AGING_PERIOD * capacity, this.#marks.length / 4);
   }
 
-  /** {@link MARGIN_TICKS} pass while a margin's worth of entries is turned away. */
-  #countTurnedAway(): void {
-    this.#turnedAwayInTick += 1;
-    if (this.#turnedAwayInTick < this.#tickLength) return;
-    this.#turnedAwayInTick -= this.#tickLength;
+  /** Advances the time by {@link MARGIN_TICKS} per margin of rejected entries. */
+  #countRejection(): void {
+    this.#rejectedInTick += 1;
+    if (this.#rejectedInTick < this.#tickLength) return;
+    this.#rejectedInTick -= this.#tickLength;
     this.#tick = (this.#tick + 1) & TIMES;
   }
 
@@ -244,21 +252,21 @@ export class Adaptive<K> extends Policy<K> {
     if (this.#requests >= this.#agingPeriod) this.#halveUses();
   }
 
-  /** Of entries and of keys that have gone alike, or one would be favoured. */
+  /** Ages the frequencies of entries and of marks together, so that they stay comparable. */
   #halveUses(): void {
     this.#requests = 0;
-    // Four states at a time: the half of a count of at most 15 stays within its own bits.
+    // Halves four state bytes per step. The masks keep each count within its own 4 bits.
     const four = new Uint32Array(this.#states.buffer);
     for (let i = 0; i < four.length; i += 1) {
       four[i] = ((four[i]! >>> 1) & 0x07070707) | (four[i]! & 0xf0f0f0f0);
     }
     const marks = this.#marks;
     for (let i = 0; i < marks.length; i += 1) {
-      marks[i] = (marks[i]! & ~MOST_USES) | ((marks[i]! & MOST_USES) >>> 1);
+      marks[i] = (marks[i]! & ~MAX_USES) | ((marks[i]! & MAX_USES) >>> 1);
     }
   }
 
-  /** A mark's place in a table twice as long is one of two, so it is put into both. */
+  /** Doubles the table. Each mark could map to either half, so it is copied to both. */
   #growMarks(): void {
     while (this.#marks.length < 2 * this.#capacity) {
       const longer = grown(this.#marks, this.#marks.length * 2);

@@ -1,9 +1,9 @@
 /**
- * ARC: those seen once and those seen again share the cache, and each share grows when a key comes
- * back that it had to let go of too early.
+ * ARC: divides the cache between entries seen once and entries seen repeatedly. Each share grows
+ * when a key that it recently evicted returns.
  *
- * Four lists as in the paper: T1 and T2 hold entries, B1 and B2 only keys that have gone from them.
- * |T1| + |B1| <= c and all four together <= 2c, where c is the capacity.
+ * The four lists are those of the paper: T1 and T2 hold entries, and the ghost lists B1 and B2 hold
+ * keys evicted from them. |T1| + |B1| <= c and the total is <= 2c, where c is the capacity.
  *
  * Source: Megiddo and Modha, "ARC: A Self-Tuning, Low Overhead Replacement Cache", FAST 2003.
  */
@@ -20,7 +20,7 @@ export class Arc<K> extends Policy<K> {
   readonly #where: number[] = [];
   readonly #b1 = new Ghosts<K>();
   readonly #b2 = new Ghosts<K>();
-  /** The share that T1 is meant to have, in entries. */
+  /** Target size of T1 in entries (p in the paper). */
   #target = 0;
 
   constructor(context: PolicyContext) {

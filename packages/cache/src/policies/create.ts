@@ -1,8 +1,8 @@
 import { Adaptive } from './adaptive-tinylfu.ts';
 import { Arc } from './arc.ts';
 import { Lfu } from './lfu.ts';
-import type { Policy, PolicyContext } from './policy.ts';
 import { Fifo, Lru, Random } from './lru-fifo-random.ts';
+import type { Policy, PolicyContext } from './policy.ts';
 import { S3Fifo } from './s3-fifo.ts';
 import { Sieve } from './sieve.ts';
 

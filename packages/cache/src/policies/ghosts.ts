@@ -1,15 +1,14 @@
 /**
- * Keys of entries that have gone, the oldest first: what ARC and S3-FIFO learn from.
+ * Ghost list for ARC and S3-FIFO: the keys of evicted entries, in FIFO order.
  *
- * Cost: O(1). (A `Set` alone would do the same, but finding its first key passes over all that were
- * deleted before it.)
+ * Cost: O(1). A plain `Set` would be slower, because finding its first key scans past deleted ones.
  */
 export class Ghosts<K> {
-  /** When each key went. */
+  /** The eviction sequence number of each key. */
   readonly #times = new Map<K, number>();
-  /** The same keys in order, also those that have been taken back since. */
+  /** The keys in eviction order, including those deleted from `#times` since. */
   #queue: K[] = [];
-  /** When the first of the queue went. */
+  /** Sequence number of the first key in the queue. */
   #start = 0;
   #taken = 0;
 
@@ -21,7 +20,7 @@ export class Ghosts<K> {
     return this.#times.has(key);
   }
 
-  /** Adds a key that is not there. */
+  /** Adds a key, which must not be present. */
   add(key: K): void {
     this.#times.set(key, this.#start + this.#queue.length);
     this.#queue.push(key);
@@ -31,7 +30,7 @@ export class Ghosts<K> {
     return this.#times.delete(key);
   }
 
-  /** Forgets the oldest until at most `most` are left. */
+  /** Drops the oldest keys until at most `most` remain. */
   shrinkTo(most: number): void {
     while (this.#times.size > Math.max(0, most)) {
       const key = this.#queue[this.#taken]!;

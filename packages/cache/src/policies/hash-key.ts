@@ -1,8 +1,7 @@
 /**
- * A number of 32 bits for any key, equal for equal keys.
+ * A 32-bit hash for keys of any type.
  *
- * Used only to remember keys that have gone, where two keys with one hash do no harm. So long
- * strings are not read whole.
+ * Collisions affect only performance, so long strings are hashed only in part.
  */
 const ENDS = 32;
 const FNV_PRIME = 0x01000193;
@@ -33,8 +32,8 @@ export function hashKey(key: unknown): number {
 }
 
 /**
- * FNV-1a over the two ends of a text and its length: once over every other character and once over
- * the rest, since a processor does both at a time.
+ * FNV-1a over the length and both ends of a string. Even and odd characters use separate
+ * accumulators, which the CPU updates in parallel.
  */
 function hashText(text: string): number {
   const { length } = text;
@@ -52,7 +51,7 @@ function hashText(text: string): number {
   return even ^ Math.imul(odd, 0x9e3779b1);
 }
 
-/** The last steps of MurmurHash3, after which every bit depends on every other. */
+/** The MurmurHash3 finalizer, which makes every output bit depend on every input bit. */
 function mixed(hash: number): number {
   let h = hash;
   h = Math.imul(h ^ (h >>> 16), 0x85ebca6b);

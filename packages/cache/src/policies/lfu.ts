@@ -1,12 +1,12 @@
 /**
- * Least frequently used goes first; of those equally frequent, the least recently used.
+ * LFU: evicts the least frequently used entry, breaking ties by recency.
  *
- * Counts are of an entry's present stay and never age, so an entry that was popular once stays for
- * long. For that the default policy is better; this one is exact, and there to compare with.
+ * Counts start at insertion and never age, so formerly popular entries linger. The default policy
+ * handles that better. This exact LFU exists for comparison.
  *
- * All entries are in one list, ordered by count and then by time, the next victim at its end. For
- * each count that occurs, the newest entry with that count is known: there others join.
- * Cost: O(1) for everything.
+ * One list holds all entries, ordered by count and then recency, with the victim at the tail. A map
+ * gives the newest entry of each count, which is the insertion point. Cost: O(1).
+ *
  * Source: Shah, Mitra, Matani, "An O(1) algorithm for implementing the LFU cache eviction scheme",
  * 2010.
  */
@@ -45,7 +45,7 @@ export class Lfu<K> extends Policy<K> {
     this.#order.remove(0, slot);
   }
 
-  /** Whoever came before `slot` is now the newest with `count`, if there is anyone. */
+  /** If `slot` is the newest entry with `count`, passes that role to the next older one. */
   #leave(slot: number, count: number): void {
     if (this.#newest.get(count) !== slot) return;
     const older = this.#order.after(slot);

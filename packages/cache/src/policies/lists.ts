@@ -1,17 +1,19 @@
 /**
- * Doubly linked lists of slots, all in one column of numbers.
+ * Doubly linked lists of slots, stored in one typed array.
  *
- * A slot is in at most one list. Each list has a head of its own in the column, before the slots,
- * so that no operation has to ask whether a list is empty or where it ends. What comes after a slot
- * and what comes before it lie side by side, since they are needed together.
+ * A slot is in at most one list. Each list is circular with a sentinel node, so operations need no
+ * checks for an empty list or its ends. A node's two links are adjacent, for cache locality.
  *
- * Cost: every operation O(1); 8 bytes a slot.
+ * Cost: O(1) per operation; 8 bytes per slot.
  */
 export class Lists {
-  /** How many entries each list holds. */
+  /** The length of each list. */
   readonly sizes: number[];
   readonly #heads: number;
-  /** At 2 x place: the next one, then the previous one, each as 2 x place. */
+  /**
+   * Node n has its next link at 2n and its previous link at 2n + 1. Links are offsets of the form
+   * 2n.
+   */
   #links: Uint32Array;
 
   constructor(lists: number) {
@@ -21,7 +23,7 @@ export class Lists {
     for (let at = 0; at < 2 * lists; at += 2) this.#links[at] = this.#links[at + 1] = at;
   }
 
-  /** Puts `slot`, which is in no list, at the front of `list`. */
+  /** Inserts an unlinked `slot` at the head of `list`. */
   push(list: number, slot: number): void {
     const at = 2 * (slot + this.#heads);
     if (at >= this.#links.length) this.#grow(at);
@@ -29,7 +31,7 @@ export class Lists {
     this.sizes[list]! += 1;
   }
 
-  /** Puts `slot`, which is in no list, before `other` of `list`; at its end when that is -1. */
+  /** Inserts an unlinked `slot` before `other` in `list`, or at the tail if `other` is -1. */
   putBefore(list: number, slot: number, other: number): void {
     const at = 2 * (slot + this.#heads);
     if (at >= this.#links.length) this.#grow(at);
@@ -38,7 +40,7 @@ export class Lists {
     this.sizes[list]! += 1;
   }
 
-  /** Takes `slot` out of `list`, in which it is. */
+  /** Unlinks `slot`, which must be in `list`. */
   remove(list: number, slot: number): void {
     const links = this.#links;
     const at = 2 * (slot + this.#heads);
@@ -49,7 +51,7 @@ export class Lists {
     this.sizes[list]! -= 1;
   }
 
-  /** Moves `slot` to the front of `list`, in which it is. */
+  /** Moves `slot`, which must be in `list`, to the head. */
   toFront(list: number, slot: number): void {
     const links = this.#links;
     const at = 2 * (slot + this.#heads);
@@ -61,17 +63,17 @@ export class Lists {
     this.#link(at, 2 * list, links[2 * list]!);
   }
 
-  /** The slot at the end of `list`; -1 when it is empty. */
+  /** The tail of `list`, or -1 if it is empty. */
   last(list: number): number {
     return this.#slotAt(this.#links[2 * list + 1]!);
   }
 
-  /** The slot before `slot`, towards the front of its list; -1 at the front. */
+  /** The neighbor of `slot` towards the head, or -1. */
   before(slot: number): number {
     return this.#slotAt(this.#links[2 * (slot + this.#heads) + 1]!);
   }
 
-  /** The slot after `slot`, towards the end of its list; -1 at the end. */
+  /** The neighbor of `slot` towards the tail, or -1. */
   after(slot: number): number {
     return this.#slotAt(this.#links[2 * (slot + this.#heads)]!);
   }
@@ -93,7 +95,7 @@ export class Lists {
   }
 }
 
-/** A longer copy of a column. */
+/** Returns a copy of a typed array, extended to `length`. */
 export function grown<Column extends Uint8Array | Int32Array | Uint32Array | Float64Array>(
   column: Column,
   length: number,

@@ -1,10 +1,8 @@
-/** The policies that look at order alone: LRU, FIFO, and no order at all. */
+/** The three baseline policies, which ignore frequency. */
 import { Lists } from './lists.ts';
 import { Policy, type PolicyContext } from './policy.ts';
 
-/**
- * Least recently used goes first. The yardstick, and right where what was asked comes again soon.
- */
+/** Evicts the least recently used entry. Suits workloads with strong temporal locality. */
 export class Lru<K> extends Policy<K> {
   readonly #order = new Lists(1);
 
@@ -29,7 +27,7 @@ export class Lru<K> extends Policy<K> {
   }
 }
 
-/** First in, first out: a hit costs nothing. */
+/** Evicts the oldest entry. A hit costs nothing. */
 export class Fifo<K> extends Policy<K> {
   readonly #order = new Lists(1);
 
@@ -52,7 +50,7 @@ export class Fifo<K> extends Policy<K> {
   }
 }
 
-/** Anyone goes. Never good, and never as bad as LRU in a loop larger than the cache. */
+/** Evicts a random entry. Mediocre in general, but beats LRU on a loop larger than the cache. */
 export class Random<K> extends Policy<K> {
   readonly #slots: number[] = [];
   readonly #places: number[] = [];

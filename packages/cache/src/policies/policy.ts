@@ -1,39 +1,40 @@
 /**
- * Who goes when there is no room: the one decision that makes one cache better than another.
+ * The interface of eviction policies.
  *
- * A policy knows entries by their *slot*, a small number that an entry keeps for its life, so that
- * its lists are columns of numbers and cost a few bytes an entry. The cache owns keys and values.
+ * A policy identifies an entry by its *slot*, a small integer that is fixed for the entry's
+ * lifetime. Its lists can therefore be typed arrays of a few bytes per entry. The cache owns keys
+ * and values.
  *
- * Rules:
- *  1. The cache calls `add` for each new entry, `hit` for each read or overwrite of one, and
- *     `remove` for each that goes, whatever the reason.
- *  2. `victim` is asked only when there are entries. It answers with one of them, and the cache
- *     removes that one before it asks again.
- *  3. Whatever a policy remembers of keys that have gone is bounded by the cache's capacity.
+ * Contract:
+ * 1. The cache calls `add` for each insert, `hit` for each read or overwrite, and `remove` for each
+ *    removal, whatever the cause.
+ * 2. `victim` is called only on a non-empty cache and returns one of its entries. The cache removes
+ *    that entry before it calls `victim` again.
+ * 3. A policy's history of evicted keys is bounded by the cache's capacity.
  */
 export abstract class Policy<K> {
   abstract add(slot: number, key: K): void;
   abstract hit(slot: number): void;
-  /** The entry that makes room for `incoming`. */
+  /** Chooses the entry to evict for `incoming`. */
   abstract victim(incoming: K): number;
-  /** @param evicted whether it went because {@link victim} said so */
+  /** @param evicted whether {@link victim} chose the entry */
   abstract remove(slot: number, key: K, evicted: boolean): void;
-  /** The victim's slot goes to a new entry. One step where that is cheaper than two. */
+  /** Reuses the victim's slot for a new entry. Override it if one step is cheaper than two. */
   replace(slot: number, victim: K, key: K): void {
     this.remove(slot, victim, true);
     this.add(slot, key);
   }
 }
 
-/** What a policy is told when it is made. */
+/** The constructor argument of a policy. */
 export interface PolicyContext {
   /**
-   * How many entries fit. With a bound on weight alone this is how many there are now, so read it
-   * when it matters and do not keep it.
+   * Capacity in entries. In a cache bounded only by weight it is the current size, so do not store
+   * it.
    */
   capacity(): number;
-  /** A hash of 32 bits of a key that was just looked for. */
+  /** The 32-bit hash of the key that was just looked up. */
   hashOf(key: unknown): number;
-  /** A number in [0, 1). */
+  /** Returns a number in [0, 1). */
   readonly random: () => number;
 }

@@ -1,7 +1,7 @@
 /**
- * S3-FIFO: three queues. Most keys are never asked for again, so a small queue takes the newcomers
- * and lets go of them quickly; who was asked for meanwhile moves on to the main queue, and so does
- * a key that comes back while the ghost queue still knows it.
+ * S3-FIFO: three FIFO queues. Most keys are requested only once, so new entries go into a small
+ * queue that evicts them quickly. Entries that were hit there move to the main queue, as do keys
+ * that return while they are in the ghost queue.
  *
  * Source: Yang and others, "FIFO Queues are All You Need for Cache Eviction", SOSP 2023.
  */

@@ -1,8 +1,8 @@
 /**
- * SIEVE: first in, first out, but whoever was asked for is passed over once.
+ * SIEVE: FIFO in which an entry that was hit is skipped once.
  *
- * A hand walks from the oldest entry to the newest. It takes the mark from each entry that has one,
- * and evicts the first that has none. Entries keep their places, so a hit writes one byte.
+ * A hand moves from the oldest entry to the newest, clears visited bits, and evicts the first
+ * unvisited entry. Entries never move, so a hit writes one byte.
  *
  * Source: Zhang and others, "SIEVE is Simpler than LRU", NSDI 2024.
  */
@@ -12,7 +12,7 @@ import { Policy } from './policy.ts';
 export class Sieve<K> extends Policy<K> {
   readonly #order = new Lists(1);
   #visited = new Uint8Array(64);
-  /** Where the hand goes on; -1 means from the oldest. */
+  /** The slot at which the next scan starts, or -1 for the oldest entry. */
   #hand = -1;
 
   add(slot: number): void {

@@ -1,19 +1,18 @@
 /**
- * Two connections to one life of one server, from the first command to the first trouble.
+ * The command connection and the invalidation connection to one run of one Redis server.
  *
- * Nothing is mended here: when either connection fails, both are ended, and whoever wants to go on
- * opens another session. So no command is repeated behind anybody's back, and no word of a change
- * can be missed without notice.
+ * They never reconnect. If either fails, both are closed and the tier opens a new pair. So no
+ * command is silently resent, and no invalidation is lost undetected.
  */
 import type { Clock } from '@ds/clock';
 
-/** The part of an `ioredis` client that its user hands over. */
+/** The part of an `ioredis` client that the user must supply. */
 export interface RedisClient {
   duplicate(...options: never[]): object;
   call(...command: never[]): unknown;
 }
 
-/** The part of an `ioredis` client that is used. */
+/** The part of an `ioredis` client that the tier calls. */
 export interface Connection {
   connect(): Promise<void>;
   disconnect(): void;
@@ -31,40 +30,40 @@ export interface Connection {
   eval(script: string, keys: number, ...args: (string | number)[]): Promise<unknown>;
 }
 
-export interface SessionOptions {
+export interface ConnectionPairOptions {
   readonly client: RedisClient;
   readonly prefix: string;
   readonly timeoutMs: number;
   readonly random: () => number;
   readonly clock: Clock;
-  /** A key that others have changed; undefined when it may be any. */
+  /** Called with a key that another process changed, or `undefined` if any key may have changed. */
   readonly onChange: (key: string | undefined) => void;
   readonly onLost: (error: Error) => void;
 }
 
 const INVALIDATIONS = '__redis__:invalidate';
 
-export class Session {
+export class ConnectionPair {
   readonly redis: Connection;
   readonly #listening: Connection;
-  readonly #options: SessionOptions;
-  /** Begins the names of all keys that this life of the server may know. */
+  readonly #options: ConnectionPairOptions;
+  /** Prefix of all keys for this server run and generation. */
   #names = '';
-  #life = '';
-  /** What the server's clock is ahead of the monotonic one here. */
+  #runId = '';
+  /** Offset of the server's clock from the local monotonic clock. */
   #aheadMs = 0;
   isEnded = false;
 
-  constructor(options: SessionOptions) {
+  constructor(options: ConnectionPairOptions) {
     const { client, timeoutMs } = options;
     const settings = {
       ...{ lazyConnect: true, keyPrefix: '', enableAutoPipelining: true },
-      // A server that has stopped answering does not say goodbye, either.
+      // Do not wait for an unresponsive server to acknowledge a disconnect.
       ...{ connectTimeout: timeoutMs, disconnectTimeout: 1 },
-      // What fails has failed: a command that is sent again could meet another server.
+      // Never retry: a resent command could reach a different server.
       ...{ retryStrategy: () => null, reconnectOnError: null, enableOfflineQueue: false },
       ...{ autoResendUnfulfilledCommands: false, autoResubscribe: false },
-      // Pushes on a connection of their own are understood by every version of the client.
+      // RESP2 with a separate invalidation connection works with every client version.
       protocol: 2,
     };
     const connection = (): Connection => client.duplicate(settings as never) as Connection;
@@ -80,7 +79,7 @@ export class Session {
     }
   }
 
-  /** Connects, and begins to listen. */
+  /** Connects and subscribes to invalidations. */
   async open(): Promise<void> {
     const { redis } = this;
     const listening = this.#listening;
@@ -88,12 +87,13 @@ export class Session {
     const [runId, other] = (
       await Promise.all([redis.info('server'), listening.info('server')])
     ).map((info) => /^run_id:(\w+)/m.exec(info)?.[1]);
-    if (runId === undefined || runId !== other) throw new Error('the server has no one run id');
-    listening.on('messageBuffer', (_channel, keys) => this.#told(keys));
+    if (runId === undefined || runId !== other)
+      throw new Error('the two connections do not report the same run_id');
+    listening.on('messageBuffer', (_channel, keys) => this.#onInvalidation(keys));
     const id = await listening.client('ID');
     await listening.subscribe(INVALIDATIONS);
     await redis.client('TRACKING', 'ON', 'REDIRECT', id, 'NOLOOP');
-    this.#life = runId.slice(0, 12);
+    this.#runId = runId.slice(0, 12);
     await this.#readGeneration();
     await this.ping();
   }
@@ -102,7 +102,7 @@ export class Session {
     return this.#names + key;
   }
 
-  /** Whether both connections answer; by the second, all that it was told before has arrived. */
+  /** Pings both connections. Once it resolves, all earlier invalidations have arrived. */
   async ping(): Promise<void> {
     const { clock } = this.#options;
     const sentMs = clock.monotonic();
@@ -114,14 +114,14 @@ export class Session {
     await Promise.all([time(), this.#listening.ping()]);
   }
 
-  /** What the server's clock shows, so that all processes agree when a value's time is up. */
+  /** Estimates the server's time, so that all processes agree on when a value expires. */
   now(): number {
     return this.#options.clock.monotonic() + this.#aheadMs;
   }
 
-  /** Nobody reads any more what is stored so far. It goes when its time is up. */
-  async forgetAll(): Promise<void> {
-    await this.redis.set(this.#generationName, this.#draw());
+  /** Starts a new generation of keys. Existing entries become unreachable and expire. */
+  async newGeneration(): Promise<void> {
+    await this.redis.set(this.#generationName, this.#randomId());
     await this.#readGeneration();
   }
 
@@ -141,19 +141,19 @@ export class Session {
     return `${this.#options.prefix}:generation`;
   }
 
-  #draw(): string {
+  #randomId(): string {
     return Math.floor(this.#options.random() * 2 ** 48).toString(36);
   }
 
   async #readGeneration(): Promise<void> {
-    // Drawn anew when it is gone: what belonged to that one never comes back.
-    await this.redis.set(this.#generationName, this.#draw(), 'NX');
+    // If the generation key is missing, pick a random one, so that old entries never reappear.
+    await this.redis.set(this.#generationName, this.#randomId(), 'NX');
     const generation = await this.redis.get(this.#generationName);
-    if (generation === null) throw new Error('the server forgets at once what it is told');
-    this.#names = `${this.#options.prefix}:${this.#life}.${generation}:`;
+    if (generation === null) throw new Error('the server evicted the generation key immediately');
+    this.#names = `${this.#options.prefix}:${this.#runId}.${generation}:`;
   }
 
-  #told(keys: unknown): void {
+  #onInvalidation(keys: unknown): void {
     const names = Array.isArray(keys) ? keys.map(String) : undefined;
     if (names === undefined || names.includes(this.#generationName)) {
       this.#options.onChange(undefined);

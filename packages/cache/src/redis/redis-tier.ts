@@ -1,20 +1,19 @@
 /**
- * Redis, or Valkey, as the store beneath a cache in memory.
+ * Redis or Valkey as the shared tier behind an in-memory cache.
  *
- * The server remembers which keys this process has read, and pushes word of each change (`CLIENT
- * TRACKING`). That takes two connections: one for commands, one that listens. Both are this tier's
- * own, made anew after any trouble, so that no command is sent twice and no answer meets the wrong
- * question.
+ * With `CLIENT TRACKING`, the server pushes an invalidation whenever a key that this process has
+ * read changes. The tier opens two connections, one for commands and one for invalidations. It
+ * replaces both after any error, so that no command is resent and no reply is mismatched.
  *
  * Invariants:
- *  - What was written before the server started is never read: keys carry the server's run id. A
- *    server that comes back with an older snapshot would otherwise serve what was deleted since.
- *  - Everything in the store has a time, so what nobody reads any more goes by itself.
- *  - Each entry holds its own key. An answer that belongs to another question is an error.
- *  - A deletion that did not reach the server is made up for before anything is read again.
+ * - Data written before the server's last start is never read, because keys include its run id.
+ *   Otherwise a server restored from an older snapshot would serve deleted values.
+ * - Every entry has a TTL, so unreachable entries expire.
+ * - Each entry embeds its key, so a reply to a different request is detected.
+ * - Deletions that the server missed are replayed before the next read.
  *
- * Sources: the Redis documentation, "Client-side caching"; Nishtala and others, "Scaling Memcache
- * at Facebook", NSDI 2013, for claims (there: leases).
+ * Sources: the Redis documentation, "Client-side caching"; for claims, the leases in Nishtala and
+ * others, "Scaling Memcache at Facebook", NSDI 2013.
  */
 
 import { type Clock, systemClock, type Timer } from '@ds/clock';
@@ -28,31 +27,33 @@ import {
   type Validator,
   validator,
 } from '@ds/internal';
-import { tierAway } from '../diagnostics.ts';
+import { tierUnavailable } from '../diagnostics.ts';
 import { CacheError } from '../errors.ts';
 import { type Instant, instant, Lease } from '../lease.ts';
-import { type RedisClient, Session } from './connection-pair.ts';
+import { ConnectionPair, type RedisClient } from './connection-pair.ts';
 import type { Found, Taken, Tier } from './tier.ts';
 
 export interface RedisTierOptions {
-  /** A client of `ioredis`. Only its settings are used: the tier opens connections of its own. */
+  /** An `ioredis` client. Only its settings are used, since the tier opens its own connections. */
   readonly redis: RedisClient;
-  /** Begins every key in Redis. Caches with other contents need another one. @default 'cache' */
+  /** Prefix of all Redis keys. Unrelated caches need different prefixes. @default 'cache' */
   readonly prefix?: string;
-  /** How long memory may answer without word from the server. @default 5_000 */
+  /** How long memory may serve values without contact with the server. @default 5_000 */
   readonly maxStaleMs?: number;
-  /** A server that is silent for this long is away. @default 1_000 */
+  /** A server that does not respond for this long is marked unavailable. @default 1_000 */
   readonly timeoutMs?: number;
-  /** How long others wait for a process that has died while it loaded. @default 5_000 */
+  /**
+   * TTL of a load claim: how long other processes wait for a loader that crashed. @default 5_000
+   */
   readonly claimMs?: number;
   /** @default systemClock */
   readonly clock?: Clock;
-  /** A number in [0, 1). @default Math.random */
+  /** Returns a number in [0, 1). @default Math.random */
   readonly random?: () => number;
 }
 
 const REDIS: Validator<RedisClient> = validator(
-  'a client of ioredis, and not of a cluster',
+  'a client of ioredis for a single server, not a cluster',
   (value) => {
     const client = value as { duplicate?: unknown; call?: unknown; isCluster?: unknown } | null;
     const isClient = typeof client?.duplicate === 'function' && typeof client.call === 'function';
@@ -70,17 +71,17 @@ const FIELDS: Fields<RedisTierOptions> = {
   random: validator('a function', (value) => typeof value === 'function'),
 };
 
-/** What was loaded begins so, and a claim so. */
+/** The first character of an entry distinguishes a value from a load claim. */
 const VALUE = '=';
 const CLAIM = '?';
 
-/** Stores a value in place of the claim, and reads it, so that its next change is told. */
+/** Replaces the claim with the value, then reads the key so that the server tracks it. */
 const FILL = `
 if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
 redis.call('SET', KEYS[1], ARGV[2], 'PX', ARGV[3])
 redis.call('GET', KEYS[1])
 return 1`;
-/** A load under way goes on. Any change ends the tracking of the key, so it is read anew. */
+/** Extends a claim. Any write ends the tracking of a key, so the script reads it again. */
 const RENEW = `
 if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
 redis.call('PEXPIRE', KEYS[1], ARGV[2])
@@ -90,22 +91,25 @@ const RELEASE = `
 if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
 return redis.call('DEL', KEYS[1])`;
 
-/** Deletions kept for a server that is away; with more, everything is deleted. */
-const MAX_OWED = 10_000;
+/**
+ * Maximum number of deletions buffered during an outage. Beyond it, the tier is cleared on
+ * reconnect.
+ */
+const MAX_MISSED_DELETIONS = 10_000;
 const MAX_RETRY_MS = 2_000;
 
 export class RedisTier implements Tier {
   readonly maxStaleMs: number;
   readonly #options: Required<RedisTierOptions>;
   #lease = new Lease();
-  #session: Session | undefined;
+  #session: ConnectionPair | undefined;
   #problem: Error | undefined;
   readonly #connected: Promise<void>;
   #listener: (key: string | undefined) => void = () => {};
-  #owed = new Set<string>();
-  #owesAll = false;
+  #missedDeletions = new Set<string>();
+  #missedClear = false;
   #claims = 0;
-  /** What this process is loading: the claim by its name in Redis, and when to renew it. */
+  /** This process's claims and their next renewal times, by Redis key. */
   readonly #loading = new Map<string, { readonly claim: string; renewAtMs: number }>();
   #retryMs = 0;
   #timer: Timer | undefined;
@@ -147,13 +151,14 @@ export class RedisTier implements Tier {
         if (entry?.startsWith(CLAIM)) return { type: 'busy' };
         const found = entry === null ? undefined : foundIn(entry, key, session, lease);
         if (found !== undefined) return { type: 'value', ...found };
-        // One whose time is up, by this clock, is about to go.
+        // The entry has expired by the local estimate of server time, but Redis has not removed it
+        // yet.
         if (entry !== null) await redis.del(name);
         this.#claims += 1;
         const claim = `${CLAIM}${this.#claims}.${Math.floor(random() * 2 ** 48)}`;
         const [set] = await Promise.all([
           redis.set(name, claim, 'PX', Math.ceil(claimMs), 'NX'),
-          // So that a deletion during the load is told: callers who come after it must not join.
+          // Track the key, so that a deletion during the load stops later callers from joining it.
           redis.get(name),
         ]);
         if (set === 'OK') {
@@ -185,17 +190,17 @@ export class RedisTier implements Tier {
     try {
       await this.#use((session) => session.redis.del(session.nameOf(key)));
     } catch (error) {
-      if (this.#owed.size < MAX_OWED) this.#owed.add(key);
-      else this.#owesAll = true;
+      if (this.#missedDeletions.size < MAX_MISSED_DELETIONS) this.#missedDeletions.add(key);
+      else this.#missedClear = true;
       throw error;
     }
   }
 
   async clear(): Promise<void> {
     try {
-      await this.#use((session) => session.forgetAll());
+      await this.#use((session) => session.newGeneration());
     } catch (error) {
-      this.#owesAll = true;
+      this.#missedClear = true;
       throw error;
     }
   }
@@ -208,23 +213,24 @@ export class RedisTier implements Tier {
     this.#lease.end();
   }
 
-  async #use<T>(work: (session: Session) => Promise<T>): Promise<T> {
-    // Only the first connection is waited for.
+  async #use<T>(work: (session: ConnectionPair) => Promise<T>): Promise<T> {
+    // Wait only for the initial connection. During a reconnect, fail fast.
     if (this.#session === undefined && this.#problem === undefined) await this.#connected;
     const session = this.#session;
-    if (session === undefined) throw away(this.#problem ?? new Error('it was closed'));
+    if (session === undefined)
+      throw unavailableError(this.#problem ?? new Error('the tier is closed'));
     try {
       return await work(session);
     } catch (error) {
-      throw away(error);
+      throw unavailableError(error);
     }
   }
 
   async #open(): Promise<void> {
     const { redis: client, prefix, timeoutMs, random, clock } = this.#options;
-    let session: Session;
+    let session: ConnectionPair;
     try {
-      session = new Session({
+      session = new ConnectionPair({
         ...{ client, prefix, timeoutMs, random, clock },
         onChange: (key) => this.#listener(key),
         onLost: (error) => this.#lost(error),
@@ -239,8 +245,9 @@ export class RedisTier implements Tier {
     try {
       const openedAt = instant(clock);
       await session.open();
-      // More may come while these are made up for.
-      while (this.#owesAll || this.#owed.size > 0) await this.#makeUp(session);
+      // More deletions may be buffered during the replay.
+      while (this.#missedClear || this.#missedDeletions.size > 0)
+        await this.#replayDeletions(session);
       if (this.#closed) session.end();
       if (!session.isEnded) this.#begin(session, openedAt);
     } catch (error) {
@@ -254,45 +261,45 @@ export class RedisTier implements Tier {
     return this.#options.clock.monotonic() + this.#options.claimMs / 3;
   }
 
-  /** The claims of loads that take long. */
-  #renewClaims({ redis }: Session): void {
+  /** Renews the claims of long-running loads. */
+  #renewClaims({ redis }: ConnectionPair): void {
     const { clock, claimMs } = this.#options;
     for (const [name, load] of this.#loading) {
       if (clock.monotonic() < load.renewAtMs) continue;
       load.renewAtMs = this.#renewalMs();
-      // When the connection fails, `ping` tells.
+      // The heartbeat detects a failed connection.
       redis.eval(RENEW, 1, name, load.claim, Math.ceil(claimMs)).catch(() => {});
     }
   }
 
-  #begin(session: Session, openedAt: Instant): void {
-    // Claims of an earlier life run out by themselves.
+  #begin(session: ConnectionPair, openedAt: Instant): void {
+    // Claims made on the previous connection expire through their TTL.
     this.#loading.clear();
     this.#lease.end();
     this.#lease = new Lease();
     this.#lease.extend(openedAt, this.maxStaleMs);
-    // What was loaded while the server was away may be older than what others have stored.
+    // Clear memory: values loaded during the outage may be older than those in Redis.
     if (this.#problem !== undefined) this.#listener(undefined);
     this.#session = session;
     this.#problem = undefined;
     this.#retryMs = 0;
-    this.#beat(session);
+    this.#heartbeat(session);
   }
 
-  /** Deletes what could not be deleted while the server was away. */
-  async #makeUp(session: Session): Promise<void> {
-    if (this.#owesAll) {
-      await session.forgetAll();
-      this.#owesAll = false;
-      this.#owed.clear();
+  /** Replays the deletions that the server missed while it was unavailable. */
+  async #replayDeletions(session: ConnectionPair): Promise<void> {
+    if (this.#missedClear) {
+      await session.newGeneration();
+      this.#missedClear = false;
+      this.#missedDeletions.clear();
     }
-    const owed = [...this.#owed];
+    const owed = [...this.#missedDeletions];
     if (owed.length > 0) await session.redis.del(...owed.map((key) => session.nameOf(key)));
-    for (const key of owed) this.#owed.delete(key);
+    for (const key of owed) this.#missedDeletions.delete(key);
   }
 
-  /** Asks for a sign of life a few times in each `timeoutMs`. */
-  #beat(session: Session): void {
+  /** Pings the server several times per `timeoutMs`, and extends the lease on each reply. */
+  #heartbeat(session: ConnectionPair): void {
     const { clock, timeoutMs, maxStaleMs } = this.#options;
     const lease = this.#lease;
     const sentAt = instant(clock);
@@ -307,7 +314,7 @@ export class RedisTier implements Tier {
     );
     const look = (): void => {
       if (session.isEnded) return;
-      if (isAnswered) this.#beat(session);
+      if (isAnswered) this.#heartbeat(session);
       else if (clock.monotonic() - sentAt.monotonicMs < timeoutMs) this.#after(timeoutMs / 4, look);
       else session.lose(new Error(`no answer within ${timeoutMs} ms`));
     };
@@ -318,29 +325,34 @@ export class RedisTier implements Tier {
     this.#timer = this.#options.clock.setTimer(delayMs, act);
   }
 
-  /** Begins anew, after a pause that grows. */
+  /** Marks the server unavailable, and reconnects with exponential backoff. */
   #lost(error: Error): void {
     if (this.#closed) return;
     this.#session = undefined;
     this.#problem = error;
-    if (tierAway.hasSubscribers) tierAway.publish({ error });
+    if (tierUnavailable.hasSubscribers) tierUnavailable.publish({ error });
     this.#timer?.cancel();
     this.#after(this.#retryMs * (0.5 + this.#options.random()), () => void this.#open());
     this.#retryMs = Math.min(MAX_RETRY_MS, 2 * this.#retryMs + 50);
   }
 }
 
-/** Each entry names its key, so that it cannot be taken for another's. */
+/** The header that embeds the key in an entry, to detect mismatched replies. */
 function headOf(key: string): string {
   return `:${key.length}:${key}`;
 }
 
-/** What an entry says: `=`, when its time is up by the server's clock, its key, and the value. */
-function foundIn(entry: string, key: string, session: Session, lease: Lease): Found | undefined {
+/** Parses an entry: `=`, the expiry time on the server's clock, the key header, and the value. */
+function foundIn(
+  entry: string,
+  key: string,
+  session: ConnectionPair,
+  lease: Lease,
+): Found | undefined {
   const head = headOf(key);
   const colon = entry.indexOf(':');
   if (!entry.startsWith(head, colon)) {
-    const error = new Error(`the server's answer for '${key}' is that of another question`);
+    const error = new Error(`the reply for '${key}' belongs to another request`);
     session.lose(error);
     throw error;
   }
@@ -354,7 +366,7 @@ function errorOf(thrown: unknown): Error {
   return thrown instanceof Error ? thrown : new Error(String(thrown));
 }
 
-function away(cause: unknown): CacheError {
-  const message = `Redis does not answer: ${errorOf(cause).message}`;
+function unavailableError(cause: unknown): CacheError {
+  const message = `Redis is unavailable: ${errorOf(cause).message}`;
   return new CacheError('CACHE_TIER_AWAY', message, { cause });
 }

@@ -1,12 +1,12 @@
 /**
- * What a cache in memory needs of a store that many processes share, such as Redis.
+ * The interface of a store shared by many processes, such as Redis, behind an in-memory cache.
  *
- * A value is loaded under a claim, which a deletion takes away. So of a load that began before a
- * deletion nothing is stored, and one process at a time loads a key.
+ * A value is loaded under a claim, which a deletion revokes. So one process at a time loads a key,
+ * and a load that started before a deletion is not stored.
  */
 import type { Lease } from '../lease.ts';
 
-/** A value of the store, and for how long it is still good. */
+/** A stored value and its remaining TTL. */
 export interface Found {
   readonly text: string;
   readonly remainingMs: number;
@@ -14,35 +14,37 @@ export interface Found {
 }
 
 /**
- * The lease covers what was taken, and what is filled after it: while it holds, every change of the
- * key is told, or is younger than the tier's `maxStaleMs`.
+ * The result of `take`. While its lease holds, every change to the key has either been reported or
+ * is more recent than `maxStaleMs`. The lease also covers a value filled under the claim.
  */
 export type Taken =
   | ({ readonly type: 'value' } & Found)
-  /** There is none: the caller is to load it, and to `fill` or `release`. */
+  /** A miss. The caller holds the claim, and must load the value and call `fill` or `release`. */
   | { readonly type: 'load'; readonly claim: string; readonly lease: Lease }
-  /** Somebody else is loading it. A change of the key tells when to look again. */
+  /** Another process holds the claim. Retry when the key changes. */
   | { readonly type: 'busy' };
 
 export interface Tier {
-  /** The value, if there is one. */
+  /** Returns the stored value, if any. */
   get(key: string): Promise<Found | undefined>;
   /**
-   * Rejects, as all of these, with `CACHE_TIER_AWAY` when the store does not answer. None of them
-   * waits for long.
+   * Returns the stored value, or tries to claim its load. Like all methods here, it rejects
+   * promptly with `CACHE_TIER_AWAY` if the store is unavailable.
    */
   take(key: string): Promise<Taken>;
-  /** Stores what was loaded, unless the claim is no longer good. Returns whether it did. */
+  /** Stores a loaded value if the claim is still valid. Returns whether it did. */
   fill(key: string, claim: string, text: string, ttlMs: number): Promise<boolean>;
-  /** Lets another load, since this one has failed. */
+  /** Releases the claim of a failed load. */
   release(key: string, claim: string): Promise<void>;
   delete(key: string): Promise<void>;
   clear(): Promise<void>;
-  /** How long memory may answer without word from the store. */
+  /** How long memory may serve values without contact with the store. */
   readonly maxStaleMs: number;
-  /** Calls `listener` with each key that others have changed, or with `undefined` for all. */
+  /**
+   * Calls `listener` with each key that another process changed, or with `undefined` for all keys.
+   */
   onChange(listener: (key: string | undefined) => void): void;
-  /** Why the store is away; undefined while it is there. */
+  /** Why the store is unavailable, or undefined while it is available. */
   readonly problem: Error | undefined;
   close(): void;
 }

@@ -1,12 +1,12 @@
 /**
- * A cache in memory, over a store that all processes share.
+ * A two-tier cache: memory in front of a store that all processes share.
  *
- * Memory answers first. It may do so for as long as the store tells of every change, and for the
- * store's `maxStaleMs` after it was last heard of. When the store is away, each process loads for
- * itself, and keeps values no longer than that either. When it is back, all of them are forgotten.
+ * Memory serves values while the store is pushing invalidations, and for `maxStaleMs` after the
+ * last contact. While the store is unavailable, each process loads values locally and caches them
+ * for at most `maxStaleMs`. Memory is cleared on reconnect.
  *
- * Invariant: no value is served for longer than `maxStaleMs` after it was deleted, by whomever, and
- * none at all by the process that has deleted it.
+ * Invariant: no process serves a value more than `maxStaleMs` after its deletion, and the deleting
+ * process stops serving it immediately.
  */
 
 import { type Clock, sleep, systemClock } from '@ds/clock';
@@ -37,23 +37,23 @@ export interface TieredCacheOptions<V>
     CacheOptions<string, V>,
     'maxEntries' | 'maxWeight' | 'weigh' | 'loadTimeoutMs' | 'policy' | 'clock' | 'random'
   > {
-  /** The store beneath, such as a `RedisTier`. The cache closes it. */
+  /** The shared tier, such as a `RedisTier`. Closing the cache closes it. */
   readonly tier: Tier;
-  /** How long a value is good. Everything in the store has a time. @default a day */
+  /** Time to live, in ms. Every stored value must have one. @default 86_400_000 (one day) */
   readonly ttlMs?: number;
 }
 
 export interface TieredFetchOptions {
-  /** Instead of the cache's `ttlMs`. */
+  /** Overrides the cache's `ttlMs`. */
   readonly ttlMs?: number | undefined;
-  /** Stops waiting. The load itself stops when nobody waits for it any more. */
+  /** Cancels this caller's wait. The load is aborted when its last caller cancels. */
   readonly signal?: AbortSignal | undefined;
 }
 
 export interface TieredCacheStatus extends CacheStatus {
-  /** Why the store is away; undefined while it is there. */
+  /** Why the store is unavailable, or undefined while it is available. */
   readonly problem: Error | undefined;
-  /** Loads by this process whose result went to nobody else, since the store was away. */
+  /** Loads whose result was not shared because the store was unavailable. */
   readonly loadsAlone: number;
 }
 
@@ -72,23 +72,23 @@ const FIELDS: Fields<TieredCacheOptions<never>> = {
   ttlMs: positive,
 };
 const FETCH_FIELDS: Fields<TieredFetchOptions> = { ttlMs: positive, signal: signalKind };
-/** Without tags: the store knows none. */
+/** The shared tier does not support tags. */
 const KEEP_FIELDS: Fields<Pick<TieredFetchOptions, 'ttlMs'>> = { ttlMs: number(0) };
 
 const DAY_MS = 86_400_000;
-/** Looks at a key that somebody else is loading, should word of it be lost. */
-const LOOK_AGAIN_MS = 200;
+/** Polling interval for a key that another process is loading, in case its invalidation is lost. */
+const POLL_MS = 200;
 
 export class TieredCache<V> implements Disposable {
   readonly #cache: Cache<string, Held>;
   readonly #tier: Tier;
   readonly #clock: Clock;
   readonly #ttlMs: number;
-  /** Reads of the store under way; without those whose keys have changed since. */
+  /** Store reads in flight. A read is removed when its key changes. */
   readonly #reads = new Map<string, Promise<Held | undefined>>();
-  /** Loads under way. Once its lease has run out, nobody may join a load. */
+  /** Loads in flight. A load cannot be joined after its lease expires. */
   readonly #finds = new Map<string, Find>();
-  /** Ends the waiting for a key that somebody else is loading. */
+  /** Wake-up callbacks for keys that another process is loading. */
   readonly #changes = new Map<string, () => void>();
   #loadsAlone = 0;
   #closed = false;
@@ -107,15 +107,16 @@ export class TieredCache<V> implements Disposable {
     tier.onChange((key) => this.#changed(key));
   }
 
-  /** What memory has and may serve now, without asking the store. */
+  /** Returns the value from memory if it is valid. Does not contact the store. */
   get(key: string): V | undefined {
     const held = this.#cache.get(key);
     return held?.lease.holds(this.#clock) ? (held.value as V) : undefined;
   }
 
   /**
-   * The value of `key`, from memory, from the store, or else from `load`, which one process at a
-   * time runs. The value is what JSON makes of it, and frozen, since callers share it.
+   * Returns the value of `key` from memory, from the store, or from `load`, which runs in one
+   * process at a time. The value is round-tripped through JSON, and frozen because callers share
+   * it.
    */
   async fetch(key: string, load: Loader<string, V>, options: TieredFetchOptions = {}): Promise<V> {
     argument('TieredCache.fetch: the key', key, text);
@@ -138,19 +139,19 @@ export class TieredCache<V> implements Disposable {
   }
 
   /**
-   * Deletes the key here and in the store, from which the other processes hear of it.
-   * @throws {CacheError} `CACHE_TIER_AWAY` when the store does not answer
+   * Deletes the key from memory and from the store, which notifies the other processes.
+   * @throws {CacheError} `CACHE_TIER_AWAY` if the store is unavailable
    */
   async delete(key: string): Promise<void> {
     argument('TieredCache.delete: the key', key, text);
     this.#checkOpen();
     this.#changed(key);
     await this.#tier.delete(key);
-    // What was taken from the store meanwhile.
+    // Drop any value that was read from the store during the deletion.
     this.#changed(key);
   }
 
-  /** As {@link delete}, for everything. */
+  /** Like {@link delete}, for all keys. */
   async clear(): Promise<void> {
     this.#checkOpen();
     this.#changed(undefined);
@@ -163,7 +164,7 @@ export class TieredCache<V> implements Disposable {
     return { ...this.#cache.status(), problem, loadsAlone: this.#loadsAlone };
   }
 
-  /** Closes the tier as well. Idempotent. */
+  /** Closes the cache and its tier. Idempotent. */
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
@@ -176,20 +177,21 @@ export class TieredCache<V> implements Disposable {
   }
 
   #checkOpen(): void {
-    if (this.#closed) throw new CacheError('CACHE_CLOSED', 'this cache was closed');
+    if (this.#closed) throw new CacheError('CACHE_CLOSED', 'the cache is closed');
   }
 
-  /** The store's value, which most misses of memory find: without what a load needs. */
+  /** Fast path for a memory miss: reads the store without the overhead of setting up a load. */
   async #read(key: string): Promise<Held | undefined> {
     const read = async (): Promise<Held | undefined> => {
       try {
-        const found = await this.#tier.get(key).catch(ifAway);
+        const found = await this.#tier.get(key).catch(ignoreUnavailable);
         const held = found && { value: frozen(found.text), lease: found.lease };
-        // What has changed meanwhile is for those alone who had asked before.
+        // The key changed during the read. Return the value to existing callers, but do not cache
+        // it.
         if (this.#reads.get(key) !== reading) return held;
         const ttlMs = found?.remainingMs ?? 0;
         if (ttlMs > 0) this.#cache.set(key, held!, { ttlMs });
-        // What memory has cannot be served any more. A load under way is another matter.
+        // Drop the invalid entry in memory. The check avoids invalidating a load in flight.
         else if (this.#cache.has(key)) this.#cache.delete(key);
         return held;
       } finally {
@@ -202,7 +204,7 @@ export class TieredCache<V> implements Disposable {
   }
 
   async #find(key: string, work: Work<V>): Promise<Held> {
-    const find = { lease: this.#unheard() };
+    const find = { lease: this.#maxStaleLease() };
     this.#finds.set(key, find);
     try {
       return await this.#takeOrLoad(key, work, find);
@@ -211,13 +213,13 @@ export class TieredCache<V> implements Disposable {
     }
   }
 
-  /** The value from the store, or loaded as the store says. */
+  /** Takes the value from the store, or claims the load and runs it. */
   async #takeOrLoad(key: string, work: Work<V>, find: Find): Promise<Held> {
     const { context } = work;
     for (;;) {
       context.signal.throwIfAborted();
-      find.lease = this.#unheard();
-      const taken = await this.#tier.take(key).catch(ifAway);
+      find.lease = this.#maxStaleLease();
+      const taken = await this.#tier.take(key).catch(ignoreUnavailable);
       if (taken === undefined) return this.#loadAlone(key, work, find);
       if (taken.type === 'load') {
         find.lease = taken.lease;
@@ -231,8 +233,8 @@ export class TieredCache<V> implements Disposable {
     }
   }
 
-  /** For what may become old from now on without a word from the store. */
-  #unheard(): Lease {
+  /** A lease of `maxStaleMs`, for a value whose invalidation this process may not receive. */
+  #maxStaleLease(): Lease {
     const lease = new Lease();
     lease.extend(instant(this.#clock), this.#tier.maxStaleMs);
     return lease;
@@ -245,7 +247,7 @@ export class TieredCache<V> implements Disposable {
     find: Find,
   ): Promise<Held> {
     const { signal } = work.context;
-    // Should this be lost, the claim runs out by itself.
+    // If the release is lost, the claim expires.
     const release = (): void => void this.#tier.release(key, claim).catch(() => {});
     let loaded: Loaded;
     onAbort(signal, release);
@@ -262,8 +264,9 @@ export class TieredCache<V> implements Disposable {
       written === undefined || ttlMs === 0
         ? this.#tier.release(key, claim)
         : this.#tier.fill(key, claim, written, ttlMs);
-    if (!(await stored.catch(ifAway))) {
-      // What was deleted meanwhile is for those alone who had asked before.
+    if (!(await stored.catch(ignoreUnavailable))) {
+      // The value was not stored, for example after a deletion. Only existing callers may receive
+      // it.
       find.lease = new Lease();
       work.context.keep({ ttlMs: 0 });
     }
@@ -271,7 +274,7 @@ export class TieredCache<V> implements Disposable {
   }
 
   async #loadAlone(key: string, work: Work<V>, find: Find): Promise<Held> {
-    const lease = this.#unheard();
+    const lease = this.#maxStaleLease();
     find.lease = lease;
     this.#loadsAlone += 1;
     const { value } = await this.#load(key, work);
@@ -314,7 +317,7 @@ export class TieredCache<V> implements Disposable {
     const end = (): void => change.abort();
     this.#changes.set(key, end);
     onAbort(signal, end);
-    await sleep(this.#clock, LOOK_AGAIN_MS, change.signal).catch(() => {});
+    await sleep(this.#clock, POLL_MS, change.signal).catch(() => {});
     offAbort(signal, end);
     if (this.#changes.get(key) === end) this.#changes.delete(key);
   }
@@ -331,9 +334,9 @@ interface Work<V> {
 }
 
 interface Loaded {
-  /** As everybody gets it. */
+  /** The value that callers receive. */
   readonly value: unknown;
-  /** As the store keeps it; absent when the loader has found nothing. */
+  /** The serialized value, or undefined if the loader found nothing. */
   readonly text: string | undefined;
   readonly ttlMs: number;
 }
@@ -344,7 +347,7 @@ function frozen(written: string): unknown {
   return parsed;
 }
 
-function ifAway(error: unknown): undefined {
+function ignoreUnavailable(error: unknown): undefined {
   if (error instanceof CacheError && error.code === 'CACHE_TIER_AWAY') return undefined;
   throw error;
 }

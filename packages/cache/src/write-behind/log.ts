@@ -1,17 +1,18 @@
 /**
- * The changes of a queue in a key-value store, so that a crash loses none that was acknowledged.
+ * Write-ahead log of a write-behind queue, in a key-value store. It preserves acknowledged changes
+ * across a crash.
  *
- * Each change is one record; docs/format.md draws it. A record goes when its change was written, or
- * when a later change of the same key has taken its place.
+ * Each change is one record (see docs/format.md). A record is deleted once its change is written or
+ * superseded by a later change to the same key.
  *
- * Why no older value comes back after a crash: batches reach the disk in the order in which they
- * were written. So a record that has gone for good took all earlier records of its key along.
+ * A crash cannot resurrect an older value, because the store persists batches in order: if the
+ * deletion of a record is durable, so are the deletions of all earlier records of its key.
  */
 import { deepCopy } from '@ds/internal';
 import { CacheError } from '../errors.ts';
 import type { Queued } from './queue.ts';
 
-/** The part of a `KeyValueStore` of `@ds/storage` that is needed. */
+/** The subset of `KeyValueStore` from `@ds/storage` that the log uses. */
 export interface ChangeStore {
   range(bounds: { readonly prefix: Uint8Array }): Iterable<{
     readonly key: Uint8Array;
@@ -26,10 +27,10 @@ export interface ChangeStore {
   ): Promise<void>;
 }
 
-/** "wb", and the version. */
+/** The magic bytes "wb" and the format version. */
 const HEADER = Uint8Array.of(0x77, 0x62, 1);
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
-/** The names under which each store has an open log; two logs would overwrite each other. */
+/** Names of the open logs in each store. Two logs with one name would overwrite each other. */
 const open = new WeakMap<ChangeStore, Set<string>>();
 const ID_BYTES = 8;
 const MOST_NAME_BYTES = 255;
@@ -38,7 +39,7 @@ export class ChangeLog<K, V> {
   readonly #store: ChangeStore;
   readonly #name: string;
   readonly #prefix: Uint8Array;
-  /** Records that are not needed any more; they go in one batch, in order. */
+  /** Ids of obsolete records, in order. They are deleted in one batch. */
   #outdated: number[] = [];
 
   constructor(store: ChangeStore, name: string) {
@@ -52,21 +53,21 @@ export class ChangeLog<K, V> {
     open.set(store, names.add(name));
     this.#store = store;
     this.#name = name;
-    // With its length in front, no name's prefix begins another's.
+    // The length byte ensures that no log's prefix is a prefix of another's.
     this.#prefix = Uint8Array.of(text.length, ...text);
   }
 
-  /** Lets the next one have the name. */
+  /** Releases the name. */
   close(): void {
     open.get(this.#store)?.delete(this.#name);
   }
 
-  /** What was acknowledged and is not known to be written, in order. */
+  /** Yields, in order, the acknowledged changes that may not have been written. */
   *read(): Generator<Queued<K, V>, void, undefined> {
     for (const { key, value } of this.#store.range({ prefix: this.#prefix })) {
       const id = new DataView(key.buffer, key.byteOffset + this.#prefix.length).getBigUint64(0);
       if (!HEADER.every((byte, index) => value[index] === byte)) {
-        const message = `record ${id} of the queue '${this.#name}' is none that this version reads`;
+        const message = `record ${id} of the queue '${this.#name}' has an unknown format: open it with the version that wrote it`;
         throw new CacheError('CACHE_FORMAT', message);
       }
       const [changed, now] = JSON.parse(decoder.decode(value.subarray(HEADER.length)));
@@ -74,7 +75,7 @@ export class ChangeLog<K, V> {
     }
   }
 
-  /** Resolves when the change would survive a power cut. */
+  /** Resolves when the change is durable. */
   append({ id, key, value }: Queued<K, V>): Promise<void> {
     const change = value === undefined ? [key] : [key, value];
     const text = new TextEncoder().encode(JSON.stringify(change));
@@ -86,14 +87,14 @@ export class ChangeLog<K, V> {
     });
   }
 
-  /** The changes' records are not needed any more. */
+  /** Marks the records of these changes as obsolete. */
   outdate(changes: Iterable<Queued<K, V>>): void {
     for (const { id } of changes) this.#outdated.push(id);
   }
 
   /**
-   * Removes outdated records, one call at a time. Not durable: a record that comes back after a
-   * crash is only written once more.
+   * Deletes obsolete records. Calls must not overlap. The deletion need not be durable: a record
+   * that reappears after a crash only causes a duplicate write.
    */
   async clean(): Promise<void> {
     const ids = this.#outdated;

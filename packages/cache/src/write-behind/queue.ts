@@ -1,28 +1,28 @@
 /**
- * Changes on their way to a database: what is written next, and what need not be written any more.
+ * Coalescing queue of changes that are waiting to be written to a database.
  *
  * Invariants:
- *  - Of several changes of a key only the latest is written, unless an earlier one is already under
- *    way; then the later one is written after it. So a key's changes arrive in their order.
- *  - A change leaves the queue only when it was written, or when a later one has taken its place.
+ * - Only the latest change to a key is written. If an earlier one is in flight, the later one
+ *   follows it, so changes to a key arrive in order.
+ * - A change leaves the queue only when it is written or superseded.
  *
- * Pure: no timers and no promises. Cost: O(1) a change.
+ * Pure, with no timers or promises. Cost: O(1) per change.
  */
 
-/** A new value for a key; without a value the key was deleted. */
+/** A new value for a key. `undefined` means that the key was deleted. */
 export interface Change<K, V> {
   readonly key: K;
   readonly value: V | undefined;
 }
 
-/** A change and its number: later changes have higher ones. */
+/** A change with its sequence number. */
 export interface Queued<K, V> extends Change<K, V> {
   readonly id: number;
-  /** `value` as it was when it was set: this goes to the database. */
+  /** A copy of `value` taken at `set`, which the database receives. */
   readonly written: V | undefined;
 }
 
-/** For whoever is not to see numbers. */
+/** Strips the internal fields from a change. */
 export function plainChange<K, V>({ key, written }: Queued<K, V>): Change<K, V> {
   return { key, value: written };
 }
@@ -31,7 +31,7 @@ export class WriteQueue<K, V> {
   readonly #waiting = new Map<K, Queued<K, V>>();
   readonly #writing = new Map<K, Queued<K, V>>();
 
-  /** How many changes are not written yet. */
+  /** Number of unwritten changes. */
   get size(): number {
     return this.#waiting.size + this.#writing.size;
   }
@@ -40,19 +40,19 @@ export class WriteQueue<K, V> {
     return this.#waiting.size;
   }
 
-  /** The latest change of `key` that is not written yet. */
+  /** The latest unwritten change to `key`. */
   latest(key: K): Queued<K, V> | undefined {
     return this.#waiting.get(key) ?? this.#writing.get(key);
   }
 
-  /** Takes a change in; returns the one whose place it takes. */
+  /** Enqueues a change, and returns the change that it supersedes. */
   add(change: Queued<K, V>): Queued<K, V> | undefined {
     const replaced = this.#waiting.get(change.key);
     this.#waiting.set(change.key, change);
     return replaced;
   }
 
-  /** Begins to write: up to `most` changes, those that have waited longest. One batch at a time. */
+  /** Starts a batch of up to `most` of the oldest changes. Only one batch may be in flight. */
   begin(most: number): readonly Queued<K, V>[] {
     for (const [key, change] of this.#waiting) {
       if (this.#writing.size >= most) break;
@@ -62,14 +62,14 @@ export class WriteQueue<K, V> {
     return [...this.#writing.values()];
   }
 
-  /** The batch is written. */
+  /** Completes the batch in flight. */
   succeed(): void {
     this.#writing.clear();
   }
 
   /**
-   * The batch, or a part of it, is not written. It waits again, behind the others, so that a change
-   * that always fails does not hold them up. Returns those that later ones have replaced meanwhile.
+   * Requeues the failed batch at the tail, so that a change that always fails does not block
+   * others. Returns the changes that were superseded meanwhile.
    */
   fail(): readonly Queued<K, V>[] {
     const replaced: Queued<K, V>[] = [];
@@ -81,7 +81,7 @@ export class WriteQueue<K, V> {
     return replaced;
   }
 
-  /** Whether all changes up to this number are written or replaced. */
+  /** Whether all changes up to `id` are written or superseded. */
   isWrittenUpTo(id: number): boolean {
     for (const change of this) if (change.id <= id) return false;
     return true;

@@ -1,11 +1,11 @@
 /**
- * One seeded run of caches that tell one another what they delete, through lost, doubled and late
- * messages, partitions and pauses. When all is calm, and each has been heard again, nobody serves
- * what was deleted.
+ * One seeded run of caches on an invalidation bus, with lost, duplicated and delayed messages,
+ * partitions and pauses. After the faults end and heartbeats arrive, no node serves a deleted
+ * value.
  */
 import { sleep } from '@ds/clock';
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, World } from '@ds/sim';
-import { BroadcastDeletions, type BroadcastDeletionsOptions } from '../../src/cluster.ts';
+import { InvalidationBus, type InvalidationBusOptions } from '../../src/cluster.ts';
 import { Cache } from '../../src/index.ts';
 
 const NODES = ['a', 'b', 'c'];
@@ -13,7 +13,7 @@ const KEYS = ['k1', 'k2', 'k3'];
 const CHAOS_MS = 3_000;
 const REPEAT_MS = 100;
 
-type Create = (options: BroadcastDeletionsOptions<number>) => BroadcastDeletions<number>;
+type Create = (options: InvalidationBusOptions<number>) => InvalidationBus<number>;
 
 export interface BroadcastRun {
   readonly deletions: number;
@@ -23,13 +23,13 @@ export interface BroadcastRun {
 
 interface Member {
   readonly cache: Cache<string, number>;
-  readonly shared: BroadcastDeletions<number>;
+  readonly shared: InvalidationBus<number>;
   stop(): void;
 }
 
 export async function runBroadcast(
   seed: number,
-  create: Create = (options) => new BroadcastDeletions(options),
+  create: Create = (options) => new InvalidationBus(options),
 ): Promise<BroadcastRun> {
   const faults = drawFaults(seededRandom(seed, 'faults'));
   const world = new World({ seed, network: faults.network });
@@ -37,7 +37,7 @@ export async function runBroadcast(
   let version = 0;
   const open = ({ transport, clock, random }: NodeEnvironment): Member => {
     const cache = new Cache<string, number>({ maxEntries: 10, clock, random });
-    const shared = create({ cache, transport, clock, random, repeatMs: REPEAT_MS });
+    const shared = create({ cache, transport, clock, random, heartbeatIntervalMs: REPEAT_MS });
     let isOpen = true;
     const work = async (): Promise<void> => {
       while (isOpen && world.now < CHAOS_MS) {
@@ -64,7 +64,7 @@ export async function runBroadcast(
     return { cache, shared, stop };
   };
   for (const id of NODES) world.addNode(id, open);
-  // What a node deletes just before it dies nobody else may ever hear of.
+  // No crashes: a deletion just before a crash may never reach the other nodes.
   const never = Number.POSITIVE_INFINITY;
   const storm = chaos(world, { ...faults.chaos, crashEveryMs: never, blackoutEveryMs: never });
   try {
@@ -77,7 +77,7 @@ export async function runBroadcast(
       for (const [key, value] of cache.entries()) {
         if (value === written.get(key) || !written.has(key)) continue;
         const what = `${key} is ${value}, and was deleted for ${written.get(key)}`;
-        throw world.violated('once all are heard, nothing deleted is served', what, NODES[i]);
+        throw world.violated('no deleted value is served after heartbeats resume', what, NODES[i]);
       }
     }
     const sum = (count: (member: Member) => number): number => {

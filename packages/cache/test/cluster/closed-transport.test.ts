@@ -1,13 +1,13 @@
-/** Whoever closes the transport first, and forgets the cache, has a program that ends all the same. */
+/** A program that closes its transport but not its cache must still exit. */
 import { ManualClock } from '@ds/clock/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it } from 'vitest';
-import { BroadcastDeletions, ClusterCache } from '../../src/cluster.ts';
+import { ClusterCache, InvalidationBus } from '../../src/cluster.ts';
 import { Cache } from '../../src/index.ts';
 
 const clock = new ManualClock();
 
-it('a deletion is refused at once, and no timer is left', async () => {
+it('a deletion rejects immediately and leaves no timer', async () => {
   const transport = new MemoryNetwork({ clock }).join('a');
   const cache = new ClusterCache({ transport, clock, view: () => undefined, maxEntries: 10 });
   const asked = cache.delete('key');
@@ -23,10 +23,10 @@ it('a deletion is refused at once, and no timer is left', async () => {
   expect(clock.nextDeadline).toBe(Number.POSITIVE_INFINITY);
 });
 
-it('whoever broadcasts deletions stops repeating them', async () => {
+it('an invalidation bus stops its heartbeat', async () => {
   const transport = new MemoryNetwork({ clock }).join('a');
   const users = new Cache<string, number>({ maxEntries: 10, clock });
-  new BroadcastDeletions({ cache: users, transport, clock }).delete('key');
+  new InvalidationBus({ cache: users, transport, clock }).delete('key');
   await transport.close();
   await clock.run(1_000);
   expect(clock.nextDeadline).toBe(Number.POSITIVE_INFINITY);

@@ -16,15 +16,15 @@ const never = (): never => {
   throw new Error('this was not to be loaded');
 };
 
-describe('a cache on many nodes', () => {
-  it('loads a value once, and then each node that uses it has it in memory', async () => {
+describe('a cluster cache', () => {
+  it('loads a value once, and caches it on each node that uses it', async () => {
     const cluster = await settled();
     await cluster.done(cluster.cache('b').fetch('key', () => 'value'));
     expect(await cluster.done(cluster.cache('c').fetch('key', never))).toBe('value');
     for (const node of ['a', 'b', 'c']) expect(cluster.cache(node).get('key')).toBe('value');
   });
 
-  it('has a deleted key nowhere when the deletion has returned', async () => {
+  it('serves a deleted key on no node once the deletion resolves', async () => {
     const cluster = await settled();
     for (const node of ['a', 'b', 'c']) {
       await cluster.done(cluster.cache(node).fetch('key', () => 'old'));
@@ -33,7 +33,7 @@ describe('a cache on many nodes', () => {
     for (const node of ['a', 'b', 'c']) expect(cluster.cache(node).get('key')).toBeUndefined();
   });
 
-  it('gives a new value to all nodes that had the old one, and to no other', async () => {
+  it('pushes an update to the previous sharers only', async () => {
     const cluster = await settled();
     await cluster.done(cluster.cache('b').fetch('key', () => 'old'));
     await cluster.done(cluster.cache('a').update('key', () => 'new'));
@@ -44,7 +44,7 @@ describe('a cache on many nodes', () => {
     expect(cluster.cache('b').status()).toMatchObject({ loads: 1 });
   });
 
-  it('goes on serving a new value that it has when it is offered', async () => {
+  it('keeps serving a new value that it already has when the offer arrives', async () => {
     const cluster = await settled();
     const [a, b] = [cluster.cache<string>('a'), cluster.cache<string>('b')];
     await cluster.done(b.fetch('key', () => 'old'));
@@ -65,7 +65,7 @@ describe('a cache on many nodes', () => {
     }
   });
 
-  it('has a new value under the tags that came with it', async () => {
+  it('stores an updated value with its new tags', async () => {
     const cluster = await settled();
     const [a, b] = [cluster.cache<string>('a'), cluster.cache<string>('b')];
     await cluster.done(b.fetch('key', () => 'old'));
@@ -76,7 +76,7 @@ describe('a cache on many nodes', () => {
     expect([a.get('key'), b.get('key')]).toEqual([undefined, undefined]);
   });
 
-  it('has a value under the tags of all who fetch it, on all nodes', async () => {
+  it('gives a value the tags of all its callers, on all nodes', async () => {
     const cluster = await settled();
     const [a, b, c] = ['a', 'b', 'c'].map((node) => cluster.cache<number>(node));
     await cluster.done(b!.fetch('k', () => 1, { tags: ['one'] }));
@@ -86,7 +86,7 @@ describe('a cache on many nodes', () => {
     expect([a, b, c].map((cache) => cache!.get('k'))).toEqual([undefined, undefined, undefined]);
   });
 
-  it('has a value under the tags of its loader as well, and loads it once', async () => {
+  it("adds the loader's tags without loading again", async () => {
     const cluster = await settled();
     for (const tag of ['caller', 'first', 'second']) {
       for (const node of ['a', 'b']) {
@@ -106,14 +106,14 @@ describe('a cache on many nodes', () => {
     }
   });
 
-  it('says which value is none that other nodes could get', async () => {
+  it('names a value that cannot be sent to other nodes', async () => {
     const cluster = await settled();
     const row = { id: 7, since: new Date(0) };
     const fetched = cluster.cache('a').fetch('user:7', () => row);
     await expect(cluster.done(fetched)).rejects.toThrow(/loaded for "user:7" .*since.* Date/);
   });
 
-  it('counts no load where a new value is offered that nobody keeps', async () => {
+  it('counts no load for the offer of an uncached value', async () => {
     const cluster = await settled();
     await cluster.done(cluster.cache('b').fetch('key', () => 'old'));
     const failures: unknown[] = [];
@@ -125,7 +125,7 @@ describe('a cache on many nodes', () => {
     expect([cluster.cache('b').status().loads, failures]).toEqual([1, []]);
   });
 
-  it('deletes by tag, by prefix and altogether', async () => {
+  it('deletes by tag, by prefix and completely', async () => {
     const cluster = await settled();
     const [a, b, c] = ['a', 'b', 'c'].map((node) => cluster.cache<string>(node));
     const held = (): string[] => ['user:1', 'user:2', 'page'].filter((key) => b!.get(key));
@@ -145,7 +145,7 @@ describe('a cache on many nodes', () => {
     expect(held()).toEqual([]);
   });
 
-  it('waits with a deletion for a node that is cut off until that node serves nothing', async () => {
+  it('delays a deletion until the lease of a partitioned node has expired', async () => {
     const cluster = await settled();
     await cluster.done(cluster.cache('b').fetch('key', () => 'old'));
     cluster.world.partition([['a', 'c'], ['b']]);
@@ -156,7 +156,7 @@ describe('a cache on many nodes', () => {
   });
 
   // facebook/mcrouter#202
-  it('serves nothing from before on a node that comes back after its keys had moved', async () => {
+  it('serves no stale value on a node that returns after its keys moved', async () => {
     const cluster = await settled();
     const { view, world } = cluster;
     await cluster.done(cluster.cache('a').fetch('key', () => 'old'));
@@ -171,7 +171,7 @@ describe('a cache on many nodes', () => {
     expect(await cluster.done(cluster.cache('a').fetch('key', () => 'new'))).toBe('new');
   });
 
-  it('begins anew on an owner that may have missed a view with another owner', async () => {
+  it('restarts ownership on a node that may have missed a view', async () => {
     const cluster = await settled();
     const { view, views, world } = cluster;
     const second = { ...view, epoch: 2, ownerOf: () => ({ node: 'b' }) };
@@ -187,7 +187,7 @@ describe('a cache on many nodes', () => {
     expect(cluster.cache('c').get('key')).toBeUndefined();
   });
 
-  it('keeps what an owner has when other keys move', async () => {
+  it("keeps an owner's entries when other keys move", async () => {
     const cluster = await settled();
     await cluster.done(cluster.cache('b').fetch('key', () => 'value'));
     cluster.view = { ...cluster.view, epoch: 2 };
@@ -196,7 +196,7 @@ describe('a cache on many nodes', () => {
   });
 
   // ben-manes/caffeine#193
-  it('does not keep what was loaded before a deletion, and gives it only to who had asked', async () => {
+  it('returns a load from before a deletion only to earlier callers, and does not cache it', async () => {
     const cluster = await settled();
     let finish: (value: string) => void = () => {};
     const slow = cluster.cache<string>('b').fetch('key', () => {
@@ -214,7 +214,7 @@ describe('a cache on many nodes', () => {
   });
 
   // jaredwray/cacheable#137
-  it('lets no caller change what others get', async () => {
+  it('prevents callers from mutating shared values', async () => {
     const cluster = await settled();
     const row = { name: 'Ada', photo: Uint8Array.of(1, 2) };
     const first = await cluster.done(cluster.cache<typeof row>('b').fetch('row', () => row));
@@ -229,11 +229,11 @@ describe('a cache on many nodes', () => {
     expect(() => list.push('y')).toThrow(TypeError);
   });
 
-  it('lets nobody who comes after a deletion join a load from before', async () => {
+  it('does not let a caller join a load from before a deletion', async () => {
     expect(await lateCaller()).toBeUndefined();
   });
 
-  it('loads, and keeps nothing, while the owner cannot be asked', async () => {
+  it('loads without caching while the owner is unreachable', async () => {
     const cluster = await settled();
     cluster.world.crash('a');
     let loads = 0;
@@ -250,7 +250,7 @@ describe('a cache on many nodes', () => {
     });
   });
 
-  it('needs no load to learn that what it had before it was cut off is still right', async () => {
+  it('revalidates its copy after a partition without loading', async () => {
     const cluster = await settled();
     await cluster.done(cluster.cache('b').fetch('key', () => 'value'));
     await cluster.world.runFor(10);
@@ -263,7 +263,7 @@ describe('a cache on many nodes', () => {
     expect(cluster.cache('b').get('key')).toBe('value');
   });
 
-  it('does not wait for ever for a loader that hangs while there is no owner', async () => {
+  it('times out a hung loader while there is no owner', async () => {
     const cluster = await settled({ loadTimeoutMs: 500 });
     cluster.world.crash('a');
     const cache = cluster.cache<number>('b');
@@ -272,7 +272,7 @@ describe('a cache on many nodes', () => {
     expect(await cluster.done(cache.fetch('key', () => 2))).toBe(2);
   });
 
-  it('refuses a load that waits for itself, also while there is no owner', async () => {
+  it('rejects a reentrant load while there is no owner', async () => {
     const cluster = await settled();
     const load: Loader<string, string> = () => cluster.cache<string>('b').fetch('key', load);
     const refused = { code: 'CACHE_REENTRANT' };
@@ -286,7 +286,7 @@ describe('a cache on many nodes', () => {
     }
   });
 
-  it('names silent owners for as long as they are among the nodes', async () => {
+  it('reports unresponsive owners while they are in the view', async () => {
     const cluster = await settled();
     cluster.world.crash('a');
     await cluster.done(cluster.cache<number>('b').fetch('key', () => 1));
@@ -296,14 +296,14 @@ describe('a cache on many nodes', () => {
     expect(cluster.cache('b').status().silentOwners).toEqual({});
   });
 
-  it('says when a deletion is not confirmed', async () => {
+  it('rejects when a deletion is not confirmed', async () => {
     const cluster = await settled();
     cluster.world.crash('a');
     const deletion = cluster.done(cluster.cache('b').delete('key', { timeoutMs: 500 }));
     await expect(deletion).rejects.toMatchObject({ code: 'CACHE_NOT_INVALIDATED' });
   });
 
-  it('passes the error of a loader to its own callers, and the next node tries', async () => {
+  it("passes a loader's error to its own callers, and grants the load to the next node", async () => {
     const cluster = await settled();
     const failure = new Error('no connection');
     const first = cluster.cache('b').fetch('key', () => Promise.reject(failure));
@@ -312,7 +312,7 @@ describe('a cache on many nodes', () => {
     expect(await cluster.done(second)).toBe('value');
   });
 
-  it('recalls what was asked for longest ago when others hold too many keys', async () => {
+  it('recalls the least recently requested keys when the sharer table is full', async () => {
     const cluster = await settled({ maxTrackedKeys: 2 });
     const cache = cluster.cache<number>('b');
     for (let i = 0; i < 20; i += 1) {
@@ -323,7 +323,7 @@ describe('a cache on many nodes', () => {
     expect(cache.status().loadsAlone).toBeLessThan(12);
   });
 
-  it('keeps a time that only the loader knows, on all nodes', async () => {
+  it("applies the loader's TTL on all nodes", async () => {
     const cluster = await settled();
     const load: Loader<string, string> = (_key, { keep }) => {
       keep({ ttlMs: 300 });
@@ -337,13 +337,13 @@ describe('a cache on many nodes', () => {
     for (const node of ['a', 'b', 'c']) expect(cluster.cache(node).get('key')).toBeUndefined();
   });
 
-  it('refuses leases so short that no owner could be sure of being one', () => {
+  it('rejects a lease that is too short for the view lag', () => {
     const transport = new MemoryNetwork().join('n1');
     const options = { transport, view: () => undefined, maxEntries: 10 };
     expect(() => new ClusterCache({ ...options, leaseMs: 1_000 })).toThrow(/1.5 times viewLagMs/);
   });
 
-  it('does not wait for a node that was closed', async () => {
+  it('does not wait for a closed node', async () => {
     const cluster = await settled();
     await cluster.done(cluster.cache('b').fetch('key', () => 'old'));
     await cluster.cache('b').close();

@@ -1,8 +1,8 @@
 /**
- * One seeded run: nodes that read through one cache, and write to a database that all share, while
- * messages are lost, doubled and late, nodes crash, stand still and sleep, clocks drift and jump,
- * and keys move between owners. Whoever reads must see every write whose deletion was confirmed
- * before he asked.
+ * One seeded run of nodes that read through a cluster cache and write to a shared database.
+ * Messages are lost, duplicated and delayed; nodes crash, pause and suspend; clocks drift and jump;
+ * and keys change owners. Every read must see all writes whose invalidation was confirmed before
+ * the read started.
  */
 import { sleep } from '@ds/clock';
 import { HashRing } from '@ds/hashring';
@@ -45,14 +45,14 @@ export interface ClusterRun {
 export interface ClusterRunOptions {
   /** @default a `ClusterCache` */
   readonly create?: CacheFactory;
-  /** Machines that sleep, or keys that move, in each run and not only in some. */
+  /** Forces suspends or view changes in every run. */
   readonly always?: 'sleeps' | 'changes' | undefined;
-  /** Told how many events there were, however the run has ended. */
+  /** Receives the event count, even if the run fails. */
   readonly onEnd?: (events: number) => void;
 }
 
-/** What is true, whoever knows it. */
-class Truth {
+/** The oracle: the database state and the confirmed invalidations. */
+class Oracle {
   readonly #written = new Map<string, number>();
   readonly #confirmed = new Map<string, number>();
   #version = 0;
@@ -71,13 +71,13 @@ class Truth {
     this.#confirmed.set(key, Math.max(version, this.confirmed(key)));
   }
 
-  /** Nobody who asks now may get less than this. */
+  /** The oldest value that a read starting now may return. */
   confirmed(key: string): number {
     return this.#confirmed.get(key) ?? 0;
   }
 }
 
-/** Who owns what, decided somewhere, and known to each node a little later. */
+/** The sequence of views, which each node learns with a delay. */
 class Views {
   readonly #world: World;
   readonly #random: () => number;
@@ -94,10 +94,10 @@ class Views {
   }
 
   decide(nodes: readonly string[]): void {
-    // Epochs grow, and may leave numbers out.
+    // Epochs increase, sometimes with gaps.
     const epoch = (this.#views.at(-1)?.ring.epoch ?? 0) + (this.#random() < 0.8 ? 1 : 3);
     const isFirst = this.#views.length === 0;
-    // At once, or as late as it may be: what is in between shows less.
+    // Use only minimal or near-maximal lag, because the extremes find the most bugs.
     const lag = (): number => (this.#random() < 0.5 || isFirst ? 0 : VIEW_LAG_MS * 0.9);
     const knownAtMs = new Map(NODES.map((node) => [node, this.#world.now + lag()]));
     this.#views.push({ ring: new HashRing({ epoch, nodes }), knownAtMs });
@@ -130,7 +130,7 @@ export async function runCluster(
   const maxTrackedKeys = draw() < 0.3 ? 1 : KEYS.length;
   const maxDriftPpm = maxClockDrift * 0.99e6;
   const world = new World({ seed, schedule, network: faults.network });
-  const truth = new Truth();
+  const oracle = new Oracle();
   const views = new Views(world);
   const zero = { reads: 0, deletions: 0, unconfirmed: 0, hits: 0, loads: 0, loadsAlone: 0 };
   const counts: Counts = { ...zero, sleeps: 0 };
@@ -141,7 +141,7 @@ export async function runCluster(
       ...{ maxClockDrift, maxTrackedKeys, maxEntries, loadTimeoutMs: 2_000 },
       view: () => views.at(self),
     });
-    const client = new Client({ world, truth, counts, cache, environment });
+    const client = new Client({ world, oracle, counts, cache, environment });
     void client.run();
     return client;
   };
@@ -149,7 +149,8 @@ export async function runCluster(
   skewClocks(world, faults.clocks);
   for (const { clock } of world.nodes) clock.setDrift(draw() < 0.5 ? maxDriftPpm : -maxDriftPpm);
   const chance = world.fork('scenario');
-  // A clock that is set back while its machine sleeps hides the sleep, which nobody can notice.
+  // A wall clock that is set back during a suspend hides it undetectably, so the two faults are not
+  // combined.
   const sleeps = chance() < 0.4 || always === 'sleeps';
   const weather = { ...faults.chaos, ...(sleeps && { clockEveryMs: Number.POSITIVE_INFINITY }) };
   const storm = chaos(world, {
@@ -162,7 +163,7 @@ export async function runCluster(
     await world.runFor(CHAOS_MS);
     storm.stop();
     world.configureNetwork({ delay: { kind: 'constant', ms: 1 }, bytesPerMs: Infinity });
-    await settle(world, truth);
+    await settle(world, oracle);
     for (const { handle } of world.nodes) (handle as Client).count();
     const { crashes, partitions, events, lost, duplicated } = world.counts();
     return { ...counts, views: views.count, crashes, partitions, events, lost, duplicated };
@@ -203,18 +204,19 @@ function changeViews(world: World, views: Views): void {
   next();
 }
 
-/** The faults are over: now every deletion is confirmed, and every node has the latest. */
-async function settle(world: World, truth: Truth): Promise<void> {
+/** After the faults end, every deletion must be confirmed and every node must be current. */
+async function settle(world: World, oracle: Oracle): Promise<void> {
   for (const { handle } of world.nodes) (handle as Client).stopWriting();
   await world.runFor(3_000);
   const clients = world.nodes.map(({ handle }) => handle as Client);
-  const isConfirmed = (): boolean => KEYS.every((key) => truth.confirmed(key) === truth.read(key));
-  // A node that was slow first works off what has come meanwhile.
+  const isConfirmed = (): boolean =>
+    KEYS.every((key) => oracle.confirmed(key) === oracle.read(key));
+  // A slow node first processes its backlog.
   do await finish(world, clients[0]!.writeAll());
   while (!isConfirmed() && world.now < CATCH_UP_MS);
   await finish(world, Promise.all(clients.map((client) => client.readAll())));
   for (const key of KEYS) {
-    if (truth.confirmed(key) !== truth.read(key)) {
+    if (oracle.confirmed(key) !== oracle.read(key)) {
       throw world.violated('in calm, deletions are confirmed', key);
     }
   }
@@ -222,13 +224,13 @@ async function settle(world: World, truth: Truth): Promise<void> {
 
 interface ClientOptions {
   readonly world: World;
-  readonly truth: Truth;
+  readonly oracle: Oracle;
   readonly counts: Counts;
   readonly cache: ClusterCache<number>;
   readonly environment: NodeEnvironment;
 }
 
-/** What runs on a node: callers that read, write and delete. */
+/** A node's workload: callers that read, write and delete. */
 class Client {
   readonly #options: ClientOptions;
   #writes = true;
@@ -286,14 +288,14 @@ class Client {
   }
 
   #look(key: string): void {
-    const { cache, truth } = this.#options;
+    const { cache, oracle } = this.#options;
     const value = cache.get(key);
-    if (value !== undefined) this.#judge(key, value, truth.confirmed(key), 'get');
+    if (value !== undefined) this.#judge(key, value, oracle.confirmed(key), 'get');
   }
 
   async #read(key: string): Promise<void> {
-    const { cache, truth } = this.#options;
-    const expected = truth.confirmed(key);
+    const { cache, oracle } = this.#options;
+    const expected = oracle.confirmed(key);
     try {
       const load = (): Promise<number> => this.#load(key);
       this.#judge(key, await cache.fetch(key, load, { tags: [key[0]!] }), expected, 'fetch');
@@ -303,18 +305,18 @@ class Client {
   }
 
   async #load(key: string): Promise<number> {
-    const { truth, environment } = this.#options;
+    const { oracle, environment } = this.#options;
     const { clock, random } = environment;
     await sleep(clock, 20 * random() ** 2);
-    const value = truth.read(key);
+    const value = oracle.read(key);
     await sleep(clock, random() < 0.2 ? 4 * LEASE_MS * random() : 10 * random());
     if (random() < 0.05) throw new Error('the database is busy');
     return value;
   }
 
   async #write(keys: readonly string[], by: 'key' | 'prefix' | 'tag'): Promise<void> {
-    const { cache, truth, counts } = this.#options;
-    const versions = keys.map((key) => truth.write(key));
+    const { cache, oracle, counts } = this.#options;
+    const versions = keys.map((key) => oracle.write(key));
     counts.deletions += 1;
     try {
       if (by === 'key') await cache.delete(keys[0]!);
@@ -325,17 +327,17 @@ class Client {
       counts.unconfirmed += 1;
       return;
     }
-    for (const [i, key] of keys.entries()) truth.confirm(key, versions[i]!);
+    for (const [i, key] of keys.entries()) oracle.confirm(key, versions[i]!);
   }
 
   async #update(key: string): Promise<void> {
-    const { cache, truth, counts } = this.#options;
-    const version = truth.write(key);
+    const { cache, oracle, counts } = this.#options;
+    const version = oracle.write(key);
     counts.deletions += 1;
     try {
       const value = await cache.update(key, () => this.#load(key), { tags: [key[0]!] });
       this.#judge(key, value, version, 'update');
-      truth.confirm(key, version);
+      oracle.confirm(key, version);
     } catch (error) {
       if (!isExpected(error)) throw error;
       counts.unconfirmed += 1;
@@ -363,7 +365,7 @@ function isExpected(error: unknown): boolean {
   return error instanceof CacheError || String(error).includes('the database is busy');
 }
 
-/** Lets time pass until `work` has ended, and throws what it throws. */
+/** Advances time until `work` settles, and rethrows its error. */
 async function finish(world: World, work: Promise<unknown>): Promise<void> {
   let done = false;
   const end = (): void => {

@@ -4,13 +4,13 @@ import { type BroadcastRun, runBroadcast } from './broadcast-scenario.ts';
 import { runCluster } from './scenario.ts';
 
 simulation(
-  'nothing older than a confirmed deletion is served, whatever the network, nodes and clocks do',
+  'no value older than a confirmed deletion is served, under network, node and clock faults',
   { seeds: 100 },
   (seed, schedule) => runCluster(seed, schedule),
 );
 
 simulation(
-  'caches that tell one another what they delete serve none of it once all are heard',
+  'caches on an invalidation bus serve no deleted value after heartbeats resume',
   {
     seeds: 100,
     evidence: (runs: readonly BroadcastRun[]) => {

@@ -1,17 +1,17 @@
-/** A few nodes with one cache, in virtual time, for tests of single stories. */
+/** A small cluster in virtual time, for scripted tests. */
 import { type NodeEnvironment, World } from '@ds/sim';
 import { ClusterCache, type ClusterCacheOptions, type ClusterView } from '../../src/cluster.ts';
 import type { CacheFactory } from './scenario.ts';
 
 export const LEASE_MS = 1_000;
 export const VIEW_LAG_MS = 100;
-/** After a start or a new view it takes this long until deletions are confirmed. */
+/** Time after a start or a view change until deletions can be confirmed. */
 export const SETTLED_MS = 1_200;
 
 export class SmallCluster {
   readonly world: World = new World({ seed: 1 });
   view: ClusterView = { epoch: 1, nodes: ['a', 'b', 'c'], ownerOf: () => ({ node: 'a' }) };
-  /** Nodes that go by another view than the others. */
+  /** Per-node overrides of the view. */
   readonly views: Map<string, ClusterView> = new Map();
 
   constructor(
@@ -31,7 +31,7 @@ export class SmallCluster {
     return this.world.node<ClusterCache<V>>(node).handle;
   }
 
-  /** Lets time pass until `work` has settled, and returns what came of it. */
+  /** Advances time until `work` settles, and returns its result. */
   async done<T>(work: Promise<T>): Promise<T> {
     let settled = false;
     const end = (): void => {

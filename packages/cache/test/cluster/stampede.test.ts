@@ -1,6 +1,6 @@
 /**
- * Many callers on many nodes miss one key at once. One node loads it, and should that one die,
- * another does.
+ * Cache stampede: many callers on many nodes miss one key concurrently. One node loads it, and
+ * another takes over if that node crashes.
  */
 import { sleep } from '@ds/clock';
 import { type NodeEnvironment, World } from '@ds/sim';
@@ -23,7 +23,7 @@ interface Herd {
   readonly answers: string[];
 }
 
-/** Lets all callers of each node ask as soon as the key's owner, 'a', hands out anything. */
+/** Starts all callers as soon as the key's owner, 'a', begins serving. */
 async function stampede(): Promise<Herd> {
   const world = new World({ seed: 1 });
   const loads: Load[] = [];
@@ -49,7 +49,7 @@ async function stampede(): Promise<Herd> {
   return { world, loads, answers };
 }
 
-describe('10,000 callers on five nodes miss one key at once', () => {
+describe('10,000 callers on five nodes miss one key concurrently', () => {
   it('and it is loaded once', async () => {
     const { world, loads, answers } = await stampede();
     await world.runUntil(() => answers.length === 5 * CALLERS, { withinMs: 5_000 });
@@ -57,7 +57,7 @@ describe('10,000 callers on five nodes miss one key at once', () => {
     expect(new Set(answers).size).toBe(1);
   });
 
-  it('and when the node that loads it dies, one other does', async () => {
+  it('and if the loading node crashes, exactly one other loads it', async () => {
     const { world, loads, answers } = await stampede();
     const [{ node, atMs }] = loads as [Load];
     expect(node).not.toBe('a');

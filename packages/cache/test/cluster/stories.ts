@@ -1,10 +1,10 @@
-/** Single stories that chance seldom tells. */
+/** Scripted interleavings that random runs rarely produce. */
 import type { CacheFactory } from './scenario.ts';
 import { SETTLED_MS, SmallCluster } from './small-cluster.ts';
 
 /**
- * A node is cut off while it loads. Meanwhile the key is written and deleted elsewhere, and then
- * another caller comes to that node. Returns what was wrong.
+ * A node is partitioned during a load. The key is then written and deleted elsewhere, and a new
+ * caller arrives at that node. Returns the violation, if any.
  */
 export async function lateCaller(create?: CacheFactory): Promise<string | undefined> {
   const cluster = new SmallCluster({}, create);
@@ -25,5 +25,5 @@ export async function lateCaller(create?: CacheFactory): Promise<string | undefi
   finish(1);
   await cluster.done(early);
   const value = await cluster.done(late);
-  return value === 2 ? undefined : `who came after the deletion got ${value}`;
+  return value === 2 ? undefined : `a caller after the deletion got ${value}`;
 }

@@ -27,16 +27,16 @@ sweepValidation(cluster, {
       status: { args: () => [] },
     },
   },
-  BroadcastDeletions: {
+  InvalidationBus: {
     args: () => [
       {
         cache: new Cache<string, number>({ maxEntries: 3 }),
         transport: new MemoryNetwork().join('a'),
-        ...{ name: 'users', repeatMs: 50, random: () => 0.5 },
+        ...{ name: 'users', heartbeatIntervalMs: 50, random: () => 0.5 },
       },
     ],
     anyKey: ['0.cache', '0.transport'],
-    close: (shared: cluster.BroadcastDeletions<unknown>) => shared.close(),
+    close: (shared: cluster.InvalidationBus<unknown>) => shared.close(),
     methods: {
       delete: { args: () => ['a'] },
       deleteTag: { args: () => ['t'] },
@@ -44,5 +44,6 @@ sweepValidation(cluster, {
       status: { args: () => [] },
     },
   },
+  BroadcastDeletions: 'a deprecated alias of InvalidationBus',
   CacheError: 'made by this package alone',
 });

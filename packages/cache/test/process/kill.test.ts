@@ -20,7 +20,7 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-/** Runs the writer, and kills it after so many acknowledged changes. */
+/** Runs the writer, and kills it after a number of acknowledged changes. */
 async function run(first: number, until: number | 'written'): Promise<void> {
   const args = [join(folder, 'writer.mjs'), folder, String(first)];
   if (until === 'written') args.push(until);
@@ -37,7 +37,7 @@ async function run(first: number, until: number | 'written'): Promise<void> {
   );
 }
 
-/** The values of each key, in the order in which a file has them. A kill may cut the last line. */
+/** Each key's values in file order. A kill may truncate the last line. */
 function valuesIn(file: string): Map<string, number[]> {
   const values = new Map<string, number[]>();
   for (const line of readFileSync(join(folder, file), 'utf8').split('\n').slice(0, -1)) {
@@ -47,7 +47,7 @@ function valuesIn(file: string): Map<string, number[]> {
   return values;
 }
 
-it('nothing acknowledged is lost, and order is kept, however often it is killed', async () => {
+it('acknowledged changes survive repeated kills, in order', async () => {
   const random = seededRandom(seed, 'kills');
   for (let kill = 0; kill < KILLS; kill += 1) {
     await run(1 + kill * 1_000_000, Math.ceil(300 * random()));

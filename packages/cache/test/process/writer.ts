@@ -1,4 +1,4 @@
-/** Changes values behind a queue until it is killed; run by kill.test.ts. */
+/** Writes values through a write-behind queue until kill.test.ts kills it. */
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
@@ -7,7 +7,9 @@ import { openWriteBehind } from '../../src/write-behind.ts';
 
 const KEYS = 20;
 
-/** The database is a file that grows by a line for each value; `first` is higher than all in it. */
+/**
+ * The database is an append-only file with one line per value. `first` exceeds all values in it.
+ */
 const [folder = '.', first = '1', until = 'killed'] = process.argv.slice(2);
 const database = openSync(`${folder}/database`, 'a');
 const acknowledged = openSync(`${folder}/acknowledged`, 'a');

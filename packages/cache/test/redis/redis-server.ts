@@ -1,6 +1,6 @@
 /**
- * A redis-server of the test's own, on a free port of this machine, with a folder of its own.
- * Without the program the tests are left out, and fail with `CI=true`.
+ * A private redis-server on a free loopback port, with its own directory. If the program is
+ * missing, the tests are skipped, or fail with `CI=true`.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -34,7 +34,7 @@ export class RedisServer {
     return server;
   }
 
-  /** Starts it, on what it has saved before. */
+  /** Starts the server from its last snapshot. */
   async run(): Promise<void> {
     const settings = ['--port', `${this.port}`, '--bind', '127.0.0.1', '--dir', this.#folder];
     this.#process = spawn('redis-server', [...settings, '--save', ''], {
@@ -53,7 +53,7 @@ export class RedisServer {
     return client;
   }
 
-  /** Stops it as a power cut would. */
+  /** Kills the server without a clean shutdown. */
   async kill(): Promise<void> {
     const process = this.#process;
     if (process === undefined) return;
@@ -63,7 +63,7 @@ export class RedisServer {
     await exited;
   }
 
-  /** It stands still, and keeps its connections. */
+  /** Pauses the server process, leaving its connections open. */
   freeze(): void {
     this.#process?.kill('SIGSTOP');
   }

@@ -1,4 +1,4 @@
-/** The cache over a real server, which is frozen, killed and started again. */
+/** Tests against a real server that is paused, killed and restarted. */
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { RedisTier, type RedisTierOptions, TieredCache } from '../../src/redis.ts';
 import { hasRedis, RedisServer } from './redis-server.ts';
@@ -14,7 +14,7 @@ describe.skipIf(!hasRedis)('a cache in memory over Redis', () => {
   let prefix = 0;
   const caches: TieredCache<unknown>[] = [];
 
-  /** One process's cache; those of one test share their keys. */
+  /** Opens one process's cache. All caches of a test share a key prefix. */
   function open<V>(options: Partial<RedisTierOptions> = {}): TieredCache<V> {
     const tier = new RedisTier({ redis: server.client(), prefix: `${prefix}`, ...options });
     const cache = new TieredCache<V>({ maxEntries: 100, ttlMs: 60_000, tier });
@@ -31,7 +31,7 @@ describe.skipIf(!hasRedis)('a cache in memory over Redis', () => {
   });
   afterAll(() => server.close());
 
-  it('loads a value once for all processes, and then answers from memory', async () => {
+  it('loads a value once for all processes, then serves it from memory', async () => {
     const [one, other] = [open<string>(), open<string>()];
     let loads = 0;
     const load = async (): Promise<string> => {
@@ -46,7 +46,7 @@ describe.skipIf(!hasRedis)('a cache in memory over Redis', () => {
     expect([one.get('key'), other.get('key')]).toEqual(['value', 'value']);
   });
 
-  it('hears of a deletion by another process', async () => {
+  it('receives the invalidation from another process', async () => {
     const [one, other] = [open<string>(), open<string>()];
     await one.fetch('key', () => 'old');
     await other.fetch('key', never);
@@ -57,7 +57,7 @@ describe.skipIf(!hasRedis)('a cache in memory over Redis', () => {
     expect(await other.fetch('key', () => 'new')).toBe('new');
   });
 
-  it('forgets everything everywhere when told to clear, or when the server is emptied', async () => {
+  it('clears all processes on clear() and on a server flush', async () => {
     const [one, other] = [open<string>(), open<string>()];
     await one.fetch('key', () => 'old');
     await other.fetch('key', never);
@@ -88,7 +88,7 @@ describe.skipIf(!hasRedis)('a cache in memory over Redis', () => {
     expect(await one.fetch('key', () => 'odd')).toBe('new');
   });
 
-  it('lets nobody who comes after a deletion elsewhere join a load from before', async () => {
+  it('does not let a caller join a load from before a remote deletion', async () => {
     const [one, other] = [open<string>({ claimMs: 1_200 }), open<string>()];
     let loads = 0;
     const finish: ((value: string) => void)[] = [];
@@ -112,7 +112,7 @@ describe.skipIf(!hasRedis)('a cache in memory over Redis', () => {
   });
 
   // jaredwray/cacheable#1208, PostHog/posthog#91613
-  it('goes on without the server, says so, and then trusts nothing older', async () => {
+  it('keeps serving and reports an outage, then discards older values', async () => {
     const [one, other] = [open<number>(), open<number>()];
     await one.fetch('held', () => 1);
     await other.fetch('held', never);
@@ -129,7 +129,7 @@ describe.skipIf(!hasRedis)('a cache in memory over Redis', () => {
     expect(one.get('key')).toBeUndefined();
   });
 
-  it('answers while the server hangs, and from memory for a bounded time', async () => {
+  it('responds while the server hangs, and serves from memory for a bounded time', async () => {
     const cache = open<number>({ timeoutMs: 200, maxStaleMs: 400 });
     await cache.fetch('held', () => 1);
     server.freeze();
@@ -156,7 +156,7 @@ describe.skipIf(!hasRedis)('a cache in memory over Redis', () => {
     expect(await cache.fetch('key', () => 'new')).toBe('new');
   });
 
-  it('makes up for a deletion that did not reach the server', async () => {
+  it('replays a deletion that did not reach the server', async () => {
     const [one, other] = [open<string>({ timeoutMs: 200 }), open<string>()];
     await one.fetch('key', () => 'old');
     server.freeze();
@@ -167,7 +167,7 @@ describe.skipIf(!hasRedis)('a cache in memory over Redis', () => {
   });
 
   // redis/redis-py#2624
-  it('takes no answer for that of another question', async () => {
+  it('detects a reply that belongs to another request', async () => {
     const cache = open<string>();
     const client = server.client();
     await cache.fetch('mine', () => 'my secret');
@@ -177,7 +177,7 @@ describe.skipIf(!hasRedis)('a cache in memory over Redis', () => {
   });
 
   // jaredwray/keyv#455, Julien-R44/bentocache#61
-  it('leaves nothing in the server that has no time, and keeps times of months', async () => {
+  it('gives every entry a TTL, and supports TTLs of months', async () => {
     const month = 30 * 86_400_000;
     const cache = open<string>();
     const client = server.client();
@@ -192,7 +192,7 @@ describe.skipIf(!hasRedis)('a cache in memory over Redis', () => {
   });
 
   // jaredwray/cacheable#137
-  it('lets no caller change what others get, and refuses what JSON would change', async () => {
+  it('freezes shared values, and rejects values that JSON would alter', async () => {
     const cache = open<{ name: string }>();
     const row = { name: 'Ada' };
     const first = await cache.fetch('row', () => row);

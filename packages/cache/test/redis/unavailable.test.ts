@@ -1,4 +1,4 @@
-/** What holds without a server. */
+/** Tests of the tiered cache that need no server. */
 import { ManualClock } from '@ds/clock/memory';
 import { describe, expect, it } from 'vitest';
 import { instant, Lease } from '../../src/lease.ts';
@@ -11,7 +11,7 @@ const tier: Tier = {
   ...{ get: away, take: away, fill: away, release: away, delete: away, clear: away },
 };
 
-it('a loader is told that there are no tags', async () => {
+it('rejects tags from a loader', async () => {
   const cache = new TieredCache<string>({ maxEntries: 9, tier, clock: new ManualClock() });
   const fetched = cache.fetch('a', (_, { keep }) => {
     keep({ tags: ['team'] });
@@ -20,7 +20,7 @@ it('a loader is told that there are no tags', async () => {
   await expect(fetched).rejects.toThrow("keep has no option 'tags'");
 });
 
-it('a load that began too long ago without the store is not for who asks now', async () => {
+it('during an outage, a caller does not join a load older than maxStaleMs', async () => {
   const clock = new ManualClock();
   const cache = new TieredCache<string>({ maxEntries: 9, tier, clock });
   const { work: load, answer, calls } = byHand<string>();
@@ -38,7 +38,7 @@ it('a load that began too long ago without the store is not for who asks now', a
   expect(cache.get('a')).toBe('new');
 });
 
-describe('over a store that answers', () => {
+describe('with an available store', () => {
   const clock = new ManualClock();
   const lease = new Lease();
   lease.extend(instant(clock), 1_000);
@@ -48,7 +48,7 @@ describe('over a store that answers', () => {
   }
 
   it.each(['late', undefined])(
-    'a load that ends late with %s leaves what is newer',
+    'a load that ends late with %s does not overwrite a newer value',
     async (late) => {
       let claims = 0;
       let good = '';
@@ -69,7 +69,7 @@ describe('over a store that answers', () => {
     },
   );
 
-  it('a value whose time is up as it arrives is handed on, and not kept', async () => {
+  it('a value that expires on arrival is returned but not cached', async () => {
     const found = { text: '"value"', remainingMs: 0, lease };
     const read = over({ get: async () => found });
     const taken = over({

@@ -9,7 +9,7 @@ const nobody = {
   connect: () => Promise.reject(new Error('nobody is there')),
 };
 
-/** A store that is away. */
+/** An unavailable store. */
 const tier: redis.Tier = {
   maxStaleMs: 10,
   problem: undefined,

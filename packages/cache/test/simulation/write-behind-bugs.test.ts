@@ -1,4 +1,4 @@
-/** Each planted mistake has to be seen: otherwise the simulation checks nothing. */
+/** The simulation must detect every planted bug, or it proves nothing. */
 import { describe, expect, it } from 'vitest';
 import { huntWriteBehindBug, WRITE_BEHIND_BUGS } from '../write-behind-bugs.ts';
 

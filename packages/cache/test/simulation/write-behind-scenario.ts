@@ -1,7 +1,7 @@
 /**
- * One seeded life of a write-behind queue: its program is killed and its power cut again and again,
- * while a database in another place is slow, fails, and sometimes has written what it says it has
- * not. Each new value is higher than all before it, which makes order easy to judge.
+ * One seeded run of a write-behind queue under repeated crashes and power loss. The remote database
+ * is slow, fails, and sometimes reports failure after writing. Values increase monotonically, which
+ * makes ordering easy to check.
  */
 import { type Clock, sleep } from '@ds/clock';
 import { chaos, type NodeEnvironment, type Schedule, World } from '@ds/sim';
@@ -18,7 +18,7 @@ export interface WriteBehindRun {
   readonly crashes: number;
 }
 
-/** What lies outside of the machine that fails. */
+/** State that survives the crashes of the simulated host. */
 class Outside {
   readonly database = new Map<string, number>();
   /** The highest value of each key that was acknowledged. */
@@ -88,10 +88,10 @@ async function writeToDatabase(
     outside.database.set(key, value);
   }
   await sleep(clock, 10 * random());
-  if (random() < 0.1) throw new Error('written, but nobody hears of it');
+  if (random() < 0.1) throw new Error('written, but the response was lost');
 }
 
-/** Writes and reads until the chaos is over. */
+/** Writes and reads until fault injection ends. */
 async function beClient(writes: WriteBehind<string, number>, place: Place): Promise<void> {
   const { clock, random, world, outside } = place;
   while (world.now < CHAOS_MS) {
@@ -104,7 +104,7 @@ async function beClient(writes: WriteBehind<string, number>, place: Place): Prom
         return outside.database.get(key) ?? 0;
       });
       if (read! < promised) {
-        throw world.violated('reads see what was acknowledged', `${key}: ${read} < ${promised}`);
+        throw world.violated('reads see acknowledged writes', `${key}: ${read} < ${promised}`);
       }
       continue;
     }

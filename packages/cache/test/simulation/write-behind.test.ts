@@ -3,12 +3,12 @@ import { expect } from 'vitest';
 import { runWriteBehind, type WriteBehindRun } from './write-behind-scenario.ts';
 
 simulation(
-  'what a write-behind queue has acknowledged reaches the database, in order, whatever fails',
+  'acknowledged changes reach the database in order, under all faults',
   { seeds: 20, evidence: metEnough },
   (seed, schedule) => runWriteBehind(seed, schedule),
 );
 
-/** A search that met nothing proves nothing. */
+/** Checks that the runs exercised enough faults to be meaningful. */
 function metEnough(runs: readonly WriteBehindRun[]): void {
   const sum = (count: (run: WriteBehindRun) => number): number =>
     runs.reduce((total, run) => total + count(run), 0);

@@ -1,4 +1,4 @@
-/** Work that goes on when a test says so. */
+/** Asynchronous work that the test settles manually. */
 export interface ByHand<V> {
   readonly work: () => Promise<V>;
   answer(value: V): void;
@@ -20,7 +20,7 @@ export function byHand<V>(): ByHand<V> {
   };
 }
 
-/** Lets all promises that can go on do so. */
+/** Flushes pending promise callbacks. */
 export async function settled(): Promise<void> {
   for (let i = 0; i < 50; i += 1) await undefined;
 }

@@ -4,8 +4,8 @@ import { Cache } from '../../src/index.ts';
 import { Tags } from '../../src/tags.ts';
 import { busyClock, create } from './small-cache.ts';
 
-describe('what is kept', () => {
-  it('is served until its time is up, however long that is', () => {
+describe('an entry', () => {
+  it('is served until it expires, for any TTL', () => {
     const { cache, clock } = create({ ttlMs: 100 });
     cache.set('a', 1);
     cache.set('month', 2, { ttlMs: 30 * 24 * 3_600_000 });
@@ -24,7 +24,7 @@ describe('what is kept', () => {
     expect(cache.get('month')).toBeUndefined();
   });
 
-  it('goes in time also while the event loop is kept busy, whatever looks for it', async () => {
+  it('expires for every accessor even while the event loop is blocked', async () => {
     const load = (): string => 'new';
     const finds: readonly ((cache: Cache<string, string>) => unknown)[] = [
       (cache) => cache.get('a'),
@@ -45,7 +45,7 @@ describe('what is kept', () => {
     }
   });
 
-  it('has its whole time before it, however long its value took to make', async () => {
+  it('gets its full TTL, however long its value took to compute', async () => {
     const clock = busyClock();
     const cache = new Cache<string, string>({ maxEntries: 9, ttlMs: 10, clock });
     const make = (): string => {
@@ -70,7 +70,7 @@ describe('what is kept', () => {
     expect(timeless.remainingMs('own')).toBe(10);
   });
 
-  it('lives on with each read when its time slides', () => {
+  it('restarts a sliding TTL on get', () => {
     const { cache, clock } = create({ ttlMs: 100, sliding: true });
     cache.set('a', 1);
     cache.set('b', 1, { ttlMs: 30 });
@@ -82,7 +82,7 @@ describe('what is kept', () => {
     expect([cache.get('a'), cache.get('b')]).toEqual([1, undefined]);
   });
 
-  it('lives on with each fetch, too, when its time slides', async () => {
+  it('restarts a sliding TTL on fetch', async () => {
     const { cache, clock } = create({ ttlMs: 100, sliding: true });
     cache.set('a', 'first');
     for (let i = 0; i < 10; i += 1) {
@@ -93,7 +93,7 @@ describe('what is kept', () => {
     expect(await cache.fetch('a', () => 'loaded')).toBe('loaded');
   });
 
-  it('stays without a time beside others that have one', () => {
+  it('without a TTL outlives entries that have one', () => {
     const { cache, clock } = create({ sliding: true });
     cache.set('a', 1);
     cache.set('b', 1, { ttlMs: 10 });
@@ -106,7 +106,7 @@ describe('what is kept', () => {
     expect([cache.get('a'), cache.get('b')]).toEqual([undefined, undefined]);
   });
 
-  it('does not stay for long after its time, though nobody asks', () => {
+  it('is reclaimed soon after expiry without being read', () => {
     const { cache, clock } = create({ maxEntries: 1_000, ttlMs: 100 });
     for (let i = 0; i < 500; i += 1) cache.set(`old ${i}`, i);
     clock.advance(100);
@@ -121,7 +121,7 @@ describe('what is kept', () => {
     expect(clock.pendingTimers).toBe(0);
   });
 
-  it('goes with its tag', () => {
+  it('is deleted with its tag', () => {
     const { cache } = create({ staleIfErrorMs: 1_000 });
     cache.set('a', 1, { tags: ['x', 'y'] });
     cache.set('b', 2, { tags: ['y'] });
@@ -134,14 +134,14 @@ describe('what is kept', () => {
     expect([...cache]).toEqual([['c', 3]]);
   });
 
-  it('stays when a tag of another type is deleted, which is refused', () => {
+  it('survives the rejected deletion of a non-string tag', () => {
     const { cache } = create();
     cache.set('a', 1, { tags: ['7'] });
-    expect(() => cache.deleteTag(7 as never)).toThrow('the tag has to be a string, got 7');
-    expect(() => cache.expireTag(7 as never)).toThrow('the tag has to be a string, got 7');
+    expect(() => cache.deleteTag(7 as never)).toThrow('the tag must be a string, got 7');
+    expect(() => cache.expireTag(7 as never)).toThrow('the tag must be a string, got 7');
   });
 
-  it('keeps the tags that it came with, whatever becomes of the list', async () => {
+  it('keeps its tags if the caller mutates the list', async () => {
     const { cache } = create();
     const [set, loaded] = [['mine'], ['mine']];
     cache.set('a', 1, { tags: set });
@@ -155,7 +155,7 @@ describe('what is kept', () => {
     expect([cache.deleteTag('mine'), cache.get('p'), cache.get('q')]).toEqual([0, 'of p', 'of q']);
   });
 
-  it('weighs no more than allowed, and tells what does not fit', () => {
+  it('respects maxWeight, and set reports a value that does not fit', () => {
     const { cache } = create({ maxWeight: 10, weigh: (value) => value as number });
     expect([cache.set('a', 6), cache.set('b', 4), cache.set('c', 11)]).toEqual([true, true, false]);
     cache.set('d', 5);
@@ -168,7 +168,7 @@ describe('what is kept', () => {
     expect(() => cache.set('e', -1)).toThrow(RangeError);
   });
 
-  it('does not stay when its new value cannot be weighed', async () => {
+  it('is removed if its new value cannot be weighed', async () => {
     const weigh = (value: unknown): number => (value as string).length;
     const { cache } = create({ maxWeight: 10, weigh });
     for (const wrong of [{ name: 'new' }, null]) {
@@ -178,7 +178,7 @@ describe('what is kept', () => {
     }
   });
 
-  it('is told when it goes, and why', () => {
+  it('is reported to onRemove with the cause', () => {
     const told: unknown[] = [];
     const { cache, clock } = create({
       maxEntries: 2,
@@ -202,7 +202,7 @@ describe('what is kept', () => {
     expect(cache.status()).toMatchObject({ entries: 0, removals: once });
   });
 
-  it('is stored or gone though whoever listens throws, which nobody can miss', async () => {
+  it('is stored or removed even if onRemove throws, and the error surfaces', async () => {
     const before = process.listeners('unhandledRejection');
     process.removeAllListeners('unhandledRejection');
     const thrown: unknown[] = [];
@@ -220,7 +220,7 @@ describe('what is kept', () => {
     expect([cache.size, thrown]).toEqual([0, ['a', 'a', 'b']]);
   });
 
-  it('goes by the time that has passed, though the wall clock jumps', () => {
+  it('expires by elapsed time even if the wall clock jumps', () => {
     const { cache, clock } = create({ ttlMs: 100 });
     cache.set('a', 1);
     clock.advance(50);
@@ -242,11 +242,11 @@ describe('what is kept', () => {
       for (let i = 0; i < 100; i += 1) cache.set(`other ${i}`, i);
       expect(await cache.fetch(keys[9], () => -1)).toBeGreaterThanOrEqual(-1);
       cache.delete(undefined);
-      await expect(cache.fetch(undefined, () => 1)).rejects.toThrow('the key has to be');
+      await expect(cache.fetch(undefined, () => 1)).rejects.toThrow('the key must be');
     }
   });
 
-  it('leaves no note of its tags behind when it goes', () => {
+  it('leaves nothing in the tag index after removal', () => {
     const { cache, clock } = create({ maxEntries: 5, ttlMs: 100, policy: 'lru' });
     for (let i = 0; i < 100; i += 1) cache.set(`${i}`, i, { tags: [`user ${i}`, 'all'] });
     expect([cache.deleteTag('user 1'), cache.deleteTag('user 99')]).toEqual([0, 1]);
@@ -259,7 +259,7 @@ describe('what is kept', () => {
     expect([tags.size, tags.known]).toEqual([0, 0]);
   });
 
-  it('counts as replaced when it gets another value, whether anybody listens or not', () => {
+  it('counts as replaced on overwrite, with or without a listener', () => {
     for (const listening of [{}, { onRemove: () => {} }]) {
       const { cache } = create(listening);
       for (const value of [1, 2, 2, 3]) cache.set('a', value);
@@ -267,8 +267,8 @@ describe('what is kept', () => {
     }
   });
 
-  it('has to be bounded', () => {
-    expect(() => new Cache({})).toThrow('Cache needs a bound');
-    expect(() => new Cache({ maxWeight: 3 })).toThrow('go together');
+  it('needs a bounded cache', () => {
+    expect(() => new Cache({})).toThrow('Cache must have a bound');
+    expect(() => new Cache({ maxWeight: 3 })).toThrow('must be passed together');
   });
 });

@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import { Cache } from '../../src/index.ts';
 
-describe('what is kept', () => {
-  it('cannot be changed by one caller for the others when it is frozen', async () => {
+describe('a frozen value', () => {
+  it('cannot be mutated by a caller', async () => {
     const cache = new Cache<string, unknown>({ maxEntries: 10, freeze: true });
     const user = (await cache.fetch('a', () => ({ roles: ['reader'] }))) as { roles: string[] };
     expect(() => user.roles.push('admin')).toThrow(TypeError);
     expect(cache.get('a')).toEqual({ roles: ['reader'] });
   });
 
-  it('is frozen as far as it is plain, also where it holds itself', () => {
+  it('is frozen through all plain data, including cycles', () => {
     const cache = new Cache<string, unknown>({ maxEntries: 10, freeze: true });
     class Counter {
       count = 0;

@@ -13,7 +13,7 @@ const key = fc.oneof(
 const other = fc.constantFrom<unknown>(NaN, 1n, true, null, undefined, ...OBJECTS);
 
 describe('the slot of a key', () => {
-  it('is found as a Map finds it, whatever came and went', () => {
+  it('matches a Map after any sequence of inserts and removals', () => {
     const keys = fc.oneof({ weight: 500, arbitrary: key }, { weight: 1, arbitrary: other });
     fc.assert(
       fc.property(fc.array(keys, { minLength: 1, maxLength: 400 }), (sequence) => {
@@ -44,18 +44,15 @@ describe('the slot of a key', () => {
   const count = 30_000;
   it.each([
     ['only at their end', (i: number) => `${'x'.repeat(100)}${i + count}`],
-    [
-      'in one character more than are looked at',
-      (i: number) => `${i + count}`.replace(/./g, '$&---'),
-    ],
-    ['in places that change', (i: number) => 'x'.repeat(i % 90) + i + 'x'.repeat(90 - (i % 90))],
+    ['in one more character than is sampled', (i: number) => `${i + count}`.replace(/./g, '$&---')],
+    ['at varying positions', (i: number) => 'x'.repeat(i % 90) + i + 'x'.repeat(90 - (i % 90))],
   ])('is found quickly among keys that differ %s', (_, make) => {
     const cache = new Cache<string, number>({ maxEntries: count });
     const start = process.cpuUsage();
     for (let i = 0; i < count; i += 1) cache.set(make(i), i);
     for (let i = 0; i < count; i += 1) if (cache.get(make(i)) !== i) throw new Error(make(i));
     expect(cache.size).toBe(count);
-    // Were they looked at one after another, it would take half a minute.
+    // A linear scan would take half a minute.
     expect(process.cpuUsage(start).user / 1_000).toBeLessThan(2_000);
   });
 });

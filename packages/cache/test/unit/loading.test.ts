@@ -5,7 +5,7 @@ import { byHand, settled } from './by-hand.ts';
 import { create } from './small-cache.ts';
 
 describe('loading', () => {
-  it('runs once, however many ask', async () => {
+  it('runs once for concurrent callers', async () => {
     const { cache } = create();
     const { work: load, answer, calls } = byHand<number>();
     const all = Promise.all(Array.from({ length: 10_000 }, () => cache.fetch('a', load)));
@@ -14,7 +14,7 @@ describe('loading', () => {
     expect([calls(), cache.get('a')]).toEqual([1, 7]);
   });
 
-  it('listens once to a signal that fifty fetches share, or Node would warn of a leak', async () => {
+  it("adds one listener to a signal shared by fifty fetches, avoiding Node's leak warning", async () => {
     const { cache } = create();
     const { signal } = new AbortController();
     const { work: load, answer } = byHand<unknown>();
@@ -57,7 +57,7 @@ describe('loading', () => {
     }
   });
 
-  it('falls back on an old value for no longer because it is expired again', async () => {
+  it('does not extend the stale period when the key is expired again', async () => {
     const { cache, clock } = create({ ttlMs: 10, staleIfErrorMs: 100 });
     const away = (): never => {
       throw new Error('away');
@@ -72,7 +72,7 @@ describe('loading', () => {
     await expect(cache.fetch('a', away)).rejects.toThrow('away');
   });
 
-  it('behind an old value never writes when the key was deleted meanwhile', async () => {
+  it('in the background never writes if the key was deleted meanwhile', async () => {
     const { cache, clock } = create({ ttlMs: 10, staleWhileRevalidateMs: 100 });
     const { work: load, answer } = byHand<string>();
     cache.set('a', 'old');
@@ -84,7 +84,7 @@ describe('loading', () => {
     expect([cache.get('a'), await cache.fetch('a', () => 'now')]).toEqual([undefined, 'now']);
   });
 
-  it('after a tag was deleted gives nothing from before, unlike after it expired', async () => {
+  it('returns no stale value after deleteTag, unlike after expireTag', async () => {
     const { cache } = create({ staleIfErrorMs: 1_000, staleWhileRevalidateMs: 1_000 });
     const away = (): never => {
       throw new Error('away');
@@ -106,7 +106,7 @@ describe('loading', () => {
     expect(cache.has('a')).toBe(false);
   });
 
-  it('that began before its tag was deleted is not for who asks after that', async () => {
+  it('that began before its tag was deleted is not returned to later callers', async () => {
     for (const change of ['deleteTag', 'expireTag'] as const) {
       const { cache } = create();
       const { work: old, answer } = byHand<string>();
@@ -128,7 +128,7 @@ describe('loading', () => {
     }
   });
 
-  it('of a key that went with its tag never writes, though it does not name the tag', async () => {
+  it('of a key deleted by tag never writes, even if it does not name the tag', async () => {
     for (const change of ['deleteTag', 'expireTag'] as const) {
       const { cache, clock } = create({ ttlMs: 10, staleWhileRevalidateMs: 100 });
       const { work: load, answer } = byHand<string>();
@@ -142,7 +142,7 @@ describe('loading', () => {
     }
   });
 
-  it('goes on while anybody waits, and is aborted when the last has left', async () => {
+  it('continues while a caller waits, and aborts when the last one cancels', async () => {
     const { cache } = create();
     let seen: AbortSignal | undefined;
     const load = (_: string, { signal }: { signal: AbortSignal }): Promise<never> => {
@@ -161,7 +161,7 @@ describe('loading', () => {
     expect(await cache.fetch('a', () => 'again')).toBe('again');
   });
 
-  it('that takes too long fails with a code, and leaves the key free', async () => {
+  it('that times out rejects with a code and releases the key', async () => {
     const { cache, clock } = create({ loadTimeoutMs: 50 });
     const asked = cache.fetch('a', () => new Promise(() => {}));
     asked.catch(() => {});
@@ -170,7 +170,7 @@ describe('loading', () => {
     expect(await cache.fetch('a', () => 1)).toBe(1);
   });
 
-  it('that waits for itself is refused, also by way of another', async () => {
+  it('that waits for itself, directly or indirectly, is rejected', async () => {
     const { cache } = create();
     const self = cache.fetch('a', () => cache.fetch('a', () => 1));
     await expect(self).rejects.toMatchObject({ code: 'CACHE_REENTRANT' });
@@ -190,7 +190,7 @@ describe('loading', () => {
     expect([cache.has('f'), cache.has('g')]).toEqual([false, false]);
   });
 
-  it('keeps nothing of a failure, and serves the old value as long as allowed', async () => {
+  it('does not cache a failure, and serves the stale value while allowed', async () => {
     const { cache, clock } = create({ ttlMs: 10, staleIfErrorMs: 100 });
     const fail = (): never => {
       throw new Error('away');
@@ -209,7 +209,7 @@ describe('loading', () => {
     await expect(cache.fetch('a', fail)).rejects.toThrow('away');
   });
 
-  it('happens behind the old value while that may be stale', async () => {
+  it('revalidates in the background while the stale value is served', async () => {
     const { cache, clock } = create({ ttlMs: 10, staleWhileRevalidateMs: 100 });
     const { work: load, answer, fail, calls } = byHand<number>();
     cache.set('a', 1);
@@ -235,7 +235,7 @@ describe('loading', () => {
     expect([await asked, cache.get('a')]).toEqual([3, 3]);
   });
 
-  it('remembers that there is nothing for its own time', async () => {
+  it('caches a missing value for missingTtlMs', async () => {
     const { cache, clock } = create({ missingTtlMs: 10 });
     let calls = 0;
     const load = (): undefined => void (calls += 1);
@@ -246,7 +246,7 @@ describe('loading', () => {
     expect(calls).toBe(2);
   });
 
-  it('of many keys is one call for those that are not here', async () => {
+  it('of many keys is one call for the missing ones', async () => {
     const { cache } = create();
     cache.set('a', 'A');
     const asked: (readonly string[])[] = [];
@@ -262,28 +262,28 @@ describe('loading', () => {
     expect([other, asked]).toEqual(['C', [['b', 'c', 'none']]]);
   });
 
-  it('of many keys tells numbers from text', async () => {
+  it('of many keys detects a mix of numeric and string ids', async () => {
     const { cache } = create();
     const load = async () => new Map([[1, 'one']]);
     const asked = cache.fetchMany(['1', '2'], load as never);
-    await expect(asked).rejects.toThrow('asked for the string 1, and has returned the number 1');
+    await expect(asked).rejects.toThrow('called with the string 1, but returned the number 1');
     expect(await cache.fetchMany(['x', ''], load as never)).toEqual(new Map());
   });
 
-  it('of many keys refuses a single one, which would be taken for its characters', async () => {
+  it('of many keys rejects a string, which would be iterated by character', async () => {
     const { cache } = create();
     const asked = cache.fetchMany('user:7' as never, async () => new Map());
     await expect(asked).rejects.toThrow('such as an array');
   });
 
-  it('refuses a key that was not awaited', async () => {
+  it('rejects a key that was not awaited', async () => {
     const { cache } = create();
     const asked = cache.fetch(Promise.resolve('a') as never, () => 1);
     await expect(asked).rejects.toThrow('got a promise: await it');
     expect(cache.size).toBe(0);
   });
 
-  it('ahead of the end waits for half of the time, or short-lived values were loaded by each fetch', async () => {
+  it('refreshes ahead only in the second half of the TTL', async () => {
     const { cache, clock } = create({ ttlMs: 1_000, refreshAheadMs: 500 });
     let calls = 0;
     const load: Loader<string, unknown> = (_, { keep }) => {
@@ -299,7 +299,7 @@ describe('loading', () => {
     expect(calls).toBe(2);
   });
 
-  it('begins ahead of the end when so wished', async () => {
+  it('starts before expiry with refreshAheadMs', async () => {
     const { cache, clock } = create({ ttlMs: 100, refreshAheadMs: 20 });
     const { work: load, answer, calls } = byHand<number>();
     cache.set('a', 1);
@@ -314,7 +314,7 @@ describe('loading', () => {
     expect([cache.get('a'), cache.remainingMs('a')]).toEqual([2, 100]);
   });
 
-  it('says how long its result is kept, and under which tags', async () => {
+  it('can set the TTL and tags of its result', async () => {
     const { cache, clock } = create({ ttlMs: 100 });
     const load: Loader<string, unknown> = (key, { keep, previous }) => {
       keep({ ttlMs: 500 });
@@ -331,7 +331,7 @@ describe('loading', () => {
     expect([cache.deleteTag('all'), cache.get('a')]).toEqual([1, undefined]);
   });
 
-  it('keeps its result as all who asked have said, also who came later', async () => {
+  it('merges the options of all callers, including late ones', async () => {
     const { cache, clock } = create({ ttlMs: 100 });
     const { work: load, answer } = byHand<number>();
     const asked = [
@@ -350,7 +350,7 @@ describe('loading', () => {
     clock.advance(100);
   });
 
-  it('that hangs in the background holds up neither the process nor who comes later', async () => {
+  it('that hangs in the background blocks neither process exit nor later callers', async () => {
     const options = { ttlMs: 10, staleWhileRevalidateMs: 10, loadTimeoutMs: 100 };
     const { cache, clock } = create(options);
     let seen: AbortSignal | undefined;
@@ -371,7 +371,7 @@ describe('loading', () => {
     }
   });
 
-  it('says how long it takes', async () => {
+  it('reports its latency', async () => {
     const { cache, clock } = create();
     for (let i = 1; i <= 100; i += 1) {
       const loaded = cache.fetch(
@@ -386,7 +386,7 @@ describe('loading', () => {
     expect([p50LoadMs / 50, p99LoadMs / 99].every((x) => x >= 0.99 && x < 1.2)).toBe(true);
   });
 
-  it('begins early, the nearer the end the more often', async () => {
+  it('refreshes early with a probability that rises towards expiry', async () => {
     const { cache, clock } = create({ ttlMs: 1_000, earlyRefresh: 1, random: () => 0.5 });
     const slow = async (): Promise<number> => {
       await new Promise<void>((resolve) => clock.setTimer(100, resolve));

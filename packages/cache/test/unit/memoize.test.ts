@@ -1,27 +1,27 @@
 import { describe, expect, it } from 'vitest';
 import { memoize } from '../../src/index.ts';
 
-describe('a function that remembers', () => {
-  it('refuses keys that are never the same', async () => {
+describe('a memoized function', () => {
+  it('rejects keys that are never equal', async () => {
     const sum = memoize((a: number, b: number) => a + b, { maxEntries: 5, key: (a, b) => [a, b] });
-    await expect(sum(1, 2)).rejects.toThrow('join it to a string');
+    await expect(sum(1, 2)).rejects.toThrow('return a string');
     const same = memoize((a: number) => a, { maxEntries: 5, key: (a) => ({ a }) });
-    await expect(same(1)).rejects.toThrow('join it to a string');
+    await expect(same(1)).rejects.toThrow('return a string');
     const user = { id: 7 };
     const known = memoize((a: { user: object }) => a.user, { maxEntries: 5, key: (a) => a.user });
     expect([await known({ user }), known.cache.get(user)]).toEqual([user, user]);
   });
 
-  it('gives nobody the answer of others whose key is missing, too', async () => {
+  it('rejects an undefined key instead of sharing a result', async () => {
     const key = (request: { id: string }): unknown => (request as { ID?: string }).ID;
     const profile = memoize(({ id }: { id: string }) => id, { maxEntries: 5, key });
-    await expect(profile({ id: 'ann' })).rejects.toThrow('what key returns');
+    await expect(profile({ id: 'ann' })).rejects.toThrow('the result of key()');
     let calls = 0;
     const settings = memoize((more?: number) => (calls += more ?? 1), { maxEntries: 5 });
     expect([await settings(), await settings(), await settings(5)]).toEqual([1, 1, 6]);
   });
 
-  it('works once for calls that are the same', async () => {
+  it('runs once for equal calls', async () => {
     let calls = 0;
     const twice = memoize((n: number) => (calls += 1) && n * 2, { maxEntries: 10 });
     expect([await twice(2), await twice(2), await twice(3), calls]).toEqual([4, 4, 6, 2]);

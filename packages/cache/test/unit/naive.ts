@@ -1,7 +1,4 @@
-/**
- * Policies once more, as slowly and as plainly as they can be said: whenever there is no room, all
- * entries are asked, and the one with the lowest rank goes.
- */
+/** Naive reference implementations of the policies: rank all entries, and evict the lowest. */
 interface Use {
   since: number;
   lastUse: number;
@@ -14,7 +11,7 @@ export type NaivePolicy = 'lru' | 'fifo' | 'lfu' | 'belady';
 const RANKS: Readonly<Record<NaivePolicy, (use: Use) => number>> = {
   lru: ({ lastUse }) => lastUse,
   fifo: ({ since }) => since,
-  // Of those equally frequent the least recently used; there are fewer requests than 2 ** 30.
+  // Breaks ties by recency. There are fewer than 2 ** 30 requests.
   lfu: ({ uses, lastUse }) => uses * 2 ** 30 + lastUse,
   belady: ({ nextUse }) => -nextUse,
 };
@@ -51,7 +48,7 @@ function lowest(entries: ReadonlyMap<number, Use>, rank: (use: Use) => number): 
   return victim;
 }
 
-/** Keys that never come back come back last, all at different times. */
+/** Keys that never return get distinct times after the end of the trace. */
 function nextUses(requests: ArrayLike<number>): number[] {
   const next: number[] = [];
   const seen = new Map<number, number>();

@@ -3,7 +3,7 @@ import { Cache } from '../../src/index.ts';
 import { POLICY_NAMES, type PolicyName } from '../../src/policies/create.ts';
 import { naiveHits } from './naive.ts';
 
-/** A generator of small numbers, the same each time. */
+/** A seeded random number generator. */
 function draws(seed: number): () => number {
   let state = seed;
   return () => {
@@ -12,7 +12,7 @@ function draws(seed: number): () => number {
   };
 }
 
-/** Requests of which a few keys get the most, with a loop and passers-by in between. */
+/** A skewed workload, mixed with a loop and one-time keys. */
 function requests(count: number, seed: number): number[] {
   const draw = draws(seed);
   return Array.from({ length: count }, (_, i) => {
@@ -32,15 +32,15 @@ function hitsOf(policy: PolicyName, maxEntries: number, keys: readonly number[])
   return hits;
 }
 
-describe('who goes is decided as the policy says', () => {
-  it.each(['lru', 'fifo', 'lfu'] as const)('%s, beside a naive one', (policy) => {
+describe('eviction follows the policy', () => {
+  it.each(['lru', 'fifo', 'lfu'] as const)('%s matches its naive implementation', (policy) => {
     for (const capacity of [1, 2, 7, 50]) {
       const keys = requests(5_000, capacity);
       expect(hitsOf(policy, capacity, keys)).toBe(naiveHits(policy, capacity, keys));
     }
   });
 
-  it('sieve passes over what was used, also when its hand begins again', () => {
+  it('sieve skips visited entries, including after the hand wraps', () => {
     const removed: string[] = [];
     const cache = new Cache<string, number>({
       maxEntries: 3,
@@ -51,9 +51,9 @@ describe('who goes is decided as the policy says', () => {
     cache.get('a');
     cache.get('b');
     cache.get('c');
-    cache.set('d', 1); // All marks go, and then the oldest.
+    cache.set('d', 1); // Clears all visited bits, then evicts the oldest.
     cache.get('b');
-    cache.set('e', 1); // b is passed over.
+    cache.set('e', 1); // b is skipped.
     cache.set('f', 1);
     expect(removed).toEqual(['a', 'c', 'd']);
   });
@@ -64,11 +64,11 @@ describe('who goes is decided as the policy says', () => {
     expect(hitsOf('adaptive', 1_000, loop) / loop.length).toBeGreaterThan(0.8);
   });
 
-  it('the default leaves a large window again when a loop follows', () => {
+  it('the default shrinks a large window when a loop follows', () => {
     const draw = draws(3);
     const keys: number[] = [];
     for (let i = 0; i < 100_000; i += 1) {
-      // Most are asked for again soon, as LRU likes it.
+      // Strong temporal locality, which favors LRU.
       const again = keys[i - 1 - Math.floor(-400 * Math.log(1 - draw()))];
       keys.push(draw() < 0.3 || again === undefined ? 10_000 + i : again);
     }
@@ -78,13 +78,13 @@ describe('who goes is decided as the policy says', () => {
     expect((hitsOf('adaptive', 1_000, keys) - before) / 100_000).toBeGreaterThan(0.5);
   });
 
-  it('the default is not slow in a cache that was large once', () => {
+  it('the default stays fast in a cache that was once large', () => {
     const cache = new Cache<number, number>({ maxWeight: 400_000, weigh: () => 1 });
     for (let i = 0; i < 400_000; i += 1) cache.set(i, i);
     cache.clear();
     const start = process.cpuUsage();
     for (let i = 0; i < 300_000; i += 1) if (cache.get(i % 2) === undefined) cache.set(i % 2, i);
-    // Some 300 ms; 4,300 were it to age the places of all that was there once as often.
+    // About 300 ms. Aging the oversized tables at the normal rate would take 4,300 ms.
     expect(process.cpuUsage(start).user / 1_000).toBeLessThan(2_000);
   });
 

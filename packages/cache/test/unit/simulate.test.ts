@@ -11,8 +11,8 @@ import * as simulate from '../../src/simulate.ts';
 
 sweepValidation(simulate, { countHits: { args: () => ['lru', 2, ['a', 'b', 'a'], () => 0.5] } });
 
-describe('past requests', () => {
-  it('have a best answer, which no policy beats', () => {
+describe('a request trace', () => {
+  it('has an optimum that no policy beats', () => {
     const requests = [...'abcdabeabcde'];
     expect(simulate.countHits('belady', 3, requests)).toBe(5);
     for (const policy of simulate.SIMULATED_POLICIES) {
@@ -23,7 +23,7 @@ describe('past requests', () => {
   const folder = mkdtempSync(join(tmpdir(), 'ds-cache-'));
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-  it('can be read from a file, and drawn', async () => {
+  it('can be read from a file and plotted', async () => {
     await build(program({ bin: new URL('../../src/bin.ts', import.meta.url).pathname }, folder));
     const [file, svg] = [join(folder, 'requests.txt'), join(folder, 'rates.svg')];
     writeFileSync(file, [...'abcdabeabcde'].join('\r\n'));
@@ -37,7 +37,7 @@ describe('past requests', () => {
     expect(said).toMatch(/^belady .*41\.67/m);
     expect(readFileSync(svg, 'utf8')).toContain('>adaptive</text>');
     expect(() => run('simulate', file, '--capacity', 'many')).toThrow(
-      'whole number of at least 1: got "many"',
+      'an integer of at least 1: got "many"',
     );
     expect(() => run('simulate')).toThrow('usage: ds-cache');
   });

@@ -11,7 +11,7 @@ export function create(options: Partial<CacheOptions<string, unknown>> = {}): {
   return { clock, cache: new Cache({ maxEntries: 10, clock, ...options }) };
 }
 
-/** The clock of an event loop that is kept busy: no timer fires until a test says so. */
+/** The clock of a blocked event loop: timers fire only when the test calls `fire`. */
 export function busyClock(): Clock & { nowMs: number; fire(): void } {
   let timers: (() => void)[] = [];
   const clock = {

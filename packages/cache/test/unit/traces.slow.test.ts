@@ -24,7 +24,9 @@ const KNOWN = [
   ['orm-busy.trace.xz', 1_250, 85.15, 79.6, 79.57, 79.16, 65.72],
 ] as const;
 
-/** The naive policies ask all entries for each victim, so they get no more requests than this. */
+/**
+ * The naive policies scan all entries per eviction, so their traces are truncated to this length.
+ */
 const NAIVELY = 50_000;
 
 describe.skipIf(!present)('on the requests of real programs', () => {

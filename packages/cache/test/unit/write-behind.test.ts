@@ -17,7 +17,7 @@ async function create(options: Options = {}): Promise<{
   writes: WriteBehind<string, unknown>;
   cache: Cache<string, unknown>;
   clock: ManualClock;
-  /** What the database was told, one batch after the other. */
+  /** The batches that the database received, in order. */
   batches: Record<string, unknown>[];
 }> {
   const clock = new ManualClock();
@@ -31,7 +31,7 @@ async function create(options: Options = {}): Promise<{
 }
 
 describe('a change', () => {
-  it('is written a little later, together with others, the latest of each key', async () => {
+  it('is written later in a batch, coalesced by key', async () => {
     const { writes, cache, clock, batches } = await create();
     await writes.set('a', 1);
     await writes.set('a', 2);
@@ -46,7 +46,7 @@ describe('a change', () => {
     expect(clock.pendingTimers).toBe(0);
   });
 
-  it('is written as it was when it was set, though its owner changes it later', async () => {
+  it('is written as it was at set, even if the caller mutates it', async () => {
     for (const store of [undefined, new MemoryStore()]) {
       const { writes, clock, batches } = await create(store && { store });
       const cart: { items: unknown[] } = { items: [{ id: 7 }] };
@@ -59,7 +59,7 @@ describe('a change', () => {
     }
   });
 
-  it('is seen though the cache has let it go and the database does not have it yet', async () => {
+  it('is readable after eviction while it is still unwritten', async () => {
     const { writes, cache } = await create();
     for (const key of 'abcdef') await writes.set(key, key.toUpperCase());
     await writes.delete('b');
@@ -72,7 +72,7 @@ describe('a change', () => {
     expect(await writes.fetch('z', () => 'from the database')).toBe('from the database');
   });
 
-  it('is seen at once, so that two who count at the same time count to two', async () => {
+  it('is visible immediately, so concurrent increments lose no update', async () => {
     for (const store of [undefined, new MemoryStore()]) {
       const { writes } = await create(store && { store });
       const count = (): Promise<void> => writes.set('a', ((writes.get('a') as number) ?? 0) + 1);
@@ -85,7 +85,7 @@ describe('a change', () => {
     }
   });
 
-  it('is kept under the tags that it is given', async () => {
+  it('is cached with its tags', async () => {
     const { writes, cache } = await create();
     await writes.set('a', 1, { tags: ['team'], ttlMs: 50 });
     await writes.flush();
@@ -99,7 +99,7 @@ describe('a change', () => {
     expect(writes.get('a')).toBeUndefined();
   });
 
-  it('waits while an earlier one of its key is under way', async () => {
+  it('waits while an earlier change to its key is in flight', async () => {
     const { work, answer } = byHand<void>();
     const told: unknown[] = [];
     const { writes, clock } = await create({
@@ -122,7 +122,7 @@ describe('a change', () => {
     expect(writes.status().unwritten).toBe(0);
   });
 
-  it('that the database refuses is tried again, and holds up no other', async () => {
+  it('that the database rejects is retried without blocking others', async () => {
     const errors: unknown[] = [];
     const database = new Map<string, unknown>();
     let isRepaired = false;
@@ -143,7 +143,7 @@ describe('a change', () => {
     expect(database.get('bad')).toBe(0);
   });
 
-  it('is refused when too many wait, or when it is none', async () => {
+  it('is rejected if the queue is full or the value is undefined', async () => {
     const { writes } = await create({ maxWaiting: 2 });
     await Promise.all([writes.set('a', 1), writes.set('b', 1)]);
     await expect(writes.set('c', 1)).rejects.toMatchObject({ code: 'CACHE_QUEUE_FULL' });
@@ -152,7 +152,7 @@ describe('a change', () => {
 });
 
 describe('a queue', () => {
-  it('writes at once when it is flushed, and all that is left when it is closed', async () => {
+  it('writes immediately on flush, and drains on close', async () => {
     const { writes, batches, clock } = await create();
     await writes.set('a', 1);
     await writes.flush();
@@ -163,7 +163,7 @@ describe('a queue', () => {
     await expect(writes.set('c', 3)).rejects.toMatchObject({ code: 'CACHE_CLOSED' });
   });
 
-  it('says what is left when the database does not answer in time', async () => {
+  it('reports unwritten changes if close times out', async () => {
     const { writes, clock } = await create({ write: () => new Promise(() => {}) });
     await writes.set('a', 1);
     const flushed = writes.flush();
@@ -193,7 +193,7 @@ describe('a queue', () => {
     expect([before > 2, calls]).toEqual([true, before]);
   });
 
-  it('in a store goes on where the former one ended', async () => {
+  it('with a store resumes after a restart', async () => {
     const store = new MemoryStore();
     const first = await create({ store, write: () => Promise.reject(new Error('away')) });
     await first.writes.set('a', 1);
@@ -209,13 +209,13 @@ describe('a queue', () => {
     const second = await create({ store, cache });
     expect(second.writes.get('a')).toEqual({ deep: ['2'] });
     await second.writes.close();
-    // Nobody knows any more under which tags the change was kept.
+    // The change's tags were not persisted.
     expect(second.writes.get('a')).toBeUndefined();
     expect(second.batches).toEqual([{ a: { deep: ['2'] }, b: undefined }]);
     expect([...store.range()]).toEqual([]);
   });
 
-  it('in a store takes only what comes back as it was', async () => {
+  it('with a store accepts only values that round-trip through JSON', async () => {
     const { writes } = await create({ store: new MemoryStore() });
     for (const value of [new Date(), { a: new Map() }, [undefined], Number.NaN, 5n, () => 1]) {
       await expect(writes.set('a', value)).rejects.toThrow('plain data');
@@ -224,7 +224,7 @@ describe('a queue', () => {
     expect(writes.status().unwritten).toBe(0);
   });
 
-  it('in a store has records as docs/format.md draws them, and reads no others', async () => {
+  it('with a store writes the records of docs/format.md, and rejects others', async () => {
     const store = new MemoryStore();
     const { writes } = await create({ store, name: 'q' });
     await writes.set('a', { n: 1 });
@@ -239,7 +239,7 @@ describe('a queue', () => {
     await expect(create({ store, name: 'r' })).rejects.toMatchObject({ code: 'CACHE_FORMAT' });
   });
 
-  it('acknowledges nothing that its store did not take', async () => {
+  it('does not acknowledge a change that its store rejected', async () => {
     const store = new MemoryStore();
     const { writes, cache } = await create({ store });
     await writes.set('a', 1);

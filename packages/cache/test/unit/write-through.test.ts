@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { Cache, writeAround, writeThrough } from '../../src/index.ts';
 import { byHand, settled } from './by-hand.ts';
 
-describe('writing at once', () => {
-  it('keeps a value when the database has it, or forgets the old one', async () => {
+describe('write-through and write-around', () => {
+  it('cache or invalidate a value after the database has it', async () => {
     for (const [write, kept] of [
       [writeThrough, 2],
       [writeAround, undefined],
@@ -31,7 +31,7 @@ describe('writing at once', () => {
     }
   });
 
-  it('keeps a value under the tags that it is given, and refuses options that do not exist', async () => {
+  it('cache a value with its tags, and reject unknown options', async () => {
     const cache = new Cache<string, number>({ maxEntries: 3 });
     const written: unknown[] = [];
     const writer = writeThrough(cache, async (key, value) => written.push([key, value]));
@@ -44,7 +44,7 @@ describe('writing at once', () => {
     expect(written).toEqual([['a', 1]]);
   });
 
-  it('goes one after the other for one key, and forgets the key after a failure', async () => {
+  it('serialize writes to a key, and invalidate it after a failure', async () => {
     const cache = new Cache<string, number>({ maxEntries: 3 });
     const { work, answer, fail, calls } = byHand<void>();
     const writer = writeThrough(cache, work);

@@ -1,25 +1,23 @@
 import type { Decision } from '../limiter.ts';
 
 /**
- * One way to count. It holds the numbers of many keys side by side in typed arrays; a key is known
- * here by its slot alone.
+ * A rate-limiting algorithm. It stores the state of many keys in typed arrays, indexed by slot.
  *
- * Time is in ticks and never goes back. A slot that `clear` has emptied, or that is new, is that of
- * a key which never took anything.
+ * Time is in ticks and never decreases. A new or cleared slot represents a key with no usage.
  */
 export interface Algorithm {
-  /** Makes room for this many slots, and keeps what is there. */
+  /** Grows the storage to this many slots, preserving its contents. */
   resize(slots: number): void;
   clear(slot: number): void;
-  /** Decides on `cost`, and takes it when that is allowed and `isTaking`. */
+  /** Decides whether `cost` is allowed, and consumes it if so and `isTaking` is true. */
   decide(slot: number, now: number, cost: number, isTaking: boolean): Decision;
-  /** Takes `cost` whatever the limit says; gives it back when it is negative. */
+  /** Consumes `cost` regardless of the limit. A negative cost is a refund. */
   charge(slot: number, now: number, cost: number): void;
-  /** How much the key has taken and not got back yet: 0 when it is as good as new. */
+  /** The key's current usage. At 0 the slot can be freed without changing any decision. */
   used(slot: number, now: number): number;
 }
 
-/** A column of numbers that has grown to `slots`. */
+/** Returns a copy of `column`, extended to `slots`. */
 export function grown(column: Float64Array, slots: number): Float64Array<ArrayBuffer> {
   const longer = new Float64Array(slots);
   longer.set(column);

@@ -1,8 +1,9 @@
 /**
- * `limit` in each period, which begins with a key's first request after the last one.
+ * Fixed window: allows `limit` per period. A key's window starts with its first request after the
+ * previous window ended.
  *
- * Easy to explain, but not even: whoever takes all at the end of one period and at the beginning of
- * the next gets twice the limit in a moment. Cost: O(1), 16 bytes a key.
+ * Simple but bursty: requests on both sides of a window boundary can total twice the limit. Cost:
+ * O(1), 16 bytes per key.
  */
 import type { Decision } from '../limiter.ts';
 import type { Policy } from '../policy.ts';

@@ -1,8 +1,8 @@
 /**
- * The last period exactly: remembers when a key took what.
+ * Sliding log: records the time and cost of every request.
  *
- * Nothing is estimated, and no moment sees more than `limit` in the period before it. The price is
- * memory: up to `limit` entries of 16 bytes for each key, so take it for small limits.
+ * It is exact: no interval of one period contains more than `limit`. It needs up to `limit` entries
+ * of 16 bytes per key, so use it for small limits.
  */
 import type { Decision } from '../limiter.ts';
 import type { Policy } from '../policy.ts';
@@ -10,9 +10,9 @@ import type { Algorithm } from './algorithm.ts';
 
 /** Requests of one key, oldest first. */
 interface Log {
-  /** A time and its cost by turns. */
+  /** Alternating times and costs. */
   entries: number[];
-  /** Where the entries begin that still count. */
+  /** Index of the first entry that is still inside the window. */
   first: number;
   sum: number;
 }
@@ -70,14 +70,14 @@ export class SlidingLog implements Algorithm {
     if (log.first === entries.length) {
       this.clear(slot);
     } else if (log.first > entries.length / 2) {
-      // Only now, so that an entry is moved once on average.
+      // Compact only when half the entries are expired, so the amortized cost is O(1).
       entries.splice(0, log.first);
       log.first = 0;
     }
     return log.sum;
   }
 
-  /** Takes back the latest, which would have counted for the longest. */
+  /** Refunds the newest entries first, since they would count for longest. */
   #giveBack(slot: number, cost: number): void {
     const log = this.#logs[slot];
     for (let left = cost; log && left > 0 && log.sum > 0; ) {
@@ -91,7 +91,7 @@ export class SlidingLog implements Algorithm {
     if (log?.sum === 0) this.clear(slot);
   }
 
-  /** Ticks until so many of the oldest have left the period that `cost` fits. */
+  /** Ticks until enough entries have left the window for `cost` to fit. */
   #waitFor(slot: number, now: number, cost: number): number {
     const { limit, window } = this.#policy;
     if (cost > limit) return Number.POSITIVE_INFINITY;

@@ -1,10 +1,10 @@
 /**
- * The last period, estimated: of the window before the present one it counts the part that still
- * lies within the last period, as if that window's requests had come evenly.
+ * Sliding window counter: estimates usage as the current window's count plus the previous window's
+ * count, weighted by its overlap with the last period.
  *
- * The estimate is what makes it cheap, and what may be wrong: requests that came late in the window
- * before count for too little. In the worst case nearly twice the limit passes in one period; the
- * README says what was measured. Cost: O(1), 24 bytes a key.
+ * The estimate assumes evenly spaced requests, so it undercounts those that came late in the
+ * previous window. In the worst case, nearly twice the limit passes in one period; see docs/api.md.
+ * Cost: O(1), 24 bytes per key.
  *
  * Source: "How we built rate limiting capable of scaling to millions of domains", Cloudflare, 2017.
  */
@@ -16,7 +16,7 @@ export class SlidingWindow implements Algorithm {
   readonly #policy: Policy;
   #starts = new Float64Array(0);
   #counts = new Float64Array(0);
-  /** What was counted in the window before. */
+  /** Counts of the previous window. */
   #before = new Float64Array(0);
 
   constructor(policy: Policy) {
@@ -53,7 +53,7 @@ export class SlidingWindow implements Algorithm {
     this.#slide(slot, now);
     const count = this.#counts[slot]! + cost;
     this.#counts[slot] = Math.max(0, count);
-    // What is given back in a later window than it was taken in is taken off there.
+    // A refund that exceeds the current count is subtracted from the previous window.
     if (count < 0) this.#before[slot] = Math.max(0, this.#before[slot]! + count);
   }
 
@@ -62,14 +62,14 @@ export class SlidingWindow implements Algorithm {
     return Math.ceil(this.#weight(slot, now) / this.#policy.window);
   }
 
-  /** What counts at `now`, in ticks times requests. */
+  /** Estimated usage at `now`, in ticks times requests. */
   #weight(slot: number, now: number): number {
     const { window } = this.#policy;
     const left = this.#starts[slot]! + window - now;
     return this.#before[slot]! * left + this.#counts[slot]! * window;
   }
 
-  /** Begins a new window where the time of the last one is up. */
+  /** Starts a new window if the current one has ended. */
   #slide(slot: number, now: number): void {
     const { window } = this.#policy;
     const passed = now - this.#starts[slot]!;
@@ -84,7 +84,7 @@ export class SlidingWindow implements Algorithm {
     }
   }
 
-  /** Ticks until `cost` fits: within this window, or in the next, where this one counts in part. */
+  /** Ticks until `cost` fits, either in this window or in the next one. */
   #waitFor(slot: number, left: number, cost: number): number {
     const { limit, window } = this.#policy;
     if (cost > limit) return Number.POSITIVE_INFINITY;

@@ -1,28 +1,29 @@
 /**
- * The token bucket: holds up to `burst`, and refills by `limit` in each period.
+ * Token bucket: holds up to `burst` tokens, and refills by `limit` per period.
  *
- * The leaky bucket as a meter and GCRA, the "generic cell rate algorithm", decide the same in other
- * words (ITU-T I.371, annex A), so all three names lead here. What is kept is how far the bucket is
- * from full: its debt, which a period pays off by `limit`. Measured in ticks times tokens the debt
- * is a whole number, so nothing is ever rounded in a caller's favour.
+ * The leaky bucket as a meter and GCRA (generic cell rate algorithm) make the same decisions (ITU-T
+ * I.371, annex A), so all three names select this class. The state is the *debt*: the number of
+ * missing tokens times the period in ticks. In that unit it is an integer, so rounding never admits
+ * an extra request.
  *
- * Invariant: without `charge` the debt is at most `burst`. Cost: O(1), 16 bytes a key.
+ * Invariant: except through `charge`, at most `burst` tokens are missing. Cost: O(1), 16 bytes per
+ * key.
  */
 import type { Decision } from '../limiter.ts';
 import type { Policy } from '../policy.ts';
 import { type Algorithm, grown } from './algorithm.ts';
 
-/** Debts beyond this would no longer be exact. */
+/** The largest debt that a double represents exactly. */
 export const MAX_DEBT: number = 2 ** 53 - 1;
 
-/** A policy in the units of debts. */
+/** A policy converted to units of debt. */
 export interface BucketSize {
   readonly limit: number;
   readonly window: number;
   readonly burst: number;
   /** The debt of an empty bucket. */
   readonly full: number;
-  /** How much of a debt is paid off in a ms. */
+  /** Debt repaid per millisecond. */
   readonly refillPerMs: number;
 }
 
@@ -30,7 +31,7 @@ export function sizeOf({ limit, window, burst, ticksPerMs }: Policy): BucketSize
   return { limit, window, burst, full: burst * window, refillPerMs: limit * ticksPerMs };
 }
 
-/** @param debt with what was taken */
+/** @param debt the debt including this request */
 export function allowance({ full, window, refillPerMs }: BucketSize, debt: number): Decision {
   return {
     allowed: true,
@@ -40,8 +41,8 @@ export function allowance({ full, window, refillPerMs }: BucketSize, debt: numbe
   };
 }
 
-/** @param debt as it is */
-export function refusal(size: BucketSize, debt: number, cost: number): Decision {
+/** @param debt the debt without this request */
+export function denial(size: BucketSize, debt: number, cost: number): Decision {
   const { full, window, refillPerMs, burst } = size;
   const excess = debt + cost * window - full;
   return {
@@ -52,10 +53,10 @@ export function refusal(size: BucketSize, debt: number, cost: number): Decision 
   };
 }
 
-export class Bucket implements Algorithm {
+export class TokenBucket implements Algorithm {
   readonly #size: BucketSize;
   #debts = new Float64Array(0);
-  /** When each debt was written down. */
+  /** The time at which each debt was recorded. */
   #times = new Float64Array(0);
 
   constructor(policy: Policy) {
@@ -75,7 +76,7 @@ export class Bucket implements Algorithm {
     const size = this.#size;
     const debt = this.#debt(slot, now);
     const wanted = debt + cost * size.window;
-    if (wanted > size.full) return refusal(size, debt, cost);
+    if (wanted > size.full) return denial(size, debt, cost);
     if (!isTaking) return allowance(size, debt);
     this.#set(slot, now, wanted);
     return allowance(size, wanted);

@@ -1,13 +1,12 @@
 /**
- * How many calls at a time a backend can take, found by trying: one more for each round that went
- * well and needed them, a tenth less as soon as one did not (additive increase, multiplicative
- * decrease).
+ * Adaptive concurrency limit by additive increase and multiplicative decrease (AIMD). The limit
+ * grows by one per round of successful calls that used it, and shrinks by 10% on a failure.
  *
- * Calls that had begun before the last decrease say nothing about the new limit, or one bad moment
- * would bring it down to nothing. Pure.
+ * Failures of calls that started before the last decrease are ignored, or one incident would
+ * collapse the limit. Pure.
  *
- * Source: Chiu and Jain, "Analysis of the increase and decrease algorithms for congestion
- * avoidance", 1989; as a limit of calls: Netflix, concurrency-limits.
+ * Sources: Chiu and Jain, "Analysis of the increase and decrease algorithms for congestion
+ * avoidance", 1989; Netflix, concurrency-limits.
  */
 export interface AimdOptions {
   /** @default 10 */
@@ -16,7 +15,7 @@ export interface AimdOptions {
   readonly min?: number;
   /** @default 1_000 */
   readonly max?: number;
-  /** A call that takes longer than this counts as failed. @default 5_000 */
+  /** A slower call counts as a failure. @default 5_000 */
   readonly slowMs?: number;
 }
 
@@ -40,7 +39,7 @@ export class Aimd {
     return Math.floor(this.#limit);
   }
 
-  /** @param inFlight how many were under way when this one ended, itself included */
+  /** @param inFlight calls in flight when this one ended, including itself */
   ended(isGood: boolean, startedAtMs: number, nowMs: number, inFlight: number): void {
     if (!isGood || nowMs - startedAtMs > this.#slowMs) {
       if (startedAtMs <= this.#decreasedAtMs) return;

@@ -1,9 +1,8 @@
 /**
- * At most so many calls at a time: a fixed number, or what the backend turns out to take.
+ * Limits the number of concurrent calls, to a fixed or an adaptive value.
  *
- * Whoever finds no place waits for a short while. When more come than can be served, those who
- * would wait in vain are told so at once, the less important ones first. One timer runs while
- * anybody waits.
+ * A call without a free slot waits briefly in a priority queue. Under sustained overload, calls are
+ * shed early, lowest priority first. One timer runs while the queue is not empty.
  */
 
 import { type Clock, systemClock } from '@ds/clock';
@@ -18,29 +17,31 @@ import {
   onAbort,
   oneOf,
   positive,
+  renameOptions,
   required,
   signal as signalKind,
   syncFunction,
 } from '@ds/internal';
-import { ask } from '../invoke-callback.ts';
 import { RateLimitError } from '../errors.ts';
+import { invokeSync } from '../invoke-callback.ts';
 import { Aimd, type AimdOptions } from './aimd.ts';
-import { type Priority, WaitingLine } from './wait-queue.ts';
+import { type Priority, PriorityWaitQueue } from './wait-queue.ts';
 
 export interface ConcurrencyLimiterOptions {
   /**
-   * Calls at a time; a function where that changes, such as with the number of servers, which
-   * answers at once; or
-   * `'adaptive'`: as many as end well and soon.
+   * Maximum concurrent calls: a number, a synchronous function (for example of the server count),
+   * or `'adaptive'` to adjust it from failures and latency.
    */
   readonly limit: number | (() => number) | 'adaptive';
-  /** Where the adaptive limit begins, and between what it stays. */
+  /** Initial value and bounds of the adaptive limit. */
   readonly adaptive?: AimdOptions;
-  /** Calls that may wait. @default 1_000 */
+  /** Maximum queue length. @default 1_000 */
   readonly maxWaiting?: number;
-  /** How long a call waits in a burst. @default 100 */
+  /** Maximum queueing time during a burst. @default 100 */
+  readonly maxWaitMs?: number;
+  /** @deprecated Use `maxWaitMs`. */
   readonly patienceMs?: number;
-  /** How long it waits while there are always others. @default 5 */
+  /** Maximum queueing time once the queue has been non-empty for `maxWaitMs`. @default 5 */
   readonly targetMs?: number;
   /** @default systemClock */
   readonly clock?: Clock;
@@ -49,7 +50,7 @@ export interface ConcurrencyLimiterOptions {
 export interface RunOptions {
   /** @default 'normal' */
   readonly priority?: Priority;
-  /** Ends the waiting; the call itself is yours to end. */
+  /** Cancels the wait for a slot. It does not cancel work that has started. */
   readonly signal?: AbortSignal;
 }
 
@@ -57,21 +58,21 @@ export interface ConcurrencyLimiterStatus {
   readonly limit: number;
   readonly running: number;
   readonly waiting: number;
-  /** How many were turned away. */
+  /** Number of calls rejected because of overload. */
   readonly shed: number;
 }
 
 const LIMIT = integer(1);
-/** There may be none for a while, as when all servers are away. */
-const PLACES = integer(0);
-const FIELDS: Fields<ConcurrencyLimiterOptions> = {
+/** A dynamic limit may be 0, for example while all servers are down. */
+const DYNAMIC_LIMIT = integer(0);
+const FIELDS: Fields<Omit<ConcurrencyLimiterOptions, 'patienceMs'>> = {
   limit: required({
-    words: "a whole number of at least 1, a function that returns one at once, or 'adaptive'",
+    words: "an integer of at least 1, a synchronous function that returns one, or 'adaptive'",
     accepts: (value) => value === 'adaptive' || syncFunction.accepts(value) || LIMIT.accepts(value),
   }),
   adaptive: object<AimdOptions>('{ initial, min, max, slowMs }'),
   maxWaiting: integer(0, 1_000_000),
-  patienceMs: positive,
+  maxWaitMs: positive,
   targetMs: positive,
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
 };
@@ -92,24 +93,25 @@ export class ConcurrencyLimiter {
   readonly #clock: Clock;
   readonly #given: ConcurrencyLimiterOptions['limit'];
   readonly #aimd: Aimd;
-  readonly #line: WaitingLine<Waiter>;
+  readonly #queue: PriorityWaitQueue<Waiter>;
   #running = 0;
   #shed = 0;
   readonly #timer: DeadlineTimer;
 
   constructor(options: ConcurrencyLimiterOptions) {
-    const checked = checkOptions('ConcurrencyLimiter', options, FIELDS);
+    const renamed = renameOptions('ConcurrencyLimiter', options, { patienceMs: 'maxWaitMs' });
+    const checked = checkOptions('ConcurrencyLimiter', renamed, FIELDS);
     const { limit, clock = systemClock, maxWaiting = 1_000 } = checked;
-    const { patienceMs = 100, targetMs = 5 } = checked;
+    const { maxWaitMs = 100, targetMs = 5 } = checked;
     const adaptive = checkOptions('ConcurrencyLimiter: adaptive', checked.adaptive, ADAPTIVE);
     const { min = 1, max = 1_000 } = adaptive;
     if (min > max) {
       throw new RangeError(
-        `ConcurrencyLimiter: adaptive: min is at most max, got ${min} and ${max}`,
+        `ConcurrencyLimiter: adaptive: min must be at most max, got ${min} and ${max}`,
       );
     }
     if (checked.adaptive && limit !== 'adaptive') {
-      throw new TypeError("ConcurrencyLimiter: the option adaptive is for limit: 'adaptive'");
+      throw new TypeError("ConcurrencyLimiter: the option adaptive requires limit: 'adaptive'");
     }
     this.#clock = clock;
     this.#timer = new DeadlineTimer(this.#clock, () => {
@@ -118,19 +120,19 @@ export class ConcurrencyLimiter {
     });
     this.#given = limit;
     this.#aimd = new Aimd(adaptive);
-    this.#line = new WaitingLine({ maxWaiting, patienceMs, targetMs });
+    this.#queue = new PriorityWaitQueue({ maxWaiting, maxWaitMs, targetMs });
   }
 
   /**
-   * Calls `work` as soon as there is a place, and returns what it returns.
-   * @throws {RateLimitError} `RATELIMIT_OVERLOADED` when there is none in time
+   * Runs `work` once a slot is free, and returns its result.
+   * @throws {RateLimitError} `RATELIMIT_OVERLOADED` if the queue is full or the wait times out
    */
   async run<Result>(work: () => Result | Promise<Result>, options?: RunOptions): Promise<Result> {
     checkOperation('run: the work', work);
     const { priority = 'normal', signal } = checkOptions('run', options, RUN);
     signal?.throwIfAborted();
-    // Whoever waits goes first, also where `limit()` has just grown.
-    if (this.#line.length === 0 && this.#running < this.#limit()) this.#running += 1;
+    // Queued calls go first, even if `limit()` has just increased.
+    if (this.#queue.length === 0 && this.#running < this.#limit()) this.#running += 1;
     else await this.#wait(priority, signal);
     const startedAtMs = this.#clock.monotonic();
     let isGood = false;
@@ -146,7 +148,7 @@ export class ConcurrencyLimiter {
   }
 
   status(): ConcurrencyLimiterStatus {
-    const { length: waiting } = this.#line;
+    const { length: waiting } = this.#queue;
     return { limit: this.#limit(), running: this.#running, waiting, shed: this.#shed };
   }
 
@@ -155,10 +157,10 @@ export class ConcurrencyLimiter {
     if (given === 'adaptive') return this.#aimd.limit;
     return typeof given === 'number'
       ? given
-      : ask('ConcurrencyLimiter', 'limit', given, undefined, PLACES);
+      : invokeSync('ConcurrencyLimiter', 'limit', given, undefined, DYNAMIC_LIMIT);
   }
 
-  /** Resolves with a place that is taken already, so that nobody else gets it meanwhile. */
+  /** Resolves with a slot that is already reserved, so that no other call can take it. */
   #wait(priority: Priority, signal: AbortSignal | undefined): Promise<void> {
     return new Promise((resolve, reject) => {
       const end = (): void => offAbort(signal, abort);
@@ -173,39 +175,39 @@ export class ConcurrencyLimiter {
         },
       };
       const abort = (): void => {
-        this.#line.leave(waiter);
+        this.#queue.leave(waiter);
         reject(signal?.reason);
       };
       onAbort(signal, abort);
-      const leaver = this.#line.join(waiter, priority, this.#clock.monotonic());
-      if (leaver) this.#turnAway(leaver);
+      const leaver = this.#queue.join(waiter, priority, this.#clock.monotonic());
+      if (leaver) this.#shedWaiter(leaver);
       this.#admit();
     });
   }
 
   #admit(): void {
     const nowMs = this.#clock.monotonic();
-    for (const waiter of this.#line.expired(nowMs)) this.#turnAway(waiter);
+    for (const waiter of this.#queue.expired(nowMs)) this.#shedWaiter(waiter);
     try {
-      while (this.#line.length > 0 && this.#running < this.#limit()) {
+      while (this.#queue.length > 0 && this.#running < this.#limit()) {
         this.#running += 1;
-        this.#line.next(nowMs)!.start();
+        this.#queue.next(nowMs)!.start();
       }
     } catch (error) {
-      // Only `limit()` can fail. That concerns those who wait, and not who has just ended.
-      while (this.#line.length > 0) this.#line.next(nowMs)!.refuse(error);
+      // Only `limit()` can throw. Fail the queued calls rather than the one that just finished.
+      while (this.#queue.length > 0) this.#queue.next(nowMs)!.refuse(error);
     }
-    this.#keepTime();
+    this.#armTimer();
   }
 
-  #turnAway(waiter: Waiter): void {
+  #shedWaiter(waiter: Waiter): void {
     this.#shed += 1;
-    const why = 'more calls come than can be served: try again later';
+    const why = 'overloaded: no slot became free in time; retry later';
     waiter.refuse(new RateLimitError('RATELIMIT_OVERLOADED', why));
   }
 
-  #keepTime(): void {
-    const dueMs = this.#line.expiresAtMs(this.#clock.monotonic());
+  #armTimer(): void {
+    const dueMs = this.#queue.expiresAtMs(this.#clock.monotonic());
     if (dueMs === Infinity) this.#timer.cancel();
     else this.#timer.set(dueMs);
   }

@@ -1,23 +1,23 @@
 /**
- * Load shedding in front of a server: so many requests at a time, and when more come than can be
- * served, the less important are told so at once. The same for every framework.
+ * Framework-independent admission control: limits concurrent requests, and under overload sheds
+ * those with the lowest priority first.
  */
 import { argument, checkOptions, type Fields, object, oneOf, syncFunction } from '@ds/internal';
-import { ask } from '../invoke-callback.ts';
 import {
   ConcurrencyLimiter,
   type ConcurrencyLimiterOptions,
 } from '../concurrency/concurrency-limiter.ts';
 import type { Priority } from '../concurrency/wait-queue.ts';
 import { RateLimitError } from '../errors.ts';
-import { watchForNew } from './warnings.ts';
-import { type Answer, overloaded } from './response.ts';
+import { invokeSync } from '../invoke-callback.ts';
 import { POLICY_NAME } from './rate-limit-request.ts';
+import { type LimitResponse, overloaded } from './response.ts';
+import { detectPerRequestLimiter } from './warnings.ts';
 
 export interface ShedOptions<Request> {
-  /** How important a request is; answers at once. @default 'normal' for all */
+  /** Returns the request's priority. Must be synchronous. @default 'normal' */
   readonly priority?: (request: Request) => Priority;
-  /** What the policy is called in errors. @default 'default' */
+  /** The policy's name in error responses. @default 'default' */
   readonly name?: string;
 }
 
@@ -25,10 +25,12 @@ const FIELDS: Fields<ShedOptions<never>> = { priority: syncFunction, name: POLIC
 const LIMITER = object<ConcurrencyLimiter>('a ConcurrencyLimiter', 'run', 'status');
 const PRIORITY = oneOf<Priority>('high', 'normal', 'low');
 
-/** What a request got when its turn came, or what to tell it instead of serving it. */
-export type Served<Result> = { readonly result: Result } | { readonly shed: Required<Answer> };
+/** The handler's result, or the error response for a shed request. */
+export type Served<Result> =
+  | { readonly result: Result }
+  | { readonly shed: Required<LimitResponse> };
 
-/** Whatever a server answers by a status from 500 on counts against the adaptive limit. */
+/** Thrown for a 5xx status, so that the adaptive limit counts it as a failure. */
 class Failed<Result> {
   readonly result: Result;
   constructor(result: Result) {
@@ -37,16 +39,17 @@ class Failed<Result> {
 }
 
 /**
- * @param who the function that its user called
- * @param mayStandTwice whether a request can meet the same limit again while it is served; without
- *   that, the same object that comes again is another request
- * @returns calls `serve` when it is a request's turn; the place is taken until that has ended
+ * @param who the public function to name in errors
+ * @param isReentrant whether a request can reach the same limiter again while it is being served;
+ *   if false, a repeated request object counts as a new request
+ * @returns a function that calls `serve` once the request has a slot, and holds it until
+ *   `serve` settles
  */
-export function turnOf<Request extends object>(
+export function admitRequest<Request extends object>(
   who: string,
   limit: ConcurrencyLimiterOptions | ConcurrencyLimiter,
   options: ShedOptions<Request> | undefined,
-  mayStandTwice = true,
+  isReentrant = true,
 ): <Result>(
   request: Request,
   serve: () => Promise<Result>,
@@ -58,13 +61,13 @@ export function turnOf<Request extends object>(
   const limiter = isLimiter
     ? argument(`${who}: the limit`, limit, LIMITER)
     : new ConcurrencyLimiter(limit);
-  // One that stands twice on a request's way must not wait for a place that the request itself has.
+  // If the middleware is mounted twice, a request must not wait for the slot that it already holds.
   const begun = new WeakSet<object>();
-  const watch = isLimiter ? undefined : watchForNew(who);
+  const watch = isLimiter ? undefined : detectPerRequestLimiter(who);
   return async (request, serve, statusOf) => {
     watch?.();
-    if (mayStandTwice && begun.has(request)) return { result: await serve() };
-    const priority = ask(who, 'priority', priorityOf, request, PRIORITY);
+    if (isReentrant && begun.has(request)) return { result: await serve() };
+    const priority = invokeSync(who, 'priority', priorityOf, request, PRIORITY);
     const work = async () => {
       begun.add(request);
       const result = await serve().finally(() => begun.delete(request));

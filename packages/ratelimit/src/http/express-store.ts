@@ -1,12 +1,12 @@
 /**
- * A `Store` for express-rate-limit: counts every request of a window that begins with a key's first
- * one. Memory is bounded, and there is no timer to shut down.
+ * A `Store` for express-rate-limit. Counts requests in a fixed window that starts with a key's
+ * first request. Memory is bounded, and there is no timer to shut down.
  */
 
 import { type Clock, systemClock } from '@ds/clock';
 import { argument, checkOptions, type Fields, integer, object, positive, text } from '@ds/internal';
 import { FixedWindow } from '../algorithms/fixed-window.ts';
-import { NOBODY, Slots } from '../slots.ts';
+import { NO_SLOT, Slots } from '../slots.ts';
 
 export interface ExpressStoreOptions {
   /** @default 1_000_000 */
@@ -21,7 +21,7 @@ const FIELDS: Fields<ExpressStoreOptions> = {
 };
 
 export class ExpressStore {
-  /** Tells express-rate-limit that no other process sees these counts. */
+  /** Tells express-rate-limit that the counts are local to this process. */
   readonly localKeys = true;
   readonly #clock: Clock;
   readonly #maxKeys: number;
@@ -57,12 +57,12 @@ export class ExpressStore {
 
   decrement(key: string): void {
     const slot = this.#slots.find(argument('the key', key, text));
-    if (slot !== NOBODY) this.#counts.charge(slot, this.#clock.monotonic(), -1);
+    if (slot !== NO_SLOT) this.#counts.charge(slot, this.#clock.monotonic(), -1);
   }
 
   resetKey(key: string): void {
     const slot = this.#slots.find(argument('the key', key, text));
-    if (slot !== NOBODY) this.#slots.release(slot);
+    if (slot !== NO_SLOT) this.#slots.release(slot);
   }
 
   resetAll(): void {

@@ -1,9 +1,10 @@
-/** For Fastify. */
-import { besides } from './response.ts';
-import type { IncomingRequest } from './client-address.ts';
-import { type GateOptions, gate, type Limit } from './rate-limit-request.ts';
+/** Rate-limiting hook for Fastify. */
 
-/** The parts of Fastify's request and reply that a limit needs. */
+import type { IncomingRequest } from './client-address.ts';
+import { type GateOptions, type Limit, requestLimiter } from './rate-limit-request.ts';
+import { mergeHeader } from './response.ts';
+
+/** The subset of Fastify's request and reply that the hook uses. */
 export interface FastifyRequest {
   readonly raw: IncomingRequest;
 }
@@ -20,15 +21,15 @@ export function rateLimitFastify<Request extends FastifyRequest = FastifyRequest
   limit: Limit,
   options?: GateOptions<Request>,
 ): (request: Request, reply: FastifyReply) => Promise<unknown> {
-  const decide = gate('rateLimitFastify', limit, options, ({ raw }) => raw);
+  const decide = requestLimiter('rateLimitFastify', limit, options, ({ raw }) => raw);
   return async (request, reply) => {
     const { headers, refusal } = await decide(request);
     for (const name in headers) {
-      reply.header(name, besides(reply.getHeader(name), name, headers[name]!));
+      reply.header(name, mergeHeader(reply.getHeader(name), name, headers[name]!));
     }
     if (!refusal) return undefined;
     reply.code(refusal.status);
-    // An async hook that has answered returns the reply, or Fastify would go on to the route.
+    // An async hook that has replied must return the reply, or Fastify continues to the route.
     reply.send(refusal.body);
     return reply;
   };

@@ -1,7 +1,7 @@
-/** For handlers from a `Request` to a `Response`: workers, Bun, Deno, Next.js, Hono. */
+/** Rate limiting for Fetch API handlers: workers, Bun, Deno, Next.js and Hono. */
 import { argument, callable } from '@ds/internal';
-import { besides } from './response.ts';
-import { type GateOptions, gate, type Limit } from './rate-limit-request.ts';
+import { type GateOptions, type Limit, requestLimiter } from './rate-limit-request.ts';
+import { mergeHeader } from './response.ts';
 
 export type Handler<Rest extends unknown[]> = (
   request: Request,
@@ -9,9 +9,9 @@ export type Handler<Rest extends unknown[]> = (
 ) => Response | Promise<Response>;
 
 /**
- * The handler behind a limit, as in
- * `{ fetch: rateLimitFetch(serve, { limit: 100, per: 'minute' }, { key }) }`.
- * @param options need a `key`, since a `Request` does not tell where it comes from
+ * Wraps a handler with a rate limit, as in `{ fetch: rateLimitFetch(serve, { limit: 100, per:
+ * 'minute' }, { key }) }`.
+ * @param options must include `key`, because a `Request` has no client address
  */
 export function rateLimitFetch<Rest extends unknown[]>(
   handler: Handler<Rest>,
@@ -19,41 +19,42 @@ export function rateLimitFetch<Rest extends unknown[]>(
   options: GateOptions<Request>,
 ): (request: Request, ...rest: Rest) => Promise<Response> {
   argument('rateLimitFetch: the handler', handler, callable);
-  const decide = gate('rateLimitFetch', limit, options);
+  const decide = requestLimiter('rateLimitFetch', limit, options);
   return async (request, ...rest) => {
     const { headers, refusal } = await decide(request);
     if (refusal) return new Response(refusal.body, { status: refusal.status, headers });
     const response = await handler(request, ...rest);
-    // An upgrade to a WebSocket (101), or an error of the network: such a one cannot be copied.
+    // A WebSocket upgrade (101) or a network error response cannot be copied.
     if (response.status < 200) return response;
-    // The headers of a response that was fetched cannot be changed, but those of a copy can.
+    // Copy the response, because the headers of a fetched one are immutable.
     const copy = new Response(response.body, response);
     for (const name in headers) {
-      copy.headers.set(name, besides(copy.headers.get(name), name, headers[name]!));
+      copy.headers.set(name, mergeHeader(copy.headers.get(name), name, headers[name]!));
     }
     return copy;
   };
 }
 
-/** The parts of Hono's context that a limit needs. */
+/** The subset of Hono's context that the middleware uses. */
 export interface HonoContext {
   header(name: string, value: string, options?: { append?: boolean }): void;
   body(text: string, status: never, headers: Record<string, string>): Response;
 }
 
 /**
- * As in `app.use(rateLimitHono({ limit: 100, per: 'minute' }, { key: (c) => userOf(c) }))`.
- * @param options need a `key`: where a request comes from depends on what Hono runs on
+ * Middleware for Hono, as in `app.use(rateLimitHono({ limit: 100, per: 'minute' }, { key: (c) =>
+ * userOf(c) }))`.
+ * @param options must include `key`, because access to the client address depends on the runtime
  */
 export function rateLimitHono<Context extends HonoContext>(
   limit: Limit,
   options: GateOptions<Context>,
 ): (context: Context, next: () => Promise<void>) => Promise<Response | void> {
-  const decide = gate('rateLimitHono', limit, options);
+  const decide = requestLimiter('rateLimitHono', limit, options);
   return async (context, next) => {
     const { headers, refusal } = await decide(context);
     if (refusal) return context.body(refusal.body, refusal.status as never, { ...headers });
-    // Beside what limits before this one have said.
+    // Append, to keep the headers of earlier limiters.
     for (const name in headers) context.header(name, headers[name]!, { append: true });
     await next();
   };

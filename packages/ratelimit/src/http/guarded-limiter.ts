@@ -1,35 +1,35 @@
 /**
- * Asks a limiter about a request, whoever made it and wherever it counts.
+ * Wraps an arbitrary limiter with a timeout and validation of its results.
  *
- * Invariant: there is an answer within a stated time. A limiter that throws, rejects or takes
- * longer is unavailable, which is told by a warning now and then. One that answers with something
- * else than a decision is a mistake, and admits nobody.
+ * Invariant: every call settles within `timeoutMs`. A limiter that throws, rejects or times out
+ * counts as unavailable, with a throttled warning. A result that is not a decision is a programming
+ * error, and the request is not admitted.
  */
 
 import type { Clock, Timer } from '@ds/clock';
 import { argument } from '@ds/internal';
 import { type AsyncLimiter, DECISION, type Decision } from '../limiter.ts';
 
-export interface AskedLimiterOptions {
+export interface GuardedLimiterOptions {
   readonly limiter: AsyncLimiter;
-  /** Whom to name when the limiter answers wrongly. */
+  /** The public function to name in errors. */
   readonly who: string;
   readonly timeoutMs: number;
   readonly clock: Clock;
 }
 
-/** A limiter that is away is away for every request: one warning for all of this time. */
+/** An outage affects every request, so warn at most once per this interval. */
 const WARN_EVERY_MS = 60_000;
 
-export class AskedLimiter {
-  readonly #options: AskedLimiterOptions;
+export class GuardedLimiter {
+  readonly #options: GuardedLimiterOptions;
   #warnAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: AskedLimiterOptions) {
+  constructor(options: GuardedLimiterOptions) {
     this.#options = options;
   }
 
-  /** Undefined when the limiter cannot answer. */
+  /** Returns undefined if the limiter is unavailable. */
   decide(key: string, cost: number): Decision | undefined | Promise<Decision | undefined> {
     const { limiter } = this.#options;
     let answer: ReturnType<AsyncLimiter['decide']>;
@@ -41,7 +41,7 @@ export class AskedLimiter {
     if (typeof (answer as PromiseLike<Decision> | undefined)?.then !== 'function') {
       return this.#checked(answer as Decision);
     }
-    return this.#inTime(answer as PromiseLike<Decision>).then(
+    return this.#withTimeout(answer as PromiseLike<Decision>).then(
       (decision) => this.#checked(decision),
       (error) => this.#unavailable(error),
     );
@@ -50,13 +50,13 @@ export class AskedLimiter {
   #checked(decision: Decision): Decision {
     if (DECISION.accepts(decision)) return decision;
     return argument(
-      `${this.#options.who}: what the limiter's decide() returns`,
+      `${this.#options.who}: the result of the limiter's decide()`,
       decision,
       DECISION,
     );
   }
 
-  #inTime(answer: PromiseLike<Decision>): Promise<Decision> {
+  #withTimeout(answer: PromiseLike<Decision>): Promise<Decision> {
     const { clock, timeoutMs } = this.#options;
     let timer: Timer | undefined;
     const end = new Promise<never>((_, reject) => {
@@ -70,6 +70,6 @@ export class AskedLimiter {
     const nowMs = this.#options.clock.monotonic();
     if (nowMs < this.#warnAtMs) return;
     this.#warnAtMs = nowMs + WARN_EVERY_MS;
-    console.warn(`@ds/ratelimit: ${this.#options.who}: the limiter cannot answer:`, error);
+    console.warn(`@ds/ratelimit: ${this.#options.who}: the limiter is unavailable:`, error);
   }
 }

@@ -1,9 +1,9 @@
-/** For `node:http`, Express, Connect, and whatever else calls `(request, response, next)`. */
+/** Rate-limiting middleware for `node:http`, Express, Connect and compatible servers. */
 import { argument, callable } from '@ds/internal';
 import { errorOf } from '../invoke-callback.ts';
-import { besides } from './response.ts';
 import type { IncomingRequest } from './client-address.ts';
-import { type GateOptions, gate, type Limit } from './rate-limit-request.ts';
+import { type GateOptions, type Limit, requestLimiter } from './rate-limit-request.ts';
+import { mergeHeader } from './response.ts';
 
 export interface OutgoingResponse {
   statusCode: number;
@@ -19,19 +19,19 @@ export type NodeMiddleware<
 > = (request: Request, response: Response, next: (error?: unknown) => void) => void;
 
 /**
- * Calls `next` for requests within the limit, and answers the others itself: by a 429 with
- * `Retry-After`. As in `app.use(rateLimit({ limit: 100, per: 'minute' }))`.
+ * Calls `next` for requests within the limit, and responds to the others with 429 and
+ * `Retry-After`. Example: `app.use(rateLimit({ limit: 100, per: 'minute' }))`.
  */
 export function rateLimit<Request extends IncomingRequest = IncomingRequest>(
   limit: Limit,
   options?: GateOptions<Request>,
 ): NodeMiddleware<Request> {
-  const decide = gate('rateLimit', limit, options, (request) => request);
+  const decide = requestLimiter('rateLimit', limit, options, (request) => request);
   return (request, response, next) => {
     argument('rateLimit: next', next, callable);
     const answer = ({ headers, refusal }: Awaited<ReturnType<typeof decide>>): void => {
       for (const name in headers) {
-        response.setHeader(name, besides(response.getHeader?.(name), name, headers[name]!));
+        response.setHeader(name, mergeHeader(response.getHeader?.(name), name, headers[name]!));
       }
       if (refusal) {
         response.statusCode = refusal.status;
@@ -48,7 +48,7 @@ export function rateLimit<Request extends IncomingRequest = IncomingRequest>(
       return fail(error);
     }
     if (!('then' in decided)) return answer(decided);
-    // Somebody may have answered while the limiter was asked, such as a time limit of the server.
+    // Another handler, such as a server timeout, may have responded in the meantime.
     decided.then((late) => {
       if (!response.headersSent) answer(late);
     }, fail);

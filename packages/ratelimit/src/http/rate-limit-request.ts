@@ -1,4 +1,4 @@
-/** The decision about one request, the same for every framework. */
+/** The framework-independent rate-limit decision for one HTTP request. */
 
 import { type Clock, systemClock } from '@ds/clock';
 import {
@@ -13,48 +13,51 @@ import {
   type Validator,
   validator,
 } from '@ds/internal';
-import { ask } from '../invoke-callback.ts';
+import { invokeSync } from '../invoke-callback.ts';
 import type { AsyncLimiter, Decision } from '../limiter.ts';
 import type { RateLimiterOptions } from '../policy.ts';
 import { RateLimiter } from '../rate-limiter.ts';
-import { watchForNew } from './warnings.ts';
-import { type Answer, answerTo, unavailable } from './response.ts';
-import { AskedLimiter } from './guarded-limiter.ts';
 import {
   addressKey,
   clientAddress,
   type IncomingRequest,
   TRUSTED_PROXIES,
 } from './client-address.ts';
+import { GuardedLimiter } from './guarded-limiter.ts';
+import { type LimitResponse, responseFor, unavailable } from './response.ts';
+import { detectPerRequestLimiter } from './warnings.ts';
 
-/** What to limit by: the options of a {@link RateLimiter}, or a limiter that is there already. */
+/** The options of a new {@link RateLimiter}, or an existing limiter. */
 export type Limit = RateLimiterOptions | AsyncLimiter;
 
 export interface GateOptions<Request> {
   /**
-   * Whom a request counts for, such as an API key; requests for which it is `false` are not
-   * limited. Answers at once, as `cost` does.
-   * @default the client's address, IPv6 by its network of 64 bits
+   * Returns the request's key, such as an API key, or `false` to exempt it. Must be synchronous,
+   * like `cost`.
+   * @default the client's address, or its /64 network for IPv6
    */
   readonly key?: (request: Request) => string | false;
-  /** How much a request takes. @default 1 */
+  /** Returns the request's cost. @default 1 */
   readonly cost?: (request: Request) => number;
   /**
-   * How many proxies of your own a request passes, and not one more: only what they wrote into
-   * `X-Forwarded-For` may count. @default 0: the address of the connection
+   * The number of your own proxies in front of the server. A higher value lets clients forge their
+   * address in `X-Forwarded-For`. @default 0 (use the socket's address)
    */
   readonly trustedProxies?: number;
-  /** What the policy is called in headers and errors. @default 'default' */
+  /** The policy's name in headers and errors. @default 'default' */
   readonly name?: string;
-  /** While the limiter cannot answer: `refuse` by a 503, or `allow`. @default 'refuse' */
-  readonly whenUnavailable?: 'refuse' | 'allow';
-  /** A limiter that takes longer cannot answer. @default 5_000 */
+  /**
+   * While the limiter is unavailable, `'deny'` responds with 503 and `'allow'` serves the request.
+   * `'refuse'` is a deprecated spelling of `'deny'`. @default 'deny'
+   */
+  readonly whenUnavailable?: 'deny' | 'allow' | 'refuse';
+  /** A slower limiter counts as unavailable. @default 5_000 */
   readonly timeoutMs?: number;
   /** For `timeoutMs`. @default systemClock */
   readonly clock?: Clock;
 }
 
-/** It goes into headers. */
+/** Restricted to characters that are safe in headers. */
 export const POLICY_NAME: Validator<string> = validator(
   'a short name of letters, digits and - _ .',
   (value) => typeof value === 'string' && /^[\w.-]{1,64}$/.test(value),
@@ -66,12 +69,12 @@ const FIELDS: Fields<GateOptions<never>> = {
   cost: syncFunction,
   trustedProxies: TRUSTED_PROXIES,
   name: POLICY_NAME,
-  whenUnavailable: oneOf('refuse', 'allow'),
+  whenUnavailable: { ...oneOf('deny', 'allow', 'refuse'), words: "'deny' or 'allow'" },
   timeoutMs: positive,
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
 };
 
-/** Not `undefined`, which comes from a header that is not there, or from a forgotten `return`. */
+/** Rejects `undefined`, which usually comes from a missing header or a forgotten `return`. */
 const KEY = validator<string | false>(
   'a string, or false for a request that is not limited',
   (value) => value === false || typeof value === 'string',
@@ -86,45 +89,45 @@ const LIMITER = validator<AsyncLimiter>(
   },
 );
 
-const ALLOWED: Answer = { headers: {} };
+const ALLOWED: LimitResponse = { headers: {} };
 const MAX_KEY_LENGTH = 1_024;
 
 /**
- * @param who the function that its user called
- * @param addressOf where the request comes from, when its user named no `key`
+ * @param who the public function to name in errors
+ * @param addressOf returns the underlying request, for the default `key`
  */
-export function gate<Request>(
+export function requestLimiter<Request>(
   who: string,
   limit: Limit,
   options: GateOptions<Request> | undefined,
   addressOf?: (request: Request) => IncomingRequest,
-): (request: Request) => Answer | Promise<Answer> {
+): (request: Request) => LimitResponse | Promise<LimitResponse> {
   const checked = checkOptions(who, options, FIELDS as Fields<GateOptions<Request>>);
-  const { name = 'default', whenUnavailable = 'refuse', trustedProxies, cost = () => 1 } = checked;
+  const { name = 'default', whenUnavailable = 'deny', trustedProxies, cost = () => 1 } = checked;
   const { timeoutMs = 5_000, clock = systemClock } = checked;
   const isLimiter = typeof limit === 'object' && limit !== null && 'decide' in limit;
   const limiter = isLimiter
     ? argument(`${who}: the limit`, limit, LIMITER)
     : new RateLimiter(limit);
-  const watch = isLimiter ? undefined : watchForNew(who);
+  const watch = isLimiter ? undefined : detectPerRequestLimiter(who);
   const byAddress = (request: Request): string =>
     addressKey(clientAddress(addressOf!(request), trustedProxies));
   const { key: keyOf = addressOf && byAddress } = checked;
   if (!keyOf)
-    throw new TypeError(`${who} needs the option 'key': a request does not tell its sender`);
+    throw new TypeError(`${who} needs the option 'key', because the request has no client address`);
 
-  const asked = new AskedLimiter({ limiter, who, timeoutMs, clock });
-  const answer = (decision: Decision | undefined): Answer => {
-    if (decision) return answerTo(decision, limiter.policy, name);
+  const asked = new GuardedLimiter({ limiter, who, timeoutMs, clock });
+  const answer = (decision: Decision | undefined): LimitResponse => {
+    if (decision) return responseFor(decision, limiter.policy, name);
     return whenUnavailable === 'allow' ? ALLOWED : unavailable(name);
   };
   return (request) => {
     watch?.();
-    // Checked here, since a mistake must not look like a limiter that is away.
-    const key = ask(who, 'key', keyOf, request, KEY);
+    // Validate here, so that a bug in a callback is not mistaken for an unavailable limiter.
+    const key = invokeSync(who, 'key', keyOf, request, KEY);
     if (key === false) return ALLOWED;
-    const taken = ask(who, 'cost', cost, request, COST);
-    // Whoever sends a very long key shares it with those whose keys begin alike.
+    const taken = invokeSync(who, 'cost', cost, request, COST);
+    // Long keys are truncated, so those with a common prefix share a limit.
     const decision = asked.decide(key.slice(0, MAX_KEY_LENGTH), taken);
     return decision && 'then' in decision ? decision.then(answer) : answer(decision);
   };

@@ -1,15 +1,16 @@
 /**
- * What a client is told: how much it may ask for, what is left, and when to come again.
+ * Builds the rate-limit headers and error responses for clients.
  *
- * Source: draft-ietf-httpapi-ratelimit-headers-10, RFC 9110 (`Retry-After`), RFC 9457 (problems).
+ * Sources: draft-ietf-httpapi-ratelimit-headers-10, RFC 9110 (`Retry-After`), RFC 9457 (problem
+ * details).
  */
 
 import type { AsyncLimiter, Decision } from '../limiter.ts';
 import { warnOnce } from './warnings.ts';
 
-export interface Answer {
+export interface LimitResponse {
   readonly headers: Readonly<Record<string, string>>;
-  /** What to answer instead of serving the request; undefined when it is allowed. */
+  /** The error response to send instead of serving the request. Undefined if it is allowed. */
   readonly refusal?: { readonly status: number; readonly body: string };
 }
 
@@ -17,44 +18,48 @@ const TYPES = 'https://iana.org/assignments/http-problem-types#';
 
 const seconds = (ms: number): number => Math.ceil(ms / 1_000);
 
-/** @param name what the policy is called in the headers */
-export function answerTo(decision: Decision, policy: AsyncLimiter['policy'], name: string): Answer {
+/** @param name the policy's name in the headers */
+export function responseFor(
+  decision: Decision,
+  policy: AsyncLimiter['policy'],
+  name: string,
+): LimitResponse {
   const { allowed, remaining, retryAfterMs, resetAfterMs } = decision;
   const headers: Record<string, string> = {
     'RateLimit-Policy': `"${name}";q=${policy.limit};w=${seconds(policy.windowMs)}`,
     RateLimit: `"${name}";r=${remaining};t=${seconds(allowed ? resetAfterMs : retryAfterMs)}`,
   };
   if (allowed) return { headers };
-  // A request that costs more than there ever is gets no time: coming again would not help.
+  // Omit the retry time if the cost exceeds the capacity, since no retry can succeed.
   if (retryAfterMs === Number.POSITIVE_INFINITY) headers.RateLimit = `"${name}";r=${remaining}`;
   else headers['Retry-After'] = String(seconds(retryAfterMs));
   return refuse(429, headers, 'quota-exceeded', 'Too many requests', name);
 }
 
 /**
- * A header beside what limits before this one have said in it, as in front of an app with a limit
- * for each minute and one for each day: clients are told of both.
+ * Appends to a header set by earlier limiters, such as a per-minute and a per-day limit, so that
+ * the client sees all of them.
  */
-export function besides(before: unknown, name: string, value: string): string {
+export function mergeHeader(before: unknown, name: string, value: string): string {
   if (!name.startsWith('RateLimit') || typeof before !== 'string') return value;
   if (name === 'RateLimit-Policy' && before.split(', ').includes(value)) {
     warnOnce(
       value,
-      `a request has passed the limit ${value} twice. If it is one middleware, each request ` +
-        'counts twice: use it in one place. If there are two, give each its own name.',
+      `a request has passed the limit ${value} twice. If this is one middleware, each request ` +
+        'counts twice: mount it in one place. If there are two, give each its own name.',
     );
   }
   return `${before}, ${value}`;
 }
 
-/** For when the limiter itself cannot answer, as when its server is away. */
-export function unavailable(name: string): Required<Answer> {
+/** The 503 response for an unavailable limiter. */
+export function unavailable(name: string): Required<LimitResponse> {
   const headers = { 'Retry-After': '1' };
   return refuse(503, headers, 'temporary-reduced-capacity', 'Cannot count requests now', name);
 }
 
-/** For when more requests come than can be served. */
-export function overloaded(name: string): Required<Answer> {
+/** The 503 response for a shed request. */
+export function overloaded(name: string): Required<LimitResponse> {
   const headers = { 'Retry-After': '1' };
   return refuse(503, headers, 'temporary-reduced-capacity', 'Too many requests at a time', name);
 }
@@ -65,7 +70,7 @@ function refuse(
   type: string,
   title: string,
   name: string,
-): Required<Answer> {
+): Required<LimitResponse> {
   const problem = { type: TYPES + type, title, status, 'violated-policies': [name] };
   return {
     headers: {

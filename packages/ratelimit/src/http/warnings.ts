@@ -1,28 +1,28 @@
 /**
- * Mistakes that would let requests through without a word: they are told by a warning, once.
+ * One-time warnings about likely misconfigurations that would silently admit requests.
  *
- * They cannot be refused, since they are only likely. A test that has no server, for example, makes
- * a middleware and calls it in the same moment, as does who makes a new one for each request.
+ * They are not errors, because the patterns can be legitimate. For example, a unit test calls a
+ * middleware right after creating it, just like code that creates one per request.
  */
-const told = new Set<string>();
+const warned = new Set<string>();
 
 export function warnOnce(about: string, advice: string): void {
-  if (told.has(about)) return;
-  // What a program can do wrong has an end, and so has this set.
-  told.add(about);
+  if (warned.has(about)) return;
+  // The set is bounded by the number of distinct mistakes in the program.
+  warned.add(about);
   console.warn(`@ds/ratelimit: ${advice}`);
 }
 
-/** So often, and it is no test any more. */
-const SURELY = 10;
+/** Occurrences after which a unit test is an unlikely explanation. */
+const WARN_AFTER = 10;
 let madeForOne = 0;
 
 /**
- * Notices limits that are made anew for each request, and so never refuse any.
- * @param who the function that makes them
- * @returns to be called with each request
+ * Detects limiters that are created per request, and therefore never deny any.
+ * @param who the public function that creates them
+ * @returns a function to call on each request
  */
-export function watchForNew(who: string): () => void {
+export function detectPerRequestLimiter(who: string): () => void {
   let isNew = true;
   void Promise.resolve().then(() => {
     isNew = false;
@@ -31,10 +31,10 @@ export function watchForNew(who: string): () => void {
     if (!isNew) return;
     isNew = false;
     madeForOne += 1;
-    if (madeForOne < SURELY) return;
+    if (madeForOne < WARN_AFTER) return;
     warnOnce(
       'new',
-      `call ${who}() once, and not for each request: a new limit has counted nothing`,
+      `call ${who}() once, not for each request: a new limiter starts with no counts`,
     );
   };
 }

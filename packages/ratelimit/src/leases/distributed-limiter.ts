@@ -1,10 +1,10 @@
 /**
- * One limit over several processes, without a server: each key has an owner among them, which lends
- * tokens ahead, so that most decisions are made at once and without a message.
+ * A rate limit shared by several processes, without a central server. Each key has an owner among
+ * them, which leases tokens in advance, so most decisions are local and synchronous.
  *
- * This file connects the rules (lender.ts, borrower.ts, lease-rules.ts) to clock and transport. All
- * messages to one node in one turn travel together. One timer runs while anybody waits or holds a
- * lease, and none otherwise.
+ * This file connects lease-server.ts, lease-client.ts and safety-rules.ts to the clock and the
+ * transport. Messages to a node are batched per event-loop tick. One timer runs, only while there
+ * are queued calls or active keys.
  */
 
 import { type Clock, systemClock, type Timer } from '@ds/clock';
@@ -17,23 +17,25 @@ import {
   object,
   oneOf,
   positive,
+  renameOptions,
   required,
   syncFunction,
 } from '@ds/internal';
 import type { Channel, Transport } from '@ds/transport';
-import { ask } from '../invoke-callback.ts';
+import type { WhenAway } from '../deprecated.ts';
 import { RateLimitError } from '../errors.ts';
+import { FallbackLimiter, WHEN_UNAVAILABLE, type WhenUnavailable } from '../fallback.ts';
+import { invokeSync } from '../invoke-callback.ts';
 import type { AsyncLimiter, Decision } from '../limiter.ts';
 import { BUCKET_FIELDS, type BucketOptions, readPolicy } from '../policy.ts';
 import { checkKeyAndCost, RateLimiter } from '../rate-limiter.ts';
-import { Substitute, WHEN_AWAY, type WhenAway } from '../fallback.ts';
-import { Borrower, type Ended } from './lease-client.ts';
-import { type LeaseRules, leaseRules } from './safety-rules.ts';
-import { Lender } from './lease-server.ts';
-import { type Answer, decodeMessage, type Message, maxParts } from './messages.ts';
+import { type Ended, LeaseClient } from './lease-client.ts';
+import { LeaseServer } from './lease-server.ts';
+import { decodeMessage, type LeaseResponse, type Message, maxParts } from './messages.ts';
 import { Outbox } from './outbox.ts';
+import { type LeaseRules, leaseRules } from './safety-rules.ts';
 
-/** Who counts for a key, and since which epoch; a view of `@ds/hashring` tells. */
+/** A key's owner and the epoch in which it became the owner, as in a view of `@ds/hashring`. */
 export interface Owner {
   readonly node: string;
   readonly epoch: number;
@@ -41,44 +43,49 @@ export interface Owner {
 
 export interface DistributedLimiterOptions extends BucketOptions {
   readonly transport: Transport;
-  /** Answers at once; undefined while this node cannot be sure: then `whenAway` decides. */
+  /**
+   * Returns a key's owner synchronously, or undefined while it is unknown. `whenUnavailable` then
+   * decides.
+   */
   readonly ownerOf: (key: string) => Owner | undefined;
-  /** Tells several shared limits on one transport apart. @default 'default' */
+  /** Distinguishes limiters that share a transport. @default 'default' */
   readonly name?: string;
   /**
-   * A new owner, or one that has restarted, lends nothing for so long. Every node has to learn of a
-   * new view in half that time. @default 500
+   * A new or restarted owner grants no leases for this long. Every node must learn of a new view
+   * within half this time. @default 500
    */
   readonly leaseMs?: number;
   /**
-   * What a new owner knows of a bucket: nothing, so it is taken for `full`, and a key may get up to
-   * one burst more; or for `empty`, and it gets too little at first. @default 'full'
+   * The assumed level of a bucket at a new owner. With `'full'`, a key may get one extra burst.
+   * With `'empty'`, it initially gets less than its limit. @default 'full'
    */
   readonly newOwner?: 'full' | 'empty';
   /**
-   * How long a decision waits for the owner. With less than `leaseMs` nobody waits for a new owner
-   * to begin: `whenAway` decides until then. @default half a second more than `leaseMs`
+   * How long a decision waits for the owner. If it is less than `leaseMs`, calls do not wait for a
+   * new owner, and `whenUnavailable` decides until that owner is active. @default leaseMs + 500
    */
   readonly timeoutMs?: number;
-  /** What decides while the owner cannot be reached. @default 'alone' */
+  /** The fallback while the owner is unreachable. @default 'local' */
+  readonly whenUnavailable?: WhenUnavailable;
+  /** @deprecated Use `whenUnavailable`. */
   readonly whenAway?: WhenAway;
-  /** Draws the numbers of leases. @default Math.random */
+  /** Chooses the first lease id. @default Math.random */
   readonly random?: () => number;
 }
 
 export interface DistributedLimiterStatus {
-  /** Keys asked for lately. */
+  /** Recently used keys. */
   readonly keys: number;
-  /** Tokens on lease here that were neither spent nor sent to another process. */
+  /** Leased tokens in this process that were neither spent nor sent to another process. */
   readonly leased: number;
-  /** Tokens that this node has lent, as far as it knows. */
+  /** Tokens in unreturned leases that this node granted. */
   readonly lent: number;
-  /** How much was allowed by `whenAway`: the shared limit does not hold for it. */
+  /** Total cost allowed by the `whenUnavailable` fallback, outside the shared limit. */
   readonly allowedAlone: number;
   readonly messagesSent: number;
 }
 
-const FIELDS: Fields<DistributedLimiterOptions> = {
+const FIELDS: Fields<Omit<DistributedLimiterOptions, 'whenAway'>> = {
   ...BUCKET_FIELDS,
   transport: required(object<Transport>('a Transport', 'channel', 'onPeer')),
   ownerOf: required(syncFunction),
@@ -86,12 +93,12 @@ const FIELDS: Fields<DistributedLimiterOptions> = {
   leaseMs: positive,
   newOwner: oneOf('full', 'empty'),
   timeoutMs: positive,
-  whenAway: WHEN_AWAY,
+  whenUnavailable: WHEN_UNAVAILABLE,
   random: syncFunction,
 };
 
 const OWNER = kindOf<Owner | undefined>(
-  '{ node, epoch }, a name and a whole number, or undefined',
+  '{ node, epoch } with a string and a non-negative integer, or undefined',
   (value) => {
     if (value === undefined) return true;
     const { node, epoch } = (value ?? {}) as Partial<Owner>;
@@ -100,13 +107,13 @@ const OWNER = kindOf<Owner | undefined>(
 );
 const DRAW = number(0, 1);
 
-/** Somebody who needs a lease. */
+/** An operation that needs a lease. */
 interface Need<Result> {
   readonly cost: number;
-  /** What comes of it by now; undefined where the owner has to be asked first. */
+  /** Tries to complete locally. Returns undefined if the owner must be consulted first. */
   attempt(nowMs: number): Result | undefined;
-  /** What comes of it without the owner. */
-  alone(why: string): Result | Promise<Result>;
+  /** Completes without the owner. */
+  fallback(why: string): Result | Promise<Result>;
 }
 
 interface Waiter extends Need<unknown> {
@@ -115,13 +122,13 @@ interface Waiter extends Need<unknown> {
   reject(error: unknown): void;
 }
 
-/** Those who wait for the owner of one key, first come, first served. */
+/** FIFO queue of the calls that are waiting for one key's owner. */
 interface Queue {
   readonly waiters: Waiter[];
-  /** What all of them cost. */
+  /** Total cost of the queued calls. */
   cost: number;
-  /** Before that the owner need not be asked. */
-  wishAtMs: number;
+  /** Earliest time for the next lease request. */
+  requestAtMs: number;
 }
 
 export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
@@ -129,61 +136,65 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
   readonly #clock: Clock;
   readonly #channel: Channel<Message>;
   readonly #self: string;
-  /** Throws when the user's function does. */
+  /** Propagates exceptions from the user's callback. */
   readonly #ownerOf: DistributedLimiterOptions['ownerOf'];
   readonly #leaseMs: number;
   readonly #timeoutMs: number;
-  readonly #lender: Lender;
-  readonly #borrower: Borrower;
-  readonly #substitute: Substitute;
+  readonly #server: LeaseServer;
+  readonly #client: LeaseClient;
+  readonly #fallback: FallbackLimiter;
   readonly #queues = new Map<string, Queue>();
   readonly #outbox: Outbox;
-  /** Owners that have not answered in time. */
-  readonly #away = new Set<string>();
+  /** Owners that are disconnected or have timed out. */
+  readonly #unreachable = new Set<string>();
   readonly #stopListening: () => void;
   #timer: Timer | undefined;
   #timerDueMs = 0;
   #isClosed = false;
 
-  /** @param rules for tests alone, which plant mistakes there */
+  /** @param rules replaced only by mutation tests */
   constructor(options: DistributedLimiterOptions, rules: LeaseRules = leaseRules) {
-    const checked = checkOptions('DistributedLimiter', options, FIELDS);
+    const renamed = renameOptions('DistributedLimiter', options, { whenAway: 'whenUnavailable' });
+    const checked = checkOptions('DistributedLimiter', renamed, FIELDS);
     const { limit, per, windowMs, burst, maxKeys, clock = systemClock } = checked;
     const { transport, leaseMs = 500, timeoutMs = leaseMs + 500, random = Math.random } = checked;
     const bucket = { limit, per, windowMs, burst, maxKeys, clock } as BucketOptions;
-    const { window, ticksPerMs, burst: mostAtOnce } = readPolicy(bucket, 'DistributedLimiter');
+    const { window, ticksPerMs, burst: capacity } = readPolicy(bucket, 'DistributedLimiter');
     this.policy = { limit, windowMs: window / ticksPerMs };
     this.#clock = clock;
     this.#self = transport.self;
-    this.#ownerOf = (key) => ask('DistributedLimiter', 'ownerOf', checked.ownerOf, key, OWNER);
+    this.#ownerOf = (key) =>
+      invokeSync('DistributedLimiter', 'ownerOf', checked.ownerOf, key, OWNER);
     this.#leaseMs = leaseMs;
     this.#timeoutMs = timeoutMs;
-    this.#lender = new Lender({
+    this.#server = new LeaseServer({
       buckets: new RateLimiter(bucket),
-      burst: mostAtOnce,
+      burst: capacity,
       refillPerMs: limit / this.policy.windowMs,
       leaseMs,
       startsEmpty: checked.newOwner === 'empty',
       firstLease: Math.floor(
-        ask('DistributedLimiter', 'random', random, undefined, DRAW) * 2 ** 52,
+        invokeSync('DistributedLimiter', 'random', random, undefined, DRAW) * 2 ** 52,
       ),
       rules,
     });
-    this.#borrower = new Borrower({ burst: mostAtOnce, leaseMs, rules });
-    this.#substitute = new Substitute(checked.whenAway ?? 'alone', bucket);
+    this.#client = new LeaseClient({ burst: capacity, leaseMs, rules });
+    this.#fallback = new FallbackLimiter(checked.whenUnavailable ?? 'local', bucket);
     this.#channel = transport.channel(`ratelimit/${checked.name ?? 'default'}`, decodeMessage);
     this.#channel.onMessage((from, message) => this.#receive(from, message));
     this.#outbox = new Outbox(this.#channel, clock, maxParts(transport.maxMessageBytes));
     this.#stopListening = transport.onPeer(({ kind, peer }) => {
-      if (kind === 'up') this.#away.delete(peer);
-      else this.#away.add(peer);
+      if (kind === 'up') this.#unreachable.delete(peer);
+      else this.#unreachable.add(peer);
     });
-    // Whoever begins to look for the owners when first asked, as a cluster does, knows them sooner.
+    // Warm up an `ownerOf` that starts its discovery on first use, as the one of `@ds/cluster`
+    // does.
     this.#knownOwnerOf('');
   }
 
   /**
-   * Answers at once where tokens are on lease here, and otherwise once the owner has answered.
+   * Decides synchronously if this process holds leased tokens, and otherwise after the owner
+   * responds.
    * @throws {RateLimitError} `RATELIMIT_UNAVAILABLE`, `RATELIMIT_CLOSED`
    */
   decide(key: string, cost = 1): Decision | Promise<Decision> {
@@ -191,33 +202,33 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
     if (this.#isClosed) return Promise.reject(closedError());
     const nowMs = this.#clock.monotonic();
     const isInLine = this.#queues.size > 0 && this.#queues.has(key);
-    const decision = isInLine ? undefined : this.#borrower.decide(key, cost, nowMs);
+    const decision = isInLine ? undefined : this.#client.decide(key, cost, nowMs);
     if (!decision) return this.#decideLater(key, cost, nowMs);
-    if (this.#borrower.runsLow(key, nowMs)) this.#wish(key, 1, nowMs);
+    if (this.#client.runsLow(key, nowMs)) this.#requestLease(key, 1, nowMs);
     return decision;
   }
 
   /**
-   * Gives back what was taken and not used. Reaches the owner once at most: with a connection that
-   * breaks at that moment it is lost, and comes back with time.
-   * @throws {RateLimitError} `RATELIMIT_UNAVAILABLE` when the owner cannot be reached
+   * Returns unused tokens. The refund reaches the owner at most once. If a broken connection loses
+   * it, the tokens refill over time.
+   * @throws {RateLimitError} `RATELIMIT_UNAVAILABLE` if the owner is unreachable
    */
   async refund(key: string, cost = 1): Promise<void> {
     checkKeyAndCost(key, cost);
     const name = key.toWellFormed();
-    await this.#settle(name, (nowMs) => this.#borrower.refund(name, cost, nowMs) || undefined);
+    await this.#settle(name, (nowMs) => this.#client.refund(name, cost, nowMs) || undefined);
   }
 
   /**
-   * Takes `cost` also where that is beyond the limit, as after a failed login. Reaches the owner
-   * once at most. Other processes may still spend what they have on lease.
-   * @throws {RateLimitError} `RATELIMIT_UNAVAILABLE` when the owner cannot be reached
+   * Consumes `cost` even beyond the limit, for example after a failed login. The penalty reaches
+   * the owner at most once. Other processes may still spend their leased tokens.
+   * @throws {RateLimitError} `RATELIMIT_UNAVAILABLE` if the owner is unreachable
    */
   async penalize(key: string, cost = 1): Promise<void> {
     checkKeyAndCost(key, cost);
     const name = key.toWellFormed();
     await this.#settle(name, (nowMs) => {
-      const ended = this.#borrower.penalize(name, cost, nowMs);
+      const ended = this.#client.penalize(name, cost, nowMs);
       if (ended) this.#giveBack(ended);
       return ended;
     });
@@ -225,15 +236,15 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
 
   status(): DistributedLimiterStatus {
     return {
-      keys: this.#borrower.keys,
-      leased: this.#borrower.leased + this.#outbox.tokens,
-      lent: this.#lender.lent,
-      allowedAlone: this.#substitute.allowed,
+      keys: this.#client.keys,
+      leased: this.#client.leased + this.#outbox.tokens,
+      lent: this.#server.lent,
+      allowedAlone: this.#fallback.allowed,
       messagesSent: this.#outbox.sent,
     };
   }
 
-  /** Gives back what is on lease here. Whoever waits is told. Idempotent. */
+  /** Returns all leased tokens and rejects queued calls. Idempotent. */
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -243,7 +254,7 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
       for (const { reject } of waiters) reject(closedError());
     }
     this.#queues.clear();
-    this.#giveBack(this.#borrower.clear(Number.POSITIVE_INFINITY));
+    this.#giveBack(this.#client.clear(Number.POSITIVE_INFINITY));
     this.#outbox.flush();
     this.#channel.close();
   }
@@ -253,43 +264,43 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
   }
 
   async #decideLater(key: string, cost: number, nowMs: number): Promise<Decision> {
-    // Half a character cannot be sent. Such a key is one with that which has \uFFFD there.
+    // A lone surrogate cannot be encoded, so the key is treated as having \uFFFD in its place.
     if (!key.isWellFormed()) return this.decide(key.toWellFormed(), cost);
     return this.#wait(key, nowMs, {
       cost,
-      attempt: (ms) => this.#borrower.decide(key, cost, ms),
-      alone: (why) => this.#substitute.decide(key, cost, why),
+      attempt: (ms) => this.#client.decide(key, cost, ms),
+      fallback: (why) => this.#fallback.decide(key, cost, why),
     });
   }
 
-  /** Does with a lease of `key` what callers ask for afterwards, as soon as there is one. */
+  /** Applies a refund or penalty to a lease of `key`, requesting a lease first if necessary. */
   async #settle(key: string, attempt: (nowMs: number) => unknown): Promise<void> {
     if (this.#isClosed) throw closedError();
     const nowMs = this.#clock.monotonic();
     if (attempt(nowMs)) return;
-    const alone = (why: string): never => {
+    const fallback = (why: string): never => {
       throw new RateLimitError('RATELIMIT_UNAVAILABLE', why);
     };
-    await this.#wait(key, nowMs, { cost: 0, attempt, alone });
+    await this.#wait(key, nowMs, { cost: 0, attempt, fallback });
   }
 
-  /** Puts somebody in line for the owner of `key`. */
+  /** Queues an operation until the owner of `key` responds. */
   async #wait<Result>(key: string, nowMs: number, need: Need<Result>): Promise<Result> {
     const owner = this.#ownerOf(key);
-    if (!owner) return need.alone(`nobody is known to own '${key}'`);
+    if (!owner) return need.fallback(`the owner of '${key}' is unknown`);
     let queue = this.#queues.get(key);
     if (!queue) {
-      queue = { waiters: [], cost: 0, wishAtMs: nowMs };
+      queue = { waiters: [], cost: 0, requestAtMs: nowMs };
       this.#queues.set(key, queue);
     }
     queue.cost += need.cost;
-    const isAway = this.#away.has(owner.node);
+    const isUnreachable = this.#unreachable.has(owner.node);
     const result = new Promise<unknown>((resolve, reject) => {
       queue.waiters.push({ ...need, deadlineMs: nowMs + this.#timeoutMs, resolve, reject });
     });
     this.#serve(key, queue, nowMs);
-    // An owner that is away is asked all the same, or nobody would notice that it is back.
-    if (isAway) this.#giveUp(key, queue, Number.POSITIVE_INFINITY);
+    // Fall back immediately. The request above still goes out, as a probe for the owner's recovery.
+    if (isUnreachable) this.#giveUp(key, queue, Number.POSITIVE_INFINITY);
     return result as Promise<Result>;
   }
 
@@ -297,7 +308,7 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
     for (const { owner, rest } of ended) this.#outbox.to(owner).rests.push(rest);
   }
 
-  /** Decides for those in line, as far as is possible by now, and asks for the next one. */
+  /** Completes as many queued calls as possible, and requests a lease for the next one. */
   #serve(key: string, queue: Queue, nowMs: number): void {
     for (let next = queue.waiters[0]; next; next = queue.waiters[0]) {
       const result = next.attempt(nowMs);
@@ -308,12 +319,15 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
     }
     const [next] = queue.waiters;
     if (!next) this.#queues.delete(key);
-    else if (queue.wishAtMs <= nowMs && this.#borrower.mayWish(key, nowMs))
-      this.#wish(key, next.cost, nowMs, queue.cost);
-    this.#keepTime();
+    else if (queue.requestAtMs <= nowMs && this.#client.mayRequest(key, nowMs))
+      this.#requestLease(key, next.cost, nowMs, queue.cost);
+    this.#armTimer();
   }
 
-  /** The same where nobody can be told of a mistake: whoever decides next is told. */
+  /**
+   * Like `#ownerOf`, for background work that has no caller to throw to. The next decision reports
+   * the error.
+   */
   #knownOwnerOf(key: string): Owner | undefined {
     try {
       return this.#ownerOf(key);
@@ -322,21 +336,21 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
     }
   }
 
-  #wish(key: string, need: number, nowMs: number, waiting = 0): void {
+  #requestLease(key: string, need: number, nowMs: number, waiting = 0): void {
     const owner = this.#knownOwnerOf(key);
     if (!owner) return;
-    const wish = this.#borrower.wish(key, owner.epoch, need, waiting, nowMs);
+    const wish = this.#client.request(key, owner.epoch, need, waiting, nowMs);
     this.#outbox.to(owner.node).wishes.push(wish);
-    this.#keepTime();
+    this.#armTimer();
   }
 
-  /** Lets the policy decide for those whose time is up. */
+  /** Applies the fallback to queued calls whose deadline has passed. */
   #giveUp(key: string, queue: Queue, nowMs: number): void {
     while (queue.waiters.length > 0 && queue.waiters[0]!.deadlineMs <= nowMs) {
       const next = queue.waiters.shift()!;
       queue.cost -= next.cost;
       try {
-        next.resolve(next.alone(`the owner of '${key}' does not answer`));
+        next.resolve(next.fallback(`the owner of '${key}' does not answer`));
       } catch (error) {
         next.reject(error);
       }
@@ -346,29 +360,29 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
 
   #receive(from: string, { wishes, rests, answers }: Message): void {
     const nowMs = this.#clock.monotonic();
-    for (const rest of rests) this.#lender.takeBack(rest, from, nowMs);
+    for (const rest of rests) this.#server.takeBack(rest, from, nowMs);
     for (const wish of wishes) {
       const owner = this.#knownOwnerOf(wish.key);
       const epoch = owner?.node === this.#self ? owner.epoch : undefined;
-      this.#outbox.to(from).answers.push(this.#lender.answer(wish, from, epoch, nowMs));
+      this.#outbox.to(from).answers.push(this.#server.answer(wish, from, epoch, nowMs));
     }
-    if (answers.length > 0) this.#away.delete(from);
-    for (const answer of answers) this.#hear(answer, from, nowMs);
+    if (answers.length > 0) this.#unreachable.delete(from);
+    for (const answer of answers) this.#onResponse(answer, from, nowMs);
   }
 
-  #hear(answer: Answer, from: string, nowMs: number): void {
-    if (!this.#borrower.hear(answer, from, nowMs)) return;
+  #onResponse(answer: LeaseResponse, from: string, nowMs: number): void {
+    if (!this.#client.receive(answer, from, nowMs)) return;
     const queue = this.#queues.get(answer.key);
     if (!queue) return;
-    queue.wishAtMs = answer.isOpen ? nowMs : nowMs + answer.retryAfterMs;
-    // Nobody waits for an owner that will not be ready in time.
-    if (!answer.isOpen) this.#giveUp(answer.key, queue, queue.wishAtMs);
+    queue.requestAtMs = answer.isOpen ? nowMs : nowMs + answer.retryAfterMs;
+    // Fall back now for calls whose deadline is before the new owner becomes active.
+    if (!answer.isOpen) this.#giveUp(answer.key, queue, queue.requestAtMs);
     this.#serve(answer.key, queue, nowMs);
   }
 
-  /** One timer: soon when somebody waits, later when there is only something to clear away. */
-  #keepTime(): void {
-    if (this.#isClosed || (this.#queues.size === 0 && this.#borrower.keys === 0)) return;
+  /** Arms the single timer: a short delay while calls are queued, a longer one for cleanup. */
+  #armTimer(): void {
+    if (this.#isClosed || (this.#queues.size === 0 && this.#client.keys === 0)) return;
     const delayMs = this.#leaseMs / (this.#queues.size > 0 ? 100 : 10);
     const dueMs = this.#clock.monotonic() + delayMs;
     if (this.#timer && this.#timerDueMs <= dueMs) return;
@@ -377,16 +391,16 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
     this.#timer = this.#clock.setTimer(delayMs, () => {
       this.#timer = undefined;
       this.#tick(this.#clock.monotonic());
-      this.#keepTime();
+      this.#armTimer();
     });
   }
 
   #tick(nowMs: number): void {
-    this.#giveBack(this.#borrower.clear(nowMs));
+    this.#giveBack(this.#client.clear(nowMs));
     for (const [key, queue] of this.#queues) {
       if (queue.waiters[0]!.deadlineMs <= nowMs) {
         const owner = this.#knownOwnerOf(key);
-        if (owner) this.#away.add(owner.node);
+        if (owner) this.#unreachable.add(owner.node);
         this.#giveUp(key, queue, nowMs);
       }
       this.#serve(key, queue, nowMs);

@@ -1,18 +1,17 @@
 /**
- * The side of a shared limit that decides: spends tokens that the owner of a key has lent, and
- * wishes for more before they run out.
+ * The client side of a distributed limit. Spends tokens leased from a key's owner, and requests
+ * more before they run out.
  *
  * Invariants:
- * 1. A lease comes from one answer to one wish, and an answer is heard once.
- * 2. A token is spent once, or given back, never both; and not after the lease has ended.
- * 3. What a caller gives back becomes part of one lease, and so reaches the owner once at most.
+ * 1. Each lease comes from one response to one request. Duplicate responses are ignored.
+ * 2. A token is either spent once or returned, and never spent after its lease expires.
+ * 3. A refund is added to exactly one lease, so it reaches the owner at most once.
  *
- * Nothing is kept of a key that nobody asks for any more. Pure: time comes with each call.
- * Cost: O(1) a decision.
+ * Idle keys use no memory. Pure: each call passes the time. Cost: O(1) per decision.
  */
 import type { Decision } from '../limiter.ts';
+import type { LeaseRequest, LeaseResponse, LeaseReturn } from './messages.ts';
 import type { LeaseRules } from './safety-rules.ts';
-import type { Answer, Rest, Wish } from './messages.ts';
 
 interface Lease {
   readonly id: number;
@@ -21,50 +20,50 @@ interface Lease {
   tokens: number;
 }
 
-/** What is known of a key. */
+/** The state of one key. */
 interface Account {
   readonly key: string;
-  /** The first to end comes first. */
+  /** Ordered by expiry. */
   leases: Lease[];
-  /** Wishes without an answer so far, by their serial numbers. */
+  /** Unanswered lease requests, by serial number. */
   readonly wishes: Map<number, { readonly atMs: number; readonly need: number }>;
-  wishedAtMs: number;
-  /** Asked for since the last wish, which tells how much to wish for. */
+  requestedAtMs: number;
+  /** Tokens demanded since the last request, which determines the size of the next one. */
   demand: number;
-  /** The last answer, and when it came. */
-  heard: Answer | undefined;
-  heardAtMs: number;
-  /** As much was not there when the owner was last heard; 0 when nothing was refused. */
+  /** The latest response and its arrival time. */
+  lastResponse: LeaseResponse | undefined;
+  receivedAtMs: number;
+  /** The token count that the owner's latest response could not cover, or 0. */
   refusedNeed: number;
-  /** When there is something to clear away. */
+  /** The time of the next cleanup. */
   dueAtMs: number;
 }
 
-/** What to tell the owner of a key about a lease that is over. */
+/** An expired lease to return to its owner. */
 export interface Ended {
   readonly owner: string;
-  readonly rest: Rest;
+  readonly rest: LeaseReturn;
 }
 
-export interface BorrowerOptions {
+export interface LeaseClientOptions {
   readonly burst: number;
   readonly leaseMs: number;
   readonly rules: LeaseRules;
 }
 
-/** So much more is wished for than was asked for since the last wish. */
+/** Each request asks for this multiple of the demand since the previous one. */
 const GROWTH = 4;
 
-export class Borrower {
-  readonly #options: BorrowerOptions;
+export class LeaseClient {
+  readonly #options: LeaseClientOptions;
   readonly #accounts = new Map<string, Account>();
-  /** Accounts in the order in which they are due. */
+  /** Accounts in order of their next cleanup. */
   readonly #due = new Set<Account>();
-  /** Least time between two wishes for which nobody waits. */
+  /** Minimum interval between prefetch requests. */
   readonly #pauseMs: number;
   #lastSerial = 0;
 
-  constructor(options: BorrowerOptions) {
+  constructor(options: LeaseClientOptions) {
     this.#options = options;
     this.#pauseMs = options.leaseMs / 20;
   }
@@ -73,7 +72,10 @@ export class Borrower {
     return this.#accounts.size;
   }
 
-  /** Tokens on lease that were neither spent nor given back, also of leases that have just ended. */
+  /**
+   * Leased tokens that were neither spent nor returned, including those of leases that just
+   * expired.
+   */
   get leased(): number {
     let sum = 0;
     for (const { leases } of this.#accounts.values())
@@ -81,19 +83,19 @@ export class Borrower {
     return sum;
   }
 
-  /** When {@link clear} has something to do. */
+  /** The time at which {@link clear} next has work. */
   get dueAtMs(): number {
     const [first] = this.#due;
     return first?.dueAtMs ?? Number.POSITIVE_INFINITY;
   }
 
-  /** Decides where nobody has to be asked; undefined where the owner has to be. */
+  /** Decides locally. Returns undefined if the owner must be consulted. */
   decide(key: string, cost: number, nowMs: number): Decision | undefined {
     if (cost > this.#options.burst) return never(this.#accounts.get(key), nowMs);
     const account = this.#accounts.get(key);
     if (!account) return undefined;
-    // Whoever asks for nothing wants to know what is left, which the owner has to say first.
-    if (cost === 0 && !account.heard?.isOpen) return undefined;
+    // A cost of 0 queries the remaining tokens, which requires a response from an active owner.
+    if (cost === 0 && !account.lastResponse?.isOpen) return undefined;
     const tokens = tokensOf(account, nowMs);
     if (cost <= tokens) {
       account.demand += cost;
@@ -106,34 +108,35 @@ export class Borrower {
     return decisionOf(account, false, tokens, retryAfterMs, nowMs);
   }
 
-  /** Whether to wish for more before what is there has run out. */
+  /** Whether to prefetch tokens before the current leases run out. */
   runsLow(key: string, nowMs: number): boolean {
     const account = this.#accounts.get(key);
     return (
       account !== undefined &&
       account.wishes.size === 0 &&
       account.demand > tokensOf(account, nowMs) &&
-      nowMs - account.wishedAtMs >= this.#pauseMs &&
+      nowMs - account.requestedAtMs >= this.#pauseMs &&
       this.#refusedForMs(account, 1, nowMs) === 0
     );
   }
 
   /**
-   * @param need what the next one in line costs; 1 when nobody waits
-   * @param waiting what all in line cost
+   * Builds a lease request.
+   * @param need the cost of the first queued call, or 1 if none is queued
+   * @param waiting the total cost of the queued calls
    */
-  wish(key: string, epoch: number, need: number, waiting: number, nowMs: number): Wish {
+  request(key: string, epoch: number, need: number, waiting: number, nowMs: number): LeaseRequest {
     let account = this.#accounts.get(key);
     if (!account) {
       account = accountOf(key);
       this.#accounts.set(key, account);
     }
     this.#lastSerial += 1;
-    // Whoever waits has the tokens that are here already.
+    // Queued calls can use the tokens that are already leased.
     const own = waiting > 0 ? tokensOf(account, nowMs) : 0;
     const want = Math.min(this.#options.burst, GROWTH * (account.demand + waiting));
     account.demand = 0;
-    account.wishedAtMs = nowMs;
+    account.requestedAtMs = nowMs;
     account.wishes.set(this.#lastSerial, { atMs: nowMs, need });
     this.#schedule(account, nowMs);
     const lacking = { need: Math.max(0, need - own), waiting: Math.max(0, waiting - own) };
@@ -141,24 +144,24 @@ export class Borrower {
   }
 
   /**
-   * Whether it is time to ask for those who wait: not at once after the last wish, so that many can
-   * travel together, and not while that may still be answered.
+   * Whether a request for queued calls may be sent now. The delay after the previous request
+   * batches calls, and is longer while a response is outstanding.
    */
-  mayWish(key: string, nowMs: number): boolean {
+  mayRequest(key: string, nowMs: number): boolean {
     const account = this.#accounts.get(key);
     if (!account) return true;
     const { leaseMs } = this.#options;
-    return nowMs - account.wishedAtMs >= (account.wishes.size > 0 ? leaseMs / 5 : leaseMs / 100);
+    return nowMs - account.requestedAtMs >= (account.wishes.size > 0 ? leaseMs / 5 : leaseMs / 100);
   }
 
-  /** @returns whether anybody here had wished for this, and not heard it yet */
-  hear(answer: Answer, owner: string, nowMs: number): boolean {
+  /** Processes a response. @returns false if it is a duplicate or matches no request */
+  receive(answer: LeaseResponse, owner: string, nowMs: number): boolean {
     const account = this.#accounts.get(answer.key);
     const wish = account?.wishes.get(answer.serial);
     if (!account || !wish) return false;
     account.wishes.delete(answer.serial);
-    account.heard = answer;
-    account.heardAtMs = nowMs;
+    account.lastResponse = answer;
+    account.receivedAtMs = nowMs;
     const isRefused = answer.isOpen && answer.retryAfterMs > 0;
     account.refusedNeed = isRefused ? (answer.lease === 0 ? wish.need : 1) : 0;
     if (answer.lease !== 0) {
@@ -170,8 +173,8 @@ export class Borrower {
   }
 
   /**
-   * Puts what a caller has not used back into a lease, where it can be spent again.
-   * @returns whether there is a lease; without one the owner has to be asked
+   * Adds refunded tokens to a lease, where they can be spent again.
+   * @returns false if there is no active lease, so that one must be requested first
    */
   refund(key: string, cost: number, nowMs: number): boolean {
     const lease = this.#accounts.get(key)?.leases.at(-1);
@@ -182,9 +185,9 @@ export class Borrower {
   }
 
   /**
-   * Takes `cost` whatever there is. What goes beyond the tokens here ends a lease with a negative
-   * rest: the owner has to know at once.
-   * @returns undefined when there is no lease, so that the owner has to be asked
+   * Consumes `cost` unconditionally. Any excess over the local tokens ends a lease with a negative
+   * balance, which must be sent to the owner immediately.
+   * @returns undefined if there is no active lease, so that one must be requested first
    */
   penalize(key: string, cost: number, nowMs: number): readonly Ended[] | undefined {
     const account = this.#accounts.get(key);
@@ -197,7 +200,7 @@ export class Borrower {
     return [{ owner: last.owner, rest: { key, lease: last.id, tokens: -beyond } }];
   }
 
-  /** Forgets what is over, and tells what to give back to whom. */
+  /** Removes expired leases, requests and idle accounts. Returns the leases to send back. */
   clear(nowMs: number): readonly Ended[] {
     const rests: Ended[] = [];
     for (const account of this.#due) {
@@ -212,25 +215,32 @@ export class Borrower {
       for (const [serial, { atMs }] of account.wishes) {
         if (nowMs - atMs >= leaseMs) account.wishes.delete(serial);
       }
-      const isIdle = nowMs - Math.max(account.wishedAtMs, account.heardAtMs) >= leaseMs;
+      const isIdle = nowMs - Math.max(account.requestedAtMs, account.receivedAtMs) >= leaseMs;
       if (isIdle && account.leases.length === 0) this.#accounts.delete(account.key);
       else this.#schedule(account, nowMs);
     }
     return rests;
   }
 
-  /** All delays are alike, so the accounts stay in the order in which they are due. */
+  /** The delay is constant, so insertion order is also due order. */
   #schedule(account: Account, nowMs: number): void {
     if (this.#due.has(account)) return;
     account.dueAtMs = nowMs + this.#options.leaseMs / 5;
     this.#due.add(account);
   }
 
-  /** What was refused stays refused for so long; others may give something back before. */
-  #refusedForMs({ heard, heardAtMs, refusedNeed }: Account, cost: number, nowMs: number): number {
+  /**
+   * How long a denial remains cached. It is capped at `leaseMs`, because other processes may return
+   * tokens.
+   */
+  #refusedForMs(
+    { lastResponse: heard, receivedAtMs: heardAtMs, refusedNeed }: Account,
+    cost: number,
+    nowMs: number,
+  ): number {
     if (!heard || refusedNeed === 0 || cost < refusedNeed) return 0;
     if (nowMs - heardAtMs >= this.#options.leaseMs) return 0;
-    // A little longer, so that a full limit gives out several tokens for one message.
+    // Wait at least `#pauseMs`, so that a saturated limit grants several tokens per message.
     const waitMs = Math.max(heard.retryAfterMs, this.#pauseMs);
     return Math.max(0, Math.ceil(heardAtMs + waitMs - nowMs));
   }
@@ -238,9 +248,9 @@ export class Borrower {
 
 function accountOf(key: string): Account {
   const never = Number.NEGATIVE_INFINITY;
-  const times = { wishedAtMs: never, heardAtMs: never, dueAtMs: 0 };
+  const times = { requestedAtMs: never, receivedAtMs: never, dueAtMs: 0 };
   const counts = { demand: 0, refusedNeed: 0 };
-  return { key, leases: [], wishes: new Map(), heard: undefined, ...times, ...counts };
+  return { key, leases: [], wishes: new Map(), lastResponse: undefined, ...times, ...counts };
 }
 
 function tokensOf({ leases }: Account, nowMs: number): number {
@@ -259,9 +269,9 @@ function spend(account: Account, cost: number, nowMs: number): void {
   }
 }
 
-/** @param own what is left here; the owner had more when it was last heard */
+/** @param own the local tokens; the owner's last reported remainder is added */
 function decisionOf(
-  { heard, heardAtMs }: Account,
+  { lastResponse: heard, receivedAtMs: heardAtMs }: Account,
   allowed: boolean,
   own: number,
   retryAfterMs: number,

@@ -1,30 +1,30 @@
 /**
- * The owner's side of a shared limit: lends tokens of its buckets, and takes back what was not
- * spent.
+ * The owner's side of a distributed limit. Leases tokens from its buckets, and takes back the
+ * unspent ones.
  *
  * Invariants:
- * 1. What is lent was taken from the key's bucket first.
- * 2. A lease is given back once at most, by its holder, with what callers have given back to it.
- * 3. Nothing is lent before what a former owner, or an earlier life of this one, has lent must have
- *    run out.
+ * 1. Leased tokens are first removed from the key's bucket.
+ * 2. A lease is returned at most once, by its holder, including any refunds added to it.
+ * 3. No lease is granted until those of a previous owner or incarnation must have expired.
  *
- * Pure: time comes with each call. Cost: O(1) a wish, and some bytes for each lease that lasts.
+ * Pure: each call passes the time. Cost: O(1) per request, and a small record per outstanding
+ * lease.
  */
 import type { Decision, Limiter } from '../limiter.ts';
+import type { LeaseRequest, LeaseResponse, LeaseReturn } from './messages.ts';
 import type { LeaseRules } from './safety-rules.ts';
-import type { Answer, Rest, Wish } from './messages.ts';
 
-/** What the owner needs of its buckets. */
+/** The operations that the owner needs on its token buckets. */
 export type Buckets = Limiter & { penalize(key: string, cost: number): void };
 
-export interface LenderOptions {
+export interface LeaseServerOptions {
   readonly buckets: Buckets;
   readonly burst: number;
-  /** Tokens that come back in a ms. */
+  /** Refill rate in tokens per ms. */
   readonly refillPerMs: number;
   readonly leaseMs: number;
   readonly startsEmpty: boolean;
-  /** Where the numbers of leases begin: drawn, so that no earlier life had the same. */
+  /** First lease id. Random, so that incarnations do not share ids. */
   readonly firstLease: number;
   readonly rules: LeaseRules;
 }
@@ -36,52 +36,59 @@ interface Lent {
   readonly overAtMs: number;
 }
 
-/** Of what nobody waits for, one node gets a part only, since others may ask for it next. */
+/**
+ * A prefetch gets at most 1/SHARE of the remaining tokens, since other nodes may need them next.
+ */
 const SHARE = 4;
-/** When two nodes do not agree on who owns a key, one of them will soon know better. */
+/** Retry delay when two nodes disagree about a key's owner. Their views converge soon. */
 const DISAGREEMENT_MS = 20;
 
-export class Lender {
-  readonly #options: LenderOptions;
-  /** Since when epochs have been known here, oldest first. */
+export class LeaseServer {
+  readonly #options: LeaseServerOptions;
+  /** When this node first saw each epoch, oldest first. */
   readonly #epochs: { readonly epoch: number; readonly sinceMs: number }[] = [];
-  /** Leases that may still come back, in the order in which they end. */
+  /** Outstanding leases, in order of expiry. */
   readonly #lent = new Map<number, Lent>();
   #lastLease: number;
 
-  constructor(options: LenderOptions) {
+  constructor(options: LeaseServerOptions) {
     this.#options = options;
     this.#lastLease = options.firstLease;
   }
 
-  /** Tokens on lease, as far as is known here. */
+  /** Tokens in outstanding leases. */
   get lent(): number {
     let sum = 0;
     for (const { tokens } of this.#lent.values()) sum += tokens;
     return sum;
   }
 
-  /** @param ownEpoch since when this node owns the key; undefined when it does not */
-  answer(wish: Wish, holder: string, ownEpoch: number | undefined, nowMs: number): Answer {
+  /** @param ownEpoch the epoch in which this node became the owner, or undefined if it is not */
+  answer(
+    wish: LeaseRequest,
+    holder: string,
+    ownEpoch: number | undefined,
+    nowMs: number,
+  ): LeaseResponse {
     this.#forget(nowMs);
     const { rules, leaseMs, buckets } = this.#options;
     const { key, need, waiting, want } = wish;
     if (!rules.mayLend(wish.epoch, ownEpoch)) return closed(wish, DISAGREEMENT_MS);
     const opensAtMs = rules.opensAtMs(this.#since(ownEpoch ?? wish.epoch, nowMs), leaseMs);
     if (nowMs < opensAtMs) return closed(wish, Math.ceil(opensAtMs - nowMs));
-    if (this.#options.startsEmpty) this.#holdDown(key, nowMs - opensAtMs);
+    if (this.#options.startsEmpty) this.#capLevel(key, nowMs - opensAtMs);
     const { remaining } = buckets.peek(key);
     const ahead = Math.min(want, Math.floor(remaining / SHARE));
     const tokens = Math.max(need, Math.min(waiting, remaining), ahead);
     const decision = buckets.decide(key, tokens);
-    // An empty lease is lent in any case: what callers give back later comes with its rest.
+    // A request for 0 tokens always gets a lease, which carries later refunds back to the owner.
     if (!decision.allowed && tokens > 0) return answerTo(wish, 0, 0, decision);
     const lease = this.#lend(key, holder, tokens, nowMs);
-    // Whether there is more, or everybody else in line has to be refused.
+    // Report the remaining level, so that the client can deny its other queued calls locally.
     return answerTo(wish, lease, tokens, buckets.peek(key));
   }
 
-  takeBack({ key, lease, tokens }: Rest, holder: string, nowMs: number): void {
+  takeBack({ key, lease, tokens }: LeaseReturn, holder: string, nowMs: number): void {
     this.#forget(nowMs);
     const lent = this.#lent.get(lease);
     const isKnown = lent?.key === key && lent.holder === holder;
@@ -99,7 +106,7 @@ export class Lender {
     return this.#lastLease;
   }
 
-  /** What comes back later than that counts as spent: the bucket refills with time. */
+  /** Drops expired leases. Their tokens count as spent, and the bucket refills over time. */
   #forget(nowMs: number): void {
     const { buckets, rules } = this.#options;
     for (const [lease, { key, tokens, overAtMs }] of this.#lent) {
@@ -110,13 +117,13 @@ export class Lender {
   }
 
   /**
-   * Since when this node has known that it owns the keys of an epoch. Whoever owns a key since an
-   * older epoch than that has owned it for longer.
+   * When this node first knew that it owns the keys of `epoch`. Ownership from an older epoch is at
+   * least as old, so a newer epoch's time is a safe substitute.
    */
   #since(epoch: number, nowMs: number): number {
     const known = this.#epochs.find((each) => each.epoch >= epoch);
     if (known) return known.sinceMs;
-    // Of those that no longer make a difference, the newest stands for all.
+    // Epochs old enough to affect no decision are merged into the newest of them.
     const { leaseMs, burst, refillPerMs } = this.#options;
     const settledMs = nowMs - leaseMs - burst / refillPerMs;
     while (this.#epochs.length > 1 && this.#epochs[1]!.sinceMs < settledMs) this.#epochs.shift();
@@ -125,10 +132,11 @@ export class Lender {
   }
 
   /**
-   * A bucket that nobody knows may hold no more than has come into it since it opened. What it
-   * lacks is told in whole ms, rounded up; the ms more that is taken keeps it below for good.
+   * For `newOwner: 'empty'`: caps a bucket at the tokens refilled since this owner became active.
+   * `resetAfterMs` is rounded up to whole ms, so one extra ms of tokens is removed to stay below
+   * the cap.
    */
-  #holdDown(key: string, openMs: number): void {
+  #capLevel(key: string, openMs: number): void {
     const { buckets, burst, refillPerMs, rules } = this.#options;
     const lacksMs = (burst - rules.sureLevel(openMs * refillPerMs)) / refillPerMs;
     const knownMs = buckets.peek(key).resetAfterMs - 1;
@@ -137,14 +145,19 @@ export class Lender {
   }
 }
 
-function answerTo({ key, serial }: Wish, lease: number, tokens: number, left: Decision): Answer {
+function answerTo(
+  { key, serial }: LeaseRequest,
+  lease: number,
+  tokens: number,
+  left: Decision,
+): LeaseResponse {
   const { remaining, resetAfterMs } = left;
-  // Infinity is no number to send; only a broken peer wishes for more than there ever is.
+  // `Infinity` cannot be encoded. It occurs only if a faulty peer requests more than the capacity.
   const retryAfterMs = Math.min(left.retryAfterMs, Number.MAX_SAFE_INTEGER);
   return { key, serial, lease, tokens, remaining, retryAfterMs, resetAfterMs, isOpen: true };
 }
 
-function closed({ key, serial }: Wish, retryAfterMs: number): Answer {
+function closed({ key, serial }: LeaseRequest, retryAfterMs: number): LeaseResponse {
   const nothing = { lease: 0, tokens: 0, remaining: 0, resetAfterMs: retryAfterMs };
   return { key, serial, retryAfterMs, isOpen: false, ...nothing };
 }

@@ -1,56 +1,56 @@
 /**
- * What processes that share a limit tell each other: wishes and what is given back go to the owner
- * of a key, leases come from it. One message holds those of many keys.
+ * Messages of the lease protocol. Requests (`wishes`) and returns (`rests`) go to a key's owner,
+ * and responses (`answers`) come from it. One message carries those of many keys.
  */
 
-/** Asks for tokens of a key. */
-export interface Wish {
+/** Requests tokens for a key. */
+export interface LeaseRequest {
   readonly key: string;
-  /** By whose word the receiver owns the key; it lends nothing when it knows better. */
+  /** The ownership epoch in the sender's view. The receiver grants nothing if its own differs. */
   readonly epoch: number;
-  /** Tells which wish an answer is for. */
+  /** Matches the response to this request. */
   readonly serial: number;
-  /** Fewer tokens are of no use. */
+  /** Minimum useful number of tokens. */
   readonly need: number;
-  /** For so many there is somebody who waits. */
+  /** Tokens needed by queued calls. */
   readonly waiting: number;
-  /** As many will probably be asked for soon. */
+  /** Tokens that the sender expects to need soon. */
   readonly want: number;
 }
 
-/** A lease that is over. */
-export interface Rest {
+/** Returns an expired lease. */
+export interface LeaseReturn {
   readonly key: string;
   readonly lease: number;
-  /** Those that were not spent; less than 0 when a penalty took more than there was. */
+  /** Unspent tokens. Negative if a penalty exceeded the lease. */
   readonly tokens: number;
 }
 
-export interface Answer {
+export interface LeaseResponse {
   readonly key: string;
   readonly serial: number;
-  /** Names the lease, or 0 when nothing was lent. */
+  /** The lease id, or 0 if none was granted. */
   readonly lease: number;
   readonly tokens: number;
-  /** What is left for others. */
+  /** Tokens left in the bucket. */
   readonly remaining: number;
-  /** Ms until there will be enough, or one token more; 0 when there is. */
+  /** Time until the request, or one more token, could be granted. 0 if it could be now. */
   readonly retryAfterMs: number;
   readonly resetAfterMs: number;
-  /** Whether the owner knows what the key has taken; if not, `retryAfterMs` says when it will. */
+  /** Whether the owner is active for this key. If not, `retryAfterMs` says when to retry. */
   readonly isOpen: boolean;
 }
 
 export interface Message {
-  readonly wishes: readonly Wish[];
-  readonly rests: readonly Rest[];
-  readonly answers: readonly Answer[];
+  readonly wishes: readonly LeaseRequest[];
+  readonly rests: readonly LeaseReturn[];
+  readonly answers: readonly LeaseResponse[];
 }
 
 const MAX_KEY_LENGTH = 1_024;
 const MAX_PARTS = 1_000;
 
-/** How many parts of each kind one message holds, so that it fits with the longest keys. */
+/** Maximum length of each list, such that a message with the longest keys still fits. */
 export function maxParts(maxMessageBytes: number): number {
   const longest = 3 * MAX_KEY_LENGTH + 200;
   return Math.min(MAX_PARTS, Math.max(1, Math.floor(maxMessageBytes / (3 * longest))));
@@ -61,12 +61,14 @@ const isCount = (value: unknown): value is number =>
 const isKey = (value: unknown): boolean =>
   typeof value === 'string' && value.length <= MAX_KEY_LENGTH;
 
-/** A peer may have made it up: each field is looked at. */
+/** Validates every field, since the message comes from the network. */
 export function decodeMessage(plain: unknown): Message {
   const { wishes, rests, answers } = plain as Partial<Message>;
   const isRight =
-    isListOf(wishes, isWish) && isListOf(rests, isRest) && isListOf(answers, isAnswer);
-  if (!isRight) throw new TypeError('no message about a limit');
+    isListOf(wishes, isLeaseRequest) &&
+    isListOf(rests, isLeaseReturn) &&
+    isListOf(answers, isLeaseResponse);
+  if (!isRight) throw new TypeError('malformed rate-limit message');
   return { wishes: wishes!, rests: rests!, answers: answers! };
 }
 
@@ -78,15 +80,15 @@ function isListOf<Part>(list: unknown, isPart: (part: Part) => boolean): boolean
   );
 }
 
-function isWish({ key, epoch, serial, need, waiting, want }: Wish): boolean {
+function isLeaseRequest({ key, epoch, serial, need, waiting, want }: LeaseRequest): boolean {
   return isKey(key) && [epoch, serial, need, waiting, want].every(isCount);
 }
 
-function isRest({ key, lease, tokens }: Rest): boolean {
+function isLeaseReturn({ key, lease, tokens }: LeaseReturn): boolean {
   return isKey(key) && isCount(lease) && Number.isSafeInteger(tokens);
 }
 
-function isAnswer(answer: Answer): boolean {
+function isLeaseResponse(answer: LeaseResponse): boolean {
   const { key, serial, lease, tokens, remaining, retryAfterMs, resetAfterMs, isOpen } = answer;
   const counts = [serial, lease, tokens, remaining, retryAfterMs, resetAfterMs];
   return isKey(key) && counts.every(isCount) && typeof isOpen === 'boolean';

@@ -1,12 +1,12 @@
-/** Gathers what goes to each node in one turn, so that it travels in one message. */
+/** Batches everything for a node into one message per event-loop tick. */
 import type { Clock } from '@ds/clock';
 import type { Channel } from '@ds/transport';
-import type { Answer, Message, Rest, Wish } from './messages.ts';
+import type { LeaseRequest, LeaseResponse, LeaseReturn, Message } from './messages.ts';
 
 interface Parts {
-  readonly wishes: Wish[];
-  readonly rests: Rest[];
-  readonly answers: Answer[];
+  readonly wishes: LeaseRequest[];
+  readonly rests: LeaseReturn[];
+  readonly answers: LeaseResponse[];
 }
 
 export class Outbox {
@@ -22,7 +22,7 @@ export class Outbox {
     this.#maxParts = maxParts;
   }
 
-  /** Tokens on lease that are about to leave, to their holder or back to their owner. */
+  /** Leased tokens in unsent grants and returns. */
   get tokens(): number {
     let sum = 0;
     for (const { answers, rests } of this.#parts.values()) {
@@ -31,7 +31,7 @@ export class Outbox {
     return sum;
   }
 
-  /** Where to put what goes to `node`; it is sent when this turn is over. */
+  /** The pending batch for `node`, which is sent on the next tick. */
   to(node: string): Parts {
     let parts = this.#parts.get(node);
     if (parts && Object.values(parts).some((list) => list.length >= this.#maxParts)) {
@@ -45,7 +45,7 @@ export class Outbox {
     return fresh;
   }
 
-  /** What cannot be sent is lost, as on the way: whoever waits asks again. */
+  /** Sends all batches. A failed send is treated as message loss, and waiting clients retry. */
   flush(): void {
     for (const [node, parts] of this.#parts) this.#send(node, parts);
     this.#parts.clear();
@@ -56,7 +56,7 @@ export class Outbox {
     try {
       this.#channel.send(node, parts);
     } catch (error) {
-      // Its owner has closed the transport first: then nobody can be asked any more.
+      // The application closed the transport before the limiter, so the message is dropped.
       if ((error as { code?: unknown }).code !== 'TRANSPORT_CLOSED') throw error;
     }
   }

@@ -1,42 +1,47 @@
 /**
- * The decisions on which the bound of a shared limit rests. docs/distributed.md argues why they
- * hold.
+ * The decisions that the bound of a distributed limit depends on. docs/distributed.md gives the
+ * argument.
  *
- * All of them follow from one time, `leaseMs`. In its first half every node learns of a new view. A
- * lease that a former owner still gives then is over by the end of the second half.
+ * All derive from `leaseMs`. Every node learns of a new view in its first half. Any lease that the
+ * previous owner grants in that time expires by the end of the second half.
  */
 export interface LeaseRules {
-  /** When a node may begin to lend, which noticed at `sinceMs` that it owns a key. */
+  /** When a node that learned of its ownership at `sinceMs` may start granting leases. */
   opensAtMs(sinceMs: number, leaseMs: number): number;
-  /** When whoever asked at `askedAtMs` stops spending. From then on the rest may be given back. */
+  /**
+   * When a lease requested at `askedAtMs` expires. Its unspent tokens may be returned afterwards.
+   */
   endsAtMs(askedAtMs: number, leaseMs: number): number;
   /**
-   * Whether a wish is for this owner, by the views of both.
-   * @param ownEpoch since when this node owns the key; undefined when it does not
+   * Whether the requester's view and this node's view agree that this node is the owner.
+   * @param ownEpoch the epoch in which this node became the owner, or undefined if it is not
    */
   mayLend(wishEpoch: number, ownEpoch: number | undefined): boolean;
-  /** What a bucket holds for sure, into which so much has come since its owner opened. */
+  /**
+   * A safe lower bound on the level of a bucket that has refilled by this much since its owner
+   * became active.
+   */
   sureLevel(refilled: number): number;
   /**
-   * How much goes back into the bucket when a lease is over; negative for a penalty.
-   * @param isOut whether this owner knows the lease, and has not heard of its end before
+   * Tokens credited to the bucket for a returned lease. Negative for a penalty.
+   * @param isOut whether this owner granted the lease, and it has not been returned before
    */
   givenBack(rest: number, isOut: boolean): number;
-  /** What a lease holds after a caller has given back `cost`. */
+  /** A lease's tokens after a refund of `cost`. */
   refunded(tokens: number, cost: number): number;
-  /** How much of a lease goes back when its time is up without a word from its holder. */
+  /** Tokens credited to the bucket when a lease expires without being returned. */
   unheardRest(lent: number): number;
 }
 
 export const leaseRules: LeaseRules = {
   opensAtMs: (sinceMs, leaseMs) => sinceMs + leaseMs,
-  // A tenth of `leaseMs` is left for clocks that differ, and for the rest to travel.
+  // Leaves a tenth of `leaseMs` for clock drift and for the return message.
   endsAtMs: (askedAtMs, leaseMs) => askedAtMs + 0.4 * leaseMs,
   mayLend: (wishEpoch, ownEpoch) => wishEpoch === ownEpoch,
   sureLevel: (refilled) => refilled,
-  // A message may come twice, and from before a restart.
+  // A return may be duplicated, or may belong to a lease from before a restart.
   givenBack: (rest, isOut) => (isOut ? rest : 0),
   refunded: (tokens, cost) => tokens + cost,
-  // Silence may mean that all of it was spent.
+  // The holder may have spent all of them.
   unheardRest: () => 0,
 };

@@ -1,14 +1,13 @@
 /**
- * The clients that people have: both run a script by its name, each in words of its own.
+ * Runs the Lua script through an `ioredis` or `redis` client.
  *
- * What is asked in one turn goes to the server as one script for many keys, which costs it much
- * less than a script for each. In a cluster, whose keys lie on several servers, the first such
- * script is refused, and from then on each key gets a script of its own.
+ * Calls made in the same microtask are batched into one multi-key script call, which is much
+ * cheaper for the server. Redis Cluster rejects the first batch that spans hash slots. From then
+ * on, each key gets its own call.
  */
-import type { Patience } from './timeout-guard.ts';
-import { sha1 } from './sha1.ts';
+import type { TimeoutGuard } from './timeout-guard.ts';
 
-/** What is needed of a client of `ioredis`, for one server or a cluster. */
+/** The required subset of an `ioredis` client, for a single server or a cluster. */
 export interface IoredisClient {
   evalsha(sha1: string, keyCount: number, ...keysAndArguments: string[]): Promise<unknown>;
   eval(script: string, keyCount: number, ...keysAndArguments: string[]): Promise<unknown>;
@@ -19,7 +18,7 @@ interface ScriptInput {
   readonly arguments: string[];
 }
 
-/** What is needed of a client of `redis`, for one server or a cluster. */
+/** The required subset of a `redis` client, for a single server or a cluster. */
 export interface NodeRedisClient {
   evalSha(sha1: string, input: ScriptInput): Promise<unknown>;
   eval(script: string, input: ScriptInput): Promise<unknown>;
@@ -27,7 +26,7 @@ export interface NodeRedisClient {
 
 export type RedisClient = IoredisClient | NodeRedisClient;
 
-/** What to do with one key; see script.ts. */
+/** The operation on one key; see script.ts. */
 export interface Step {
   readonly key: string;
   readonly change: number;
@@ -40,24 +39,24 @@ interface Call {
   reject(error: unknown): void;
 }
 
-/** For each key what script.ts says, or the text of an error. */
+/** For each key, the numeric reply described in script.ts, or an error message. */
 type Replies = readonly (number | string)[];
 
-/** A server does nothing else while it runs a script: so many keys take it a fraction of a ms. */
+/** A script blocks the server. A batch of this size takes a fraction of a millisecond. */
 const MAX_STEPS = 128;
 
 export class ScriptRunner {
   readonly #client: RedisClient;
   readonly #script: string;
-  /** By this name a server knows the script once it has run it. */
+  /** The script's SHA-1, for `EVALSHA`. */
   readonly #name: string;
-  readonly #patience: Patience;
+  readonly #guard: TimeoutGuard;
   #calls: Call[] = [];
   #isCluster = false;
 
-  constructor(client: RedisClient, script: string, patience: Patience) {
+  constructor(client: RedisClient, script: string, guard: TimeoutGuard) {
     this.#client = client;
-    this.#patience = patience;
+    this.#guard = guard;
     this.#script = script;
     this.#name = sha1(script);
   }
@@ -66,7 +65,7 @@ export class ScriptRunner {
     return new Promise((resolve, reject) => {
       const call = { step, resolve, reject };
       if (this.#isCluster) return void this.#send([call]);
-      // What else is asked in this turn comes before this promise has settled.
+      // Send in a microtask, after the other calls of the current synchronous run.
       if (this.#calls.length === 0) void Promise.resolve().then(() => this.#sendAll());
       this.#calls.push(call);
     });
@@ -83,7 +82,7 @@ export class ScriptRunner {
   async #send(calls: readonly Call[]): Promise<void> {
     try {
       const keys = calls.map(({ step }) => step.key);
-      const replies = await this.#patience.wait(() => this.#evaluate(keys, given(calls)));
+      const replies = await this.#guard.wait(() => this.#evaluate(keys, given(calls)));
       calls.forEach(({ resolve, reject }, i) => {
         const reply = replies[i]!;
         if (typeof reply === 'number') resolve(reply);
@@ -99,7 +98,7 @@ export class ScriptRunner {
     }
   }
 
-  /** Runs the script; a server that has restarted and forgot it is given it again. */
+  /** Runs the script by its hash, and resends its text if the server does not have it. */
   async #evaluate(keys: string[], given: string[]): Promise<Replies> {
     const client = this.#client;
     const run = (how: 'name' | 'text'): Promise<unknown> => {
@@ -123,11 +122,48 @@ export class ScriptRunner {
   }
 }
 
-/** Once where it is the same for all: most requests cost the same. */
+/** Builds ARGV. If all steps are the same, which is usual, it is sent only once. */
 function given(calls: readonly Call[]): string[] {
   const [{ step: first }] = calls as [Call];
   const isSame = ({ step }: Call): boolean =>
     step.change === first.change && step.how === first.how;
   const different = calls.every(isSame) ? [calls[0]!] : calls;
   return different.flatMap(({ step }) => [String(step.change), step.how]);
+}
+
+/** Portable SHA-1 (RFC 3174), by which Redis identifies scripts. */
+export function sha1(text: string): string {
+  const bytes = new TextEncoder().encode(text);
+  const blocks = new DataView(new ArrayBuffer(((bytes.length + 72) >> 6) << 6));
+  bytes.forEach((byte, i) => void blocks.setUint8(i, byte));
+  blocks.setUint8(bytes.length, 0x80);
+  blocks.setUint32(blocks.byteLength - 4, bytes.length * 8);
+  const hash = [0x67452301, 0xefcdab89, 0x98badcfe, 0x10325476, 0xc3d2e1f0];
+  for (let offset = 0; offset < blocks.byteLength; offset += 64) {
+    const words = Array.from({ length: 16 }, (_, i) => blocks.getUint32(offset + 4 * i));
+    let [a, b, c, d, e] = hash as [number, number, number, number, number];
+    for (let i = 0; i < 80; i += 1) {
+      if (i >= 16) {
+        words.push(rotate(words[i - 3]! ^ words[i - 8]! ^ words[i - 14]! ^ words[i - 16]!, 1));
+      }
+      const next = (rotate(a, 5) + mix(i, b, c, d) + e + words[i]!) | 0;
+      [a, b, c, d, e] = [next, a, rotate(b, 30), c, d];
+    }
+    [a, b, c, d, e].forEach((part, i) => {
+      hash[i] = (hash[i]! + part) | 0;
+    });
+  }
+  return hash.map((part) => (part >>> 0).toString(16).padStart(8, '0')).join('');
+}
+
+function rotate(word: number, bits: number): number {
+  return (word << bits) | (word >>> (32 - bits));
+}
+
+/** The function and the constant of a round. */
+function mix(round: number, b: number, c: number, d: number): number {
+  if (round < 20) return ((b & c) | (~b & d)) + 0x5a827999;
+  if (round < 40) return (b ^ c ^ d) + 0x6ed9eba1;
+  if (round < 60) return ((b & c) | (b & d) | (c & d)) + 0x8f1bbcdc;
+  return (b ^ c ^ d) + 0xca62c1d6;
 }

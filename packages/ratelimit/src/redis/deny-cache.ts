@@ -1,46 +1,45 @@
 /**
- * Keys that have no token by the word of the server, so that whoever goes on asking costs it
- * nothing.
+ * Caches keys whose bucket Redis reported as empty, so that repeated requests cause no round trips.
  *
- * Another process may give a key something back at any time. So the server is asked again after a
- * second at the latest, and the shield forgets: entries leave in the order in which they came.
+ * Another process may refund tokens at any time, so an entry is trusted for at most one second.
+ * Entries are evicted in FIFO order.
  */
 const TRUSTED_MS = 1_000;
 
-interface Refusal {
-  /** When the next token comes. */
+interface Denial {
+  /** When the next token is due. */
   readonly tokenAtMs: number;
   readonly trustedUntilMs: number;
 }
 
-export class Shield {
+export class DenyCache {
   readonly #maxKeys: number;
-  readonly #refusals = new Map<string, Refusal>();
+  readonly #denials = new Map<string, Denial>();
 
   constructor(maxKeys: number) {
     this.#maxKeys = maxKeys;
   }
 
-  /** How long `key` has no token; 0 when the server has to be asked. */
+  /** Time until `key` has a token, or 0 if the server must be consulted. */
   emptyForMs(key: string, nowMs: number): number {
-    if (this.#refusals.size === 0) return 0;
-    const refusal = this.#refusals.get(key);
-    if (!refusal || refusal.trustedUntilMs <= nowMs) return 0;
-    return Math.max(0, refusal.tokenAtMs - nowMs);
+    if (this.#denials.size === 0) return 0;
+    const denial = this.#denials.get(key);
+    if (!denial || denial.trustedUntilMs <= nowMs) return 0;
+    return Math.max(0, denial.tokenAtMs - nowMs);
   }
 
-  /** @param askedAtMs when the server was asked that has refused `key` */
-  refused(key: string, askedAtMs: number, emptyForMs: number): void {
+  /** @param askedAtMs when the denied request was sent */
+  add(key: string, askedAtMs: number, emptyForMs: number): void {
     this.forget(key);
     const tokenAtMs = askedAtMs + emptyForMs;
-    this.#refusals.set(key, { tokenAtMs, trustedUntilMs: askedAtMs + TRUSTED_MS });
-    for (const [oldest, { trustedUntilMs }] of this.#refusals) {
-      if (trustedUntilMs > askedAtMs && this.#refusals.size <= this.#maxKeys) break;
-      this.#refusals.delete(oldest);
+    this.#denials.set(key, { tokenAtMs, trustedUntilMs: askedAtMs + TRUSTED_MS });
+    for (const [oldest, { trustedUntilMs }] of this.#denials) {
+      if (trustedUntilMs > askedAtMs && this.#denials.size <= this.#maxKeys) break;
+      this.#denials.delete(oldest);
     }
   }
 
   forget(key: string): void {
-    this.#refusals.delete(key);
+    this.#denials.delete(key);
   }
 }

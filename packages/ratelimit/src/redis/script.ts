@@ -1,20 +1,21 @@
 /**
- * The token bucket as one script, by the rules of algorithms/bucket.ts: debts and times are whole
- * numbers, and the time is the server's, so that the clocks of its clients do not matter.
+ * The token bucket of algorithms/token-bucket.ts as a Lua script. Debts and times are integers. It
+ * uses the server's clock, so client clocks do not matter.
  *
- * Count and expiry are written in one command. A key without an expiry, which somebody persisted or
- * restored, pays off its debt all the same and gets one with the next write. Should the server's
- * clock go back, the debt is paid off from there on. What is no bucket counts as a new one.
+ * One command writes the debt and the expiry. A key that was persisted or restored without an
+ * expiry still refills, and gets one on its next write. If the server's clock goes back, refilling
+ * continues from the new time. A value that is not a bucket counts as a new bucket.
  *
- * KEYS: the buckets. ARGV: what to add to the debt, and `take`, `look` to see what would happen, or
- * `force` to take or give back all that fits; once for all keys, or for each of them.
- * Replies for each key the debt with what was taken, or, if that was too much, -1 less the debt as
- * it is. Where the server refuses to write, as it does without memory, it is the text of the error,
- * and the key has taken nothing.
+ * KEYS: the buckets.
+ * ARGV: the change in debt and a mode, either once for all keys or once per key. The modes are
+ * `take`, `look` (dry run) and `force` (apply regardless of the limit).
+ * Reply, per key: the new debt if allowed, or -1 minus the current debt if denied. If the server
+ * rejects the write, for example when out of memory, the reply is the error text and nothing is
+ * consumed.
  *
- * All buckets are read by one command, and what is written is kept for keys that come again: a
- * command takes most of the time that a decision costs the server.
- * The numbers of a limit stand in the script: read from ARGV they took a third of the time.
+ * Commands dominate the cost, so one `MGET` reads all buckets, and written states are reused for
+ * repeated keys. The policy's constants are inlined, because parsing them from ARGV costs a third
+ * of the run time.
  */
 import { type BucketSize, MAX_DEBT } from '../algorithms/token-bucket.ts';
 

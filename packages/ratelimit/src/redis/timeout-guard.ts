@@ -1,7 +1,7 @@
 /**
- * How long to wait for a server: a while, and while it is away not at all.
+ * Applies a timeout to Redis calls, and fails fast while the server is marked unavailable.
  *
- * All waits are alike, so they end in the order in which they began, and one timer serves them all.
+ * All calls have the same timeout, so they expire in FIFO order and share one timer.
  */
 
 import type { Clock } from '@ds/clock';
@@ -12,16 +12,16 @@ interface Wait {
   end(error: Error): void;
 }
 
-/** What a server that answers has to say against a command begins with a code. */
+/** Matches an error reply, which starts with a code and shows that the server is reachable. */
 const REPLY = /^[A-Z]+ /;
 
-export class Patience {
+export class TimeoutGuard {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   readonly #retryMs: number;
   readonly #waits = new Set<Wait>();
   readonly #timer: DeadlineTimer;
-  #away: { readonly cause: unknown; retryAtMs: number } | undefined;
+  #outage: { readonly cause: unknown; retryAtMs: number } | undefined;
 
   constructor(clock: Clock, timeoutMs: number, retryMs: number) {
     this.#clock = clock;
@@ -30,20 +30,20 @@ export class Patience {
     this.#timer = new DeadlineTimer(clock, (nowMs) => this.#endWaits(nowMs));
   }
 
-  get isAway(): boolean {
-    return this.#away !== undefined;
+  get isUnavailable(): boolean {
+    return this.#outage !== undefined;
   }
 
-  /** Throws while the server is left alone. After a while one may ask, and the others go on. */
-  mayAsk(): void {
-    const away = this.#away;
-    if (!away) return;
+  /** Throws while the server is marked unavailable, but lets one probe through every `retryMs`. */
+  throwIfUnavailable(): void {
+    const outage = this.#outage;
+    if (!outage) return;
     const nowMs = this.#clock.monotonic();
-    if (nowMs < away.retryAtMs) throw away.cause;
-    away.retryAtMs = nowMs + this.#retryMs;
+    if (nowMs < outage.retryAtMs) throw outage.cause;
+    outage.retryAtMs = nowMs + this.#retryMs;
   }
 
-  /** Rejects when there is no answer in time. */
+  /** Runs the call, and rejects if it exceeds the timeout. */
   wait<T>(ask: () => Promise<T>): Promise<T> {
     const nowMs = this.#clock.monotonic();
     return new Promise((resolve, reject) => {
@@ -53,20 +53,21 @@ export class Patience {
       ask().then(
         (answer) => {
           this.#waits.delete(wait);
-          this.#away = undefined;
+          this.#outage = undefined;
           resolve(answer);
         },
         (error) => {
           const isInTime = this.#waits.delete(wait);
-          if (isInTime && !REPLY.test(String((error as Error | null)?.message))) this.#leave(error);
+          if (isInTime && !REPLY.test(String((error as Error | null)?.message)))
+            this.#markUnavailable(error);
           reject(error);
         },
       );
     });
   }
 
-  #leave(cause: unknown): void {
-    this.#away = { cause, retryAtMs: this.#clock.monotonic() + this.#retryMs };
+  #markUnavailable(cause: unknown): void {
+    this.#outage = { cause, retryAtMs: this.#clock.monotonic() + this.#retryMs };
   }
 
   #endWaits(nowMs: number): number {
@@ -74,7 +75,7 @@ export class Patience {
       if (wait.endsAtMs > nowMs) return wait.endsAtMs;
       this.#waits.delete(wait);
       const error = new Error(`no answer within ${this.#timeoutMs} ms`);
-      this.#leave(error);
+      this.#markUnavailable(error);
       wait.end(error);
     }
     return Number.POSITIVE_INFINITY;

@@ -1,4 +1,4 @@
-/** What a token bucket does wherever it counts: the same tests for memory and for Redis. */
+/** Token bucket conformance suite, run against memory and Redis. */
 import { ManualClock } from '@ds/clock/memory';
 import { drawInteger, drawOne, seededRandom } from '@ds/sim';
 import { describe, expect, it } from 'vitest';
@@ -14,7 +14,7 @@ export interface Subject {
     penalize(key: string, cost?: number): Awaitable<void>;
     reset(key: string): Awaitable<void>;
   };
-  /** Lets time pass for the buckets. Some real time may pass besides. */
+  /** Advances the buckets' time. Some real time may pass as well. */
   advance(ms: number): Awaitable<void>;
 }
 
@@ -24,7 +24,7 @@ const TOKEN_MS = 1_200_000;
 
 export function bucketSuite(name: string, create: (policy: object) => Awaitable<Subject>): void {
   describe(name, () => {
-    it('allows the burst, and then one after the other as tokens come', async () => {
+    it('allows the burst, then one request per refilled token', async () => {
       const { limiter, advance } = await create(POLICY);
       const seen = [];
       for (let i = 0; i < 4; i += 1) seen.push(await limiter.decide('a'));
@@ -46,7 +46,7 @@ export function bucketSuite(name: string, create: (policy: object) => Awaitable<
       expect((await limiter.decide('b')).allowed).toBe(true);
     });
 
-    it('what is refused takes nothing, and what never fits says so', async () => {
+    it('a denial consumes nothing, and a cost above the capacity never succeeds', async () => {
       const { limiter } = await create(POLICY);
       expect((await limiter.decide('a', 2)).allowed).toBe(true);
       expect(await limiter.decide('a', 2)).toMatchObject({ allowed: false, remaining: 1 });
@@ -56,7 +56,7 @@ export function bucketSuite(name: string, create: (policy: object) => Awaitable<
       expect((await limiter.decide('a', 0)).allowed).toBe(true);
     });
 
-    it('gives back, penalizes and forgives', async () => {
+    it('supports refund, penalize and reset', async () => {
       const { limiter, advance } = await create(POLICY);
       await limiter.decide('a', 3);
       await limiter.refund('a', 2);
@@ -72,7 +72,7 @@ export function bucketSuite(name: string, create: (policy: object) => Awaitable<
       expect(await limiter.peek('a')).toMatchObject({ allowed: true, remaining: 3 });
     });
 
-    it('decides and tells the same as the definition, whatever is asked', async () => {
+    it('matches the reference model for random operations', async () => {
       for (let seed = 1; seed <= 10; seed += 1) {
         const random = seededRandom(seed, 'steps');
         const policy = { ...POLICY, burst: drawInteger(random, 1, 6) };
@@ -96,13 +96,13 @@ export function bucketSuite(name: string, create: (policy: object) => Awaitable<
       }
     });
 
-    it('a very large limit is counted as exactly', async () => {
+    it('a very large limit is still exact', async () => {
       const { limiter } = await create({ limit: 1_000_000, per: 'month', burst: 5 });
       expect((await limiter.decide('a', 5)).allowed).toBe(true);
       expect((await limiter.decide('a', 5)).allowed).toBe(false);
     });
 
-    it('a key may hold anything', async () => {
+    it('a key may contain any character', async () => {
       const { limiter } = await create(POLICY);
       for (const key of ['', '}', '{a}', 'ключ \n', 'x'.repeat(1_024)]) {
         expect((await limiter.decide(key, 3)).allowed).toBe(true);

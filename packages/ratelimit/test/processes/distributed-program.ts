@@ -19,11 +19,11 @@ const limiter = new DistributedLimiter({
   transport,
   ownerOf: () => ({ node: 'a', epoch: 1 }),
   newOwner: 'empty',
-  whenAway: 'refuse',
+  whenUnavailable: 'deny',
 });
 
 for (;;) {
-  // While the owner is away nobody is allowed.
+  // While the owner is unavailable, every request is denied.
   const decision = await Promise.resolve(limiter.decide('everybody')).catch(() => undefined);
   if (decision?.allowed) writeSync(1, '.');
   await setTimeout(1);

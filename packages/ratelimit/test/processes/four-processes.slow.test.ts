@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { describeWithRedis, freePort, type RedisServer, startRedis } from '../redis/server.ts';
-import { runHerd } from './process-group.ts';
+import { runProcessGroup } from './process-group.ts';
 
 const LIMIT = 50;
 const program = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
@@ -10,10 +10,10 @@ describeWithRedis('four processes on one Redis', () => {
   let server: RedisServer | undefined;
   afterAll(() => server?.kill());
 
-  it('allow together what the limit says, whoever is killed', async () => {
+  it('stay within the shared limit while processes are killed', async () => {
     const redis = await startRedis();
     server = redis;
-    const { allowed, seconds } = await runHerd({
+    const { allowed, seconds } = await runProcessGroup({
       program: program('redis-program.ts'),
       argumentsOf: () => [String(redis.port), String(LIMIT)],
       kills: 8,
@@ -23,16 +23,16 @@ describeWithRedis('four processes on one Redis', () => {
         await redis.start();
       },
     });
-    // A server that begins anew knows of nothing that was taken: one burst more.
+    // A restarted server has lost its state, which allows one extra burst.
     expect(allowed).toBeLessThanOrEqual(2 * LIMIT + seconds * LIMIT);
     expect(allowed).toBeGreaterThan(LIMIT);
   }, 120_000);
 });
 
-describe('four processes that lend each other tokens', () => {
-  it('allow together what the limit says, whoever is killed', async () => {
+describe('four processes with a distributed limiter', () => {
+  it('stay within the shared limit while processes are killed', async () => {
     const ports = await Promise.all(['a', 'b', 'c', 'd'].map(freePort));
-    const { allowed, seconds } = await runHerd({
+    const { allowed, seconds } = await runProcessGroup({
       program: program('distributed-program.ts'),
       argumentsOf: (process_) => ['abcd'[process_]!, String(LIMIT), ...ports.map(String)],
       kills: 8,

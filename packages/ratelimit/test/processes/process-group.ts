@@ -1,6 +1,6 @@
 /**
- * Four real processes behind one limit, each killed at any moment and started again. Each byte that
- * one of them writes stands for one request that it has allowed, and a kill loses none of them.
+ * Four real processes that share a limit, and are repeatedly killed and restarted. Each writes one
+ * byte per allowed request, so a kill loses no count.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -13,11 +13,11 @@ interface Bundler {
 }
 
 const SIZE = 4;
-/** What is bundled from CommonJS asks for it. */
+/** Bundled CommonJS code needs `require`. */
 const REQUIRE =
   "import { createRequire as from } from 'node:module'; const require = from(import.meta.url);";
 
-export interface HerdOptions {
+export interface ProcessGroupOptions {
   /** The TypeScript file that each process runs. */
   readonly program: string;
   readonly argumentsOf: (process: number) => readonly string[];
@@ -26,11 +26,13 @@ export interface HerdOptions {
   readonly between?: (kill: number) => Promise<void>;
 }
 
-/** So much is allowed between two kills. */
+/** Requests allowed between two kills. */
 const STEP = 20;
 
-/** @returns how much was allowed in all, and how long that took */
-export async function runHerd(options: HerdOptions): Promise<{ allowed: number; seconds: number }> {
+/** @returns the total allowed and the elapsed time */
+export async function runProcessGroup(
+  options: ProcessGroupOptions,
+): Promise<{ allowed: number; seconds: number }> {
   const folder = mkdtempSync(join(tmpdir(), 'ratelimit-'));
   const program = build(options.program, folder);
   let allowed = 0;
@@ -43,7 +45,7 @@ export async function runHerd(options: HerdOptions): Promise<{ allowed: number; 
       if (allowed >= goal.allowed) goal.reached();
     });
     child.once('exit', (code) => {
-      if (code !== null) goal.failed(new Error(`a process ended by itself, with ${code}`));
+      if (code !== null) goal.failed(new Error(`a process exited unexpectedly with ${code}`));
     });
     return child;
   };
@@ -68,7 +70,7 @@ export async function runHerd(options: HerdOptions): Promise<{ allowed: number; 
   return { allowed, seconds: (performance.now() - startedAt) / 1_000 };
 }
 
-/** Resolves when all that it has written was read. */
+/** Resolves when all of the child's output has been read. */
 function end(child: ChildProcess): Promise<void> {
   return new Promise((resolve) => {
     if (child.exitCode !== null) return resolve();
@@ -79,7 +81,7 @@ function end(child: ChildProcess): Promise<void> {
 
 function build(program: string, folder: string): string {
   const outfile = join(folder, 'program.mjs');
-  // The bundler that builds the packages brings it along.
+  // The bundler is resolved as a dependency of tsup.
   const tsup = createRequire(import.meta.url).resolve('tsup');
   const { buildSync } = createRequire(tsup)('esbuild') as Bundler;
   buildSync({

@@ -7,10 +7,10 @@ import { RedisLimiter } from '../../src/redis.ts';
 const [port, limit] = process.argv.slice(2).map(Number);
 const client = new Redis(port!, '127.0.0.1', { retryStrategy: () => 20 });
 client.on('error', () => {});
-const limiter = new RedisLimiter({ limit: limit!, per: 'second', client, whenAway: 'refuse' });
+const limiter = new RedisLimiter({ limit: limit!, per: 'second', client, whenUnavailable: 'deny' });
 
 for (;;) {
-  // While the server is away nobody is allowed.
+  // While the server is unavailable, every request is denied.
   const decision = await limiter.decide('everybody').catch(() => undefined);
   if (decision?.allowed) writeSync(1, '.');
   await setTimeout(1);

@@ -1,4 +1,4 @@
-/** How far the estimate of `sliding-window` is from the truth, as the README states it. */
+/** Checks the error of the `sliding-window` estimate against the documented bounds. */
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
 import { RateLimiter } from '../../src/index.ts';
@@ -6,7 +6,7 @@ import { RateLimiter } from '../../src/index.ts';
 const LIMIT = 100;
 const WINDOW_MS = 60_000;
 
-/** How much was allowed in the fullest period. */
+/** The highest count allowed in any period. */
 function fullest(pauseMs: (request: number) => number): number {
   const clock = new ManualClock();
   const options = { limit: LIMIT, windowMs: WINDOW_MS, clock };
@@ -25,11 +25,11 @@ function fullest(pauseMs: (request: number) => number): number {
 
 it('is small for steady callers, and below twice the limit for the worst', () => {
   const draws = 1_000;
-  // Evenly drawn, so that the test is the same each time.
+  // A deterministic, evenly distributed sequence.
   const drawn = (request: number): number => ((request * 619) % draws) / draws;
   const steady = fullest((request) => -Math.log(1 - drawn(request)) * (WINDOW_MS / LIMIT / 1.5));
   expect(steady).toBeLessThanOrEqual(1.05 * LIMIT);
-  // One request begins a window; all others come from its end on.
+  // One request starts a window, and all others arrive from its end on.
   const worst = fullest((request) => (request === 1 ? 0.99 * WINDOW_MS : 10));
 
   expect(worst).toBeGreaterThan(1.5 * LIMIT);

@@ -1,4 +1,4 @@
-/** What is allowed is what the limit's definition allows: not one more, and not one less. */
+/** The exact algorithms allow precisely the requests that their definitions allow. */
 import { ManualClock } from '@ds/clock/memory';
 import { describe, expect, it } from 'vitest';
 import { type AlgorithmName, RateLimiter } from '../../src/index.ts';
@@ -26,7 +26,7 @@ const oracles: readonly [AlgorithmName, typeof fitsLog][] = [
 ];
 
 describe.each(oracles)('%s', (algorithm, fits) => {
-  it('allows exactly what its definition allows, and says exactly when', () => {
+  it('matches its definition exactly, including retry times', () => {
     let allowed = 0;
     for (let history = 0; history < OPERATIONS / PER_HISTORY; history += 1) {
       const seed = FIRST_SEED + history;
@@ -39,7 +39,7 @@ describe.each(oracles)('%s', (algorithm, fits) => {
       const limiter = new RateLimiter({ limit, windowMs, algorithm, clock, ...burst });
       const taken: Taken[] = [];
       for (let i = 0; i < PER_HISTORY; i += 1) {
-        // The wall clock is set back and forth; only what has passed may count.
+        // The wall clock jumps in both directions, and only elapsed time may count.
         if (random() < 0.1) clock.setWall(random() * 1e12);
         if (random() < 0.6) clock.advance(Math.floor(random() * rule.windowMs * 0.7));
         const next = { at: clock.monotonic(), cost: whole(3) };

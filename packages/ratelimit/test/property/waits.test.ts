@@ -1,4 +1,4 @@
-/** What holds for every algorithm: waits are exact, and what is given back was never taken. */
+/** Properties of every algorithm: wait times are exact, and a refund undoes its request. */
 import { ManualClock } from '@ds/clock/memory';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -10,7 +10,7 @@ const algorithms: readonly AlgorithmName[] = [
   'sliding-window',
   'sliding-log',
 ];
-/** Times pass in whole ms, costs are taken, as drawn. */
+/** Random histories of integer delays and costs. */
 const history = fc.array(fc.tuple(fc.nat(400), fc.integer({ min: 1, max: 4 })), { maxLength: 30 });
 const limit = fc.integer({ min: 1, max: 12 });
 
@@ -25,7 +25,7 @@ function after(algorithm: AlgorithmName, most: number, steps: readonly [number, 
 }
 
 describe.each(algorithms)('%s', (algorithm) => {
-  it('allows a refused request after the time it named, and not sooner', () => {
+  it('allows a denied request after retryAfterMs, and no sooner', () => {
     fc.assert(
       fc.property(limit, history, fc.integer({ min: 1, max: 12 }), (most, steps, cost) => {
         const { clock, limiter } = after(algorithm, most, steps);
@@ -41,7 +41,7 @@ describe.each(algorithms)('%s', (algorithm) => {
     );
   });
 
-  it('has everything available again after the time it named', () => {
+  it('is fully available after resetAfterMs', () => {
     fc.assert(
       fc.property(limit, history, (most, steps) => {
         const { clock, limiter } = after(algorithm, most, steps);
@@ -56,7 +56,7 @@ describe.each(algorithms)('%s', (algorithm) => {
     );
   });
 
-  it('says what remains: as much is allowed, and not one more', () => {
+  it('allows exactly `remaining` more', () => {
     fc.assert(
       fc.property(limit, history, (most, steps) => {
         const { limiter } = after(algorithm, most, steps);
@@ -67,7 +67,7 @@ describe.each(algorithms)('%s', (algorithm) => {
     );
   });
 
-  it('a peek changes nothing, and what is given back at once was never taken', () => {
+  it('a peek changes nothing, and an immediate refund undoes a request', () => {
     fc.assert(
       fc.property(limit, history, fc.integer({ min: 1, max: 4 }), (most, steps, cost) => {
         const { limiter } = after(algorithm, most, steps);

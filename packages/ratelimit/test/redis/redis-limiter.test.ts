@@ -1,4 +1,4 @@
-/** Against a real server, with both clients that people have. */
+/** Tests against a real server, with both supported clients. */
 import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,20 +8,20 @@ import { Cluster, Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { rateLimit } from '../../src/http.ts';
-import { sha1 } from '../../src/redis/sha1.ts';
+import { sha1 } from '../../src/redis/client.ts';
 import { RedisLimiter, type RedisLimiterOptions } from '../../src/redis.ts';
 import { bucketSuite, POLICY, type Subject } from '../conformance/bucket-suite.ts';
 import { describeWithRedis, freePort, type RedisServer, startRedis } from './server.ts';
 
-/** As if the buckets had been written so much earlier. */
+/** Moves all buckets' timestamps into the past. */
 const AGE = `
 for _, key in ipairs(redis.call('KEYS', '*')) do
   local debt, at = struct.unpack('>dd', redis.call('GET', key))
   redis.call('SET', key, struct.pack('>dd', debt, at - ARGV[1]), 'KEEPTTL')
 end`;
 
-/** A busy machine may take its time. */
-const PATIENT = { ...POLICY, timeoutMs: 20_000 };
+/** A long timeout, for busy hosts. */
+const LONG_TIMEOUT = { ...POLICY, timeoutMs: 20_000 };
 
 let server: RedisServer;
 let direct: Redis;
@@ -76,8 +76,8 @@ describeWithRedis('on Redis', () => {
       return { limiter, advance };
     });
 
-    it(`a server that has forgotten the script is given it again by ${name}`, async () => {
-      const limiter = new RedisLimiter({ ...PATIENT, client: await connect() });
+    it(`${name} resends the script after a script flush`, async () => {
+      const limiter = new RedisLimiter({ ...LONG_TIMEOUT, client: await connect() });
       await limiter.decide('a');
       await direct.script('FLUSH');
       expect(await limiter.decide('a')).toMatchObject({ allowed: true, remaining: 1 });
@@ -85,15 +85,15 @@ describeWithRedis('on Redis', () => {
   }
 
   describe('a key', () => {
-    it('that is asked for many times in one turn is counted each time', async () => {
-      const limiter = new RedisLimiter({ ...PATIENT, client: await ioredis() });
+    it('that is repeated in one batch is counted each time', async () => {
+      const limiter = new RedisLimiter({ ...LONG_TIMEOUT, client: await ioredis() });
       const keys = Array.from({ length: 300 }, (_, i) => `key ${i % 60}`);
       const decided = await Promise.all(keys.map((key) => limiter.decide(key)));
       expect(decided.filter(({ allowed }) => allowed)).toHaveLength(60 * 3);
     });
 
-    it('is not mixed up with others of which something else is asked in the same turn', async () => {
-      const limiter = new RedisLimiter({ ...PATIENT, client: await ioredis() });
+    it('is not confused with other operations in the same batch', async () => {
+      const limiter = new RedisLimiter({ ...LONG_TIMEOUT, client: await ioredis() });
       const [a, b, , d] = await Promise.all([
         limiter.decide('a'),
         limiter.decide('b', 2),
@@ -105,8 +105,8 @@ describeWithRedis('on Redis', () => {
       expect(left.map(({ remaining }) => remaining)).toEqual([2, 1, 0, 3]);
     });
 
-    it('that is no bucket counts as a new one', async () => {
-      const limiter = new RedisLimiter({ ...PATIENT, client: await ioredis() });
+    it('that holds another value counts as a new bucket', async () => {
+      const limiter = new RedisLimiter({ ...LONG_TIMEOUT, client: await ioredis() });
       await direct.set('ratelimit:default:{a}', 'something else');
       await direct.rpush('ratelimit:default:{b}', 'a list');
       for (const key of ['a', 'b']) {
@@ -114,11 +114,11 @@ describeWithRedis('on Redis', () => {
       }
     });
 
-    it('has an expiry from its first write on, and one without it heals', async () => {
-      const limiter = new RedisLimiter({ ...PATIENT, client: await ioredis() });
+    it('has an expiry from its first write, and regains a lost one', async () => {
+      const limiter = new RedisLimiter({ ...LONG_TIMEOUT, client: await ioredis() });
       const { resetAfterMs } = await limiter.decide('a', 3);
       const [key] = await direct.keys('*');
-      // Forgotten any sooner, it would be allowed more than the limit.
+      // An earlier expiry would allow more than the limit.
       expect(await direct.pttl(key!)).toBeGreaterThan(resetAfterMs - 60_000);
       await direct.persist(key!);
       await direct.eval(AGE, 0, String(3_600_000_000));
@@ -127,7 +127,7 @@ describeWithRedis('on Redis', () => {
     });
 
     it('is not blocked for long when the clock of the server goes back', async () => {
-      const limiter = new RedisLimiter({ ...PATIENT, client: await ioredis() });
+      const limiter = new RedisLimiter({ ...LONG_TIMEOUT, client: await ioredis() });
       await limiter.decide('a', 3);
       // The state is now from a day ahead.
       await direct.eval(AGE, 0, String(-86_400_000_000));
@@ -136,7 +136,7 @@ describeWithRedis('on Redis', () => {
       expect((await limiter.peek('a', 3)).allowed).toBe(true);
     });
 
-    it('that has no token is refused without asking', async () => {
+    it('that has no token is denied without a round trip', async () => {
       const clock = new ManualClock();
       const limiter = new RedisLimiter({ ...POLICY, client: await ioredis(), clock });
       await limiter.decide('a', 3);
@@ -148,7 +148,7 @@ describeWithRedis('on Redis', () => {
       expect(Math.abs(shielded.retryAfterMs - asked.retryAfterMs)).toBeLessThan(600_000);
     });
 
-    it('that is forgiven while a refusal is on its way is served at once', async () => {
+    it('that is reset while a denial is in flight is served immediately', async () => {
       const clock = new ManualClock();
       const limiter = new RedisLimiter({ ...POLICY, client: await ioredis(), clock });
       for (const forgive of [() => limiter.reset('a'), () => limiter.refund('a', 1_000_003)]) {
@@ -159,7 +159,7 @@ describeWithRedis('on Redis', () => {
       }
     });
 
-    it('that another process forgives is served a second later', async () => {
+    it('that another process resets is served a second later', async () => {
       const clock = new ManualClock();
       const limiter = new RedisLimiter({ ...POLICY, client: await ioredis(), clock });
       await limiter.penalize('a', 1_000_000);
@@ -171,7 +171,7 @@ describeWithRedis('on Redis', () => {
     });
   });
 
-  it('a cluster counts like one server, also where the client does not know of it', async () => {
+  it('a cluster counts like one server, even through a non-cluster client', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'ds-ratelimit-'));
     const bus = ['--cluster-port', String(await freePort()), '--cluster-announce-ip', '127.0.0.1'];
     const cluster = await startRedis(['--cluster-enabled', 'yes', ...bus, '--dir', directory]);
@@ -183,7 +183,7 @@ describeWithRedis('on Redis', () => {
       closing.push(() => aware.disconnect());
       let left = 3;
       for (const client of [admin, await nodeRedis(cluster), aware]) {
-        const limiter = new RedisLimiter({ ...PATIENT, client, whenAway: 'refuse' });
+        const limiter = new RedisLimiter({ ...LONG_TIMEOUT, client, whenUnavailable: 'deny' });
         const keys = Array.from({ length: 20 }, (_, i) => `key ${i}`);
         const decided = await Promise.all(keys.map((key) => limiter.decide(key)));
         left -= 1;
@@ -195,11 +195,11 @@ describeWithRedis('on Redis', () => {
     }
   });
 
-  it('a server without memory counts nothing, and everybody is told what is true', async () => {
+  it('a server that is out of memory consumes nothing, and each caller gets the correct outcome', async () => {
     const clock = new ManualClock();
     const client = await ioredis();
     await new RedisLimiter({ ...POLICY, client, clock }).decide('used up', 3);
-    const limiter = new RedisLimiter({ ...POLICY, client, clock, whenAway: 'refuse' });
+    const limiter = new RedisLimiter({ ...POLICY, client, clock, whenUnavailable: 'deny' });
     await direct.config('SET', 'maxmemory', '1');
     try {
       const keys = ['a', 'used up', 'b'];
@@ -213,11 +213,11 @@ describeWithRedis('on Redis', () => {
     expect((await limiter.decide('a', 3)).allowed).toBe(true);
   });
 
-  describe('while the server is away', () => {
-    it('the policy decides, and nobody hears that the quota is used up', async () => {
+  describe('while the server is unavailable', () => {
+    it('the fallback decides, and no caller sees an exhausted quota', async () => {
       const client = await ioredis();
       const given = { limit: 1, per: 'hour', client, timeoutMs: 1_000, retryMs: 10 } as const;
-      const refusing = new RedisLimiter({ ...given, whenAway: 'refuse' });
+      const refusing = new RedisLimiter({ ...given, whenUnavailable: 'deny' });
       const alone = new RedisLimiter({ ...given, name: 'alone' });
       await refusing.decide('a');
       await server.kill();
@@ -238,7 +238,7 @@ describeWithRedis('on Redis', () => {
       });
       expect(answered).toBe(503);
       await server.start();
-      // It notices by itself: each call after a while tries.
+      // Recovery is detected by the periodic probe.
       while ((await alone.decide('c').then(() => alone.status())).isAway);
       expect((await alone.decide('d')).allowed).toBe(true);
       expect(alone.status().isAway).toBe(false);

@@ -1,4 +1,4 @@
-/** A Redis or Valkey server of the tests' own: on loopback, on a free port, without files. */
+/** A private Redis or Valkey server on a free loopback port, without persistence. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { connect, createServer } from 'node:net';
 import { setTimeout } from 'node:timers/promises';
@@ -15,9 +15,9 @@ export function describeWithRedis(name: string, tests: () => void): void {
 
 export interface RedisServer {
   readonly port: number;
-  /** Ends it, as a power cut would. */
+  /** Kills the server without a clean shutdown. */
   kill(): Promise<void>;
-  /** Begins anew on the same port, and has forgotten everything. */
+  /** Restarts the server on the same port, with no data. */
   start(): Promise<void>;
 }
 

@@ -1,7 +1,6 @@
 /**
- * Holds what was allowed against the bound of docs/distributed.md: in no span of time more than the
- * burst, what the span brings, and the tokens that were on lease when it began. What callers gave
- * back counts as not allowed.
+ * Checks the bound of docs/distributed.md: no interval allows more than the burst, plus its refill,
+ * plus the tokens on lease at its start. Refunded requests count as not allowed.
  */
 export class Violation extends Error {
   readonly decisions: number;
@@ -15,7 +14,7 @@ export class Violation extends Error {
 
 interface Instant {
   readonly atMs: number;
-  /** Allowed at this very moment, less what was given back. */
+  /** Cost allowed at this instant, minus refunds. */
   taken: number;
   /** On lease afterwards. */
   left: number;
@@ -26,14 +25,14 @@ export interface Rule {
   readonly windowMs: number;
   readonly burst: number;
   readonly newOwner: 'full' | 'empty';
-  /** Before that nothing is lent. */
+  /** No leases are granted before this time. */
   readonly opensAtMs: number;
 }
 
 /** Clocks run up to a thousandth too fast, on both ends. */
 const PACE = 1.003;
 
-export class Judge {
+export class BoundChecker {
   readonly #rule: Rule;
   readonly #instants: Instant[] = [];
   #allowed = 0;
@@ -46,7 +45,7 @@ export class Judge {
     this.#rule = rule;
   }
 
-  /** A node may have become the owner, or begun anew. */
+  /** Records a possible ownership change or owner restart. */
   opened(): void {
     this.#owners += 1;
   }
@@ -60,7 +59,7 @@ export class Judge {
     this.#note(atMs, taken, onLease);
   }
 
-  /** Called when a caller has given back what it took, and that can be spent again. */
+  /** Records a refund whose tokens can be spent again. */
   refunded(atMs: number, cost: number, onLease: number): void {
     this.refunds += 1;
     this.#note(atMs, -cost, onLease);
@@ -86,7 +85,7 @@ export class Judge {
       return;
     }
     let before = 0;
-    // The first owner begins with an empty bucket, which is a burst less, and not before that time.
+    // The first owner starts at `opensAtMs` with an empty bucket, which removes one burst.
     let least = { value: -burst - perMs * opensAtMs, atMs: opensAtMs, onLease: 0 };
     for (const { atMs, taken, left } of this.#instants) {
       const onLease = left + taken;

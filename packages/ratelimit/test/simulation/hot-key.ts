@@ -1,10 +1,10 @@
-/** What a key costs in messages that all nodes ask for all the time. */
+/** Measures the message cost of a key that all nodes use continuously. */
 import { World } from '@ds/sim';
 import { DistributedLimiter } from '../../src/distributed.ts';
 
 const NODES = ['a', 'b', 'c', 'd'];
 
-/** @param demand times the limit that is asked for */
+/** @param demand the request rate as a multiple of the limit */
 export async function askAll(demand: number): Promise<{
   readonly decisions: number;
   readonly allowed: number;
@@ -23,7 +23,7 @@ export async function askAll(demand: number): Promise<{
     world.addNode(id, ({ transport, clock, random }) => {
       const ownerOf = () => ({ node: 'a', epoch: 1 });
       const options = { limit, per: 'second', transport, clock, random, ownerOf } as const;
-      const limiter = new DistributedLimiter({ ...options, whenAway: 'refuse' });
+      const limiter = new DistributedLimiter({ ...options, whenUnavailable: 'deny' });
       limiters.push(limiter);
       let asked = 0;
       const ask = (): void => {

@@ -5,12 +5,12 @@ import { askAll } from './hot-key.ts';
 import { type LeasesRun, runLeases } from './scenario.ts';
 
 simulation(
-  'never more is allowed than the bound says, and all are served when the faults are over',
+  'the bound is never exceeded, and all nodes are served after the faults end',
   { seeds: 60, evidence: metEnough },
   (seed) => runLeases(seed),
 );
 
-/** A search that met nothing proves nothing. */
+/** Checks that the runs exercised enough faults to be meaningful. */
 function metEnough(runs: readonly LeasesRun[]): void {
   const sum = (count: (run: LeasesRun) => number): number =>
     runs.reduce((total, run) => total + count(run), 0);
@@ -26,11 +26,11 @@ it('the same seed gives the same run', async () => {
   expect(await runLeases(3)).toEqual(await runLeases(3));
 });
 
-it('owners that follow one another do not each round a part of a token up', async () => {
+it('successive owners do not each round up a fractional token', async () => {
   for (const seed of [20208, 20218]) await runLeases(seed);
 });
 
-it('tokens that wait to be sent are on lease, too', async () => {
+it('tokens in unsent messages count as leased', async () => {
   await runLeases(60322);
 });
 
@@ -43,7 +43,7 @@ it.each([0.5, 2])(
   },
 );
 
-/** Seeds from which those are found soon that take long from 1 on. */
+/** Starting seeds for bugs that take long to find from seed 1. */
 const KNOWN: Readonly<Record<string, number>> = { 'two owners lend in two epochs': 130 };
 
 describe('the simulation notices that', () => {

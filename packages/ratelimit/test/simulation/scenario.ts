@@ -1,8 +1,8 @@
 /**
- * One seeded run of a limit over four nodes, in which nodes crash, stand still and are cut off,
- * messages are lost, doubled and late, clocks are wrong, and the key goes from owner to owner.
+ * One seeded run of a limit shared by four nodes. Nodes crash, pause and are partitioned; messages
+ * are lost, duplicated and delayed; clocks are skewed; and the key changes owners.
  *
- * The judge sees what callers see: when something was allowed, and how many tokens were on lease.
+ * The checker sees only the times of allowed requests and the number of tokens on lease.
  */
 import { type Clock, sleep } from '@ds/clock';
 import {
@@ -17,7 +17,7 @@ import {
 } from '@ds/sim';
 import { DistributedLimiter, RateLimitError } from '../../src/distributed.ts';
 import { type LeaseRules, leaseRules } from '../../src/leases/safety-rules.ts';
-import { Judge, type Rule } from './checker.ts';
+import { BoundChecker, type Rule } from './checker.ts';
 import { tap, type Wire } from './wire.ts';
 
 const NODES = ['a', 'b', 'c', 'd'];
@@ -25,7 +25,7 @@ const KEY = 'hot';
 const LEASE_MS = 300;
 const CHAOS_MS = 6_000;
 const CALM_MS = 4_000;
-/** With few tokens a second, chance may leave a node without one for a long time. */
+/** At a low rate, a node may randomly go without a token for a long time. */
 const MAX_CALM_MS = 120_000;
 
 const CALM = {
@@ -60,7 +60,7 @@ export async function runLeases(seed: number, planted: Planted = {}): Promise<Le
   try {
     for (const id of NODES) world.addNode(id, (environment) => void group.beClient(environment));
     skewClocks(world, faults.clocks);
-    if (!isSteady) views.changeUntil(CHAOS_MS, () => group.judge.opened());
+    if (!isSteady) views.changeUntil(CHAOS_MS, () => group.checker.opened());
     const storm = isSteady ? { ...CALM, clockEveryMs: 300 } : faults.chaos;
     chaos(world, { ...storm, nodes: NODES, durationMs: CHAOS_MS });
     await world.runFor(CHAOS_MS + 2_000);
@@ -68,12 +68,12 @@ export async function runLeases(seed: number, planted: Planted = {}): Promise<Le
     const calmFrom = world.now;
     do await world.runFor(CALM_MS);
     while (group.served.size < NODES.length && world.now - calmFrom < MAX_CALM_MS);
-    group.judge.check(world.now);
+    group.checker.check(world.now);
     if (group.served.size < NODES.length) {
-      throw new Error(`only ${[...group.served].join()} were served when all was well again`);
+      throw new Error(`only ${[...group.served].join()} were served after the faults ended`);
     }
     const { crashes } = world.counts();
-    return { ...group.judge.counts(), owners: views.epoch, crashes, messages: group.wire.sent };
+    return { ...group.checker.counts(), owners: views.epoch, crashes, messages: group.wire.sent };
   } finally {
     await world.close().catch(() => {});
   }
@@ -91,9 +91,9 @@ function drawStory(seed: number): Story {
   const random = seededRandom(seed, 'story');
   const faults = drawFaults(seededRandom(seed, 'faults'));
   const limit = drawInteger(random, 5, 400);
-  // Without crashes and losses the limit is used up all the time, and little too much shows.
+  // Without crashes and losses the limit stays saturated, which exposes small excesses.
   const isSteady = random() < 0.4;
-  // With a small burst little is enough to break the bound; with a large one much can be lent.
+  // A small burst makes the bound tight, and a large one allows large leases.
   const mostAtOnce = !isSteady && random() < 0.6 ? Math.ceil(limit / 20) : 2 * limit;
   const burst = drawInteger(random, 1, mostAtOnce);
   const newOwner = isSteady || random() < 0.7 ? 'empty' : 'full';
@@ -103,11 +103,11 @@ function drawStory(seed: number): Story {
   return { random, faults, network, isSteady, rule };
 }
 
-/** The processes behind one limit, and those who ask them. */
+/** The processes that share the limit, and their callers. */
 class Group {
-  readonly judge: Judge;
+  readonly checker: BoundChecker;
   readonly wire: Wire;
-  /** Where something was allowed lately. */
+  /** Nodes that recently allowed a request. */
   readonly served = new Set<string>();
   readonly #world: World;
   readonly #views: Views;
@@ -120,7 +120,7 @@ class Group {
     this.#views = views;
     this.#story = story;
     this.#planted = planted;
-    this.judge = new Judge(story.rule);
+    this.checker = new BoundChecker(story.rule);
     const doublesRests = story.isSteady;
     this.wire = { world, inFlight: new Map(), keptMs: 2 * LEASE_MS, doublesRests, sent: 0 };
   }
@@ -149,29 +149,29 @@ class Group {
         timeoutMs: 400,
         transport: tap(transport, this.wire),
         clock: this.#planted.usesWallClock ? byTheWall(clock) : clock,
-        whenAway: 'refuse',
+        whenUnavailable: 'deny',
         ownerOf: () => this.#views.ownerFor(self),
       },
       { ...leaseRules, ...this.#planted.rules },
     );
     this.#limiters.set(self, limiter);
-    this.judge.opened();
+    this.checker.opened();
     return limiter;
   }
 
   async #ask(limiter: DistributedLimiter, cost: number): Promise<boolean> {
     try {
       const { allowed } = await limiter.decide(KEY, cost);
-      this.judge.decided(this.#world.now, allowed ? cost : 0, this.#onLease());
+      this.checker.decided(this.#world.now, allowed ? cost : 0, this.#onLease());
       return allowed;
     } catch (error) {
       if (!(error instanceof RateLimitError)) throw error;
-      this.judge.unavailable += 1;
+      this.checker.unavailable += 1;
       return false;
     }
   }
 
-  /** Gives back what it took, at once or after that lease has ended, or is punished for it. */
+  /** Refunds or penalizes a request, immediately or after its lease has expired. */
   async #changeItsMind(
     limiter: DistributedLimiter,
     cost: number,
@@ -181,7 +181,7 @@ class Group {
     try {
       if (random() < 0.1) return await limiter.penalize(KEY, cost);
       await limiter.refund(KEY, cost);
-      this.judge.refunded(this.#world.now, cost, this.#onLease());
+      this.checker.refunded(this.#world.now, cost, this.#onLease());
     } catch (error) {
       if (!(error instanceof RateLimitError)) throw error;
     }
@@ -196,7 +196,7 @@ class Group {
   }
 }
 
-/** Measures time by the wall clock, as long as it does not go back. */
+/** A clock whose monotonic time follows the wall clock's forward moves. */
 function byTheWall(clock: Clock): Clock {
   let last = 0;
   return {
@@ -209,14 +209,14 @@ function byTheWall(clock: Clock): Clock {
   };
 }
 
-/** Tokens that were lent and have not arrived. */
+/** Leased tokens that are still in transit. */
 function inFlight({ inFlight, world, keptMs }: Wire): number {
   let sum = 0;
   for (const { tokens, atMs } of inFlight.values()) if (world.now - atMs < keptMs) sum += tokens;
   return sum;
 }
 
-/** Now a node asks all the time, now hardly ever, so that its leases come back. */
+/** Alternates a node between busy and idle phases, so that its leases are returned. */
 class Tide {
   isLow = false;
 
@@ -229,7 +229,7 @@ class Tide {
   }
 }
 
-/** Who owns the key by the word of each node: all learn of a change within half of a lease. */
+/** Each node's view of the key's owner. All learn of a change within half a lease. */
 class Views {
   epoch = 1;
   readonly #known = new Map<string, { readonly node: string; readonly epoch: number }>();

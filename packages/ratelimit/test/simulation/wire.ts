@@ -1,15 +1,15 @@
-/** A transport that notes which tokens are on their way, there or back, like somebody who listens on the wire. */
+/** A transport wrapper that records the tokens in transit in both directions. */
 import type { World } from '@ds/sim';
 import type { Channel, Transport } from '@ds/transport';
 import type { Message } from '../../src/leases/messages.ts';
 
 export interface Wire {
   readonly world: World;
-  /** By the direction, and the number of the lease. */
+  /** Keyed by direction and lease id. */
   readonly inFlight: Map<string, { readonly tokens: number; readonly atMs: number }>;
-  /** Those that take longer have ended before they arrive. */
+  /** Leases that are in transit for longer expire before they arrive. */
   readonly keptMs: number;
-  /** Whether what is given back arrives twice. */
+  /** Whether lease returns are duplicated. */
   readonly doublesRests: boolean;
   sent: number;
 }
@@ -22,7 +22,7 @@ export function tap(transport: Transport, wire: Wire): Transport {
       const channel = transport.channel(name, (plain) => {
         const message = decode(plain);
         const { answers, rests } = message as Message;
-        // An answer that comes twice says nothing of the rest, which may be on its way by then.
+        // A duplicated grant must not clear the lease's return, which may be in transit by then.
         for (const { lease } of answers) wire.inFlight.delete(`lent ${lease}`);
         for (const { lease } of rests) wire.inFlight.delete(`rest ${lease}`);
         return message;

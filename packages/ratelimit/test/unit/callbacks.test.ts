@@ -1,4 +1,4 @@
-/** Functions and limiters of the caller's that fail, take their time, or answer with anything. */
+/** User callbacks and limiters that throw, hang, or return invalid results. */
 import { ManualClock } from '@ds/clock/memory';
 import express from 'express';
 import fastify from 'fastify';
@@ -72,66 +72,69 @@ async function ask(url: string): Promise<number> {
   return (await fetch(url)).status;
 }
 
-describe.each(Object.entries(servers))('what fails admits nobody, in front of %s', (_, start) => {
-  const key = (): string => 'a';
-  const fail = (thrown: unknown) => (): never => {
-    throw thrown;
-  };
+describe.each(Object.entries(servers))(
+  'a failing callback admits no request, in front of %s',
+  (_, start) => {
+    const key = (): string => 'a';
+    const fail = (thrown: unknown) => (): never => {
+      throw thrown;
+    };
 
-  it.each([undefined, null, 'route', 'router'])('%s', async (e) => {
-    expect(await ask(await start(limit, { key: fail(e) }))).toBe(500);
-    expect(await ask(await start(limit, { key, cost: fail(e) }))).toBe(500);
-    expect(await ask(await start(limit, {}, { priority: fail(e) }))).toBe(500);
-    expect(await ask(await start(limiterOf(fail(e)), { key }))).toBe(503);
-    expect(
-      await ask(
-        await start(
-          limiterOf(() => Promise.reject(e)),
-          { key },
-        ),
-      ),
-    ).toBe(503);
-    // As of an async function that is called in there. Left alone, it would end the process.
-    const later = (): never => Promise.reject(e) as never;
-    expect(await ask(await start(limit, { key: later }))).toBe(500);
-    expect(await ask(await start(limit, { key, cost: later }))).toBe(500);
-    expect(await ask(await start(limit, {}, { priority: later }))).toBe(500);
-  });
-
-  it.each([true, undefined, null, { allowed: 'yes' }, { allowed: true }])(
-    'a limiter that answers %j, also where it may be unavailable',
-    async (answer) => {
-      const options = { key, whenUnavailable: 'allow' } as const;
+    it.each([undefined, null, 'route', 'router'])('%s', async (e) => {
+      expect(await ask(await start(limit, { key: fail(e) }))).toBe(500);
+      expect(await ask(await start(limit, { key, cost: fail(e) }))).toBe(500);
+      expect(await ask(await start(limit, {}, { priority: fail(e) }))).toBe(500);
+      expect(await ask(await start(limiterOf(fail(e)), { key }))).toBe(503);
       expect(
         await ask(
           await start(
-            limiterOf(() => answer),
-            options,
+            limiterOf(() => Promise.reject(e)),
+            { key },
           ),
         ),
-      ).toBe(500);
-      expect(
-        await ask(
-          await start(
-            limiterOf(async () => answer),
-            options,
+      ).toBe(503);
+      // A promise from a nested async call. Its rejection would end the process if unhandled.
+      const later = (): never => Promise.reject(e) as never;
+      expect(await ask(await start(limit, { key: later }))).toBe(500);
+      expect(await ask(await start(limit, { key, cost: later }))).toBe(500);
+      expect(await ask(await start(limit, {}, { priority: later }))).toBe(500);
+    });
+
+    it.each([true, undefined, null, { allowed: 'yes' }, { allowed: true }])(
+      'a limiter that returns %j, even with fail-open',
+      async (answer) => {
+        const options = { key, whenUnavailable: 'allow' } as const;
+        expect(
+          await ask(
+            await start(
+              limiterOf(() => answer),
+              options,
+            ),
           ),
-        ),
-      ).toBe(500);
-    },
-  );
+        ).toBe(500);
+        expect(
+          await ask(
+            await start(
+              limiterOf(async () => answer),
+              options,
+            ),
+          ),
+        ).toBe(500);
+      },
+    );
 
-  it.each([
-    ['refuse', 503],
-    ['allow', 200],
-  ] as const)('a limiter that never answers: %s', async (whenUnavailable, status) => {
-    const never = limiterOf(() => new Promise(() => {}));
-    expect(await ask(await start(never, { key, whenUnavailable, timeoutMs: 20 }))).toBe(status);
-    expect(warn).toHaveBeenCalledOnce();
-  });
-});
+    it.each([
+      ['deny', 503],
+      ['allow', 200],
+    ] as const)('a limiter that hangs: %s', async (whenUnavailable, status) => {
+      const never = limiterOf(() => new Promise(() => {}));
+      expect(await ask(await start(never, { key, whenUnavailable, timeoutMs: 20 }))).toBe(status);
+      expect(warn).toHaveBeenCalledOnce();
+    });
+  },
+);
 
-describe('an async function where an answer is needed at once is refused when it is given', () => {
+describe('an async function is rejected up front where a synchronous one is required', () => {
   const later = (async () => 1) as never;
   it.each<[string, () => unknown]>([
     ['key', () => rateLimit(limit, { key: later })],
@@ -139,25 +142,25 @@ describe('an async function where an answer is needed at once is refused when it
     ['priority', () => shedLoad(place, { priority: later })],
     ['limit', () => new ConcurrencyLimiter({ limit: later })],
   ])('%s', (name, give) => {
-    expect(give).toThrow(new RegExp(`${name} has to be .* at once.*, got an instance of Async`));
+    expect(give).toThrow(new RegExp(`${name} must be .*synchronous.*, got an instance of Async`));
   });
 });
 
-it('a middleware in the wrong place says where it belongs', () => {
+it('a misplaced middleware names the invalid argument', () => {
   const request = { headers: {}, socket: { remoteAddress: '1.1.1.1' } };
   const response = { statusCode: 200, setHeader() {}, end() {} } as never;
-  expect(() => rateLimit(limit)(request, response, undefined as never)).toThrow('next has to be');
-  expect(() => shedLoad(place)(request, response, undefined as never)).toThrow('next has to be');
+  expect(() => rateLimit(limit)(request, response, undefined as never)).toThrow('next must be');
+  expect(() => shedLoad(place)(request, response, undefined as never)).toThrow('next must be');
   const web = new Request('http://localhost');
-  expect(() => clientAddress(web as never)).toThrow('the request has to be one of node:http');
+  expect(() => clientAddress(web as never)).toThrow('the request must be a request of node:http');
 });
 
-it('a limiter without a policy is told what it lacks', () => {
+it('the error for a limiter without a policy names the missing fields', () => {
   const bare = { decide: () => allowed } as never;
   expect(() => rateLimit(bare)).toThrow('a limiter with decide() and policy: { limit, windowMs }');
 });
 
-it('a limiter that is away is told of once a minute, and no timer is left behind', async () => {
+it('an unavailable limiter is logged once a minute, and leaves no timer', async () => {
   const clock = new ManualClock();
   const limited = rateLimitFetch(
     () => new Response(),
@@ -173,7 +176,7 @@ it('a limiter that is away is told of once a minute, and no timer is left behind
   expect(clock.pendingTimers).toBe(0);
 });
 
-it('a limit that is made anew for each request is told of, since it refuses none', async () => {
+it('a limiter created per request causes a warning', async () => {
   const make = () => rateLimitFetch(() => new Response(), limit, { key: () => 'a' });
   const request = new Request('http://localhost');
   const kept = make();
@@ -185,7 +188,7 @@ it('a limit that is made anew for each request is told of, since it refuses none
 });
 
 describe('one middleware in two places', () => {
-  it('a limit says that it counts twice', async () => {
+  it('a limit warns that it counts twice', async () => {
     const limited = rateLimit({ limit: 9, per: 'hour' });
     const app = express().use(limited, limited);
     const url = await listen(app.get('/', (_, response) => void response.end()));
@@ -194,7 +197,7 @@ describe('one middleware in two places', () => {
     expect(warn.mock.calls).toEqual([[expect.stringContaining('each request counts twice')]]);
   });
 
-  it('load shedding gives a request one place, and not one that it waits for itself', async () => {
+  it('load shedding gives a request one slot, without deadlock', async () => {
     const shed = shedLoad(place);
     const app = express().use(shed, shed);
     const url = await listen(app.get('/', (_, response) => void response.end()));
@@ -203,7 +206,7 @@ describe('one middleware in two places', () => {
 });
 
 describe('a limit() that fails', () => {
-  it('is told to those who wait, and takes no answer from the one who ended', async () => {
+  it('rejects the queued calls, but not the call that finished', async () => {
     let places = (): number => 1;
     const limiter = new ConcurrencyLimiter({ limit: () => places() });
     let end = (_: string): void => {};
@@ -212,7 +215,7 @@ describe('a limit() that fails', () => {
     places = () => Promise.reject(new Error('unseen')) as never;
     end('first');
     expect(await first).toBe('first');
-    expect(await second).toMatch('limit() has to answer at once');
+    expect(await second).toMatch('limit() must be synchronous');
     places = () => 1;
     expect(await limiter.run(() => 'third')).toBe('third');
   });

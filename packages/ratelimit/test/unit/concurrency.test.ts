@@ -4,7 +4,7 @@ import { ConcurrencyLimiter, type ConcurrencyLimiterOptions, Shaper } from '../.
 
 type Outcome = 'waiting' | 'running' | 'done' | 'shed' | 'aborted';
 
-/** Calls that end when they are told to. */
+/** Calls that the test completes manually. */
 function calls(options: ConcurrencyLimiterOptions) {
   const clock = new ManualClock();
   const limiter = new ConcurrencyLimiter({ clock, ...options });
@@ -32,8 +32,8 @@ function calls(options: ConcurrencyLimiterOptions) {
 /** Lets all promises settle. */
 const settle = () => new Promise<void>((resolve) => setImmediate(resolve));
 
-describe('calls at a time', () => {
-  it('are never more than the limit, and wait in turn', async () => {
+describe('concurrent calls', () => {
+  it('never exceed the limit, and queue in order', async () => {
     const { limiter, start } = calls({ limit: 2 });
     const all = [start(), start(), start(), start()];
     await settle();
@@ -49,7 +49,7 @@ describe('calls at a time', () => {
     expect(limiter.status()).toMatchObject({ running: 0, waiting: 0 });
   });
 
-  it('are none where there are no servers, and who waited goes first when there are', async () => {
+  it('wait while the limit is 0, and queued calls go first when it rises', async () => {
     let servers = 0;
     const { clock, start } = calls({ limit: () => servers });
     const all = [start()];
@@ -80,7 +80,7 @@ describe('calls at a time', () => {
     await expect(refused).rejects.toThrow(/limit\(\) returns has to be a whole number/);
   });
 
-  it('an aborted call leaves its place to others', async () => {
+  it('an aborted call frees its position in the queue', async () => {
     const { clock, limiter, start } = calls({ limit: 1 });
     const controller = new AbortController();
     const [first, given, next] = [start(), start('normal', controller.signal), start()];
@@ -95,7 +95,7 @@ describe('calls at a time', () => {
     expect(clock.pendingTimers).toBe(0);
   });
 
-  it('the less important are shed first, and the more important served first', async () => {
+  it('low priority is shed first, and high priority is served first', async () => {
     const { start } = calls({ limit: 1, maxWaiting: 2 });
     const running = start();
     const [low, normal, high] = [start('low'), start('normal'), start('high')];
@@ -106,8 +106,8 @@ describe('calls at a time', () => {
     expect([normal.state, high.state]).toEqual(['waiting', 'running']);
   });
 
-  it('a burst may wait, but nobody waits for long in a line that stands', async () => {
-    const { clock, start } = calls({ limit: 1, patienceMs: 100, targetMs: 5 });
+  it('a burst may wait, but a standing queue has a short timeout', async () => {
+    const { clock, start } = calls({ limit: 1, maxWaitMs: 100, targetMs: 5 });
     start();
     const early = start();
     clock.advance(99);
@@ -125,8 +125,8 @@ describe('calls at a time', () => {
   });
 });
 
-it('a crowd of the less important does not shorten the patience of the others', async () => {
-  const { clock, start } = calls({ limit: 1, patienceMs: 100, targetMs: 5 });
+it('a low-priority backlog does not shorten the timeout of higher priorities', async () => {
+  const { clock, start } = calls({ limit: 1, maxWaitMs: 100, targetMs: 5 });
   const running = start();
   for (let i = 0; i < 60; i += 1) {
     start('low');
@@ -141,8 +141,8 @@ it('a crowd of the less important does not shorten the patience of the others', 
   expect(high.state).toBe('running');
 });
 
-it('in a line that stands the newest goes first, in one that moves the oldest', async () => {
-  const { clock, start } = calls({ limit: 1, patienceMs: 100, targetMs: 50 });
+it('a standing queue is LIFO, and a draining one is FIFO', async () => {
+  const { clock, start } = calls({ limit: 1, maxWaitMs: 100, targetMs: 50 });
   const first = start();
   const [oldest, second] = [start(), start()];
   await settle();
@@ -159,9 +159,9 @@ it('in a line that stands the newest goes first, in one that moves the oldest', 
 });
 
 describe('an adaptive limit', () => {
-  it('finds what the backend takes', async () => {
+  it("converges to the backend's capacity", async () => {
     const { clock, limiter, start } = calls({ limit: 'adaptive', maxWaiting: 0 });
-    /** The backend takes 30 at a time; with more, all of them fail. */
+    /** The backend handles 30 concurrent calls. Beyond that, all of them fail. */
     for (let round = 0; round < 400; round += 1) {
       const running = Array.from({ length: limiter.status().limit }, () => start());
       await settle();
@@ -173,7 +173,7 @@ describe('an adaptive limit', () => {
     expect(limiter.status().limit).toBeLessThanOrEqual(31);
   });
 
-  it('one bad moment costs a tenth, however many fail in it', async () => {
+  it('one incident lowers it by 10%, however many calls fail', async () => {
     const { limiter, start } = calls({ limit: 'adaptive', adaptive: { initial: 100 } });
     const running = Array.from({ length: 100 }, () => start());
     await settle();
@@ -183,14 +183,16 @@ describe('an adaptive limit', () => {
   });
 });
 
-it('an adaptive limit that makes no sense is refused', () => {
+it('an invalid adaptive limit is rejected', () => {
   const adaptive = { min: 10, max: 5 };
-  expect(() => new ConcurrencyLimiter({ limit: 'adaptive', adaptive })).toThrow('min is at most');
+  expect(() => new ConcurrencyLimiter({ limit: 'adaptive', adaptive })).toThrow(
+    'min must be at most',
+  );
   expect(() => new ConcurrencyLimiter({ limit: 5, adaptive: { max: 9 } })).toThrow("'adaptive'");
 });
 
 describe('a shaper', () => {
-  it('lets one through after the other, evenly, and those behind move up', async () => {
+  it('releases callers evenly, and a cancelled caller uses no turn', async () => {
     const clock = new ManualClock();
     const shaper = new Shaper({ limit: 10, per: 'second', clock });
     const controller = new AbortController();
@@ -220,7 +222,7 @@ describe('a shaper', () => {
     expect(clock.pendingTimers).toBe(0);
   });
 
-  it('lets no burst through after the event loop was busy', async () => {
+  it('releases no burst after an event-loop stall', async () => {
     let busyMs = 0;
     const manual = new ManualClock();
     const clock = {
@@ -243,7 +245,7 @@ describe('a shaper', () => {
     expect(through).toBe(7);
   });
 
-  it('refuses when too many wait', async () => {
+  it('rejects when the queue is full', async () => {
     const shaper = new Shaper({ limit: 1, per: 'hour', maxWaiting: 0, clock: new ManualClock() });
     await shaper.turn();
     await expect(shaper.turn()).rejects.toMatchObject({ code: 'RATELIMIT_OVERLOADED' });

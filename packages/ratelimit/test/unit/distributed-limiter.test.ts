@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { DistributedLimiter, type DistributedLimiterOptions } from '../../src/distributed.ts';
 import { type Decision, decideAllAsync, RateLimiter } from '../../src/index.ts';
 
-/** Processes on one network; a owns every key, whether it is there or not. */
+/** Processes on one network. Node a owns every key, even if it is not running. */
 function processes(names: string, options: Partial<DistributedLimiterOptions> = {}) {
   const clock = new ManualClock();
   const network = new MemoryNetwork({ clock });
@@ -13,7 +13,7 @@ function processes(names: string, options: Partial<DistributedLimiterOptions> = 
     const given = { limit: 10, per: 'hour', ownerOf, clock, ...options } as const;
     return new DistributedLimiter({ ...given, transport: network.join(name) });
   });
-  /** Lets time pass until there is an answer. */
+  /** Advances time until there is a result. */
   const until = async <Answer>(asked: Answer | Promise<Answer>): Promise<Answer> => {
     let isAnswered = false;
     const answered = (): void => {
@@ -32,7 +32,7 @@ function processes(names: string, options: Partial<DistributedLimiterOptions> = 
 }
 
 describe('several processes', () => {
-  it('allow together what one would', async () => {
+  it('together allow as much as one limiter', async () => {
     const { limiters, decide } = processes('abc');
     let allowed = 0;
     for (let i = 0; i < 30; i += 1) {
@@ -43,18 +43,18 @@ describe('several processes', () => {
     expect((await decide(limiters[1]!, 'other', 11)).retryAfterMs).toBe(Number.POSITIVE_INFINITY);
   });
 
-  it('allow no more at first, however long a new owner lends nothing', async () => {
+  it("allow no extra requests during a new owner's waiting period", async () => {
     const { limiters, until } = processes('abc', { leaseMs: 2_000 });
     const asked = limiters.flatMap((each) => Array.from({ length: 10 }, () => each.decide('user')));
     const decisions = await until(Promise.all(asked));
     expect(decisions.filter(({ allowed }) => allowed)).toHaveLength(10);
   });
 
-  it('ask for an owner when they begin, so that it is known at the first decision', async () => {
+  it('call ownerOf on construction, so that the first decision knows the owner', async () => {
     const asked: string[] = [];
     const ownerOf = (key: string) => {
       asked.push(key);
-      // As a cluster does, which begins to find out when it is asked.
+      // Like a cluster, which starts its discovery on first use.
       return asked.length > 1 ? { node: 'a', epoch: 1 } : undefined;
     };
     const { limiters, decide } = processes('a', { ownerOf });
@@ -62,7 +62,7 @@ describe('several processes', () => {
     expect(limiters[0]!.status().allowedAlone).toBe(0);
   });
 
-  it('are allowed what is left, also where a part of it is on lease to who asks', async () => {
+  it('allow the remaining tokens even if the requester holds some of them', async () => {
     const { limiters, decide } = processes('ab');
     expect((await decide(limiters[1]!, 'user')).remaining).toBe(9);
     expect(limiters[1]!.status().leased).toBeGreaterThan(0);
@@ -70,7 +70,7 @@ describe('several processes', () => {
     expect((await decide(limiters[1]!, 'user')).allowed).toBe(false);
   });
 
-  it('tell what is left when the cost is 0, and take nothing', async () => {
+  it('report the remaining tokens for a cost of 0, and consume nothing', async () => {
     const { limiters, decide } = processes('ab');
     const look = async () => (await decide(limiters[1]!, 'user', 0)).remaining;
     for (let i = 0; i < 20; i += 1) expect(await look()).toBe(10);
@@ -80,7 +80,7 @@ describe('several processes', () => {
     expect(await look()).toBe(0);
   });
 
-  it('give back what they do not use, also when they close', async () => {
+  it('return unused tokens, including on close', async () => {
     const { clock, limiters, decide } = processes('ab');
     const [a, b] = limiters as [DistributedLimiter, DistributedLimiter];
     expect((await decide(b, 'user')).allowed).toBe(true);
@@ -92,23 +92,20 @@ describe('several processes', () => {
     expect((await decide(a, 'user')).allowed).toBe(false);
   });
 
-  it.each([0, 10_000])(
-    'get back what a caller did not use, %i ms after it was taken',
-    async (ms) => {
-      const { clock, limiters, decide, until } = processes('abc');
-      expect((await decide(limiters[1]!, 'user', 10)).allowed).toBe(true);
-      for (let passed = 0; passed < ms; passed += 10) clock.advance(10);
-      await until(limiters[1]!.refund('user', 4));
-      // What is on lease at one process comes to the others when that has ended.
-      for (let passed = 0; passed < 500; passed += 10) clock.advance(10);
-      expect((await decide(limiters[2]!, 'user', 5)).allowed).toBe(false);
-      for (let passed = 0; passed < 500; passed += 10) clock.advance(10);
-      expect((await decide(limiters[2]!, 'user', 4)).allowed).toBe(true);
-      expect((await decide(limiters[1]!, 'user')).allowed).toBe(false);
-    },
-  );
+  it.each([0, 10_000])('regain tokens that are refunded after %i ms', async (ms) => {
+    const { clock, limiters, decide, until } = processes('abc');
+    expect((await decide(limiters[1]!, 'user', 10)).allowed).toBe(true);
+    for (let passed = 0; passed < ms; passed += 10) clock.advance(10);
+    await until(limiters[1]!.refund('user', 4));
+    // Leased tokens become available to the others when the lease expires.
+    for (let passed = 0; passed < 500; passed += 10) clock.advance(10);
+    expect((await decide(limiters[2]!, 'user', 5)).allowed).toBe(false);
+    for (let passed = 0; passed < 500; passed += 10) clock.advance(10);
+    expect((await decide(limiters[2]!, 'user', 4)).allowed).toBe(true);
+    expect((await decide(limiters[1]!, 'user')).allowed).toBe(false);
+  });
 
-  it('have no more than a burst after one of them gave back too much', async () => {
+  it('cap an excessive refund at the burst', async () => {
     const { clock, limiters, decide, until } = processes('ab');
     await decide(limiters[1]!, 'user');
     await until(limiters[1]!.refund('user', 1_000_000));
@@ -117,7 +114,7 @@ describe('several processes', () => {
     expect((await decide(limiters[1]!, 'user')).allowed).toBe(false);
   });
 
-  it('take part in several limits at once, of which all take or none does', async () => {
+  it('take part in all-or-nothing checks', async () => {
     const { clock, limiters, until } = processes('ab');
     const shared = limiters[1]!;
     const own = new RateLimiter({ limit: 2, per: 'hour' });
@@ -127,7 +124,7 @@ describe('several processes', () => {
     ];
     expect(await until(decideAllAsync(request))).toMatchObject({ allowed: true, remaining: 0 });
     expect(await until(decideAllAsync(request))).toMatchObject({ allowed: false, remaining: 0 });
-    // What is on lease goes back to the others.
+    // The leased tokens return to the owner.
     for (let passed = 0; passed < 500; passed += 10) clock.advance(10);
     expect((await until(shared.decide('tenant', 9))).allowed).toBe(true);
     own.reset('user');
@@ -138,7 +135,7 @@ describe('several processes', () => {
     expect(own.peek('user').remaining).toBe(2);
   });
 
-  it('punish whom one of them does, beyond the limit', async () => {
+  it('all apply a penalty beyond the limit', async () => {
     const { clock, limiters, decide, until } = processes('abc');
     for (const ms of [0, 1_000]) {
       const user = `user ${ms}`;
@@ -154,7 +151,7 @@ describe('several processes', () => {
     }
   });
 
-  it('get back what is given back after a penalty, though nobody spends it there', async () => {
+  it('regain a refund after a penalty, even if that process never spends it', async () => {
     const { clock, limiters, decide, until } = processes('abc');
     await decide(limiters[1]!, 'user');
     await until(limiters[1]!.penalize('user', 12));
@@ -164,7 +161,7 @@ describe('several processes', () => {
     expect((await decide(limiters[2]!, 'user')).allowed).toBe(false);
   });
 
-  it('keep neither keys nor timers when nobody asks any more', async () => {
+  it('keep no keys or timers when idle', async () => {
     const { clock, limiters, decide } = processes('ab');
     for (let i = 0; i < 20; i += 1) await decide(limiters[1]!, `user-${i}`);
     for (let ms = 0; ms < 2_000; ms += 10) clock.advance(10);
@@ -172,7 +169,7 @@ describe('several processes', () => {
     expect(clock.pendingTimers).toBe(0);
   });
 
-  it('a key that is no whole text counts like any other', async () => {
+  it('a key with a lone surrogate is counted normally', async () => {
     const { limiters, decide } = processes('ab');
     expect((await decide(limiters[1]!, 'half \ud800', 10)).allowed).toBe(true);
     expect((await decide(limiters[0]!, 'half \ud800')).allowed).toBe(false);
@@ -192,29 +189,29 @@ it('a transport that is closed first does no harm', async () => {
   await limiter.close();
 });
 
-/** Such as one on a Redis. */
+/** Wraps a limiter as an asynchronous one, like a Redis limiter. */
 function answeringLater(limiter: RateLimiter) {
   const decide = async (...asked: [string, number?]) => limiter.decide(...asked);
   const peek = async (...asked: [string, number?]) => limiter.peek(...asked);
   return { policy: limiter.policy, decide, peek };
 }
 
-describe('while the owner is away', () => {
+describe('while the owner is unavailable', () => {
   it.each([
-    ['alone', 10],
+    ['local', 10],
     ['allow', 30],
     [new RateLimiter({ limit: 3, per: 'hour' }), 3],
     [answeringLater(new RateLimiter({ limit: 4, per: 'hour' })), 4],
-  ] as const)('with %s, %i of 30 are allowed, and counted', async (whenAway, expected) => {
-    const { limiters, decide } = processes('b', { whenAway });
+  ] as const)('with %s, %i of 30 are allowed, and counted', async (whenUnavailable, expected) => {
+    const { limiters, decide } = processes('b', { whenUnavailable });
     let allowed = 0;
     for (let i = 0; i < 30; i += 1) if ((await decide(limiters[0]!, 'user')).allowed) allowed += 1;
     expect(allowed).toBe(expected);
     expect(limiters[0]!.status().allowedAlone).toBe(expected);
   });
 
-  it('only the first one waits, and with `refuse` each is told why', async () => {
-    const { clock, limiters, decide } = processes('b', { whenAway: 'refuse' });
+  it('only the first call waits, and with `deny` each gets the reason', async () => {
+    const { clock, limiters, decide } = processes('b', { whenUnavailable: 'deny' });
     const error = { code: 'RATELIMIT_UNAVAILABLE' };
     await expect(decide(limiters[0]!, 'user')).rejects.toMatchObject(error);
     await expect(limiters[0]!.refund('user')).rejects.toMatchObject(error);
@@ -223,7 +220,7 @@ describe('while the owner is away', () => {
     expect(clock.monotonic() - asked).toBeLessThan(5);
   });
 
-  it('it is asked again when it is back', async () => {
+  it('the owner is used again after it recovers', async () => {
     const { clock, network, limiters, decide } = processes('b');
     await decide(limiters[0]!, 'user');
     const ownerOf = () => ({ node: 'a', epoch: 1 });
@@ -237,17 +234,17 @@ describe('while the owner is away', () => {
     expect(limiters[0]!.status().allowedAlone).toBe(1);
   });
 
-  it('nobody waits for an owner that is not known', async () => {
-    const { limiters } = processes('b', { ownerOf: () => undefined, whenAway: 'refuse' });
-    await expect(limiters[0]!.decide('user')).rejects.toThrow("nobody is known to own 'user'");
+  it('calls do not wait for an unknown owner', async () => {
+    const { limiters } = processes('b', { ownerOf: () => undefined, whenUnavailable: 'deny' });
+    await expect(limiters[0]!.decide('user')).rejects.toThrow("the owner of 'user' is unknown");
   });
 
-  it('an ownerOf that fails is told to who decides, and ends no process from a timer', async () => {
+  it('an error in ownerOf reaches the caller, and never escapes from a timer', async () => {
     let answer: unknown = { node: 'a', epoch: 1 };
     const { limiters, until } = processes('b', { ownerOf: () => answer as never });
     const waiting = limiters[0]!.decide('user');
     answer = Promise.reject(new Error('unseen'));
-    const wrong = 'ownerOf() has to answer at once';
+    const wrong = 'ownerOf() must be synchronous';
     await expect(limiters[0]!.decide('other')).rejects.toThrow(wrong);
     expect((await until(waiting)).allowed).toBe(true);
   });

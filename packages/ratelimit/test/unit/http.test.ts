@@ -1,4 +1,4 @@
-/** The limit in front of real servers, asked over real sockets. */
+/** The middleware in front of real servers, over real sockets. */
 import express from 'express';
 import { rateLimit as expressRateLimit } from 'express-rate-limit';
 import fastify from 'fastify';
@@ -48,7 +48,7 @@ const servers: Readonly<Record<string, () => Promise<string>>> = {
 };
 
 describe.each(Object.entries(servers))('in front of %s', (_, start) => {
-  it('lets in what the limit allows, and tells the others when to come again', async () => {
+  it('admits requests within the limit, and sends Retry-After to the others', async () => {
     const url = await start();
     const first = await ask(url);
     expect([first.status, first.body]).toEqual([200, 'served']);
@@ -63,7 +63,7 @@ describe.each(Object.entries(servers))('in front of %s', (_, start) => {
   });
 });
 
-describe('whom a request counts for', () => {
+describe('the key of a request', () => {
   const asker = async (options?: Parameters<typeof rateLimit>[1]): Promise<string> => {
     const limited = rateLimit({ limit: 1, per: 'hour' }, options);
     return listen((request, response) => limited(request, response, () => response.end()));
@@ -74,21 +74,21 @@ describe('whom a request counts for', () => {
     return all;
   };
 
-  it('a caller who makes up addresses gets no fresh allowance', async () => {
+  it('forged addresses get no new allowance', async () => {
     expect(await statuses(await asker(), '1.1.1.1', '2.2.2.2')).toEqual([200, 429]);
     const behindOne = await asker({ trustedProxies: 1 });
     const chains = ['9.9.9.9, 1.1.1.1', '8.8.8.8, 1.1.1.1', '9.9.9.9, 2.2.2.2'];
     expect(await statuses(behindOne, ...chains)).toEqual([200, 429, 200]);
   });
 
-  it('nobody is believed who did not come through all proxies', async () => {
+  it('X-Forwarded-For is ignored if the request bypassed a proxy', async () => {
     const behindTwo = await asker({ trustedProxies: 2 });
     expect(await statuses(behindTwo, '1.1.1.1', '2.2.2.2', '3.3.3.3, 4.4.4.4')).toEqual([
       200, 429, 200,
     ]);
     const request = { headers: {}, socket: { remoteAddress: '5.5.5.5' } };
     expect(clientAddress(request, 1)).toBe('5.5.5.5');
-    expect(() => clientAddress(request, Number.NaN)).toThrow('trustedProxies has to be');
+    expect(() => clientAddress(request, Number.NaN)).toThrow('trustedProxies must be');
   });
 
   it('one IPv6 network is one client', async () => {
@@ -98,14 +98,14 @@ describe('whom a request counts for', () => {
     ]);
   });
 
-  it('a request is not limited when its key says so', async () => {
+  it('a request whose key is false is exempt', async () => {
     const url = await asker({ key: () => false });
     expect(await statuses(url, '1.1.1.1', '1.1.1.1')).toEqual([200, 200]);
   });
 });
 
 describe('behind express-rate-limit', () => {
-  it('counts as its own store does', async () => {
+  it('counts like the built-in store', async () => {
     const limited = expressRateLimit({ windowMs: 60_000, limit: 2, store: new ExpressStore() });
     const app = express().use((...call) => void limited(...call));
     const url = await listen(app.get('/', (_, response) => void response.send('served')));
@@ -114,7 +114,7 @@ describe('behind express-rate-limit', () => {
   });
 });
 
-it('one limiter may stand in front of several servers', async () => {
+it('several servers can share one limiter', async () => {
   const limiter = new RateLimiter(limit);
   const limited = [rateLimit(limiter), rateLimit(limiter)];
   const urls = await Promise.all(
@@ -126,7 +126,7 @@ it('one limiter may stand in front of several servers', async () => {
   expect(seen.map(({ status }) => status)).toEqual([200, 200, 429]);
 });
 
-it('a request that was answered while the limiter was asked is left alone', async () => {
+it('a response sent during the decision is not modified', async () => {
   let decide = (_: Decision): void => {};
   const slow: AsyncLimiter = {
     policy: { limit: 1, windowMs: 1_000 },
@@ -145,7 +145,7 @@ it('a request that was answered while the limiter was asked is left alone', asyn
   expect(served).toBe(0);
 });
 
-it.each([7, null, undefined])('a key that is no text is named: %s', (key) => {
+it.each([7, null, undefined])('a non-string key is named in the error: %s', (key) => {
   const errors: unknown[] = [];
   const limited = rateLimit(limit, { key: () => key as never });
   const request = { headers: {}, socket: {} };
@@ -155,7 +155,7 @@ it.each([7, null, undefined])('a key that is no text is named: %s', (key) => {
   );
 });
 
-it('a cost that makes no sense is an error, and not a limiter that is away', () => {
+it('an invalid cost is an error, not an outage', () => {
   const errors: unknown[] = [];
   const away: AsyncLimiter = {
     policy: { limit: 1, windowMs: 1_000 },
@@ -164,10 +164,10 @@ it('a cost that makes no sense is an error, and not a limiter that is away', () 
   const limited = rateLimit(away, { cost: () => Number.NaN, whenUnavailable: 'allow' });
   const request = { headers: {}, socket: {} };
   limited(request, { statusCode: 200, setHeader() {}, end() {} }, (error) => errors.push(error));
-  expect(String(errors[0])).toContain('what cost() returns');
+  expect(String(errors[0])).toContain('the result of cost()');
 });
 
-describe('several limits in front of one app are all told to the client', () => {
+describe('the headers list every limit that a request passed', () => {
   const daily = { limit: 9, per: 'day' } as const;
   const options = <Name extends string>(name: Name) => ({ name, key: () => 'a' });
   const apps: Readonly<Record<string, () => Promise<string>>> = {
@@ -200,7 +200,7 @@ describe('several limits in front of one app are all told to the client', () => 
   });
 });
 
-it('a response that cannot be copied, as to a WebSocket, comes as it is', async () => {
+it('a response that cannot be copied, such as a WebSocket upgrade, is returned unchanged', async () => {
   const upgrade = Response.error();
   const handler = rateLimitFetch(() => upgrade, limit, { key: () => 'a' });
   expect(await handler(new Request('http://localhost'))).toBe(upgrade);

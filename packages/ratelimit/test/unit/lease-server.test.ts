@@ -1,17 +1,17 @@
-/** What the owner of a key does with messages that no honest process sends. */
+/** How a key's owner handles messages from faulty peers. */
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
 import { RateLimiter } from '../../src/index.ts';
-import { leaseRules } from '../../src/leases/safety-rules.ts';
-import { Lender } from '../../src/leases/lease-server.ts';
+import { LeaseServer } from '../../src/leases/lease-server.ts';
 import { decodeMessage } from '../../src/leases/messages.ts';
+import { leaseRules } from '../../src/leases/safety-rules.ts';
 
 const KEY = 'user';
 
 function owner() {
   const clock = new ManualClock();
   const buckets = new RateLimiter({ limit: 10, per: 'hour', clock });
-  const lender = new Lender({
+  const lender = new LeaseServer({
     ...{ buckets, burst: 10, refillPerMs: 10 / 3_600_000, leaseMs: 500 },
     ...{ startsEmpty: false, firstLease: 100, rules: leaseRules },
   });
@@ -24,7 +24,7 @@ function owner() {
   return { clock, buckets, lender, wish };
 }
 
-it('only its holder gives a lease back, only once, and no more than it was', () => {
+it('a lease is returned only by its holder, only once, and within its size', () => {
   const { clock, buckets, lender, wish } = owner();
   const { lease, tokens } = wish(6);
   expect(tokens).toBe(6);
@@ -38,13 +38,13 @@ it('only its holder gives a lease back, only once, and no more than it was', () 
   expect(buckets.peek(KEY).remaining).toBe(4);
 });
 
-it('a wish for more than there ever is gets an answer that can be sent', () => {
+it('a request above the capacity gets an encodable response', () => {
   const answer = owner().wish(11);
   expect(decodeMessage({ wishes: [], rests: [], answers: [answer] }).answers).toEqual([answer]);
   expect(answer.tokens).toBe(0);
 });
 
-it('nothing is lent to those who know of another owner', () => {
+it('no lease is granted to a node that sees another owner', () => {
   const { wish } = owner();
   expect(wish(1, 2)).toMatchObject({ tokens: 0, isOpen: false });
   expect(wish(1, 1)).toMatchObject({ tokens: 1, isOpen: true });
@@ -62,6 +62,6 @@ it.each([
   { wishes: [], rests: [{ key: 'a', lease: 1, tokens: 0.5 }], answers: [] },
   { wishes: [], rests: [{ key: 'a'.repeat(2_000), lease: 1, tokens: 1 }], answers: [] },
   { wishes: [], rests: Array(2_000).fill({ key: 'a', lease: 1, tokens: 1 }), answers: [] },
-])('message %# is refused', (message) => {
+])('message %# is rejected', (message) => {
   expect(() => decodeMessage(message)).toThrow(TypeError);
 });

@@ -7,7 +7,7 @@ import { Quota } from '../../src/index.ts';
 
 const DAY_MS = 86_400_000;
 
-/** A quota in a process of its own: to the next, the store is another object. */
+/** Opens a quota as if in a new process, with a distinct store object. */
 function life(store: KeyValueStore, wallMs: number, limit = 10) {
   const clock = new ManualClock();
   clock.setWall(wallMs);
@@ -21,7 +21,7 @@ function life(store: KeyValueStore, wallMs: number, limit = 10) {
 }
 
 describe('a quota', () => {
-  it('is what was left after a restart, and new after its period', async () => {
+  it('survives a restart, and resets after its period', async () => {
     const store = new MemoryStore();
     const first = life(store, 5 * DAY_MS);
     expect(first.quota.decide('a', 8)).toMatchObject({ allowed: true, remaining: 2 });
@@ -44,7 +44,7 @@ describe('a quota', () => {
     expect([quota.decide('a', 2).allowed, quota.decide('a').allowed]).toEqual([false, true]);
   });
 
-  it('is saved by itself, and leaves no timer behind', async () => {
+  it('is saved automatically, and leaves no timer behind', async () => {
     const store = new MemoryStore();
     const { quota, clock } = life(store, 0);
     quota.decide('a', 4);
@@ -56,7 +56,7 @@ describe('a quota', () => {
     expect(life(store, 0).quota.peek('a').remaining).toBe(6);
   });
 
-  it('a crash lets no more be taken again than was unsaved', async () => {
+  it('a crash loses no more than the unsaved usage', async () => {
     const step = fc.record({
       key: fc.constantFrom('a', 'b'),
       cost: fc.integer({ min: 1, max: 5 }),
@@ -88,7 +88,7 @@ describe('a quota', () => {
     );
   });
 
-  it('a failed save is told, and made up for', async () => {
+  it('a failed save is reported and retried', async () => {
     const store = new MemoryStore();
     let isFull = true;
     const problems: unknown[] = [];
@@ -122,7 +122,7 @@ describe('a quota', () => {
     expect([next.peek('a').remaining, next.peek('b').remaining]).toEqual([4, 7]);
   });
 
-  it('counts on while a save is under way', async () => {
+  it('keeps counting while a save is in flight', async () => {
     const store = new MemoryStore();
     let save = (): void => {};
     const slow = new Proxy(store, {
@@ -158,7 +158,7 @@ describe('a quota', () => {
     expect(() => life(store, 675_000).quota.peek('a')).toThrow('newer version');
   });
 
-  it('keys whose period is over leave the store', async () => {
+  it('expired keys are removed from the store', async () => {
     const store = new MemoryStore();
     const { quota, clock } = life(store, 0);
     for (let day = 0; day < 20; day += 1) {
@@ -181,7 +181,7 @@ describe('a quota', () => {
     });
   });
 
-  it('needs a name of its own in a store that has another', async () => {
+  it('needs a unique name within its store', async () => {
     const store = new MemoryStore();
     const clock = new ManualClock();
     const day = new Quota({ limit: 10, per: 'day', store, clock });
@@ -209,7 +209,7 @@ describe('a quota', () => {
     expect(quota.status()).toMatchObject({ unsaved: 1, problem: { code: 'STORAGE_CLOSED' } });
   });
 
-  it('what makes no sense is refused', () => {
+  it('invalid arguments are rejected', () => {
     const store = new MemoryStore();
     expect(() => new Quota({ limit: 5, per: 'day' } as never)).toThrow('store');
     expect(() => new Quota({ limit: 5, per: 'day', store, name: 'a\0b' })).toThrow('name');

@@ -8,7 +8,7 @@ function limiterOf(options: Partial<RateLimiterOptions> = {}) {
 }
 
 describe('a key', () => {
-  it('that took too much gets nothing until the penalty is paid off', () => {
+  it('that was penalized is denied until its debt is repaid', () => {
     const { clock, limiter } = limiterOf();
     limiter.penalize('a', 6);
     expect(limiter.decide('a')).toMatchObject({ allowed: false, remaining: 0 });
@@ -18,7 +18,7 @@ describe('a key', () => {
     expect(limiter.decide('a').allowed).toBe(true);
   });
 
-  it('that is blocked gets nothing for so long, and then what its limit says', () => {
+  it('that is blocked is denied for the duration, then limited normally', () => {
     const { clock, limiter } = limiterOf();
     limiter.block('a', 5_000);
     expect(limiter.decide('a')).toMatchObject({ allowed: false, retryAfterMs: 5_000 });
@@ -29,7 +29,7 @@ describe('a key', () => {
     expect(limiter.decide('a')).toMatchObject({ allowed: true, remaining: 2 });
   });
 
-  it('that is blocked for a moment is told when it really gets something', () => {
+  it('that is blocked briefly reports the longer wait of its limit', () => {
     const { clock, limiter } = limiterOf();
     limiter.penalize('a', 6);
     limiter.block('a', 10);
@@ -40,7 +40,7 @@ describe('a key', () => {
     expect(limiter.decide('a').allowed).toBe(true);
   });
 
-  it('gets back in the next window what it took in the last', () => {
+  it('can be refunded in the next window', () => {
     const { clock, limiter } = limiterOf({ limit: 10, algorithm: 'sliding-window' });
     limiter.decide('a', 10);
     clock.advance(1_000);
@@ -49,7 +49,7 @@ describe('a key', () => {
     expect(limiter.peek('a').remaining).toBe(4);
   });
 
-  it('gets back the latest that it took, and the rest in its time', () => {
+  it('is refunded its newest requests, while older ones expire normally', () => {
     const { clock, limiter } = limiterOf({ limit: 10, algorithm: 'sliding-log' });
     limiter.decide('a', 2);
     clock.advance(100);
@@ -63,7 +63,7 @@ describe('a key', () => {
     expect(limiter.peek('a').remaining).toBe(10);
   });
 
-  it('is as good as new after a reset', () => {
+  it('has no usage after a reset', () => {
     const { limiter } = limiterOf();
     limiter.decide('a', 3);
     limiter.block('a', 5_000);
@@ -79,13 +79,13 @@ describe('memory', () => {
       limiter.decide(`key-${i}`);
       clock.advance(1);
     }
-    // Each is as good as new after 34 ms.
+    // Each key's usage is back to 0 after 34 ms.
     expect(limiter.status().keys).toBeLessThan(100);
     expect(limiter.status().forgotten).toBe(0);
     expect(clock.pendingTimers).toBe(0);
   });
 
-  it('never holds more than maxKeys, and counts what the forgotten ones could take again', () => {
+  it('never exceeds maxKeys, and counts the usage of evicted keys', () => {
     const { limiter } = limiterOf({ maxKeys: 100, limit: 10 });
     let allowed = 0;
     for (let round = 0; round < 20; round += 1) {
@@ -97,7 +97,7 @@ describe('memory', () => {
     expect(allowed - 200 * 10).toBeLessThanOrEqual(forgotten);
   });
 
-  it('a flood of new keys does not free one that is held back', () => {
+  it('a flood of new keys does not evict a throttled one', () => {
     const { limiter } = limiterOf({ maxKeys: 997, limit: 10 });
     while (limiter.decide('abuser').allowed);
     for (let i = 0; i < 50_000; i += 1) limiter.decide(`other-${i}`);
@@ -105,8 +105,8 @@ describe('memory', () => {
   });
 });
 
-describe('several limits at once', () => {
-  it('all take, or none does', () => {
+describe('all-or-nothing checks', () => {
+  it('consume from all limits or from none', () => {
     const user = limiterOf().limiter;
     const tenant = limiterOf({ limit: 2 }).limiter;
     const request = [
@@ -119,7 +119,7 @@ describe('several limits at once', () => {
     expect(user.peek('u1').remaining).toBe(1);
   });
 
-  it('also when the same limit is asked twice', () => {
+  it('work when the same limit appears twice', () => {
     const { limiter } = limiterOf();
     const twice = [
       { limiter, key: 'a', cost: 2 },
@@ -129,7 +129,7 @@ describe('several limits at once', () => {
     expect(limiter.peek('a').remaining).toBe(3);
   });
 
-  it('a limiter that answers later is refused, and the others get back what they gave', () => {
+  it('reject an asynchronous limiter, and refund the others', () => {
     const perUser = new RateLimiter({ limit: 2, per: 'hour' });
     const later = () => Promise.reject(new Error('unseen')) as never;
     const onRedis = { ...perUser, decide: later, peek: later, refund: () => {} };
@@ -144,29 +144,29 @@ describe('several limits at once', () => {
   });
 });
 
-describe('what makes no sense is refused', () => {
+describe('invalid arguments are rejected', () => {
   it.each([
-    [{ limit: 0, per: 'minute' }, 'limit has to be a whole number of at least 1'],
-    [{ limit: 0.5, per: 'minute' }, 'limit has to be a whole number'],
-    [{ limit: Number.POSITIVE_INFINITY, per: 'minute' }, 'limit has to be a whole number'],
-    [{ limit: 5 }, 'say for how long'],
-    [{ limit: 5, per: 'minute', windowMs: 5 }, 'say for how long'],
+    [{ limit: 0, per: 'minute' }, 'limit must be an integer of at least 1'],
+    [{ limit: 0.5, per: 'minute' }, 'limit must be an integer'],
+    [{ limit: Number.POSITIVE_INFINITY, per: 'minute' }, 'limit must be an integer'],
+    [{ limit: 5 }, 'pass exactly one period'],
+    [{ limit: 5, per: 'minute', windowMs: 5 }, 'pass exactly one period'],
     [{ limit: 5, per: 'min' }, '"second" or "minute"'],
     [{ limit: 5, max: 7, per: 'minute' }, "no option 'max'"],
     [{ limit: 5, per: 'minute', burst: 9, algorithm: 'fixed-window' }, 'burst is for buckets'],
-    [{ limit: 1e6, per: 'minute', algorithm: 'sliding-log' }, 'remembers each request'],
-    [{ limit: 1e12, per: 'month' }, 'beyond what can be counted'],
+    [{ limit: 1e6, per: 'minute', algorithm: 'sliding-log' }, 'records each request'],
+    [{ limit: 1e12, per: 'month' }, 'out of range for exact counting'],
   ])('%j', (options, sentence) => {
     expect(() => new RateLimiter(options as never)).toThrow(sentence);
   });
 
   it.each([-1, 0.5, Number.NaN, Number.POSITIVE_INFINITY, '1', 2n])('a cost of %s', (cost) => {
-    expect(() => limiterOf().limiter.decide('a', cost as number)).toThrow('the cost has to be');
+    expect(() => limiterOf().limiter.decide('a', cost as number)).toThrow('the cost must be');
   });
 
   it('a key that is no string, or a very long one', () => {
     const { limiter } = limiterOf();
-    expect(() => limiter.decide(undefined as never)).toThrow('has to be a string');
+    expect(() => limiter.decide(undefined as never)).toThrow('must be a string');
     expect(() => limiter.decide('x'.repeat(1e6))).toThrow('hash it');
   });
 });

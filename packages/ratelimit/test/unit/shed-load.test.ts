@@ -1,4 +1,4 @@
-/** Load shedding in front of real servers, asked over real sockets. */
+/** Load shedding in front of real servers, over real sockets. */
 import express from 'express';
 import fastify from 'fastify';
 import { type Context, Hono } from 'hono';
@@ -13,7 +13,7 @@ import {
 import { ConcurrencyLimiter, type Priority } from '../../src/index.ts';
 import { closing, listen, listenFetch } from '../servers.ts';
 
-/** Work that is done when the test says so. */
+/** Work that the test completes manually. */
 class Work {
   readonly #waiting: ((status: number) => void)[] = [];
   get begun(): number {
@@ -77,9 +77,9 @@ async function until(holds: () => boolean): Promise<void> {
 }
 
 describe.each(Object.entries(servers))('in front of %s', (_, start) => {
-  it('the less important are turned away first, and what ends makes room', async () => {
-    const patience = { patienceMs: 60_000, targetMs: 60_000 };
-    const limiter = new ConcurrencyLimiter({ limit: 1, maxWaiting: 1, ...patience });
+  it('sheds low priority first, and a finished request frees its slot', async () => {
+    const longWait = { maxWaitMs: 60_000, targetMs: 60_000 };
+    const limiter = new ConcurrencyLimiter({ limit: 1, maxWaiting: 1, ...longWait });
     const work = new Work();
     const url = await start(limiter, work);
     const ask = (priority: Priority) => fetch(url, { headers: { 'x-priority': priority } });
@@ -105,7 +105,7 @@ describe.each(Object.entries(servers))('in front of %s', (_, start) => {
     await until(() => limiter.status().running === 0);
   });
 
-  it('answers that tell of a failure lower the adaptive limit', async () => {
+  it('5xx responses lower the adaptive limit', async () => {
     const limiter = new ConcurrencyLimiter({ limit: 'adaptive', adaptive: { initial: 10 } });
     const work = new Work();
     const url = await start(limiter, work);
@@ -118,9 +118,9 @@ describe.each(Object.entries(servers))('in front of %s', (_, start) => {
   });
 });
 
-it('whoever leaves while waiting is not served, and takes no place', async () => {
-  const patience = { patienceMs: 60_000, targetMs: 60_000 };
-  const limiter = new ConcurrencyLimiter({ limit: 1, ...patience });
+it('a client that disconnects while queued is not served and holds no slot', async () => {
+  const longWait = { maxWaitMs: 60_000, targetMs: 60_000 };
+  const limiter = new ConcurrencyLimiter({ limit: 1, ...longWait });
   const work = new Work();
   const shed = shedLoad(limiter);
   let left = 0;

@@ -33,7 +33,7 @@ sweepValidation(ratelimit, {
   RateLimitError: 'thrown here, and made nowhere else',
   ConcurrencyLimiter: {
     args: () => [
-      { limit: 'adaptive', maxWaiting: 3, patienceMs: 10, targetMs: 1, adaptive: { min: 1 } },
+      { limit: 'adaptive', maxWaiting: 3, maxWaitMs: 10, targetMs: 1, adaptive: { min: 1 } },
     ],
     methods: { run: { args: () => [() => 1, { priority: 'low' }] }, status: none },
   },
@@ -55,10 +55,10 @@ sweepValidation(distributed, {
         transport: new MemoryNetwork().join('a'),
         ownerOf: () => ({ node: 'a', epoch: 1 }),
         leaseMs: 20,
-        // No busy machine is that slow.
+        // Long enough for any busy host.
         timeoutMs: 10_000,
         newOwner: 'full',
-        whenAway: 'allow',
+        whenUnavailable: 'allow',
       },
     ],
     close: (limiter: distributed.DistributedLimiter) => limiter.close(),

@@ -35,7 +35,7 @@ function staysWithinBounds(create: (options: BackoffOptions) => { nextMs(): numb
   return !fc.check(property, { numRuns: 200 }).failed;
 }
 
-/** Forgets the cap. */
+/** Mutant that ignores the cap. */
 class UncappedBackoff extends Backoff {
   #boundMs = 1;
   override nextMs(): number {
@@ -44,7 +44,7 @@ class UncappedBackoff extends Backoff {
   }
 }
 
-/** Keeps what it learned from earlier failures after a success. */
+/** Mutant that does not reset after a success. */
 class UnforgivingBackoff extends Backoff {
   override reset(): void {}
 }
@@ -61,7 +61,7 @@ function startsOver(create: (options: BackoffOptions) => Backoff): boolean {
 }
 
 describe('a backoff', () => {
-  it('never waits longer than maxMs nor less than nothing', () => {
+  it('keeps every delay between 0 and maxMs', () => {
     expect(staysWithinBounds((options) => new Backoff(options))).toBe(true);
     expect(staysWithinBounds((options) => new UncappedBackoff(options))).toBe(false);
   });
@@ -103,7 +103,7 @@ describe('a backoff', () => {
     );
   });
 
-  it('refuses settings that have no bound', () => {
+  it('rejects unbounded settings', () => {
     for (const options of [
       { initialMs: 0 },
       { initialMs: 10, maxMs: 5 },

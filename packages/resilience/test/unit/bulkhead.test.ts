@@ -7,7 +7,7 @@ interface Call {
   readonly result: Promise<number>;
 }
 
-/** Calls that end when they are told to, and note in which order they begin. */
+/** Calls that the test completes manually, and that record their start order. */
 function callsThrough(bulkhead: Bulkhead): {
   call: (signal?: AbortSignal) => Call;
   begun: number[];
@@ -29,7 +29,7 @@ function callsThrough(bulkhead: Bulkhead): {
 }
 
 describe('a bulkhead', () => {
-  it('runs as many as it may, lets as many wait, refuses the rest at once', async () => {
+  it('runs up to maxConcurrent, queues up to maxQueue, and rejects the rest immediately', async () => {
     const bulkhead = new Bulkhead({ maxConcurrent: 2, maxQueue: 1 });
     const { call, begun } = callsThrough(bulkhead);
     const calls = [call(), call(), call()];
@@ -44,14 +44,14 @@ describe('a bulkhead', () => {
     expect(bulkhead.status()).toEqual({ running: 0, waiting: 0 });
   });
 
-  // An aborted call that keeps its place starves the queue.
-  it('frees the place in the queue of whoever gives up, and serves the others in order', async () => {
+  // An aborted call that kept its slot would starve the queue.
+  it('removes a cancelled caller from the queue, and serves the others in order', async () => {
     const bulkhead = new Bulkhead({ maxConcurrent: 1, maxQueue: 3 });
     const { call, begun } = callsThrough(bulkhead);
     const gone = new AbortController();
     const [first, second, third] = [call(), call(gone.signal), call()];
-    gone.abort('no patience');
-    await expect(second.result).rejects.toBe('no patience');
+    gone.abort('cancelled');
+    await expect(second.result).rejects.toBe('cancelled');
     const fourth = call();
     for (const each of [first, third, fourth]) {
       each.end();
@@ -72,7 +72,7 @@ describe('a bulkhead', () => {
     expect(getEventListeners(signal, 'abort')).toEqual([]);
   });
 
-  it('gives a place back after an operation that throws at once', async () => {
+  it('releases the slot of an operation that throws synchronously', async () => {
     const bulkhead = new Bulkhead({ maxConcurrent: 1 });
     for (let i = 0; i < 3; i += 1) {
       const throwing = bulkhead.run(() => {

@@ -1,4 +1,4 @@
-/** Functions of the caller's that are asynchronous, or answer with anything. */
+/** User callbacks that are asynchronous or return invalid results. */
 import { MemoryStore } from '@ds/storage/memory';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { IdempotentCalls } from '../../src/idempotency.ts';
@@ -11,7 +11,7 @@ afterEach(() => void warn.mockReset());
 const sick = () => Promise.reject(new Error('sick'));
 const backoff = { initialMs: 1, maxMs: 1 };
 
-describe('an async function where an answer is needed at once is refused when it is given', () => {
+describe('an async function is rejected up front where a synchronous one is required', () => {
   const later = (async () => false) as never;
   const calls = new IdempotentCalls({ store: new MemoryStore() });
   it.each<[string, () => unknown]>([
@@ -22,15 +22,17 @@ describe('an async function where an answer is needed at once is refused when it
     ['random', () => new Backoff({ random: later })],
   ])('%s', async (name, give) => {
     const given = (async () => give())();
-    await expect(given).rejects.toThrow(new RegExp(`${name} has to be .*at once.*, got an inst`));
+    await expect(given).rejects.toThrow(new RegExp(`${name} must be .*synchronous.*, got an inst`));
   });
 });
 
-describe('the promise of another function is no yes in silence', () => {
-  // Both the promise and its failure have to be dealt with: left alone, it would end the process.
+describe('a returned promise causes a warning instead of silently counting as true', () => {
+  // The promise's rejection must be handled too, or it would end the process.
   const later = (): never => Promise.reject(new Error('unseen')) as never;
   const told = (name: string) =>
-    expect(warn.mock.calls[0]!.join(' ')).toMatch(`${name} has to return true or false at once`);
+    expect(warn.mock.calls[0]!.join(' ')).toMatch(
+      `${name} must return true or false synchronously`,
+    );
 
   it('of retryable', async () => {
     const tries = vi.fn(sick);
@@ -47,21 +49,21 @@ describe('the promise of another function is no yes in silence', () => {
   });
 });
 
-it('onChange may be async: what fails there is logged, and ends no process', async () => {
+it('onChange may be async: its errors are logged and do not end the process', async () => {
   const breaker = new CircuitBreaker({ onChange: sick });
   breaker.open();
   await vi.waitFor(() => expect(warn).toHaveBeenCalledOnce());
   expect(breaker.state).toBe('open');
 });
 
-it('a call in place of a function is told how to become one', async () => {
+it('passing a call instead of a function suggests the fix', async () => {
   await expect(retry(sick() as never, { attempts: 2 })).rejects.toThrow('write () => in front');
 });
 
-it('numbers that make no sense are told what they mean', async () => {
+it('errors for out-of-range numbers explain their meaning', async () => {
   expect(() => new CircuitBreaker({ failureRate: 50 })).toThrow('such as 0.5 for half of them');
-  expect(() => resilient({ attempts: 0 })).toThrow('at least 1, since the first try counts');
-  const first = 'at least 1, since the first try counts as well, got 0';
+  expect(() => resilient({ attempts: 0 })).toThrow('at least 1, since the first attempt counts');
+  const first = 'at least 1, since the first attempt counts too, got 0';
   await expect(retry(sick, { attempts: 0 })).rejects.toThrow(first);
   await expect(hedge(sick, { attempts: 0, afterMs: 1 })).rejects.toThrow(first);
   expect(() => new Backoff({ random: () => 7 }).nextMs()).toThrow('a number from 0 to 1');

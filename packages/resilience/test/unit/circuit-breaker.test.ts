@@ -27,7 +27,7 @@ describe('a circuit breaker', () => {
     expect(breaker.status()).toMatchObject({ calls: 0, failures: 0 });
   });
 
-  it('opens when too many calls have failed, and makes none until its time is over', async () => {
+  it('opens at the failure rate, and makes no calls for openMs', async () => {
     const clock = new ManualClock();
     const breaker = breakerOn(clock);
     await breaker.run(() => 'fine');
@@ -42,7 +42,7 @@ describe('a circuit breaker', () => {
     expect(calls).toBe(0);
   });
 
-  it('stays closed while fewer than the share fail, however many', async () => {
+  it('stays closed below the failure rate, at any volume', async () => {
     const breaker = breakerOn(new ManualClock(), { failureRate: 0.5 });
     for (let i = 0; i < 100; i += 1) {
       await breaker.run(() => 'fine');
@@ -51,7 +51,7 @@ describe('a circuit breaker', () => {
     expect(breaker.state).toBe('closed');
   });
 
-  it('forgets what is older than its window', async () => {
+  it('ignores failures older than its window', async () => {
     const clock = new ManualClock();
     const breaker = breakerOn(clock, { windowMs: 1_000 });
     await fail(breaker, 3);
@@ -64,7 +64,7 @@ describe('a circuit breaker', () => {
     expect(breaker.state).toBe('open');
   });
 
-  // Others let every waiting call through to the sick service at once.
+  // A common bug is to release all waiting calls to the recovering service.
   it('lets one trial through at a time', async () => {
     const clock = new ManualClock();
     const breaker = breakerOn(clock);
@@ -80,7 +80,7 @@ describe('a circuit breaker', () => {
     expect(await breaker.run(() => 'me too')).toBe('me too');
   });
 
-  it('opens again with a new time when the trial fails, and longer each time if asked', async () => {
+  it('reopens after a failed trial, with optional exponential growth', async () => {
     const clock = new ManualClock();
     const breaker = breakerOn(clock, { maxOpenMs: 300 });
     await fail(breaker, 4);
@@ -96,7 +96,7 @@ describe('a circuit breaker', () => {
     await expect(breaker.run(sick)).rejects.toMatchObject({ retryAfterMs: 100 });
   });
 
-  it('closes only after as many successful trials as it was told', async () => {
+  it('closes only after the configured number of successful trials', async () => {
     const clock = new ManualClock();
     const breaker = breakerOn(clock, { trials: 3 });
     await fail(breaker, 4);
@@ -107,20 +107,20 @@ describe('a circuit breaker', () => {
     }
   });
 
-  it('learns nothing from a trial that its caller gave up, and tries again at once', async () => {
+  it('ignores a cancelled trial, and allows another immediately', async () => {
     const clock = new ManualClock();
     const breaker = breakerOn(clock);
     await fail(breaker, 4);
     clock.advance(100);
-    const signal = AbortSignal.abort('no patience');
+    const signal = AbortSignal.abort('cancelled');
     await expect(breaker.run(() => Promise.reject(signal.reason), { signal })).rejects.toBe(
-      'no patience',
+      'cancelled',
     );
     expect(await breaker.run(() => 'fine')).toBe('fine');
     expect(breaker.state).toBe('closed');
   });
 
-  it('makes room for another trial when one never ends, and does not heed its late end', async () => {
+  it('supersedes a hung trial, and ignores its late outcome', async () => {
     const clock = new ManualClock();
     const breaker = breakerOn(clock);
     await fail(breaker, 4);
@@ -134,7 +134,7 @@ describe('a circuit breaker', () => {
     expect(breaker.status()).toEqual({ state: 'closed', calls: 0, failures: 0 });
   });
 
-  it('does not close for an answer to what was asked before it opened', async () => {
+  it('does not close on a success that started before it opened', async () => {
     const clock = new ManualClock();
     const breaker = breakerOn(clock);
     let answer = (_value: string): void => {};
@@ -146,7 +146,7 @@ describe('a circuit breaker', () => {
     expect(breaker.state).toBe('half-open');
   });
 
-  it('counts only what it is told to count', async () => {
+  it('counts only errors that isFailure accepts', async () => {
     const breaker = breakerOn(new ManualClock(), {
       isFailure: (error) => (error as Error).message !== 'not found',
     });
@@ -180,7 +180,7 @@ describe('the state of a circuit breaker', () => {
     expect([breaker.state, other.state]).toEqual(['closed', 'closed']);
   });
 
-  it('is open for no longer than was meant, though the other clock is ahead', () => {
+  it('is not extended by a remote clock that is ahead', () => {
     const clock = new ManualClock({ wallMs: 1_000 });
     const breaker = breakerOn(clock);
     breaker.adopt({ state: 'open', changedAt: 50_000, openMs: 100 });
@@ -198,7 +198,7 @@ describe('the state of a circuit breaker', () => {
     warn.mockRestore();
   });
 
-  it('is not undone by an older one', async () => {
+  it('is not overwritten by an older one', async () => {
     const clock = new ManualClock({ wallMs: 1_000 });
     const breaker = breakerOn(clock);
     clock.advance(10);
@@ -209,7 +209,7 @@ describe('the state of a circuit breaker', () => {
     expect(breaker.state).toBe('closed');
   });
 
-  it('changes also when whoever is told throws', async () => {
+  it('changes even if onChange throws', async () => {
     const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
     const breaker = breakerOn(new ManualClock(), {
       onChange: () => {

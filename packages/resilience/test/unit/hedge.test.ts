@@ -20,7 +20,7 @@ function answering(clock: ManualClock, ...afterMs: number[]) {
 }
 
 describe('hedging', () => {
-  it('asks once when the answer comes in time', async () => {
+  it('makes one attempt if it succeeds in time', async () => {
     const clock = new ManualClock();
     const { operation, aborted } = answering(clock, 9, 1);
     const answer = hedge(operation, { afterMs: 10, clock });
@@ -30,7 +30,7 @@ describe('hedging', () => {
     expect(clock.pendingTimers).toBe(0);
   });
 
-  it('asks again when it is late, takes the first answer and aborts the others', async () => {
+  it('hedges a slow attempt, takes the first success and aborts the others', async () => {
     const clock = new ManualClock();
     const { operation, aborted } = answering(clock, 50, 50, 5);
     const answer = hedge(operation, { afterMs: 10, attempts: 3, clock });
@@ -40,7 +40,7 @@ describe('hedging', () => {
     expect(clock.pendingTimers).toBe(0);
   });
 
-  it('asks again at once when all have failed, and rejects with the last error', async () => {
+  it('starts the next attempt immediately when all have failed, and rejects with the last error', async () => {
     const clock = new ManualClock();
     const { operation } = answering(clock, -1, -2);
     const answer = expect(hedge(operation, { afterMs: 10, clock })).rejects.toThrow('failure 2');
@@ -57,7 +57,7 @@ describe('hedging', () => {
     expect(await answer).toBe(1);
   });
 
-  it('ends all attempts when the caller gives up', async () => {
+  it('aborts all attempts when the caller cancels', async () => {
     const clock = new ManualClock();
     const { operation, aborted } = answering(clock, 50, 50);
     const controller = new AbortController();

@@ -10,13 +10,13 @@ const { IdempotentCalls } = idempotency;
 
 sweepValidation(idempotency, {
   IdempotentCalls: {
-    args: () => [{ store: new MemoryStore(), prefix: 'calls/', keepMs: 1_000 }],
+    args: () => [{ store: new MemoryStore(), prefix: 'calls/', retentionMs: 1_000 }],
     methods: { run: { args: () => ['k1', () => 'done', { request: 'order 1' }] } },
   },
 });
 
 describe('idempotent calls', () => {
-  it('do a request once, and give its answer again: meanwhile, later, after a restart', async () => {
+  it('run a request once, and repeat its result concurrently, later and after a restart', async () => {
     const store = new MemoryStore();
     const calls = new IdempotentCalls({ store });
     let done = 0;
@@ -30,21 +30,21 @@ describe('idempotent calls', () => {
     expect(await calls.run('nothing', () => 'again' as never)).toBeUndefined();
   });
 
-  it('give nobody the answer to a request of others who share the store', async () => {
+  it('isolate instances that share a store under different prefixes', async () => {
     const store = new MemoryStore();
     const [one, other] = ['a', 'ab'].map((prefix) => new IdempotentCalls({ store, prefix }));
     const answers = [one!.run('bc', async () => 'one'), other!.run('c', async () => 'other')];
     expect(await Promise.all(answers)).toEqual(['one', 'other']);
   });
 
-  // Others keep the error of a short failure, and repeat it when all is well again.
-  it('try again what has failed', async () => {
+  // A common bug is to store a transient error and replay it after recovery.
+  it('retry a failed request', async () => {
     const calls = new IdempotentCalls({ store: new MemoryStore() });
     await expect(calls.run('a', () => Promise.reject(new Error('away')))).rejects.toThrow('away');
     expect(await calls.run('a', () => 'back')).toBe('back');
   });
 
-  it('do not repeat what may have taken effect, unless they are told how', async () => {
+  it('do not repeat an uncertain request without whenUncertain', async () => {
     const store = new MemoryStore();
     const calls = new IdempotentCalls({ store });
     const before = new MemoryStore();
@@ -64,7 +64,7 @@ describe('idempotent calls', () => {
     }
   });
 
-  it('do not repeat what a lost connection may have brought about', async () => {
+  it('treat a lost connection as uncertain', async () => {
     const calls = new IdempotentCalls({ store: new MemoryStore() });
     let charged = 0;
     const server = createServer(({ socket }) => {
@@ -78,12 +78,12 @@ describe('idempotent calls', () => {
     await expect(calls.run('lost', charge)).rejects.toMatchObject({ code: 'RESILIENCE_UNCERTAIN' });
     expect(charged).toBe(1);
     await new Promise((resolve) => server.close(resolve));
-    // Nobody was there to charge, so the next request may try again.
+    // The connection was never established, so a retry is safe.
     await expect(calls.run('refused', charge)).rejects.toThrow('fetch failed');
     expect(await calls.run('refused', () => 'charged')).toBe('charged');
   });
 
-  it('do a request once, though each request makes its own', async () => {
+  it('run a request once even with one instance per request', async () => {
     const store = new MemoryStore();
     let done = 0;
     const charge = () =>
@@ -95,7 +95,7 @@ describe('idempotent calls', () => {
     expect(await charge()).toEqual({ charge: 1 });
   });
 
-  it('give each caller an answer of its own', async () => {
+  it('give each caller its own copy of the result', async () => {
     const calls = new IdempotentCalls({ store: new MemoryStore() });
     const order = async () => ({ items: ['tea'] });
     const [mine, yours] = await Promise.all([calls.run('a', order), calls.run('a', order)]);
@@ -103,7 +103,7 @@ describe('idempotent calls', () => {
     expect(yours).toEqual({ items: ['tea'] });
   });
 
-  it('refuse a key that comes with another request', async () => {
+  it('reject a key that is reused with another request', async () => {
     const calls = new IdempotentCalls({ store: new MemoryStore() });
     await calls.run('a', () => 'done', { request: '5 euros' });
     expect(await calls.run('a', () => 'twice', { request: '5 euros' })).toBe('done');
@@ -111,10 +111,10 @@ describe('idempotent calls', () => {
     await expect(other).rejects.toMatchObject({ code: 'RESILIENCE_KEY_REUSED' });
   });
 
-  it('forget old keys, so that the store does not grow', async () => {
+  it('remove expired keys, so that the store does not grow', async () => {
     const clock = new ManualClock();
     const store = new MemoryStore();
-    const calls = new IdempotentCalls({ store, clock, keepMs: 100 });
+    const calls = new IdempotentCalls({ store, clock, retentionMs: 100 });
     let done = 0;
     for (let i = 0; i < 1_000; i += 1) {
       await calls.run(`key ${i}`, () => ++done);
@@ -125,9 +125,9 @@ describe('idempotent calls', () => {
     expect(await calls.run('key 5', () => ++done)).toBe(1_001);
   });
 
-  it('remember a key that came again after its time, while old ones are removed', async () => {
+  it('keep a key that was reused after expiry while old ones are removed', async () => {
     const clock = new ManualClock();
-    const calls = new IdempotentCalls({ store: new MemoryStore(), clock, keepMs: 100 });
+    const calls = new IdempotentCalls({ store: new MemoryStore(), clock, retentionMs: 100 });
     for (let i = 0; i < 10; i += 1) await calls.run(`old ${i}`, () => 'first');
     clock.advance(101);
     expect(await calls.run('old 9', () => 'again')).toBe('again');

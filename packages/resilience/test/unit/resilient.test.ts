@@ -13,7 +13,7 @@ function onClock(options: ResilientOptions = {}) {
 const hang = (): Promise<never> => new Promise(() => {});
 
 describe('a resilient call', () => {
-  it('ends after its time limit though the operation never does', async () => {
+  it('times out even if the operation never settles', async () => {
     const { clock, call } = onClock();
     const answer = expect(call(hang)).rejects.toMatchObject({ name: 'TimeoutError' });
     await clock.run(100);
@@ -21,7 +21,7 @@ describe('a resilient call', () => {
     expect(clock.pendingTimers).toBe(0);
   });
 
-  it('listens once to a signal that many calls share, or Node would warn of a leak', async () => {
+  it("adds one listener to a shared signal, avoiding Node's leak warning", async () => {
     const { call } = onClock();
     const { signal } = new AbortController();
     const ends: (() => void)[] = [];
@@ -33,7 +33,7 @@ describe('a resilient call', () => {
     expect(getEventListeners(signal, 'abort')).toHaveLength(0);
   });
 
-  it('tries again after a failure and after a time limit, and counts both', async () => {
+  it('retries after a failure and after a timeout, and counts both', async () => {
     const { clock, call } = onClock({ attempts: 3 });
     const answer = call(({ attempt }) => {
       if (attempt === 1) throw new Error('sick');
@@ -44,7 +44,7 @@ describe('a resilient call', () => {
     expect(call.breaker?.status()).toMatchObject({ calls: 3, failures: 2 });
   });
 
-  it('stops trying when the breaker opens, with the error of the operation', async () => {
+  it("stops retrying when the breaker opens, and rejects with the operation's error", async () => {
     const { clock, call } = onClock({ attempts: 9, breaker: { minimumCalls: 2 } });
     let calls = 0;
     const answer = call(() => Promise.reject(new Error(`sick ${++calls}`)));
@@ -66,7 +66,7 @@ describe('a resilient call', () => {
     expect(calls).toBeLessThanOrEqual(100 + 10 + 10);
   });
 
-  it('keeps the place of what still runs, and does not take a full bulkhead for a sick service', async () => {
+  it('keeps the slot of a timed-out operation, and does not count a full bulkhead as a failure', async () => {
     const { clock, call } = onClock({ maxConcurrent: 1, breaker: { minimumCalls: 2 } });
     const late = expect(call(hang)).rejects.toMatchObject({ name: 'TimeoutError' });
     await clock.run(100);
@@ -77,7 +77,7 @@ describe('a resilient call', () => {
     expect(call.breaker?.status()).toMatchObject({ state: 'closed', calls: 1, failures: 1 });
   });
 
-  it('answers with the fallback when all has failed, but not to who has given up', async () => {
+  it('uses the fallback after a failure, but not after cancellation', async () => {
     const { call } = onClock();
     const sick = (): Promise<string> => Promise.reject(new Error('sick'));
     expect(await call(sick, { fallback: (error) => (error as Error).message.length })).toBe(4);
@@ -92,7 +92,7 @@ describe('a resilient call', () => {
     expect(await resilient({ breaker: copy as never })(() => 'not asked')).toBe('from the copy');
   });
 
-  it('refuses wrong options when it is made, and not at the first failure', () => {
+  it('rejects invalid options on creation, not at the first failure', () => {
     expect(() => resilient({ backoff: new Backoff() as never })).toThrow('instance of Backoff');
     expect(() => resilient(Promise.resolve({}) as never)).toThrow('await it');
     expect(() => resilient({ backoff: { initialMs: -1 } })).toThrow(RangeError);

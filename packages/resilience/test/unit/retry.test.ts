@@ -46,7 +46,7 @@ describe('retry', () => {
     expect(attempts).toBe(3);
   });
 
-  it('does not repeat what is not retryable', async () => {
+  it('does not retry an error that is not retryable', async () => {
     let attempts = 0;
     const operation = (): never => {
       attempts += 1;
@@ -57,7 +57,7 @@ describe('retry', () => {
     expect(attempts).toBe(1);
   });
 
-  it('tries again, and hides no error, when retryable throws', async () => {
+  it('retries and preserves the error when retryable throws', async () => {
     const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
     let attempts = 0;
     const operation = (): never => {
@@ -85,7 +85,7 @@ describe('retry', () => {
     expect(clock.pendingTimers).toBe(0);
   });
 
-  it('rejects at the deadline though an attempt hangs, and tells the attempt', async () => {
+  it('rejects at the deadline during a hung attempt, and aborts it', async () => {
     const clock = new ManualClock();
     let seen: AbortSignal | undefined;
     const result = retry(
@@ -127,7 +127,7 @@ describe('retry', () => {
     expect(backoff.attempt).toBe(0);
   });
 
-  it('refuses to go on for ever', async () => {
+  it('rejects unbounded options', async () => {
     for (const options of [{}, { attempts: 0 }, { deadlineMs: 0 }, { deadlineMs: Infinity }]) {
       await expect(retry(() => 'unbounded', options)).rejects.toThrow(RangeError);
     }
