@@ -3,7 +3,7 @@
  * results alone. `npm run planted -- cache` prints the table, including write-behind-bugs.ts.
  */
 import type { Clock } from '@ds/clock';
-import { type CaughtBug, hunt, SimulationError, type SoakOptions } from '@ds/sim';
+import { type CaughtBug, findPlantedBug, SimulationError, type SoakOptions } from '@ds/sim';
 import type { ClusterRules } from '../src/cluster/safety-rules.ts';
 import { ClusterCache, type ClusterCacheOptions, InvalidationBus } from '../src/cluster.ts';
 import { runBroadcast } from './cluster/broadcast-scenario.ts';
@@ -105,7 +105,7 @@ function createWith({ rules = {}, clock }: PlantedBug) {
 
 /** Runs seeds until one detects the bug. That seed must pass without the bug. */
 export function huntBug(bug: PlantedBug, options: SoakOptions): Promise<CaughtBug> {
-  return hunt(bug.name, options, async (seed) => {
+  return findPlantedBug(bug.name, options, async (seed) => {
     if (bug.story !== undefined) {
       const message = await bug.story(createWith(bug), seed);
       return message === undefined ? undefined : { events: 1, message };

@@ -2,7 +2,7 @@
  * Mutation tests of the write-behind queue. The simulation must detect each bug from the
  * observations of callers and the database alone.
  */
-import { type CaughtBug, hunt, SimulationError, type SoakOptions } from '@ds/sim';
+import { type CaughtBug, findPlantedBug, SimulationError, type SoakOptions } from '@ds/sim';
 import { ChangeLog } from '../src/write-behind/log.ts';
 import { type Queued, WriteQueue } from '../src/write-behind/queue.ts';
 import { runWriteBehind } from './simulation/write-behind-scenario.ts';
@@ -88,7 +88,7 @@ async function planted<T>({ log, queue }: Bug, work: () => Promise<T>): Promise<
 }
 
 export function huntWriteBehindBug(bug: Bug, options: SoakOptions): Promise<CaughtBug> {
-  return hunt(bug.name, options, async (seed) => {
+  return findPlantedBug(bug.name, options, async (seed) => {
     try {
       await planted(bug, () => runWriteBehind(seed));
       return undefined;

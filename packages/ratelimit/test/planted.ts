@@ -2,7 +2,7 @@
  * Mutation tests of the distributed limiter. The simulation must detect each bug from callers'
  * results. `npm run planted -- ratelimit` prints the table.
  */
-import { type CaughtBug, hunt, type SoakOptions } from '@ds/sim';
+import { type CaughtBug, findPlantedBug, type SoakOptions } from '@ds/sim';
 import { Violation } from './simulation/checker.ts';
 import { type Planted, runLeases } from './simulation/scenario.ts';
 
@@ -24,7 +24,7 @@ export const plantedBugs: Readonly<Record<string, Planted>> = {
 
 /** Runs seeds until one detects the bug. */
 export function huntLeases(name: string, options: SoakOptions): Promise<CaughtBug> {
-  return hunt(name, options, async (seed) => {
+  return findPlantedBug(name, options, async (seed) => {
     try {
       await runLeases(seed, plantedBugs[name]);
       return undefined;

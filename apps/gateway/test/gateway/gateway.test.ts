@@ -244,7 +244,7 @@ describe('a service with several backends', () => {
     expect(await (await deployment.ask('/a')).text()).toBe('old');
     deployment.writeServices('{ "shop": ["http://127.0.0.1:70010"] }');
     await until(() => deployment.problems.length > 0);
-    expect(deployment.problems[0]).toMatch(/services\.json has to be .* an address such as/);
+    expect(deployment.problems[0]).toMatch(/services\.json must be .* an address such as/);
     expect(await (await deployment.ask('/a')).text()).toBe('old');
     // A backend that is listed twice counts once.
     deployment.name(next.url, next.url);

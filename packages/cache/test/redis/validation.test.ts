@@ -2,11 +2,11 @@ import { sweepValidation } from '@ds/internal/sweep';
 import * as redis from '../../src/redis.ts';
 
 /** A client whose server never answers. */
-const client = { duplicate: () => ({ ...nobody }), call: () => {} };
-const nobody = {
+const client = { duplicate: () => ({ ...deadConnection }), call: () => {} };
+const deadConnection = {
   on: () => {},
   disconnect: () => {},
-  connect: () => Promise.reject(new Error('nobody is there')),
+  connect: () => Promise.reject(new Error('connection refused')),
 };
 
 /** An unavailable store. */

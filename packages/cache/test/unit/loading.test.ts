@@ -217,7 +217,7 @@ describe('loading', () => {
     expect([await cache.fetch('a', load), await cache.fetch('a', load), calls()]).toEqual([
       1, 1, 1,
     ]);
-    fail(new Error('nobody waits for this'));
+    fail(new Error('background failure'));
     await settled();
     expect([await cache.fetch('a', load), calls()]).toEqual([1, 2]);
     answer(2);

@@ -94,8 +94,8 @@ export class PriorityWaitQueue<Waiter> {
   }
 
   #longestMs(priority: number, nowMs: number): number {
-    const { targetMs, maxWaitMs: patienceMs } = this.#options;
-    return this.#isStanding(priority, nowMs) ? targetMs : patienceMs;
+    const { targetMs, maxWaitMs } = this.#options;
+    return this.#isStanding(priority, nowMs) ? targetMs : maxWaitMs;
   }
 
   #isStanding(priority: number, nowMs: number): boolean {

@@ -77,7 +77,7 @@ describe('concurrent calls', () => {
     await settle();
     expect(all.map(({ state }) => state)).toEqual(['done', 'running', 'running', 'running']);
     const refused = new ConcurrencyLimiter({ limit: () => -1 }).run(() => 1);
-    await expect(refused).rejects.toThrow(/limit\(\) returns has to be a whole number/);
+    await expect(refused).rejects.toThrow(/result of limit\(\) must be an integer/);
   });
 
   it('an aborted call frees its position in the queue', async () => {

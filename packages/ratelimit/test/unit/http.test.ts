@@ -151,7 +151,7 @@ it.each([7, null, undefined])('a non-string key is named in the error: %s', (key
   const request = { headers: {}, socket: {} };
   limited(request, { statusCode: 200, setHeader() {}, end() {} }, (error) => errors.push(error));
   expect(String(errors[0])).toMatch(
-    /^TypeError: rateLimit: what key\(\) returns has to be a string/,
+    /^TypeError: rateLimit: the result of key\(\) must be a string/,
   );
 });
 
