@@ -20,7 +20,7 @@ async function openMember(environment: NodeEnvironment): Promise<Member> {
     cluster,
     cache: new ClusterCache({ ...common, maxEntries: 100, view: () => cluster.ring() }),
     limiter: new DistributedLimiter({
-      ...{ ...common, limit: 30, windowMs: 3_600_000, leaseMs: 2_000, whenAway: 'refuse' },
+      ...{ ...common, limit: 30, windowMs: 3_600_000, leaseMs: 2_000, whenUnavailable: 'deny' },
       ownerOf: (key) => cluster.ring()?.ownerOf(key),
     }),
   };

@@ -61,7 +61,9 @@ it('passing a call instead of a function suggests the fix', async () => {
 });
 
 it('errors for out-of-range numbers explain their meaning', async () => {
-  expect(() => new CircuitBreaker({ failureRate: 50 })).toThrow('such as 0.5 for half of them');
+  expect(() => new CircuitBreaker({ failureRate: 50 })).toThrow(
+    'such as 0.5 for half of the calls',
+  );
   expect(() => resilient({ attempts: 0 })).toThrow('at least 1, since the first attempt counts');
   const first = 'at least 1, since the first attempt counts too, got 0';
   await expect(retry(sick, { attempts: 0 })).rejects.toThrow(first);
