@@ -1,4 +1,4 @@
-/** A server with a room, and somebody who writes a list there: all in one process. */
+/** A room server and one client that edits a list, in one process. */
 import { Document, list } from '@ds/crdt/document';
 import { joinRoom, Rooms } from '@ds/crdt/rooms';
 import { MemoryStore } from '@ds/storage/memory';

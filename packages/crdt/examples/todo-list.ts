@@ -1,4 +1,4 @@
-/** Two people change a list of todos at once, apart, and end with the same list. */
+/** Two replicas edit a todo list concurrently and converge. */
 import { Document, list } from '@ds/crdt/document';
 
 const schema = { todos: list({ title: '', done: false }) };
@@ -9,7 +9,7 @@ const print = ({ value }: typeof alice): void =>
 
 bob.apply(alice.change(({ todos }) => todos.push({ title: 'Buy milk' }, { title: 'Call Ben' })));
 
-// Offline, both of them: Alice drags the second todo to the top, Bob ticks it off.
+// While offline, Alice moves the second todo to the top and Bob marks it done.
 const dragged = alice.change(({ todos }) => todos.move(1, 0));
 const ticked = bob.change(({ todos }) => {
   todos.at(1).done = true;
@@ -19,6 +19,6 @@ bob.apply(dragged);
 print(alice);
 print(bob);
 
-// Alice takes back what she did; what Bob did stays.
+// Alice undoes her move. Bob's edit remains.
 bob.apply(alice.undo());
 print(bob);

@@ -1,13 +1,13 @@
 /**
- * Which changes a state has seen, whether it still shows them or not.
+ * The causal context of a state: the set of dots that it has seen, including removed ones.
  *
- * A change is a dot: the nth of a replica, from 1 on. Consecutive dots of a replica form one range:
- * a state that has seen everything has one range per replica, and most deltas have a single range.
- * Because of this, removal needs no tombstones: a dot that a replica has seen and does not show has
- * been removed there.
+ * A dot identifies one change as (replica, counter), with counters starting at 1. Consecutive dots
+ * are stored as one range, so an up-to-date state has one range per replica and most deltas have
+ * one in total. Removal needs no tombstones: a dot that is in the context but not in the store was
+ * removed.
  *
- * Invariant: ranges ascend by replica and counter, and of one replica do not touch.
- * Cost, for n ranges: `has` and `next` O(log n), `add` O(log n) where a range grows, else O(n).
+ * Invariant: ranges are sorted by replica and counter, and a replica's ranges are not adjacent.
+ * Cost, for n ranges: `has` and `next` O(log n); `add` O(log n) if it extends a range, else O(n).
  * Source: P. Almeida et al., "Delta state replicated data types", 2018, section 7.2.
  */
 
@@ -16,9 +16,9 @@ import { type ReplicaId, readReplica } from './crdt.ts';
 import { malformed } from './errors.ts';
 import { checkReplica } from './validators.ts';
 
-/** A counter is written doubled. */
+/** The encoding multiplies a counter by two, which must remain a safe integer. */
 export const MAX_COUNTER: number = 2 ** 52 - 1;
-/** A range: replica, first and last counter. */
+/** Numbers per range: replica, first counter, last counter. */
 const FIELDS = 3;
 const FIRST = 1;
 const LAST = 2;
@@ -28,11 +28,11 @@ const FEW = 4;
 export class CausalContext {
   #ranges: number[] = [];
 
-  /** Of dots in any order: replica, counter, replica, counter, ... */
+  /** Builds a context from a flat array of (replica, counter) pairs in any order. */
   static of(dots: readonly number[]): CausalContext {
     const context = new CausalContext();
     const [replica, counter] = dots as [number, number];
-    // Nearly every delta has a single dot: makes a list of the right size at once.
+    // Nearly every delta has one dot, so allocate an array of the exact size.
     if (dots.length === 2) context.#ranges = [replica, counter, counter];
     else context.#addAll(dots, 2);
     return context;
@@ -45,7 +45,7 @@ export class CausalContext {
     );
   }
 
-  /** The counter of the next change that `replica` makes. */
+  /** Returns the counter for the next change of `replica`. */
   next(replica: ReplicaId): number {
     checkReplica(replica);
     const at = this.#rangeAt(replica, Number.MAX_SAFE_INTEGER);
@@ -59,7 +59,7 @@ export class CausalContext {
   absorb(other: CausalContext): void {
     const theirs = other.#ranges;
     if (theirs.length > FEW * FIELDS) {
-      // Sorts both together, so that each range is added at the end.
+      // Sort the ranges of both contexts together, so that every insertion is an append.
       const all = this.#ranges.concat(theirs);
       this.#ranges = [];
       this.#addAll(all, FIELDS);
@@ -78,8 +78,8 @@ export class CausalContext {
   }
 
   /**
-   * How many ranges, doubled, and 1 more with `mark`; then the ranges. Those of a single dot that
-   * `shown` holds are left out.
+   * Writes twice the number of ranges, plus 1 if `mark` is set, then the ranges. Omits single-dot
+   * ranges that `shown` contains.
    */
   write(writer: ByteWriter, mark: boolean, shown: CausalContext): void {
     const written: number[] = [];
@@ -93,7 +93,7 @@ export class CausalContext {
     for (const number of written) writer.integer(number);
   }
 
-  /** What was written, and the mark. */
+  /** Reads a context and the `mark` flag that {@link write} stored with it. */
   static read(reader: ByteReader): { context: CausalContext; mark: boolean } {
     const context = new CausalContext();
     const head = reader.atMost(2 * reader.remaining + 1, 'a length');
@@ -110,7 +110,7 @@ export class CausalContext {
     return { context, mark: head % 2 === 1 };
   }
 
-  /** Where the last range lies that begins at or before a dot; negative when there is none. */
+  /** Returns the offset of the last range that starts at or before a dot, or a negative number. */
   #rangeAt(replica: ReplicaId, counter: number): number {
     const ranges = this.#ranges;
     let low = 0;
@@ -126,7 +126,7 @@ export class CausalContext {
     return FIELDS * (low - 1);
   }
 
-  /** Adds dots, of two fields, or ranges, of three. */
+  /** Adds a flat array of dots (`fields` is 2) or ranges (`fields` is 3). */
   #addAll(list: readonly number[], fields: number): void {
     for (const at of inOrder(list, fields)) {
       const [first, last] = [list[at + FIRST] as number, list[at + fields - 1] as number];
@@ -143,7 +143,7 @@ export class CausalContext {
     let end = start;
     let from = first;
     let to = last;
-    // Joins it with all ranges that it touches.
+    // Merge the new range with every range that it overlaps or adjoins.
     while (
       end < ranges.length &&
       ranges[end] === replica &&
@@ -161,7 +161,7 @@ export class CausalContext {
   }
 }
 
-/** Where dots, or ranges, begin in a flat array, by replica and counter. */
+/** Returns the offsets of the dots or ranges in a flat array, sorted by replica and counter. */
 export function inOrder(list: readonly number[], fields = 2): number[] {
   const compare = (a: number, b: number): number =>
     (list[a] as number) - (list[b] as number) || (list[a + 1] as number) - (list[b + 1] as number);

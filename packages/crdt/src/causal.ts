@@ -1,10 +1,10 @@
 /**
- * Types that remove without tombstones: what is shown, by dot, and a context of all dots seen.
+ * Causal CRDTs: a dot store of live values plus a causal context. They need no tombstones.
  *
- * Joining keeps a dot that both show, or that one shows and the other has not seen. A delta lists
- * every key it touches, also those it empties, and its context holds only dots of these keys; so
- * joining a delta touches those keys alone, however large the state is. A whole state is joined key
- * by key.
+ * A join keeps a dot that is in both stores, or that is in one store and absent from the other's
+ * context. A delta lists every key that it touches, including keys it empties, and its context has
+ * only the dots of those keys. Joining a delta therefore visits only those keys, regardless of the
+ * state's size. Joining a full state visits every key.
  *
  * Source: P. Almeida et al., "Delta state replicated data types", 2018, section 7; A. Bieniusa et
  * al., "An optimized conflict-free replicated set", 2012.
@@ -16,20 +16,20 @@ import type { Crdt } from './crdt.ts';
 export interface Causal<Store> {
   store: Store;
   readonly context: CausalContext;
-  /** Whether it lists all that it touches: a delta, or a join of deltas. */
+  /** True for a delta or a join of deltas, whose store lists every key that it affects. */
   partial: boolean;
 }
 
-/** What a type shows, and how that joins; `partial` as in {@link Causal}. */
+/** The operations of one kind of dot store. */
 export interface StoreType<Store> {
   empty(): Store;
   copy(store: Store): Store;
   isEmpty(store: Store): boolean;
-  /** The same keys with nothing in them, for a delta that removes everything. */
+  /** Returns a store with the same keys and no dots, for a delta that removes everything. */
   hollow(store: Store): Store;
-  /** Calls `visit` for each dot shown. */
+  /** Calls `visit` for each dot in the store. */
   each(store: Store, visit: (replica: number, counter: number) => void): void;
-  /** Joins `theirs` into `mine`, which may be changed, and returns the result. */
+  /** Joins `theirs` into `mine`, which it may mutate, and returns the result. */
   absorb(mine: Store, theirs: Store, joining: Joining): Store;
   write(writer: ByteWriter, store: Store): void;
   read(reader: ByteReader, depth: number): Store;
@@ -37,17 +37,17 @@ export interface StoreType<Store> {
 
 const NOTHING_SEEN = new CausalContext();
 
-/** The states that two stores belong to while they are joined. */
+/** The causal contexts and flags of the two states in a join. */
 export interface Joining {
   readonly mine: CausalContext;
   readonly theirs: CausalContext;
-  /** Whether theirs lists all that it touches. */
+  /** Whether the incoming state is a delta. */
   readonly partial: boolean;
-  /** Whether the result does, and so keeps keys with nothing in them. */
+  /** Whether the result is a delta, and must therefore keep its empty keys. */
   readonly keep: boolean;
 }
 
-/** A delta that shows `store` and removes `old`. */
+/** Returns a delta that adds the dots of `store` and removes those of `old`. */
 export function deltaOf<Store>(
   type: StoreType<Store>,
   store: Store,
@@ -56,7 +56,7 @@ export function deltaOf<Store>(
   return { store, context: contextOf(type, store, ...old), partial: true };
 }
 
-/** All dots that the stores show. */
+/** Returns a context with every dot in the given stores. */
 function contextOf<Store>(type: StoreType<Store>, ...stores: readonly Store[]): CausalContext {
   const dots: number[] = [];
   for (const store of stores) {
@@ -65,7 +65,7 @@ function contextOf<Store>(type: StoreType<Store>, ...stores: readonly Store[]): 
   return CausalContext.of(dots);
 }
 
-/** A replicated type made of a store. */
+/** Builds a CRDT from a dot store type and mutators. */
 export function causal<Store, Value, Mutate>(
   tag: number,
   type: StoreType<Store>,
@@ -98,8 +98,8 @@ export function causal<Store, Value, Mutate>(
     },
     absorb,
     write(writer, { store, context, partial }) {
-      // A shown dot has always been seen, so the context of a delta leaves out the dots that it
-      // shows.
+      // Every dot in the store is also in the context, so a delta's encoded context omits those
+      // dots.
       context.write(writer, partial, partial ? contextOf(type, store) : NOTHING_SEEN);
       type.write(writer, store);
     },

@@ -1,8 +1,9 @@
 /**
- * Counters: each replica counts for itself, and the largest count of each is the newest.
+ * G-Counter and PN-Counter. Each replica increments its own entry, and a join takes the maximum per
+ * replica.
  *
- * A state is one flat array, replica and count in turn: joining two of the same replicas is a loop
- * over numbers that lie together. Cost: O(replicas).
+ * A state is one flat array of (replica, count) pairs, so joining states with the same replicas is
+ * a loop over contiguous memory. Cost: O(replicas).
  */
 
 import type { ByteReader, ByteWriter } from './bytes.ts';
@@ -10,7 +11,7 @@ import { type Crdt, type ReplicaId, readReplica } from './crdt.ts';
 import { malformed } from './errors.ts';
 import { checkReplica } from './validators.ts';
 
-/** Replica, count, replica, count, ... ascending by replica. */
+/** A flat array of (replica, count) pairs, sorted by replica. */
 export type Counts = number[];
 
 export interface CountPair {
@@ -32,7 +33,7 @@ function sum(counts: Counts): number {
 }
 
 function absorb(state: Counts, delta: Counts): void {
-  // Never reads beyond an end: after one such read, V8 makes this code slow.
+  // Never read out of bounds: one such read makes V8 deoptimize this function.
   const shorter = Math.min(state.length, delta.length);
   let at = 0;
   while (at < shorter && state[at] === delta[at]) {
@@ -43,7 +44,7 @@ function absorb(state: Counts, delta: Counts): void {
   if (at < delta.length) absorbUnaligned(state, delta, at);
 }
 
-/** The rest, from `start` on, where the two lists of replicas differ. */
+/** Joins the entries from `start` on, where the two states list different replicas. */
 function absorbUnaligned(state: Counts, delta: Counts, start: number): void {
   let at = start;
   for (let from = start; from < delta.length; from += 2) {
@@ -79,7 +80,7 @@ function read(reader: ByteReader): Counts {
   return counts;
 }
 
-/** A counter that only grows. */
+/** A grow-only counter. */
 export const gCounter: Crdt<
   Counts,
   number,
@@ -99,7 +100,7 @@ export const gCounter: Crdt<
   read,
 };
 
-/** A counter that goes both ways: two that only grow. */
+/** A counter that supports increments and decrements, as a pair of grow-only counters. */
 export const pnCounter: Crdt<
   CountPair,
   number,

@@ -1,11 +1,10 @@
 /**
- * The one shape of all replicated types here: states that join.
+ * The interface of the state-based CRDTs: a join-semilattice with delta mutators.
  *
- * `join` is associative, commutative and idempotent, so states may arrive late, doubled and in any
- * order. A mutator changes nothing: it returns a delta, a small state that holds just what is new.
- * Join it into your own state, and send it to others. You may also send several deltas joined, or
- * the whole state: the receiver handles all three in the same way. To use a type by operations,
- * send each delta once.
+ * `join` is associative, commutative and idempotent, so states may be delayed, duplicated and
+ * reordered. A mutator leaves the state unchanged and returns a delta: a small state with only the
+ * change. Join it into the local state and send it to the other replicas. A receiver treats a
+ * delta, a join of deltas and a full state alike. For operation-based use, send each delta once.
  *
  * Source: P. Almeida, A. Shoker, C. Baquero, "Delta state replicated data types", 2018.
  */
@@ -14,36 +13,36 @@ import { ByteReader, ByteWriter } from './bytes.ts';
 import { CrdtError } from './errors.ts';
 import { lattice } from './validators.ts';
 
-/** The replica that makes a change: a whole number below 2^32, never used by two copies at once. */
+/** Identifies a writer: an integer below 2^32 that no two replicas may use concurrently. */
 export type ReplicaId = number;
 
 export function readReplica(reader: ByteReader): ReplicaId {
   return reader.atMost(2 ** 32 - 1, 'a replica');
 }
 
-/** States that join. */
+/** A join-semilattice with a binary encoding. */
 export interface Lattice<State, Value = unknown> {
-  /** Marks its encoding; one byte. */
+  /** Identifies the type in the first byte of its encoding. */
   readonly tag: number;
-  /** The state that adds nothing to any other. */
+  /** Returns the bottom state, the identity of `join`. */
   initial(): State;
   value(state: State): Value;
-  /** The least state that holds all of both; leaves them alone. */
+  /** Returns the least upper bound of two states, without mutating them. */
   join(left: State, right: State): State;
-  /** Joins `delta` into `state` itself, which becomes what `join` would return. */
+  /** Joins `delta` into `state` in place. */
   absorb(state: State, delta: State): void;
   write(writer: ByteWriter, state: State): void;
   read(reader: ByteReader): State;
 }
 
-/** A replicated type: a lattice, and its mutators, which take a state and a replica. */
+/** A lattice with delta mutators, which take a state and a replica id. */
 export interface Crdt<State, Value, Mutators> extends Lattice<State, Value> {
   readonly mutators: Mutators;
 }
 
 const FORMAT = 1;
 
-/** A state or delta as bytes: the same for equal states. */
+/** Encodes a state or delta. Equal states have equal encodings. */
 export function encode<State>(type: Lattice<State>, state: State): Uint8Array {
   argument('encode: the first argument', type, lattice);
   const writer = new ByteWriter(32);
@@ -58,8 +57,8 @@ export function encode<State>(type: Lattice<State>, state: State): Uint8Array {
 }
 
 /**
- * The state that `bytes` hold, which may come from anybody.
- * @throws {CrdtError} `CRDT_FORMAT` for another type or version, `CRDT_MALFORMED` for damage.
+ * Decodes a state or delta. Safe on untrusted input.
+ * @throws {CrdtError} `CRDT_FORMAT` for another type or format, `CRDT_MALFORMED` for corrupt data.
  */
 export function decode<State>(type: Lattice<State>, bytes: Uint8Array): State {
   argument('decode: the first argument', type, lattice);

@@ -1,4 +1,4 @@
-/** A store of stores by key: a key is there as long as something in it is. */
+/** DotMap: a dot store that maps keys to nested dot stores. A key exists while it has a dot. */
 import type { StoreType } from './causal.ts';
 import { malformed } from './errors.ts';
 import { compareKeys, type Key, readKey, writeKey } from './keys.ts';

@@ -1,6 +1,6 @@
 /**
- * Two stores of dots: bare ones, and ones with a value each. A dot is two numbers in a flat array,
- * replica and counter; there is rarely more than one.
+ * The dot stores DotSet (dots) and DotFun (dots with values). Dots are (replica, counter) pairs in
+ * a flat array, which rarely has more than one.
  */
 import type { ByteReader, ByteWriter } from './bytes.ts';
 import type { StoreType } from './causal.ts';
@@ -8,7 +8,7 @@ import { inOrder, MAX_COUNTER } from './causal-context.ts';
 import { readReplica } from './crdt.ts';
 import { malformed } from './errors.ts';
 
-/** Replica, counter, replica, counter, ... */
+/** A flat array of (replica, counter) pairs. */
 export type Dots = number[];
 
 export interface ValuedDots<Value> {
@@ -29,8 +29,8 @@ function eachDot(dots: Dots, visit: (replica: number, counter: number) => void):
 }
 
 /**
- * Each dot is its counter, doubled, and 1 more if another follows, then its replica and what
- * `write` adds; none is a 0.
+ * Writes each dot as twice its counter, plus 1 if another follows, then its replica and the output
+ * of `write`. An empty store is a single 0.
  */
 function writeDots(writer: ByteWriter, dots: Dots, write?: (index: number) => void): void {
   if (dots.length === 0) writer.byte(0);
@@ -58,13 +58,13 @@ function readDots(reader: ByteReader, read?: () => void): Dots {
   return dots;
 }
 
-/** Whether a dot comes after all of `dots`, which ascend. */
+/** Whether a dot sorts after all of the ascending `dots`. */
 function isBehind(dots: Dots, replica: number, counter: number): boolean {
   const last = dots.at(-2) ?? -1;
   return replica > last || (replica === last && counter > (dots.at(-1) as number));
 }
 
-/** The values in the order of their dots: the same everywhere. */
+/** Returns the values sorted by dot, in the same order on all replicas. */
 export function valuesInOrder<Value>({ dots, values }: ValuedDots<Value>): Value[] {
   return inOrder(dots).map((at) => values[at / 2] as Value);
 }
@@ -77,7 +77,7 @@ export const dotSet: StoreType<Dots> = {
   each: eachDot,
   absorb(mine, theirs, joining) {
     const [replica, counter] = theirs as [number, number];
-    // The most common addition, in an array of exactly the right size.
+    // Fast path for the first add of an element: allocate an array of the exact size.
     if (mine.length === 0 && theirs.length === 2) {
       return joining.mine.has(replica, counter) ? mine : [replica, counter];
     }
@@ -102,7 +102,7 @@ export const dotSet: StoreType<Dots> = {
   read: (reader) => readDots(reader),
 };
 
-/** Dots with values, which `write` and `read` put into bytes. */
+/** Creates a DotFun store type whose values are encoded by `write` and `read`. */
 export function dotFunction<Value>(
   write: (writer: ByteWriter, value: Value) => void,
   read: (reader: ByteReader) => Value,

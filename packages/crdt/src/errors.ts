@@ -1,6 +1,6 @@
 import { CodedError } from '@ds/internal';
 
-/** What can go wrong, by code; the README has a heading for each. */
+/** The error codes of this package. docs/errors.md explains each. */
 export type CrdtErrorCode =
   | 'CRDT_MALFORMED'
   | 'CRDT_FORMAT'
@@ -9,22 +9,22 @@ export type CrdtErrorCode =
   | 'CRDT_LIMIT'
   | 'CRDT_CLOSED';
 
-/** The edit at which two copies with the same replica id begin to differ. */
+/** The edit at which two writers with the same replica id diverge. */
 export interface IdConflict {
   readonly replica: number;
   readonly sequence: number;
   readonly isFirst: boolean;
 }
 
-/** The error of everything here that reads bytes or talks to peers; match on `code`. */
+/** Thrown for invalid data and replication failures. Match on `code`. */
 export class CrdtError extends CodedError<CrdtErrorCode> {
   protected static override readonly codePrefix = 'CRDT_';
   override readonly name = 'CrdtError';
-  /** With `CRDT_REPLICA_TAKEN`: the id that two copies use. */
+  /** For `CRDT_REPLICA_TAKEN`: the id that two writers use. */
   readonly replica: number | undefined;
-  /** With `CRDT_REPLICA_TAKEN`: an edit that each of the two has made otherwise. */
+  /** For `CRDT_REPLICA_TAKEN`: the sequence of an edit that differs between them. */
   readonly sequence: number | undefined;
-  /** Whether they are known to agree on all before that. */
+  /** Whether all edits before `sequence` are known to be equal. */
   readonly isFirst: boolean;
 
   constructor(
@@ -39,7 +39,7 @@ export class CrdtError extends CodedError<CrdtErrorCode> {
   }
 }
 
-/** What becomes of an edit that follows on what was forgotten. */
+/** The remedy for an edit that depends on pruned history. */
 export const PRUNED_REMEDY = '; redo it on an up-to-date replica';
 
 export function prunedError(what: string): CrdtError {

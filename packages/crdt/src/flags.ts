@@ -1,7 +1,4 @@
-/**
- * Flags that two replicas may set at the same time: on one of them enabling wins, on the other
- * disabling.
- */
+/** Enable-wins and disable-wins flags, named after the winner of concurrent writes. */
 import { type Causal, causal, deltaOf, type StoreType } from './causal.ts';
 import type { Crdt, ReplicaId } from './crdt.ts';
 import { type Dots, dotSet } from './dots.ts';
@@ -28,7 +25,7 @@ export const enableWinsFlag: Flag = causal(5, dotSet, (dots) => dots.length > 0,
   disable: lower,
 });
 
-/** Starts enabled. It keeps the disablings that no later enabling has seen. */
+/** Initially enabled. Its store holds the disables that no enable has observed. */
 export const disableWinsFlag: Flag = causal(6, dotSet, (dots) => dots.length === 0, {
   enable: lower,
   disable: raise,

@@ -1,4 +1,4 @@
-/** Sets without clocks: one that only grows, and one where what was removed never comes back. */
+/** The grow-only set (G-Set) and the two-phase set (2P-Set). Neither needs clocks. */
 
 import type { ByteReader, ByteWriter } from './bytes.ts';
 import type { Crdt, ReplicaId } from './crdt.ts';
@@ -14,7 +14,7 @@ function addAll<Element>(into: Set<Element>, from: ReadonlySet<Element>): void {
   for (const element of from) into.add(element);
 }
 
-/** A set of one. */
+/** Validates `element` and returns a set with only that element. */
 function only<Element extends Key>(element: Element): Set<Element> {
   checkKey(element);
   return new Set([element]);
@@ -37,7 +37,7 @@ interface Growing<Element extends Key> {
   add(state: Set<Element>, replica: ReplicaId, element: Element): Set<Element>;
 }
 
-/** A set that only grows. */
+/** A grow-only set. */
 export function gSet<Element extends Key>(): Crdt<
   Set<Element>,
   ReadonlySet<Element>,
@@ -57,7 +57,7 @@ export function gSet<Element extends Key>(): Crdt<
 
 interface TwoPhaseMutators<Element extends Key> {
   add(state: TwoPhase<Element>, replica: ReplicaId, element: Element): TwoPhase<Element>;
-  /** Removes it for ever, even on replicas where it has not been added yet. */
+  /** Removes the element permanently, even on replicas that have not added it yet. */
   remove(state: TwoPhase<Element>, replica: ReplicaId, element: Element): TwoPhase<Element>;
 }
 

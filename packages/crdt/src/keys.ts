@@ -1,11 +1,11 @@
 /**
- * Scalars in bytes: what can be an element of a set or a key of a map. Whole numbers take as many
- * bytes as they need; equal values have one encoding.
+ * Encodes the scalars that serve as set elements and map keys. Integers have variable length, and
+ * equal values have one encoding.
  */
 import type { ByteReader, ByteWriter } from './bytes.ts';
 import { malformed } from './errors.ts';
 
-/** What can be an element of a set or a key of a map: compared by value. */
+/** A set element or map key. Compared by value. */
 export type Key = string | number | boolean | null;
 
 const NULL = 0;
@@ -13,10 +13,10 @@ const FALSE = 1;
 const TRUE = 2;
 const INTEGER = 3;
 const FLOAT = 4;
-/** Strings of up to 238 bytes have their length here, and longer ones 255. */
+/** A string of up to 238 bytes is tagged with this plus its length, and a longer one with 255. */
 const STRING = 16;
 const LONG_STRING = 255;
-/** Whole numbers beyond it are written as floats. */
+/** Integers of greater magnitude are encoded as floats. */
 const MAX_INTEGER = 2 ** 51;
 
 const UTF_8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
@@ -35,7 +35,7 @@ export function readKey(reader: ByteReader): Key {
   return readScalar(reader, reader.byte());
 }
 
-/** Reads what follows after its first byte. */
+/** Reads a scalar whose tag byte `head` has already been read. */
 export function readScalar(reader: ByteReader, head: number): Key {
   if (head >= STRING) return readString(reader, head);
   if (head === INTEGER) return reader.signed();
@@ -49,7 +49,7 @@ export function readScalar(reader: ByteReader, head: number): Key {
   return head === NULL ? null : head === TRUE;
 }
 
-/** Orders keys of any kinds, so that what is written has one order. */
+/** A total order on keys of mixed types, which makes encodings canonical. */
 export function compareKeys(a: Key, b: Key): number {
   if (typeof a === typeof b && a !== null && b !== null) return a < b ? -1 : a > b ? 1 : 0;
   return compareKeys(a === null ? 'null' : typeof a, b === null ? 'null' : typeof b);
@@ -59,7 +59,7 @@ function writeNumber(writer: ByteWriter, value: number): void {
   if (!Number.isFinite(value)) throw new RangeError(`${value} is not plain data`);
   if (isShort(value)) {
     writer.byte(INTEGER);
-    // There is no -0 in bytes.
+    // The encoding has no -0.
     writer.signed(value + 0);
     return;
   }

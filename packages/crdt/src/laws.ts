@@ -1,5 +1,5 @@
 /**
- * Is a type of yours conflict-free? Run the laws on it, with the test runner you have:
+ * Property tests for a custom CRDT, for any test runner:
  *
  * ```ts
  * crdtLaws({ describe, it, expect }, {
@@ -10,14 +10,14 @@
  * });
  * ```
  *
- * Three replicas change their states and exchange deltas and whole states at random. Then their
- * states are joined in every order. States are compared by their bytes and by their value.
+ * Three replicas make random changes and exchange deltas and full states. Their states are then
+ * joined in different orders, and compared by encoding and by value.
  */
 import { argument, callable, checkOptions, integer, object, required, text } from '@ds/internal';
 import { decode, encode, type Lattice, type ReplicaId } from './crdt.ts';
 import { lattice } from './validators.ts';
 
-/** What is needed of vitest, jest or node:test with an `expect`. */
+/** The required functions of vitest, jest, or node:test with an `expect`. */
 export interface LawRunner {
   describe(title: string, body: () => void): void;
   it(title: string, body: () => void): void;
@@ -27,17 +27,17 @@ export interface LawRunner {
 export interface LawSubject<State> {
   readonly name: string;
   readonly type: Lattice<State>;
-  /** Any change: a delta from one of the mutators. `random` is in [0, 1). */
+  /** Returns the delta of a random mutation. `random` returns a number in [0, 1). */
   change(state: State, replica: ReplicaId, random: () => number): State;
-  /** @default 100 */
+  /** The number of random samples per law. @default 100 */
   readonly runs?: number;
-  /** @default 1 */
+  /** The seed of the first sample. @default 1 */
   readonly seed?: number;
 }
 
 interface Sample<State> {
   readonly states: [State, State, State];
-  /** Changes of the first state, each made after the ones before. */
+  /** The deltas that the first state absorbed, in order. */
   readonly deltas: readonly State[];
 }
 
@@ -141,7 +141,7 @@ function sampleOf<State>({ type, change }: LawSubject<State>, seed: number): Sam
   return { states, deltas };
 }
 
-/** The generator of Park and Miller, 1988: enough to draw samples. */
+/** The Park-Miller generator (1988), which is sufficient for test samples. */
 function randomFrom(seed: number): () => number {
   let state = (seed * 48_271 + 11) % 2_147_483_647;
   return () => {

@@ -1,12 +1,12 @@
-/** Those who hear of changes: all of them, also when one of them throws. */
+/** A set of listeners. All of them are notified, even if one throws. */
 import { argument, callable } from '@ds/internal';
 
 export class Listeners<Args extends readonly unknown[]> {
-  /** In lists of their own: two parts of an app may pass one function, and one of them may leave. */
+  /** Each listener is boxed, so that one function can be subscribed twice and removed once. */
   readonly all: Set<readonly [(...queue: Args) => void]> = new Set();
   #emitting: Args[] | undefined;
 
-  /** Adds `listener`, until the returned function is called. */
+  /** Subscribes `listener`. Returns an unsubscribe function. */
   add(listener: (...queue: Args) => void): () => void {
     argument('the listener', listener, callable);
     const added = [listener] as const;
@@ -15,11 +15,11 @@ export class Listeners<Args extends readonly unknown[]> {
   }
 
   /**
-   * Tells all of them of all `news`, also of what is added meanwhile, and empties it. Then throws
-   * what the first that threw did.
+   * Delivers and drains `queue`, including events that are appended meanwhile. Then rethrows the
+   * first error that a listener threw.
    */
   emit(queue: Args[]): void {
-    // A listener made a change: whoever is telling of these tells of that afterwards.
+    // On a re-entrant call, the outer call delivers the new events in order.
     if (queue.length === 0 || this.#emitting === queue) return;
     this.#emitting = queue;
     const errors: unknown[] = [];

@@ -1,8 +1,8 @@
 /**
- * A map and a set in which the last write of each key wins, by the writers' clocks.
+ * A last-writer-wins (LWW) map and set, ordered by the writers' wall clocks.
  *
- * Removals leave a stamp for ever: without it an older write would come back. If the size matters,
- * or clocks are not reliable, use `orMap` and `orSet`.
+ * A removal leaves a permanent tombstone, without which an older write could reappear. Use `orMap`
+ * and `orSet` if size matters or clocks are unreliable.
  */
 
 import type { ByteReader, ByteWriter } from './bytes.ts';
@@ -15,7 +15,7 @@ import { checkKey, checkPlain } from './validators.ts';
 
 export interface Entry<Value extends Plain> {
   readonly stamp: Stamp;
-  /** Undefined once removed. */
+  /** Undefined in a tombstone. */
   readonly value: Value | undefined;
 }
 
@@ -91,7 +91,7 @@ function read<Name extends Key, Value extends Plain>(reader: ByteReader): MapSta
   return state;
 }
 
-/** The last write of each key wins; removing is a write. */
+/** A map in which the last write to each key wins. A removal counts as a write. */
 export function lwwMap<Name extends Key, Value extends Plain>(): Crdt<
   MapState<Name, Value>,
   ReadonlyMap<Name, Value>,

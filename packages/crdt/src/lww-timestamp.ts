@@ -1,11 +1,11 @@
-/** When something was written, and by whom: a total order for "the last write wins". */
+/** The timestamp of a last-writer-wins write, totally ordered by time, then by replica id. */
 
 import type { ByteReader, ByteWriter } from './bytes.ts';
 import { type ReplicaId, readReplica } from './crdt.ts';
 import { checkReplica } from './validators.ts';
 
 export interface Stamp {
-  /** Milliseconds by the writer's clock, or one more than what it had seen. */
+  /** The writer's clock in milliseconds, or the last observed time plus 1 if that is greater. */
   readonly timeMs: number;
   readonly replica: ReplicaId;
 }
@@ -16,7 +16,7 @@ export function isLater(a: Stamp, b: Stamp): boolean {
   return a.timeMs === b.timeMs ? a.replica > b.replica : a.timeMs > b.timeMs;
 }
 
-/** A stamp after `seen`, as `replica` may give it at `nowMs`. */
+/** Returns the timestamp for a write by `replica` at `nowMs`. It is always later than `seen`. */
 export function stampAfter(seen: Stamp, replica: ReplicaId, nowMs: number): Stamp {
   checkReplica(replica);
   const now = typeof nowMs === 'number' ? Math.floor(nowMs) : Number.NaN;

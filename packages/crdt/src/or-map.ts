@@ -1,10 +1,9 @@
 /**
- * A map from keys to replicated values: any type that is made of a store, maps among them.
+ * An observed-remove map whose values are causal CRDTs, including other maps.
  *
- * Removing a key resets the value under it, as far as the remover has seen it. Concurrent changes
- * of others stay. So a set under a key that was removed and used again contains only new elements,
- * and those that were added elsewhere without the remover's knowledge (reset-remove). A key with an
- * empty value counts as absent.
+ * Removing a key resets the part of its value that the remover has observed (reset-remove).
+ * Concurrent changes survive: a set under a removed and reused key holds only the new and the
+ * concurrently added elements. A key with an empty value is absent.
  *
  * Source: P. Almeida et al., "Delta state replicated data types", 2018, section 7.4.
  */
@@ -18,14 +17,16 @@ import { checkKey } from './validators.ts';
 
 type State<Name extends Key, Store> = Causal<Map<Name, Store>>;
 
-/** A type that can stand under a key. */
+/** A CRDT that can be the value type of an `orMap`. */
 export interface Nestable<Store, Value> {
   readonly storeType: StoreType<Store>;
   value(state: Causal<Store>): Value;
 }
 
 export interface OrMapMutators<Name extends Key, Store> {
-  /** Changes what is under `key`: `change` is given it, and returns a delta of it. */
+  /**
+   * Updates the value under `key`. `change` receives the nested state and returns a delta of it.
+   */
   update(
     state: State<Name, Store>,
     replica: ReplicaId,

@@ -1,10 +1,8 @@
 /**
- * A set to which elements are added and from which they are removed; if an addition and a removal
- * are concurrent, the addition wins. No tombstones: removed elements leave only one number per
- * replica (an ORSWOT).
+ * An add-wins observed-remove set without tombstones (ORSWOT). Removed elements leave only one
+ * counter per replica in the causal context.
  *
- * Cost: a mutator, and joining its delta, O(1) for each element touched; joining a whole state
- * O(n).
+ * Cost: O(1) per affected element for a mutation or a delta join; O(n) to join a full state.
  * Source: A. Bieniusa et al., "An optimized conflict-free replicated set", 2012.
  */
 

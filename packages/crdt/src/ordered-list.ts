@@ -1,11 +1,12 @@
 /**
- * A list of any values, edited by position. What one replica inserts in one go, forward or
- * backward, stays together (the tree of Fugue, without its refinement for more than two writers).
+ * A state-based list CRDT using the Fugue tree, without the FugueMax refinement for more than two
+ * writers. A run that one replica inserts, forward or backward, is not interleaved with others.
  *
- * Each item hangs in a tree, left or right of an item it was inserted beside; the list is the tree
- * from left to right. The place of a deleted item stays for ever, without its value.
+ * Each item is the left or right child of a neighbour, and the list is the in-order traversal. A
+ * deleted item leaves a permanent tombstone without its value.
  *
- * Cost: O(items ever inserted) to find a position: for lists of thousands. Text has its own type.
+ * Cost: O(items ever inserted) per positional lookup, which suits lists of thousands. Use `Text`
+ * for text.
  * Source: M. Weidner and M. Kleppmann, "The Art of the Fugue", 2023.
  */
 
@@ -17,10 +18,10 @@ import { checkPlain, checkReplica } from './validators.ts';
 export interface Item<Value extends Plain> {
   readonly replica: ReplicaId;
   readonly counter: number;
-  /** The id of the item it hangs on; '' for the root. */
+  /** The id of the parent item, or '' for the root. */
   readonly parent: string;
   readonly side: 'left' | 'right';
-  /** Undefined once deleted. */
+  /** Undefined in a tombstone. */
   readonly value: Value | undefined;
 }
 
@@ -35,7 +36,7 @@ interface ListMutators<Value extends Plain> {
 const idOf = ({ replica, counter }: { replica: number; counter: number }): string =>
   `${replica}.${counter}`;
 
-/** All items from left to right, deleted ones too. */
+/** Returns all items in list order, including tombstones. */
 function inOrder<Value extends Plain>(state: State<Value>): Item<Value>[] {
   const children = new Map<string, Item<Value>[]>();
   for (const item of state.values()) {
@@ -47,7 +48,7 @@ function inOrder<Value extends Plain>(state: State<Value>): Item<Value>[] {
   for (const siblings of children.values()) {
     siblings.sort((a, b) => b.replica - a.replica || b.counter - a.counter);
   }
-  // Depth first without recursion: typing makes a branch as long as the text.
+  // Traverse iteratively, because sequential insertions make the tree as deep as the list is long.
   const ordered: Item<Value>[] = [];
   const open = (id: string, side: string): Item<Value>[] => children.get(`${id}/${side}`) ?? [];
   const rest: { item: Item<Value>; opened: boolean }[] = [];
@@ -99,7 +100,7 @@ function inserted<Value extends Plain>(
     if (item.replica === replica) counter = Math.max(counter, item.counter + 1);
   }
   const leftId = left === undefined ? '' : idOf(left);
-  // Under the left neighbour, unless somebody hangs there already: then left of the next.
+  // Become the left neighbour's right child or, if it has one, the next item's left child.
   const taken = ordered.some(({ parent, side }) => parent === leftId && side === 'right');
   const parent = taken && next !== undefined ? idOf(next) : leftId;
   const side = taken && next !== undefined ? 'left' : 'right';

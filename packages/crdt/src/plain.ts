@@ -1,6 +1,6 @@
 /**
- * Plain data in bytes: scalars (keys.ts), bytes, arrays and string-keyed objects. Keys of objects
- * are sorted, so that equal values have one encoding.
+ * Encodes plain data: scalars (keys.ts), bytes, arrays and string-keyed objects. Object keys are
+ * sorted, so equal values have one encoding.
  */
 import { ByteReader, ByteWriter } from './bytes.ts';
 import { malformed } from './errors.ts';

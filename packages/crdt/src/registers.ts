@@ -1,7 +1,4 @@
-/**
- * Registers hold one value. In one type the last write by the clock wins; the other keeps all
- * concurrent values.
- */
+/** The last-writer-wins (LWW) register and the multi-value (MV) register. */
 
 import { type Causal, causal, deltaOf, type StoreType } from './causal.ts';
 import type { Crdt, ReplicaId } from './crdt.ts';
@@ -17,11 +14,13 @@ export interface LastWrite<Value extends Plain> {
 }
 
 interface LastWriteMutators<Value extends Plain> {
-  /** `nowMs` is the writer's clock; a write after another that it has seen wins in any case. */
+  /**
+   * `nowMs` is the writer's clock. A write wins over one it has observed, despite any clock skew.
+   */
   set(state: LastWrite<Value>, replica: ReplicaId, value: Value, nowMs: number): LastWrite<Value>;
 }
 
-/** The last write wins, by the writers' clocks, and by replica where these agree. */
+/** A register in which the write with the latest timestamp wins. The replica id breaks ties. */
 export function lwwRegister<Value extends Plain>(): Crdt<
   LastWrite<Value>,
   Value | undefined,
@@ -67,9 +66,7 @@ interface SiblingMutators<Value extends Plain> {
   clear(state: Siblings<Value>): Siblings<Value>;
 }
 
-/**
- * Keeps every value that no later write has seen: usually one, or several after concurrent writes.
- */
+/** A register that keeps every write that no later write has observed: several, if concurrent. */
 export function mvRegister<Value extends Plain>(): Crdt<
   Siblings<Value>,
   readonly Value[],

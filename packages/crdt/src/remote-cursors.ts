@@ -1,6 +1,6 @@
-/** Others' cursors in an editor, as they tell them: anything may come from them. */
+/** Encodes the local cursor for presence, and validates the untrusted cursors of remote users. */
 
-/** What `joinRoom` of `@ds/crdt/rooms` returns, with a `cursor: ''` in its `presence`. */
+/** A room from `joinRoom` of `@ds/crdt/rooms` whose `presence` includes `cursor: ''`. */
 export interface CursorRoom {
   readonly status: { readonly others: readonly { readonly id: string }[] };
   readonly onStatus: (listener: () => void) => () => void;
@@ -10,23 +10,23 @@ export interface CursorRoom {
 export interface Cursor {
   readonly id: string;
   readonly name: string;
-  /** Of CSS; the usual one where somebody has told none. */
+  /** A CSS colour. The default if the user sent none or an invalid one. */
   readonly colour: string;
-  /** Where the selection was begun, and where the cursor is. */
+  /** The fixed end of the selection, and the end with the caret. */
   readonly anchor: number;
   readonly head: number;
 }
 
 const DEFAULT_COLOUR = 'royalblue';
-/** Nothing that could end the declaration which it is put in: it is from somebody else. */
+/** The colour is untrusted, so allow no character that could end its CSS declaration. */
 const COLOUR = /^[\w#%., ()-]{1,50}$/;
 
-/** A cursor as others are told of it, by two anchors. */
+/** Encodes a selection's two anchors as a presence field. */
 export function cursorOf(anchor: string, head: string): string {
   return JSON.stringify([anchor, head]);
 }
 
-/** The cursors that are in this text now, where `positionOf` finds them. */
+/** Returns the remote cursors whose anchors `positionOf` can resolve. */
 export function cursorsOf(
   others: CursorRoom['status']['others'],
   positionOf: (anchor: string) => number | undefined,

@@ -1,10 +1,10 @@
 /**
- * A counter that can stand in a map and be reset there: each replica has one dot with its total.
+ * A counter that can be nested in an `orMap` and reset. Each replica has one dot with its total.
  *
- * A reset removes the part that its maker has seen. A concurrent increment elsewhere renews the dot
- * of its replica with the whole total, and so brings back that replica's part. So a reset is
- * complete only if nobody counts at the same time. VersionVector from Riak (riak_dt issue 98), and kept:
- * one dot per increment would make every counter grow for ever.
+ * A reset removes the dots that it has observed. A concurrent increment replaces its replica's dot
+ * with the full total, which restores that replica's share. A reset is therefore complete only
+ * without concurrent increments. Riak has the same anomaly (riak_dt issue 98). The alternative, one
+ * dot per increment, grows without bound.
  */
 import { type Causal, causal, deltaOf, type StoreType } from './causal.ts';
 import type { Crdt, ReplicaId } from './crdt.ts';
@@ -13,7 +13,7 @@ import { dotFunction, type ValuedDots } from './dots.ts';
 type State = Causal<ValuedDots<number>>;
 
 interface ResettableMutators {
-  /** Adds `by`, of either sign. */
+  /** Adds `by`, which may be negative. */
   add(state: State, replica: ReplicaId, by: number): State;
   reset(state: State): State;
 }

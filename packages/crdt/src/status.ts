@@ -1,4 +1,4 @@
-/** What an app shows of something: an object that is replaced when a field of it has changed. */
+/** An observable status object that is replaced only when one of its fields changes. */
 import { Listeners } from './listeners.ts';
 
 export class Status<Fields extends object> {
@@ -21,6 +21,6 @@ export class Status<Fields extends object> {
     this.#listeners.emit([[]]);
   }
 
-  /** Calls `listener` after each change, until the returned function is called. */
+  /** Calls `listener` after each change. Returns an unsubscribe function. */
   readonly listen = (listener: () => void): (() => void) => this.#listeners.add(listener);
 }

@@ -1,4 +1,4 @@
-/** The kinds of values that users of the types hand in, and quick checks of them for mutators. */
+/** Argument validators for the state-based CRDTs, with fast paths for mutators. */
 import { argument, integer, type Validator, validator } from '@ds/internal';
 import type { Lattice, ReplicaId } from './crdt.ts';
 import type { Key } from './keys.ts';
@@ -33,8 +33,8 @@ export function checkReplica(replica: ReplicaId): void {
 }
 
 /**
- * Refuses values that cannot be encoded. Otherwise the error would come only when somebody saves
- * the state.
+ * Rejects a key that cannot be encoded. Otherwise the error would surface only when the state is
+ * saved.
  */
 export function checkKey(value: Key): void {
   if (!isKey(value)) argument('a key or element', value, key);
@@ -55,7 +55,7 @@ function isPlain(value: unknown, depth: number): boolean {
   if (Array.isArray(value)) return value.every((item) => isPlain(item, depth + 1));
   const prototype = Object.getPrototypeOf(value);
   const isRecord = prototype === Object.prototype || prototype === null;
-  // What reads the bytes refuses that name.
+  // The decoder rejects the key `__proto__`.
   if (!isRecord || Object.hasOwn(value, '__proto__')) return false;
   return Object.values(value).every((item) => isPlain(item, depth + 1));
 }

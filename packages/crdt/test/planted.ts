@@ -1,7 +1,7 @@
 /**
- * Replicable types and their exchange with one mistake each, after what Riak's QuickCheck found and
- * what is easily forgotten: the simulation, which sees the replicas from outside, has to notice.
- * `npm run planted -- crdt` prints the table.
+ * Mutants of the CRDTs and the sync protocol, each with one planted bug: those that Riak's
+ * QuickCheck found, and other likely mistakes. The black-box checks must catch each one. `npm run
+ * planted -- crdt` prints the table.
  */
 import { type Causal, causal, deltaOf, type StoreType } from '../src/causal.ts';
 import { CausalContext } from '../src/causal-context.ts';
@@ -30,7 +30,7 @@ export interface PlantedBug {
   readonly name: string;
   readonly kind: () => DocumentKind;
   readonly decisions?: Decisions;
-  /** What notices it instead of the simulation: tells what is wrong with the run of a seed. */
+  /** An oracle to use instead of the simulation. Returns a seed's violation, if any. */
   readonly judge?: (seed: number) => string | undefined | Promise<string | undefined>;
 }
 
@@ -44,13 +44,13 @@ function subjectOf(name: string): Subject {
   return found;
 }
 
-/** A subject with some of its parts replaced, judged by the right one. */
+/** Returns a mutated subject that is checked against the correct one. */
 function broken(name: string, change: (subject: Subject) => Partial<Subject>): () => DocumentKind {
   const subject = subjectOf(name);
   return () => stateKind({ ...subject, ...change(subject) }, subject);
 }
 
-/** The set over another store of dots. */
+/** Returns an OR-Set built on a mutated dot store. */
 function setOver(dots: Partial<StoreType<Dots>>): () => DocumentKind {
   const type = causal(
     9,
@@ -61,7 +61,7 @@ function setOver(dots: Partial<StoreType<Dots>>): () => DocumentKind {
   return broken('orSet', () => ({ type: type as unknown as Subject['type'] }));
 }
 
-/** A document of which some parts are replaced. */
+/** Returns a document with some methods replaced. */
 function wrapped(change: (document: Document, replica: number) => Partial<Replicable>): Decisions {
   return {
     wrap: (document, replica) => ({
@@ -73,7 +73,7 @@ function wrapped(change: (document: Document, replica: number) => Partial<Replic
   };
 }
 
-/** Nodes that never say one kind of thing. */
+/** Returns nodes that never send one kind of message. */
 function silentOn(kind: SyncMessage['kind']): Decisions {
   return {
     channel: (channel) => ({
@@ -85,7 +85,7 @@ function silentOn(kind: SyncMessage['kind']): Decisions {
 
 const set = (): DocumentKind => stateKind(subjectOf('orSet'));
 
-/** Text whose ties are broken by the numbers that events have here, which differ by replica. */
+/** Returns a text that breaks ties by local event number, which differs between replicas. */
 function brokenText(): DocumentKind {
   const right = EventGraph.prototype.compareIds;
   const wrong = (left: number, other: number): number => left - other;
@@ -111,7 +111,7 @@ function brokenText(): DocumentKind {
   };
 }
 
-/** Text, or a document, that forgets by other reports than those it was given. */
+/** Returns a text or document that prunes with altered reports. */
 function forgettingBy(
   change: (
     reports: ReadonlyMap<number, VersionVector>,
@@ -133,7 +133,7 @@ function forgettingBy(
   };
 }
 
-/** What the others say when the first copy has taken something that they refuse. */
+/** Reports a divergence when the first replica accepts an update that the others reject. */
 function takenByOneAlone(seed: number): string | undefined {
   const right = EventGraph.prototype.holds;
   const lenient = (apply: () => void): void => {
@@ -151,7 +151,7 @@ function takenByOneAlone(seed: number): string | undefined {
   }
 }
 
-/** What is wrong with a room whose store does not wait for its disk. */
+/** Reports data loss in a room whose store acknowledges before syncing. */
 async function lostInRoom(seed: number): Promise<string | undefined> {
   try {
     await runRooms(seed, (disk) => ({
@@ -171,7 +171,7 @@ interface PlacedEdit {
   readonly inserted: boolean;
 }
 
-/** An undo that remembers where something was, and not what. */
+/** A faulty undo that records positions instead of character ids. */
 class UndoByPosition implements Undoable {
   readonly #text: Text;
   readonly #done: PlacedEdit[] = [];
@@ -250,7 +250,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     })),
   },
   {
-    name: 'a removal forgets which dots it has seen',
+    name: 'a removal loses its observed dots',
     kind: broken('orSet', ({ change }) => ({
       change(state, replica, random) {
         const delta = change(state, replica, random) as SetState;
@@ -262,7 +262,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     })),
   },
   {
-    name: 'removing a key leaves what was under it (reset-remove is lost)',
+    name: 'removing a key keeps its value (reset-remove is lost)',
     kind: broken('orMap of sets', ({ change }) => ({
       change(state, replica, random) {
         const delta = change(state, replica, random) as Causal<Map<string, Map<string, Dots>>>;
@@ -274,7 +274,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     })),
   },
   {
-    name: 'a new dot is taken from the counter of dots shown',
+    name: 'a new dot is derived from the store instead of the causal context',
     kind: broken('orSet', ({ change }) => ({
       change(state, replica, random) {
         const { store } = state as SetState;
@@ -321,12 +321,12 @@ export const plantedBugs: readonly PlantedBug[] = [
     })),
   },
   {
-    name: 'a replica comes back under its name without what it had',
+    name: 'a replica restarts under its id without its state',
     kind: set,
     decisions: { saved: () => undefined },
   },
   {
-    name: 'what was received is not passed on',
+    name: 'received changes are not forwarded',
     kind: set,
     decisions: wrapped((document, replica) => ({
       updateSince: (known, maxBytes) => {
@@ -336,25 +336,25 @@ export const plantedBugs: readonly PlantedBug[] = [
     })),
   },
   {
-    name: 'what was sent is taken for received, and nobody compares',
+    name: 'sent changes are assumed delivered, without anti-entropy',
     kind: textKind,
     decisions: silentOn('exchange'),
   },
   {
-    name: 'sums are compared, and what they stand for is not told',
+    name: 'hashes are compared, but the differing entries are not sent',
     kind: textKind,
     decisions: silentOn('entries'),
   },
   {
-    name: 'characters at one place stand in the order in which they arrived',
+    name: 'concurrent characters are ordered by arrival',
     kind: brokenText,
   },
   {
-    name: 'a text forgets what not everybody knows yet',
+    name: 'a text prunes events that some replica lacks',
     kind: forgettingBy(() => new Map()),
   },
   {
-    name: 'a text forgets before what was made without it has arrived',
+    name: 'a text prunes while concurrent edits are in flight',
     kind: forgettingBy((reports, here) => {
       const heard = (replica: number, known: VersionVector): number =>
         Math.min(known.get(replica) ?? 0, here.get(replica) ?? 0);
@@ -366,30 +366,30 @@ export const plantedBugs: readonly PlantedBug[] = [
     }),
   },
   {
-    name: 'a document forgets what not everybody knows yet',
+    name: 'a document prunes events that some replica lacks',
     kind: forgettingBy(
       () => new Map(),
       () => documentKind({ forgets: true }),
     ),
   },
   {
-    name: "a copy takes edits that do not follow on their author's last one",
+    name: "a replica accepts edits that do not follow their author's previous one",
     kind: textKind,
     judge: takenByOneAlone,
   },
   {
-    name: 'undo goes by the position where something was',
+    name: 'undo uses positions instead of character ids',
     kind: textKind,
     judge: (seed) => undoAmongOthers(seed, (text) => new UndoByPosition(text)),
   },
   ...documentBugs,
   {
-    name: 'a room says that something is saved before it is on the disk',
+    name: 'a room acknowledges a change before it is durable',
     kind: textKind,
     judge: lostInRoom,
   },
   {
-    name: 'an update is taken for known although it was refused',
+    name: 'a rejected update advances the version',
     kind: textKind,
     decisions: wrapped((document) => {
       const claimed = new Map<number, number>();
@@ -420,7 +420,7 @@ export interface Caught {
   readonly message?: string | undefined;
 }
 
-/** Runs seed after seed until one notices the bug. */
+/** Runs seeds until one catches the bug. */
 export async function hunt(bug: PlantedBug, options: PlantedOptions): Promise<Caught> {
   const { name, kind, decisions } = bug;
   for (let seeds = 1; seeds <= options.seeds; seeds += 1) {

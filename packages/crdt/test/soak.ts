@@ -7,7 +7,7 @@ import { runRooms } from './simulation/rooms.ts';
 import { runConvergence, stateKind, textKind } from './simulation/scenario.ts';
 import { undoAlone, undoAmongOthers } from './text/undo-histories.ts';
 
-/** For each seed so many histories of undo and redo, alone and among others. */
+/** The number of undo histories per seed, with one user and with several. */
 const HISTORIES = 10;
 
 export function run(options: SoakOptions): Promise<SoakResult> {

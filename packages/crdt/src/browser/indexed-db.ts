@@ -1,15 +1,15 @@
 /**
- * The storage of a browser: IndexedDB for the updates, whose transactions no other tab can come
- * between; a BroadcastChannel to tell the other tabs; and `localStorage` for what a tab changed in
- * its last moment, since only that is written before the page is gone.
+ * The default `TabStorage`. IndexedDB holds the updates and serializes the tabs' transactions. A
+ * BroadcastChannel notifies other tabs. `localStorage` holds a closing tab's last changes, because
+ * only its synchronous writes complete before the page unloads.
  *
- * Each document has a database of its own, `crdt/<name>`, with one object store, `updates`.
+ * Each document has its own database, `crdt/<name>`, with one object store, `updates`.
  */
 import type { Addition, TabStorage } from './tab-storage.ts';
 
 const STORE = 'updates';
 
-/** @throws {DOMException} where a browser has no IndexedDB, or does not allow it. */
+/** @throws {DOMException} if IndexedDB is missing or blocked. */
 export async function openIndexedDb(name: string): Promise<TabStorage> {
   const database = `crdt/${name}`;
   const request = indexedDB.open(database, 1);
@@ -29,7 +29,7 @@ class IndexedDbStorage implements TabStorage {
     this.#name = name;
     this.#database = database;
     this.#channel = new BroadcastChannel(name);
-    // Another tab deletes the document, which waits until nobody has it open.
+    // Another tab is deleting the database, which blocks until every connection has closed.
     database.onversionchange = () => database.close();
   }
 
@@ -66,7 +66,7 @@ class IndexedDbStorage implements TabStorage {
 
   onLeaving(listener: () => void): void {
     const { signal } = this.#closing;
-    // A phone may end a page that is hidden without another word.
+    // Mobile browsers may discard a hidden page without firing another event.
     for (const event of ['pagehide', 'visibilitychange']) {
       const target = event === 'pagehide' ? window : window.document;
       target.addEventListener(event, () => listener(), { signal });
@@ -93,7 +93,7 @@ class IndexedDbStorage implements TabStorage {
         if (text !== null) left.set(key.slice(prefix.length), bytesOf(text));
       }
     } catch {
-      // It is forbidden here, so nobody has left anything.
+      // `localStorage` is blocked, so no tab can have stashed an update in it.
     }
     return left;
   }
@@ -118,7 +118,7 @@ function resultOf<Result>(request: IDBRequest<Result>): Promise<Result> {
   });
 }
 
-/** A character for each byte. */
+/** Encodes each byte as one character. */
 function textOf(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => String.fromCharCode(byte)).join('');
 }

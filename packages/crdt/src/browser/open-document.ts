@@ -1,13 +1,13 @@
 /**
- * A document that is kept in the browser, for all tabs that have it open.
+ * Opens a document that is persisted in the browser and shared by its tabs.
  *
- * Each tab is a copy of its own, under an id that it draws when it opens the document and that is
- * never used again: neither a duplicated tab nor a copied profile can write under it. What a tab
- * changes or hears goes into a list in the browser's storage, once, and from there to the other
- * tabs, also without a network. A tab that closes leaves what is not in the list yet.
+ * Each tab is a replica with a random id that is generated on open and never reused, so a
+ * duplicated tab or a copied profile cannot write under it. Local and remote changes are appended
+ * once to an update log in browser storage, from which other tabs read them, also offline. A
+ * closing tab stashes the changes that the log lacks.
  *
- * Invariants: what is in the list can be applied, whatever else is lost; what was changed before a
- * page ends is there when the document is opened again, unless the status has said otherwise.
+ * Invariants: the log can be applied on its own, even if everything else is lost. Changes made
+ * before a page unloads are present on the next open, unless the status reported a problem.
  */
 
 import { type Clock, systemClock } from '@ds/clock';
@@ -34,23 +34,23 @@ import {
 import type { TabStorage } from './tab-storage.ts';
 
 export interface OpenDocumentOptions<S extends DocumentSchema> {
-  /** Names the document in this browser. */
+  /** Identifies the document in this browser. */
   readonly name: string;
-  /** What it holds, as for `new Document`. */
+  /** The document's fields, as for `new Document`. */
   readonly schema: S;
-  /** `pruning` of `@ds/crdt/document`, for rooms that forget. @default none */
+  /** The `pruning` export of `@ds/crdt/document`. Required if the server prunes. @default none */
   readonly pruning?: Pruning;
   /** @deprecated Use `pruning`. */
   readonly forgetting?: Pruning;
-  /** Where tabs keep it. @default IndexedDB */
+  /** Opens the storage that the tabs share. @default IndexedDB */
   readonly storage?: (name: string) => Promise<TabStorage>;
   /** @default systemClock */
   readonly clock?: Pick<Clock, 'setTimer'>;
-  /** A number in [0, 1), for ids. @default Math.random */
+  /** Returns a number in [0, 1). Generates the replica id. @default Math.random */
   readonly random?: () => number;
 }
 
-/** More updates than these are made one when the document is opened. */
+/** A log with more updates is compacted into one when the document is opened. */
 const MAX_UPDATES = 200;
 const FIELDS: Fields<OpenDocumentOptions<DocumentSchema>> = {
   name: required(nameKind),
@@ -63,8 +63,8 @@ const FIELDS: Fields<OpenDocumentOptions<DocumentSchema>> = {
 };
 
 /**
- * Opens a document of this browser, or begins one. It always opens: where the storage cannot be
- * used, `status.problem` says why, and the document lives as long as the page.
+ * Opens or creates a document in this browser. A storage failure does not reject: `status.problem`
+ * reports it, and the document lives in memory until the page unloads.
  */
 export async function openDocument<S extends DocumentSchema>(
   options: OpenDocumentOptions<S>,
@@ -87,7 +87,7 @@ export async function openDocument<S extends DocumentSchema>(
   }
   const left = storage?.left() ?? new Map<string, Uint8Array>();
   for (;;) {
-    // 0 is the server's.
+    // Replica 0 is reserved for the server.
     const replica = 1 + Math.floor(random() * (2 ** 32 - 1));
     const document = new Document({ replica, schema, pruning });
     const stored = applyAll(document, updates);

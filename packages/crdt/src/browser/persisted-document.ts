@@ -1,4 +1,4 @@
-/** A document in a tab, and what it does to be kept (open-document.ts). */
+/** Persists one tab's replica in the browser's shared update log (see open-document.ts). */
 import type { Clock, Timer } from '@ds/clock';
 import type { Document } from '../document/document.ts';
 import type { DocumentSchema } from '../document/options.ts';
@@ -8,36 +8,36 @@ import { EventCounter } from '../sync/event-counter.ts';
 import type { VersionVector } from '../sync/version-vector.ts';
 import type { Addition, TabStorage } from './tab-storage.ts';
 
-/** Whether the browser keeps what is in this tab; a new object at each change. */
+/** Whether this tab's changes are persisted. The object is replaced on each change. */
 export interface PersistenceStatus {
-  /** Everything that is here is in the browser's storage. */
+  /** True if browser storage holds every change in this replica. */
   readonly isPersisted: boolean;
   /** @deprecated Use `isPersisted`. */
   readonly isKept: boolean;
-  /** Why the storage takes nothing, for as long as that is so. */
+  /** Why writes to browser storage are failing. Cleared when a write succeeds. */
   readonly problem: PersistenceProblem | undefined;
 }
 
 export interface PersistenceProblem {
   readonly reason: 'full' | 'unavailable';
-  /** A sentence. */
+  /** A description to show to the user. */
   readonly message: string;
 }
 
-/** What was found in the storage, and applied. */
+/** The result of loading the document from storage. */
 export interface LoadedState {
   readonly storage: TabStorage | undefined;
-  /** The number of the last update in the list. */
+  /** The number of the last update in the log. */
   readonly last: number;
-  /** What the list holds. */
+  /** The version that the log contains. */
   readonly stored: VersionVector;
-  /** The names of what earlier tabs have left. */
+  /** The keys of the updates that closed tabs have stashed. */
   readonly left: readonly string[];
-  /** The list is to be replaced by one update. */
+  /** Whether to compact the log into a single update. */
   readonly needsCompaction: boolean;
 }
 
-/** What others did is kept by whichever tab is first. */
+/** Delay before remote changes are persisted, so that only the first tab to do so writes them. */
 const REMOTE_DELAY_MS = 1000;
 
 export class PersistedDocument<S extends DocumentSchema> {
@@ -47,16 +47,16 @@ export class PersistedDocument<S extends DocumentSchema> {
   readonly #status: Status<PersistenceStatus>;
   readonly #counter: EventCounter;
   readonly #stored: Map<number, number>;
-  /** The first so many events of the document are surely in the list. */
+  /** The log is known to contain this many of the document's first events. */
   #persistedEvents = 0;
   #last: number;
   #left: readonly string[];
   #needsCompaction: boolean;
-  /** How often this tab has left something, for the name of it. */
+  /** Counts this tab's stashes, to give each a unique key. */
   #stashCount = 0;
   #isApplyingStored = false;
   #persisting: Promise<void> | undefined;
-  /** Something came while it was keeping. */
+  /** Whether another write is needed after the one in flight. */
   #isDue = false;
   #later: Timer | undefined;
   readonly #stopListening: () => void;
@@ -93,17 +93,17 @@ export class PersistedDocument<S extends DocumentSchema> {
     return this.#status.fields;
   }
 
-  /** Calls `listener` when {@link status} has changed, until the returned function is called. */
+  /** Calls `listener` when {@link status} changes. Returns an unsubscribe function. */
   get onStatus(): (listener: () => void) => () => void {
     return this.#status.listen;
   }
 
-  /** Resolves when all that is here now is kept, or the status says why not. */
+  /** Resolves when pending writes have completed or failed. {@link status} reports a failure. */
   async settled(): Promise<void> {
     while (this.#persisting !== undefined) await this.#persisting;
   }
 
-  /** Keeps what was changed last, and stops. */
+  /** Persists the remaining changes and closes the storage. */
   async close(): Promise<void> {
     this.#stopListening();
     this.#later?.cancel();
@@ -113,7 +113,7 @@ export class PersistedDocument<S extends DocumentSchema> {
     this.#storage?.close();
   }
 
-  /** Removes the document from this browser, also for its other tabs. It stays on the server. */
+  /** Deletes the document from this browser, for all tabs. The server's replica is unaffected. */
   async delete(): Promise<void> {
     this.#stopListening();
     this.#later?.cancel();
@@ -148,7 +148,9 @@ export class PersistedDocument<S extends DocumentSchema> {
     this.#publishStatus(problem);
   }
 
-  /** Takes what other tabs have added to the list, and adds what it lacks. */
+  /**
+   * In one transaction, applies the updates that other tabs appended and appends the missing ones.
+   */
   async #exchange(storage: TabStorage): Promise<void> {
     const left = this.#left;
     let news: VersionVector = new Map();
@@ -160,7 +162,7 @@ export class PersistedDocument<S extends DocumentSchema> {
         const told = applyAll(this.document, updates);
         for (const [replica, count] of told) this.#note(replica, count);
       } finally {
-        // A listener of the app may have thrown.
+        // An application listener may have thrown.
         this.#isApplyingStored = false;
       }
       news = this.document.version(this.#persistedEvents);
@@ -190,8 +192,8 @@ export class PersistedDocument<S extends DocumentSchema> {
   }
 
   /**
-   * The page may end before the list has what was changed last: leaves all that the list lacks, in
-   * place of what was left before. Returns whether there was anything.
+   * Synchronously stashes the changes that the log lacks, in case the page unloads before they are
+   * written. Replaces earlier stashes. Returns whether there were any such changes.
    */
   #stash(): boolean {
     if (this.#storage === undefined || this.#counter.events === this.#persistedEvents) return false;
@@ -214,7 +216,7 @@ export class PersistedDocument<S extends DocumentSchema> {
 
 const NOTHING = new Uint8Array(0);
 
-/** Applies what can be applied. Returns up to which event of each replica the updates told. */
+/** Applies the updates and skips corrupt ones. Returns the version that they cover. */
 export function applyAll(
   document: Pick<Document<DocumentSchema>, 'apply'>,
   updates: Iterable<Uint8Array>,
@@ -226,7 +228,7 @@ export function applyAll(
         if (count > (all.get(replica) ?? 0)) all.set(replica, count);
       }
     } catch (error) {
-      // It is damaged: the rest is good, and the server may have what is missing.
+      // Skip a corrupt update. The others are usable, and the server may supply the missing events.
       if (!(error instanceof CrdtError)) throw error;
     }
   }

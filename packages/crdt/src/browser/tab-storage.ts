@@ -1,35 +1,34 @@
 /**
- * What the tabs of one browser share of a document: updates in the order in which they were added,
- * each under a number that grows. It is a small interface, so that tests can run many tabs in one
- * process, and an app may keep its documents elsewhere.
+ * The storage that the tabs of one browser share for a document: a log of updates with increasing
+ * numbers. Implement it to store documents elsewhere, or to test many tabs in one process.
  */
 export interface TabStorage {
   /**
-   * Hands `take` all updates that were added behind number `after`, and adds the one that it
-   * returns, if any. No other tab comes in between. With `isWhole` it replaces all others. Returns
-   * the last number then. Rejects when nothing could be added; then nothing has changed.
+   * Atomically passes the updates after number `after` to `take`, and appends the update that it
+   * returns, if any. With `isWhole`, that update replaces the log. Resolves to the last number in
+   * the log. On failure, rejects and leaves the log unchanged.
    */
   exchange(after: number, take: (updates: readonly Uint8Array[]) => Addition): Promise<number>;
-  /** Tells the other tabs that something was added. */
+  /** Notifies the other tabs that the log has grown. */
   tellOthers(): void;
-  /** Calls `listener` when another tab has told so. */
+  /** Calls `listener` when another tab calls {@link tellOthers}. */
   onTold(listener: () => void): void;
-  /** Calls `listener` when this tab may be about to end. */
+  /** Calls `listener` when this tab may be about to unload. */
   onLeaving(listener: () => void): void;
   /**
-   * Keeps an update at once, within the call, under a name of this tab; empty for none. False when
-   * there is no room.
+   * Synchronously stashes an update under a key of this tab. An empty update deletes the key.
+   * Returns false if the storage is full.
    */
   leave(name: string, update: Uint8Array): boolean;
-  /** What tabs have left, by name. */
+  /** Returns the stashed updates of all tabs, by key. */
   left(): ReadonlyMap<string, Uint8Array>;
-  /** Removes everything. */
+  /** Deletes the log and the stashed updates. */
   delete(): Promise<void>;
   close(): void;
 }
 
 export interface Addition {
-  /** Empty for none. */
+  /** The update to append. Empty if there is none. */
   readonly update: Uint8Array;
   readonly isWhole: boolean;
 }

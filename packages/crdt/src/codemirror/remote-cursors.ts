@@ -1,4 +1,4 @@
-/** Other people's cursors and selections in an editor, each with a name and a colour. */
+/** Renders the cursors and selections of remote users in CodeMirror, with name and colour. */
 import {
   type Extension,
   type Range,
@@ -17,7 +17,7 @@ const field = StateField.define<DecorationSet>({
   update(drawn, transaction) {
     for (const effect of transaction.effects)
       if (effect.is(setRemoteCursors)) return draw(effect.value);
-    // Until the next news they move along with the text.
+    // Between presence updates, map the decorations through each edit.
     return drawn.map(transaction.changes);
   },
   provide: (drawn) => EditorView.decorations.from(drawn),
@@ -88,7 +88,7 @@ class CursorWidget extends WidgetType {
     const name = ownerDocument.createElement('span');
     name.className = 'cm-otherName';
     name.textContent = this.#name;
-    // Joined to no character, so that the line does not break before it.
+    // U+2060 WORD JOINER prevents a line break before the widget.
     cursor.append('\u2060', name);
     return cursor;
   }

@@ -1,9 +1,9 @@
 /**
- * Binds CodeMirror 6 to a text of a document: what is typed becomes changes of the document, and
- * what changes in the text from elsewhere, or by undoing, becomes a change of the editor.
+ * Binds CodeMirror 6 to a text field of a document. Editor transactions become document changes,
+ * and remote changes and undos become editor transactions.
  *
- * Invariant: after each transaction the editor holds the text. Both count UTF-16 units; the line
- * separator is fixed, so that no character is taken for another.
+ * Invariant: after each transaction the editor's content equals the text. Both count UTF-16 code
+ * units, and the line separator is fixed so that CodeMirror does not normalize characters.
  */
 
 import { Annotation, EditorState, type Extension, Transaction } from '@codemirror/state';
@@ -18,13 +18,13 @@ import { type CursorRoom, cursorOf, cursorsOf } from '../remote-cursors.ts';
 import { changeBetween } from '../text/diff.ts';
 import { remoteCursors, setRemoteCursors } from './remote-cursors.ts';
 
-/** What `joinRoom` of `@ds/crdt/rooms` returns, with a `cursor: ''` in its `presence`. */
+/** A room from `joinRoom` of `@ds/crdt/rooms` whose `presence` includes `cursor: ''`. */
 export type SharedTextRoom = CursorRoom;
 
 export interface SharedTextOptions {
   /**
-   * Shows others where the cursor is here, and where theirs are, with what else they tell: a
-   * `name`, and a `colour` of CSS.
+   * Publishes the local cursor and shows remote cursors, labelled with the presence fields `name`
+   * and `colour` (a CSS colour).
    */
   readonly room?: SharedTextRoom;
 }
@@ -33,17 +33,17 @@ const FIELDS: Fields<SharedTextOptions> = {
   room: object<SharedTextRoom>('a Room from joinRoom', 'onStatus', 'setPresence'),
 };
 const LINE_SEPARATOR = '\n';
-/** A pause this long ends what one undo takes back. */
+/** A pause of this length starts a new undo step. */
 const UNDO_GROUP_MS = 700;
-/** What is taken back together with the same before it. */
+/** Consecutive edits of one of these kinds are merged into one undo step. */
 const MERGEABLE_EVENTS = ['input.type', 'delete.backward', 'delete.forward'] as const;
 
-/** Marks what came from the document, so that it does not go back to it. */
+/** Marks transactions that came from the document, so that they are not written back. */
 const fromDocument = Annotation.define<true>();
 
 /**
- * The extension for an editor of the text at `path`, such as `['todos', 3, 'note']`. It brings an
- * undo of one's own changes along: leave out `history()`.
+ * Returns the extension that binds an editor to the text at `path`, such as `['todos', 3, 'note']`.
+ * It includes undo of local changes, so omit `history()`.
  */
 export function sharedText<S extends DocumentSchema>(
   document: Document<S>,
@@ -54,7 +54,7 @@ export function sharedText<S extends DocumentSchema>(
   argument('sharedText: the path', path, aPath);
   const { room } = checkOptions('sharedText', options, FIELDS);
   const make = (): TextBinding => new TextBinding(document as unknown as AnyDocument, path);
-  // Refuses a path that leads to no text, now and not when the editor is drawn.
+  // Validate the path now, instead of when the editor is first rendered.
   const text = make();
   const binding = ViewPlugin.define((view) => new Binding(view, document, make(), room));
   const undo = (view: EditorView): boolean =>
@@ -63,13 +63,14 @@ export function sharedText<S extends DocumentSchema>(
     view.plugin(binding)?.revert(() => document.redo()) ?? false;
   return [
     EditorState.lineSeparator.of(LINE_SEPARATOR),
-    // Others may have forgotten what was removed. It is written in again when that is undone.
+    // Block edits while the item is removed: other replicas may have pruned it. Undoing the removal
+    // unblocks them.
     EditorState.transactionFilter.of((transaction) =>
       !transaction.docChanged || transaction.annotation(fromDocument) || text.isVisible
         ? transaction
         : [],
     ),
-    // Windows ends a line with two characters, of which the first would stay, unseen.
+    // Normalize Windows line endings, whose carriage return would remain as an invisible character.
     EditorView.clipboardInputFilter.of((pasted) => pasted.replace(/\r\n?/g, LINE_SEPARATOR)),
     remoteCursors,
     binding,
@@ -79,7 +80,7 @@ export function sharedText<S extends DocumentSchema>(
       { key: 'Mod-y', run: redo, preventDefault: true },
       { key: 'Mod-Shift-z', run: redo, preventDefault: true },
     ]),
-    // From the browser's own menu.
+    // Handles undo and redo from the browser's menu.
     EditorView.domEventHandlers({
       beforeinput: ({ inputType }, view) =>
         inputType === 'historyUndo' ? undo(view) : inputType === 'historyRedo' && redo(view),
@@ -95,14 +96,14 @@ class Binding {
   readonly #text: TextBinding;
   readonly #room: SharedTextRoom | undefined;
   readonly #ends: (() => void)[];
-  /** The editor holds the text: not so before it was drawn for the first time, nor at the end. */
+  /** Whether the editor mirrors the text. False before the first render and after `destroy`. */
   #isBound = false;
   #isWriting = false;
-  /** The cursor goes to what changes, and the view with it. */
+  /** Whether to move the cursor to the next change and scroll it into view. */
   #follows = false;
   #others: SharedTextRoom['status']['others'] = [];
   #cursor = '';
-  /** The last edit from this editor: when it was, of what kind, and how many there were then. */
+  /** The time and kind of this editor's last edit, and the document's edit count after it. */
   #last = { atMs: 0, kind: '', edits: -1 };
 
   constructor(
@@ -123,7 +124,7 @@ class Binding {
         if (this.#isBound && room.status.others !== this.#others) this.#show([]);
       }) ?? (() => {}),
     ];
-    // An editor cannot be changed while it is made.
+    // CodeMirror forbids dispatching while the view is being constructed.
     void Promise.resolve().then(() => this.#begin());
   }
 
@@ -133,7 +134,7 @@ class Binding {
     if (this.#cursor !== '') this.#room?.setPresence({ cursor: '' });
   }
 
-  /** Makes what was typed a change of the document. */
+  /** Writes the editor's transactions to the document. */
   write({ transactions, selectionSet, docChanged, focusChanged }: ViewUpdate): void {
     for (const transaction of transactions) {
       if (!transaction.docChanged || transaction.annotation(fromDocument)) continue;

@@ -1,6 +1,6 @@
 /**
- * Places in the texts of a document that keep their meaning while people write around them, and
- * while the items that the texts belong to are moved: cursors, selections, remarks.
+ * Anchors: positions in a document's texts that stay valid across concurrent edits and across moves
+ * of the owning item. Used for cursors, selections and comments.
  */
 import {
   argument,
@@ -20,7 +20,7 @@ import { NONE, TYPE } from './operation.ts';
 import type { DocumentSchema } from './options.ts';
 import type { State } from './state.ts';
 
-/** Where a text is now, and where in it. */
+/** The current path of a text and a position in it. */
 export interface PlaceInText {
   readonly path: Path;
   readonly position: number;
@@ -34,10 +34,9 @@ export const aPath: Validator<Path> = arrayOf(
 );
 
 /**
- * Names a place in a text in a few characters, for all copies: send it to others, or keep it.
- * `path` is where the text is in `value`, as in `['todos', 3, 'note']`. What is typed right there
- * goes behind a place that holds on to its `'left'` neighbour, and before one that holds on to the
- * right.
+ * Returns an anchor for a position, as a short string that every replica can resolve. `path`
+ * locates the text in `value`, as in `['todos', 3, 'note']`. Text inserted exactly at the position
+ * goes after a `'left'` anchor and before a `'right'` anchor.
  */
 export function anchorAt<S extends DocumentSchema>(
   document: Document<S>,
@@ -55,7 +54,7 @@ export function anchorAt<S extends DocumentSchema>(
   return anchorIn(parts, field, position, side);
 }
 
-/** A text by the item that it belongs to, wherever that is. */
+/** Identifies a text by its owning item, independently of that item's position. */
 export interface TextField {
   readonly item: Item;
   readonly key: string;
@@ -75,7 +74,7 @@ export function anchorIn(
   return `${side === 'left' ? '<' : '>'}${character} ${owner} ${key.slice(1)}`;
 }
 
-/** Where an anchor is now; undefined while its text is not to be seen here, or is no more. */
+/** Resolves an anchor. Returns undefined if its text has not arrived or has been removed. */
 export function positionOf<S extends DocumentSchema>(
   document: Document<S>,
   anchor: string,
@@ -89,7 +88,7 @@ export function positionOf<S extends DocumentSchema>(
   return { path: [...above, ...found.key.slice(1).split('/')], position: found.position };
 }
 
-/** The text that an anchor is in, and where in it. */
+/** Resolves an anchor to its text field and position. */
 export function placeOf(
   { state, commits: { graph } }: DocumentParts,
   anchor: string,
@@ -113,13 +112,13 @@ export function placeOf(
   return { item, key, position };
 }
 
-/** The entry of a map, or undefined. */
+/** Returns the item stored under `key` in a map, if any. */
 function entryAt(map: Container | undefined, key: string): Item | undefined {
   const newest = latest(map?.entries.get(key));
   return newest?.exists ? newest.item : undefined;
 }
 
-/** The item that a path leads to, and the text in it. */
+/** Resolves a path to its owning item and text field. */
 export function fieldAt(state: State, path: Path): TextField {
   let item = state.root;
   let names: string[] = [];
@@ -151,7 +150,7 @@ function nameOf(graph: EventGraph, event: number): string {
   return `${graph.replicaOf(event)}.${graph.sequenceOf(event)}`;
 }
 
-/** Undefined for what is not known here. */
+/** Parses an event id into a local event number. Returns undefined for an unknown event. */
 function eventOf(graph: EventGraph, name: string): number | undefined {
   const [replica = -1, sequence = -1] = name.split('.').map(Number);
   const event = graph.eventOf(replica, sequence);

@@ -1,13 +1,13 @@
 /**
- * The base is what a document keeps of events that it has forgotten: what they led to, and the
- * names by which later events may speak of it.
+ * The base snapshot that replaces a document's pruned events. It holds the resulting state and the
+ * event ids that later operations may reference.
  *
- * Written down it is two commits that nobody ever made (docs/format.md draws them): one makes all
- * that is left, the other takes off what is only a name, and puts the marks on. Beside them are the
- * names of the events that they stand for, and the order of the elements of each list and text.
+ * It is encoded as two synthetic commits (docs/format.md). The first creates all retained content.
+ * The second removes the tombstones among it and applies the marks. The original event ids and the
+ * element order of each list and text are stored beside them.
  *
- * Invariants: everything forgotten came before the last event of the base or is it; all that is not
- * forgotten follows on that. So the base can serve as the beginning.
+ * Invariants: every pruned event is the snapshot's last event or precedes it, and every later event
+ * follows it. The snapshot can therefore serve as the root of the event graph.
  */
 import { ByteWriter } from '../bytes.ts';
 import { malformed } from '../errors.ts';
@@ -17,31 +17,35 @@ import type { CharacterRun, VersionVector } from '../text/update.ts';
 import type { Commits } from './commits.ts';
 import type { State } from './state.ts';
 
-/** A document as one copy has it. */
+/** The history and materialized state of one replica. */
 export interface ReplicaState {
   readonly commits: Commits;
   readonly state: State;
 }
 
-/** In the scratch graph of a base, who makes what is left, and who what was done to it. */
+/**
+ * Replica ids of the synthetic commits: `MAKER` creates content, `FINISHER` removes and marks it.
+ */
 export const MAKER = 0;
 export const FINISHER = 1;
 
-/** Nobody's name: all events of the base are one run of this author, for the graph. */
+/**
+ * Placeholder author: the underlying graph stores all snapshot events as one run of this replica.
+ */
 const SNAPSHOT_REPLICA = -2;
 
-/** The events since a base, and before them those that are left in it. */
+/** An event graph that starts with the events retained in a base snapshot. */
 export class SnapshotEventGraph extends EventGraph {
   readonly #counts: VersionVector;
   readonly #total: number;
-  /** How many events are left in the base, and who made the last. */
+  /** The number of events retained in the snapshot, and the author of the last one. */
   readonly #size: number;
   readonly #lastReplica: number;
-  /** The names of events that are left, and by their author the places in this list, in order. */
+  /** The id runs of the retained events, and for each author the indexes of its runs in order. */
   readonly #runs: readonly (CharacterRun & { readonly start: number })[];
   readonly #runsOf: Map<number, number[]> = new Map();
 
-  /** @param unnamed how many events come first that have no name */
+  /** @param unnamed the number of leading synthetic events, which have no id */
   constructor(
     counts: VersionVector,
     lastReplica: number,
@@ -56,7 +60,7 @@ export class SnapshotEventGraph extends EventGraph {
     this.#runs = names.map(({ replica, sequence, count }, index) => {
       const runs = this.#runsOf.get(replica);
       const before = names[runs?.at(-1) ?? -1];
-      // All events are in their one order, in which those of one author follow each other.
+      // Events are stored in the total order, in which each author's sequence numbers ascend.
       if (before && before.sequence + before.count > sequence)
         throw malformed('event ids out of order');
       if (runs) runs.push(index);
@@ -132,29 +136,31 @@ export function totalOf(counts: VersionVector): number {
   return total;
 }
 
-/** Elements that stand one behind the other, in a list or text. */
+/** A run of adjacent elements in a list or text. */
 export interface ElementRun {
   readonly start: number;
   readonly count: number;
-  /** Whether the first is a child of the element before it. */
+  /** Whether the first element is a child of the preceding element in the Fugue tree. */
   readonly isChild: boolean;
 }
 
 export interface SnapshotContent {
   /**
-   * An update with the first event of replica 0, by which documents can be told apart
-   * (../rooms/document-identity.ts); empty when there is none.
+   * An update with the first event of replica 0, which identifies the document
+   * (../rooms/document-identity.ts). Empty if there is none.
    */
   readonly origin: Uint8Array;
   readonly counts: VersionVector;
   readonly fieldsOf: (replica: number) => readonly string[];
-  /** Who made the last event, and its height. */
+  /** The author and the height of the last event. */
   readonly lastReplica: number;
   readonly height: number;
-  /** How many events have no name; they come first. */
+  /** The number of leading synthetic events, which have no id. */
   readonly unnamed: number;
   readonly names: readonly CharacterRun[];
-  /** Of each list and text, in the order in which the commits speak of them. */
+  /**
+   * The element order of each list and text, in the order in which the commits first mention them.
+   */
   readonly order: readonly (readonly ElementRun[])[];
   readonly commits: readonly Uint8Array[];
 }

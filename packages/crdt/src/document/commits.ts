@@ -1,15 +1,15 @@
 /**
- * The history of a document: commits, each with all that one transaction did.
+ * The history of a document as a log of commits, one per transaction.
  *
- * A commit is kept as the bytes that its author wrote, and passed on as they are. So it is applied
- * whole or not at all, and two copies can tell whether they mean the same by one name. What a
- * commit did is read again only when some of it is taken back.
+ * A commit is stored and forwarded in its author's encoding. It is therefore applied atomically,
+ * and two replicas can detect different commits under one id. It is decoded again only when part of
+ * it is reverted.
  *
- * Every event has a height: how many events there are on the longest way from it to the beginning.
- * It follows from the graph and so is the same everywhere, and whoever knew an event stands higher.
- * By height, then by name, all copies put all events in one order.
+ * The height of an event is the length of its longest path to the root of the event graph, like a
+ * Lamport timestamp. It is the same on every replica, and exceeds the height of each causal
+ * predecessor. Sorting by height, then by id, gives the total order of events.
  *
- * Cost: O(log commits) to find one; 8 bytes for each besides its own.
+ * Cost: O(log commits) per lookup; 8 bytes of index per commit.
  */
 import { ByteReader, ByteWriter } from '../bytes.ts';
 import { malformed } from '../errors.ts';
@@ -20,52 +20,54 @@ import { Int32Vector } from '../text/int32-vector.ts';
 import { type EventId, MAX_EVENTS, MAX_REPLICA, type VersionVector } from '../text/update.ts';
 import { type Names, type Operation, OperationReader, type OperationWriter } from './operation.ts';
 
-/** What a commit says before its operations. */
+/** The header of a commit, which precedes its operations. */
 export interface CommitHead extends EventId {
-  /** What its author knew besides their own last event; none when that had followed on all else. */
+  /** The parents other than the author's previous event. Empty if that event was the only head. */
   readonly others: readonly EventId[];
-  /** Fields that its author names for the first time. */
+  /** Field keys that the author uses for the first time. */
   readonly fields: readonly string[];
-  /** Stands behind the head. */
+  /** Positioned at the first operation. */
   readonly reader: ByteReader;
 }
 
 export interface Operations {
   readonly operations: readonly Operation[];
   readonly count: number;
-  /** An event that is named and not known; then the operations say nothing. */
+  /** A referenced event that is unknown here. If set, `operations` must not be applied. */
   readonly missing: EventId | undefined;
 }
 
-/** An update begins with it, in the place of the head of a commit, when a {@link BaseSnapshot} follows. */
+/** The first byte of an update that starts with a {@link BaseSnapshot} instead of a commit. */
 export const BASE = 0;
 
-/** What is left of events that were forgotten, as an update begins with it. */
+/** The snapshot that replaces pruned events, framed as the start of an update. */
 export interface BaseSnapshot {
   readonly bytes: Uint8Array;
   readonly counts: VersionVector;
-  /** How many events those are. */
+  /** The number of pruned events. */
   readonly total: number;
 }
 
 export class Commits {
   readonly graph: EventGraph;
-  /** It is in the place of the commits before number `first`. */
+  /** Replaces the commits before index `first`. */
   base: BaseSnapshot | undefined;
   first = 0;
-  /** Where new commits find the events that they name; not all that is in the graph. */
+  /**
+   * Resolves the references of new commits. After pruning, it hides the pruned events of the graph.
+   */
   names: Names['graph'];
-  /** How many events the graph has never heard of. */
+  /** The number of pruned events that the snapshot omitted from the graph. */
   omitted = 0;
-  /** Of each run of the graph, the height of its first event. */
+  /** The height of the first event of each run in the graph. */
   readonly #heights: Int32Vector = new Int32Vector();
   readonly #bytes: ByteWriter = new ByteWriter(1024);
-  /** Of each commit its first event, and where its bytes begin. */
+  /** For each commit, its first event and its byte offset. */
   readonly #starts: Int32Vector = new Int32Vector();
   readonly #offsets: Int32Vector = new Int32Vector();
   readonly #fields: Map<number, string[]> = new Map();
 
-  /** @param height that of the first event of the graph, if there is one already */
+  /** @param height the height of the first event, if the graph is not empty */
   constructor(graph: EventGraph = new EventGraph(), height?: number) {
     this.graph = graph;
     this.names = graph;
@@ -76,7 +78,7 @@ export class Commits {
     return this.#starts.length;
   }
 
-  /** Adds events that follow on `parents`. Returns the first. */
+  /** Appends `count` events after `parents`. Returns the number of the first. */
   append(replica: number, count: number, parents: Version): number {
     const { graph } = this;
     let height = 0;
@@ -91,20 +93,22 @@ export class Commits {
     return this.#heights.at(run) + event - this.graph.startOf(run);
   }
 
-  /** The fields that a replica has named, in order: its operations name them by number. */
+  /** Returns a replica's field table. Its operations refer to fields by their index in it. */
   fieldsOf(replica: number): string[] {
     let fields = this.#fields.get(replica);
     if (fields === undefined) this.#fields.set(replica, (fields = []));
     return fields;
   }
 
-  /** Adds fields that a replica has named: perhaps more than a call takes as arguments. */
+  /**
+   * Extends a replica's field table. Uses a loop, because a spread could exceed the argument limit.
+   */
   learn(replica: number, fields: readonly string[]): void {
     const known = this.fieldsOf(replica);
     for (const field of fields) known.push(field);
   }
 
-  /** Keeps the bytes of the commit that began with `start`. */
+  /** Stores a received commit whose first event is `start`. */
   keep(start: number, bytes: Uint8Array, { replica, fields }: CommitHead): void {
     this.learn(replica, fields);
     this.#starts.push(start);
@@ -112,7 +116,7 @@ export class Commits {
     this.#bytes.bytes(bytes);
   }
 
-  /** Keeps a new commit, whose author knew what its `start` follows on. */
+  /** Encodes and stores a local commit whose first event is `start`. */
   write(start: number, { fields, bytes }: OperationWriter): void {
     const { graph } = this;
     const writer = this.#bytes;
@@ -132,7 +136,7 @@ export class Commits {
     writer.bytes(bytes.view());
   }
 
-  /** Which commit `event` belongs to. */
+  /** Returns the index of the commit that contains `event`. */
   indexOf(event: number): number {
     return this.#starts.lastAtMost(event);
   }
@@ -141,30 +145,30 @@ export class Commits {
     return this.#starts.at(index);
   }
 
-  /** The event that comes after a commit. */
+  /** Returns the number of the first event after a commit. */
   endOf(index: number): number {
     return index + 1 < this.length ? this.#starts.at(index + 1) : this.graph.length;
   }
 
-  /** The bytes of a commit; good until the next one is kept. */
+  /** Returns a view of a commit's bytes, valid until the next commit is stored. */
   bytesOf(index: number): Uint8Array {
     const end = index + 1 < this.length ? this.#offsets.at(index + 1) : this.#bytes.length;
     return this.#bytes.view().subarray(this.#offsets.at(index), end);
   }
 
-  /** The first event that is not in the base: whoever writes now knows all before it. */
+  /** The first event after the base snapshot. New commits must follow all earlier events. */
   get kept(): number {
     return this.endOf(this.first - 1);
   }
 
-  /** What a commit did. */
+  /** Decodes the operations of a commit. */
   operationsOf(index: number): readonly Operation[] {
     const start = this.startOf(index);
     return this.read(readHead(this.bytesOf(index)), start).operations;
   }
 
   /**
-   * What follows after a head that was not read further, whose first event is or will be `start`.
+   * Decodes the operations after a freshly read header. `start` numbers the commit's first event.
    */
   read({ replica, sequence, fields, reader }: CommitHead, start: number): Operations {
     const known = this.fieldsOf(replica);
@@ -185,7 +189,7 @@ export class Commits {
     return { operations, count, missing: source.missing };
   }
 
-  /** What the events of a commit follow on, all of which is known. */
+  /** Returns the parents of a commit as local event numbers. All of them must be known. */
   parentsOf({ replica, others }: CommitHead): Version {
     const { graph } = this;
     const own = graph.lastOf(replica);

@@ -1,14 +1,16 @@
-/** What a document is made of. Which of it is to be seen, and how, the schema says. */
+/** The data model of a document. The schema determines which parts are exposed, and how. */
 import type { Key } from '../keys.ts';
 import type { Plain } from '../plain.ts';
 
-/** Something done, which may be taken back: of each kind the latest in force counts. */
+/** An operation that can be reverted. It is active unless its author has undone it. */
 export interface Revertible {
   readonly event: number;
   isActive: boolean;
 }
 
-/** One, or several in order: most lists never hold more than one, and an array takes its room. */
+/**
+ * One value or an ordered array. Most hold a single value, which then needs no array allocation.
+ */
 export type OneOrMany<Of> = Of | Of[];
 
 export function all<Of extends object>(few: OneOrMany<Of> | undefined): readonly Of[] {
@@ -16,37 +18,37 @@ export function all<Of extends object>(few: OneOrMany<Of> | undefined): readonly
   return Array.isArray(few) ? few : [few];
 }
 
-/** A value that a field was given, or a number added to it. */
+/** An assignment to a field, or an addition to a counter. */
 export interface Write extends Revertible {
   readonly value: Plain;
   readonly isAddition: boolean;
-  /** Of fields that keep what was written at once: the writes in whose place it came. */
+  /** For a multi-value register, the events of the writes that this one supersedes. */
   readonly replaced: readonly number[] | undefined;
 }
 
-/** An entry of a map or element of a set that came or went. */
+/** The insertion or removal of a map entry or set element. */
 export interface Entry extends Revertible {
   readonly exists: boolean;
-  /** What it came after. Two who make one entry at once make the same. */
+  /** The preceding removal of the key. Concurrent insertions after the same one share an item. */
   readonly after: number;
   readonly item: Item | undefined;
 }
 
-/** Where an item was put. */
+/** A position that an insertion or move gave to an item. */
 export interface Placement extends Revertible {
   readonly item: Item;
   readonly list: Container;
-  /** The item would be inside of itself there (places.ts). */
+  /** Whether the move is skipped because it would create a cycle (move-resolution.ts). */
   skipped: boolean;
 }
 
-/** One end of a mark: before or behind an element; without one, at that end of the text. */
+/** A mark boundary before or after an element. Without an element, the start or end of the text. */
 export interface Gap {
   readonly element: number;
   readonly isBefore: boolean;
 }
 
-/** A mark that was put on part of a text; with the value null it was taken away. */
+/** A formatting mark on a range of a text. The value null removes the mark. */
 export interface Mark extends Revertible {
   readonly name: string;
   readonly value: Plain;
@@ -54,28 +56,30 @@ export interface Mark extends Revertible {
   readonly to: Gap;
 }
 
-/** Whatever has fields: the document, an item of a list, an entry of a map. */
+/** An object with fields: the document root, a list item or a map entry. */
 export class Item {
-  /** The event that made it, as this copy has heard first. */
+  /** The event that created the item. Of concurrent creators, the first to arrive here. */
   readonly id: number;
-  /** Of all that have made the same entry of a map the first: others are told of this one. */
+  /** The creating event that is first in the total order. Local operations reference this one. */
   name: number;
-  /** The map that it is an entry of, or the list that it was last shown in. */
+  /** The map that contains the entry, or the list in which the item was last visible. */
   container: Container | undefined;
-  /** Its key in the map. */
+  /** The key of a map entry. */
   readonly key: Key | undefined;
-  /** Where it was ever put, in order; an entry of a map has none. */
+  /** Every placement of the item, in the total order. Undefined for a map entry. */
   places: OneOrMany<Placement> | undefined;
-  /** The one of these that counts (places.ts), and the one in which it is seen. */
+  /**
+   * The winning placement (move-resolution.ts). `place` is the same, unless the item is removed.
+   */
   winner: Placement | undefined;
   place: Placement | undefined;
-  /** Whether items were ever put into it. */
+  /** Whether any item was ever inserted or moved into this one. */
   isParent = false;
-  /** How many edits in force remove it. */
+  /** The number of active operations that remove the item. */
   removals = 0;
-  /** As what it was last read. */
+  /** The field type with which the item was last read. */
   type: object | undefined;
-  /** What it was then, and whether nothing in it has changed since. */
+  /** The cached value, and whether it is still valid. */
   value: unknown;
   isFresh = false;
 
@@ -87,7 +91,7 @@ export class Item {
   }
 }
 
-/** Those of all lists and texts; nothing is ever added. */
+/** Shared by all lists and texts, which have no entries. Never modified. */
 const NO_ENTRIES: Map<Key, OneOrMany<Entry>> = new Map();
 
 /** A list, text, map or set. */
@@ -95,17 +99,17 @@ export class Container {
   readonly item: Item;
   readonly key: string;
   /**
-   * Behind which its elements stand (elements.ts), and how many of them are seen. A map or set has
-   * none: it is less than 0.
+   * The sentinel that precedes the container's elements (fugue-order.ts), and the number of visible
+   * elements. The sentinel is negative for a map or set.
    */
   readonly head: number;
   length = 0;
-  /** Of a text; and what it was read as with them, while that is the same. */
+  /** The marks of a text, and its cached spans. */
   marks: OneOrMany<Mark> | undefined;
   spans: unknown;
-  /** Of a list, what is seen, while that is the same. */
+  /** The cached visible items of a list. */
   order: readonly Item[] | undefined;
-  /** Of a map or set, what became of each key. */
+  /** The insertions and removals of each key of a map or set. */
   readonly entries: Map<Key, OneOrMany<Entry>>;
   value: unknown;
   isFresh = false;
@@ -118,7 +122,7 @@ export class Container {
   }
 }
 
-/** Characters of one text whose events follow on each other. */
+/** A run of characters in one text with consecutive event numbers. */
 export class Characters {
   readonly event: number;
   readonly container: Container;
@@ -131,7 +135,7 @@ export class Characters {
   }
 }
 
-/** The latest in force of what was done, which is in order. */
+/** Returns the last active operation of a sequence that is sorted in the total order. */
 export function latest<Of extends Revertible>(done: OneOrMany<Of> | undefined): Of | undefined {
   if (Array.isArray(done)) return done.findLast(({ isActive }) => isActive);
   return done?.isActive ? done : undefined;

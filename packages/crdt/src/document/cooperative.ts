@@ -1,13 +1,13 @@
 /**
- * Work on a whole document, in slices: with thousands of items it takes longer than anybody on a
- * server may wait. Whoever does it has pauses in which others get their turn.
+ * Cooperative scheduling for whole-document work. With thousands of items such work would block a
+ * server's event loop, so it is written as a generator that yields regularly.
  */
 export type Cooperative<Result> = Generator<undefined, Result, undefined>;
 
-/** After so many steps, each of a few microseconds, there is a pause. */
+/** The number of steps between yields. A step takes a few microseconds. */
 export const YIELD_EVERY = 256;
 
-/** Does something with each element of a list. */
+/** Calls `act` for each element, yielding every {@link YIELD_EVERY} elements. */
 export function* runYielding<Of>(all: readonly Of[], act: (each: Of) => void): Cooperative<void> {
   for (let nth = 0; nth < all.length; nth += 1) {
     if (nth % YIELD_EVERY === YIELD_EVERY - 1) yield;

@@ -1,16 +1,16 @@
-/** What listeners are told of a change. */
+/** The change event that listeners receive. */
 import type { EventGraph } from '../text/event-graph.ts';
 import { type Item, latest } from './contents.ts';
 import type { State, Touched } from './state.ts';
 
-/** Where something is in `value`: names of fields, keys of maps, indexes in lists. */
+/** A location in `value`: field names, map keys and list indexes. */
 export type Path = readonly (string | number)[];
 
 export interface DocumentChange {
   /**
-   * What is not the same any more: fields, texts, sets, and lists and maps of which items came,
-   * went or moved. All else is as it was, but for what holds it. Read it in the listener: after
-   * another change the indexes may be others.
+   * The changed fields, texts and sets, and the lists and maps whose items were added, removed or
+   * moved. Only these and their ancestors changed. Read it in the listener, because a later change
+   * may shift the indexes.
    */
   readonly paths: readonly Path[];
 }
@@ -32,7 +32,9 @@ export class ChangeEvent implements DocumentChange {
     this.#end = graph.length;
   }
 
-  /** Keeps the paths for listeners that are told late: another one changes the document. */
+  /**
+   * Computes the paths eagerly, for the listeners that run after another one edits the document.
+   */
   settle(): void {
     this.#paths = this.paths;
   }
@@ -47,7 +49,7 @@ export class ChangeEvent implements DocumentChange {
     for (const { item, key } of this.#touched) {
       let keys = seen.get(item);
       if (keys === undefined) seen.set(item, (keys = new Set()));
-      // What is in a new item came with it.
+      // A new item's fields are covered by the path of its container.
       if (item.id >= this.#start || keys.has(key)) continue;
       keys.add(key);
       const above = pathOf(this.#state, item);
@@ -58,7 +60,7 @@ export class ChangeEvent implements DocumentChange {
   }
 }
 
-/** Where an item is to be seen; undefined when it is not. */
+/** Returns the path of an item, or undefined if it is not visible. */
 export function pathOf({ root, elements }: State, item: Item): Path | undefined {
   const path: (string | number)[] = [];
   for (let each = item; each !== root; ) {
@@ -66,7 +68,7 @@ export function pathOf({ root, elements }: State, item: Item): Path | undefined 
     if (home === undefined) return undefined;
     if (place !== undefined) path.unshift(elements.indexOf(home.head, place.event));
     else {
-      // It may have been removed, or another entry have taken its place.
+      // The entry may have been removed, or replaced by another under the same key.
       const { key } = each;
       if (typeof key !== 'string' || latest(home.entries.get(key))?.item !== each) {
         return undefined;
@@ -79,7 +81,7 @@ export function pathOf({ root, elements }: State, item: Item): Path | undefined 
   return path;
 }
 
-/** The names that the key of a field is made of. */
+/** Splits a field key into its path segments. */
 function namesOf(key: string): string[] {
   return key.length > 1 ? key.slice(1).split('/') : [];
 }

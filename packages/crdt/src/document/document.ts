@@ -1,14 +1,14 @@
 /**
- * A document that many people edit at once, each in a copy of their own: lists, maps, sets, texts,
- * counters and values, as its schema says (schema.ts).
+ * A replicated document of lists, maps, sets, texts, counters and registers, described by a schema
+ * (schema.ts).
  *
- * All that one call of `change` does is one transaction: one update, one event, one step of undo.
- * Copies that apply the same updates, in any order and any number of times, end with the same
- * value. It is what it would be had people made their changes one after the other (state.ts).
+ * Each call of `change` is one transaction: one update, one change event and one undo step.
+ * Replicas that apply the same updates converge, regardless of order and duplication. The result
+ * equals a sequential execution of the changes (state.ts).
  *
- * Cost, for n items of a list: a change O(log n); reading `value` after it O(n) for the lists that
- * it lies in, and nothing for all others. History takes some 10 bytes for each change, until it is
- * forgotten (pruning.ts).
+ * Cost, for a list of n items: O(log n) per change. The next read of `value` costs O(n) for each
+ * list that contains the change, and nothing for the others. History takes about 10 bytes per
+ * change until it is pruned (prune.ts).
  */
 import {
   argument,
@@ -47,15 +47,15 @@ import { Transaction } from './transaction.ts';
 import { type Step, UndoStack } from './undo-stack.ts';
 import { Inbox, updateFor, updateOf } from './update.ts';
 
-/** What functions of this package that are not methods see of a document. */
+/** Gives other modules of this package access to a document's private state. */
 export let partsOf: <S extends DocumentSchema>(document: Document<S>) => DocumentParts;
 
 export interface DocumentParts {
   readonly state: State;
   readonly commits: Commits;
-  /** Puts another copy in the place of all that is here. */
+  /** Replaces the document's history and state. */
   begin(copy: ReplicaState): void;
-  /** As `Document.change`. */
+  /** Runs a transaction, like `Document.change`. */
   change(act: (transaction: Transaction) => void, mergeUndo: boolean): Uint8Array;
 }
 
@@ -77,15 +77,15 @@ export class Document<S extends DocumentSchema> {
   #writer!: OperationWriter;
   readonly #field: Field;
   #steps!: UndoStack;
-  /** The first of our events that the others know we may still revert. */
+  /** The first local event that this replica has announced it may still revert. */
   #undoFloor = 0;
   readonly #listeners: Listeners<Parameters<DocumentListener>> = new Listeners();
   /**
-   * Commits made here that no update has held yet. A change that throws leaves some, without which
-   * others could not apply the next one.
+   * Local commits that no returned update has included yet. A change that throws leaves such
+   * commits, and other replicas need them to apply the next update.
    */
   #unsent: number[] = [];
-  /** What listeners are being told of. */
+  /** The event that listeners are currently receiving. */
   #currentEvent: ChangeEvent | undefined;
   #isChanging = false;
 
@@ -99,9 +99,8 @@ export class Document<S extends DocumentSchema> {
   }
 
   /**
-   * A document from {@link save}d bytes, with its whole history.
-   * @throws {CrdtError} `CRDT_MALFORMED` for damaged bytes, `CRDT_FORMAT` for those of a version
-   * that this one does not know.
+   * Loads a document and its history from the result of {@link save}.
+   * @throws {CrdtError} `CRDT_MALFORMED` for corrupt data, `CRDT_FORMAT` for an unsupported format.
    */
   static load<S extends DocumentSchema>(
     bytes: Uint8Array,
@@ -115,23 +114,20 @@ export class Document<S extends DocumentSchema> {
     return document;
   }
 
-  /** The document with its whole history, as bytes for {@link Document.load}. */
+  /** Serializes the document and its history for {@link Document.load}. */
   save(): Uint8Array {
     this.#checkIdle('save');
     return writeArchive(updateFor(this.#commits, new Map()));
   }
 
-  /**
-   * The document as plain JavaScript, not to be changed. Parts in which nothing has changed are the
-   * same objects as the last time.
-   */
+  /** The content as frozen plain data. Unchanged parts keep their object identity between reads. */
   get value(): ValueOf<S> {
     return readItem(this.#state, this.#state.root, this.#field) as ValueOf<S>;
   }
 
   /**
-   * Calls `edit` with a draft to change, all at once: one update, one event, one step of undo. If
-   * it throws, what it did is taken back. Returns the update to send to others.
+   * Runs `edit` on a draft as one transaction: one update, one change event and one undo step. If
+   * `edit` throws, its changes are rolled back. Returns the update to send to other replicas.
    */
   change(edit: (draft: DraftOf<S>) => unknown, options: ChangeOptions = {}): Uint8Array {
     argument('change: the callback', edit, callable);
@@ -151,32 +147,32 @@ export class Document<S extends DocumentSchema> {
   }
 
   /**
-   * Takes back the last change that was made through this copy, whatever others did since; theirs
-   * stay. Returns the update to send; empty when there is nothing to undo.
+   * Undoes this replica's last change and preserves the changes of others. Returns the update to
+   * send, which is empty if there is nothing to undo.
    */
   undo(): Uint8Array {
     return this.#revert('undo', () => this.#steps.undo());
   }
 
-  /** Does again what was last undone. */
+  /** Redoes the last undone change. Returns the update to send. */
   redo(): Uint8Array {
     return this.#revert('redo', () => this.#steps.redo());
   }
 
   /**
-   * From now on {@link undo} goes back no further than here, as after a template was filled in.
-   * @param edits or than so many {@link edits} of this copy
+   * Drops the undo history, for example after filling in a template.
+   * @param edits drop only the steps that start before this value of {@link edits}
    */
   clearUndo(edits: number = this.edits): void {
     this.#steps.clear(argument('clearUndo: the edits', edits, integer(0)));
   }
 
   /**
-   * Applies what others did, and keeps what comes too early until the rest arrives. Returns up to
-   * which event of each replica it told.
-   * @throws {CrdtError} `CRDT_MALFORMED` for bytes that are no update of a document; what came
-   * before the fault is applied. `CRDT_LIMIT` when too much waits for something else.
-   * `CRDT_REPLICA_TAKEN` when two copies use one replica id; all else is applied.
+   * Applies a remote update. Commits with missing dependencies are buffered until those arrive.
+   * Returns the version that the update covers.
+   * @throws {CrdtError} `CRDT_MALFORMED` for an invalid update, of which the valid prefix is
+   *   applied. `CRDT_LIMIT` if the buffer is full. `CRDT_REPLICA_TAKEN` if two writers use one
+   *   replica id; the rest of the update is applied.
    */
   apply(update: Uint8Array): VersionVector {
     argument('apply: the update', update, bytesKind);
@@ -185,9 +181,8 @@ export class Document<S extends DocumentSchema> {
   }
 
   /**
-   * This document under another id, after {@link apply} said that somebody else uses this one's.
-   * What was changed here since the two copies parted is changed again under the new id. Go on with
-   * what is returned, and leave this copy.
+   * Recovers from `CRDT_REPLICA_TAKEN`. Returns a new document in which the local changes since the
+   * divergence are replayed under the new id. Use it instead of this one.
    */
   withNewReplicaId(options: { readonly replica: number }): Document<S> {
     const { replica } = checkOptions('withNewReplicaId', options, { replica: required(replicaId) });
@@ -204,28 +199,28 @@ export class Document<S extends DocumentSchema> {
     return replacement;
   }
 
-  /** How many commits wait for something that has not arrived. */
+  /** The number of buffered commits whose dependencies have not arrived. */
   get pending(): number {
     return this.#inbox.pending;
   }
 
-  /** How many events this copy has made. */
+  /** The number of events that this replica has created. */
   get edits(): number {
     return this.#commits.graph.count(this.replica);
   }
 
   /**
-   * What is known here: of each replica how many events. With `after` it tells only of the replicas
-   * that made any but the first `after` events that became known here.
+   * Returns the version vector: the number of known events per replica. With `after`, lists only
+   * the replicas that have events beyond the first `after` known here.
    */
   version(after?: number): VersionVector {
     return this.#commits.graph.counts(after);
   }
 
   /**
-   * Everything that is known here and that `known` lacks, as one update; empty when there is
-   * nothing. With `maxBytes` it ends soon after that many bytes, and the next call gives the rest.
-   * Pass `after` when `known` surely holds the first `after` events known here: it saves a search.
+   * Returns one update with the events that `known` lacks, or an empty one. With `maxBytes`, the
+   * update ends soon after that size; call again with the advanced version for the rest. If `known`
+   * includes the first `after` events known here, pass `after` to skip them.
    */
   updateSince(known: VersionVector = new Map(), maxBytes?: number, after?: number): Uint8Array {
     argument('updateSince: the version', known, versionVector);
@@ -235,9 +230,8 @@ export class Document<S extends DocumentSchema> {
   }
 
   /**
-   * The document as it was for somebody who knew what `known` counts: what {@link known} returned,
-   * here or elsewhere. Cost: O(history up to there).
-   * @throws {RangeError} when not all of that is known here.
+   * Returns the value at an earlier {@link version} of any replica. Cost: O(history up to it).
+   * @throws {RangeError} if the version includes events that are unknown here.
    */
   at(known: VersionVector): ValueOf<S> {
     argument('at: the version', known, versionVector);
@@ -250,16 +244,16 @@ export class Document<S extends DocumentSchema> {
   }
 
   /**
-   * Forgets the changes, and all that was deleted, before what every copy has: what is still to
-   * come will follow on that. What is kept is what they led to. Here nothing changes, but what is
-   * saved and sent is smaller from now on, and so is the memory of who loads it. {@link at} reads
-   * no earlier version. Others need not forget the same. Returns how many events were forgotten.
+   * Replaces causally stable history, including deleted content, with a base snapshot. Returns the
+   * number of pruned events. The value is unchanged. Saved data and updates shrink, and so does
+   * memory after the next load. {@link at} can no longer read earlier versions. Replicas may prune
+   * independently.
    *
-   * `reports` holds, by its replica id, for each other copy that may still edit or has changes on
-   * their way, what it said last that it knew: its own {@link known}. Nobody's may be missing: what
-   * a copy that was left out does without what is forgotten is refused with `CRDT_FORGOTTEN`. What
-   * any of these copies can still undo is kept. Cost: O(n log n) for all that this copy has heard.
-   * @throws {TypeError} for a document that was made without `pruning`.
+   * `reports` maps the id of every other replica that may still edit, or has changes in flight, to
+   * its last reported {@link version}. Edits of an omitted replica that depend on pruned history
+   * fail with `CRDT_FORGOTTEN`. Changes that a listed replica can still undo are retained. Cost:
+   * O(n log n) in the known events.
+   * @throws {TypeError} if the document was created without `pruning`.
    */
   prune(reports: ReadonlyMap<number, VersionVector>): number {
     const { pruning } = this.#options;
@@ -270,8 +264,8 @@ export class Document<S extends DocumentSchema> {
   }
 
   /**
-   * A name for an item of a list, as `value` shows it: the same in all copies, for as long as it
-   * lives. React takes it as `key`.
+   * Returns a key for a list item from `value`. It is the same on all replicas for the item's
+   * lifetime, so it suits React's `key`.
    */
   keyOf(item: object): string {
     const found = this.#state.shownAs(item);
@@ -282,20 +276,14 @@ export class Document<S extends DocumentSchema> {
     return `${graph.replicaOf(found.id)}.${graph.sequenceOf(found.id)}`;
   }
 
-  /**
-   * What React needs to show this document, and again when it has changed:
-   * `useSyncExternalStore(...document.store)` returns {@link value}.
-   */
+  /** The arguments for React: `useSyncExternalStore(...document.store)` returns {@link value}. */
   readonly store: Store<ValueOf<S>> = [
     (tell) => this.onChange(() => tell()),
     () => this.value,
     () => this.value,
   ];
 
-  /**
-   * Calls `listener` after each change, made here or elsewhere, until the returned function is
-   * called.
-   */
+  /** Calls `listener` after each local or remote change. Returns an unsubscribe function. */
   onChange(listener: DocumentListener): () => void {
     return this.#listeners.add(listener);
   }
@@ -345,7 +333,8 @@ export class Document<S extends DocumentSchema> {
           act(transaction);
           count = this.edits - first;
           const kept = this.#steps.first ?? first;
-          // Tells those who forget from where on this copy may still take something back.
+          // Announce the first event that this replica may still undo, so that others do not prune
+          // it.
           if (this.#options.pruning && count > 0 && kept > this.#undoFloor) {
             transaction.write(this.#state.root, '', (this.#undoFloor = kept));
           }
@@ -367,7 +356,7 @@ export class Document<S extends DocumentSchema> {
     );
   }
 
-  /** Changes the document here. Returns the update to send. */
+  /** Runs a local edit and returns the update to send. */
   #edit(who: string, edit: () => void): Uint8Array {
     const before = this.#unsent.length;
     let told: number[] = [];
@@ -377,14 +366,14 @@ export class Document<S extends DocumentSchema> {
         if (this.#unsent.length > before) told = this.#unsent.splice(0);
       });
     } catch (error) {
-      // A listener threw: nobody gets this update, so the next one holds it.
+      // A listener threw, so the caller never gets this update. Include it in the next one.
       this.#unsent.unshift(...told);
       throw error;
     }
     return updateOf(...told.map((index) => this.#commits.bytesOf(index)));
   }
 
-  /** Makes one commit, if `act` changes anything; also when it throws. */
+  /** Runs `act` and records its operations, if any, as one commit, even if it throws. */
   #transact(act: (transaction: Transaction) => void): void {
     const commits = this.#commits;
     const transaction = new Transaction(this.#state, commits, this.replica, this.#writer);
@@ -398,7 +387,7 @@ export class Document<S extends DocumentSchema> {
     }
   }
 
-  /** Changes the document, and tells of it, also when `act` throws. */
+  /** Runs a mutation and notifies the listeners, even if `act` throws. */
   #act<Result>(who: string, origin: 'local' | 'remote', act: () => Result): Result {
     this.#checkIdle(who);
     this.#currentEvent?.settle();
@@ -413,7 +402,7 @@ export class Document<S extends DocumentSchema> {
       this.#isChanging = false;
       this.#state.touched = undefined;
       const now = this.#commits.graph;
-      // All of it is new to a copy that has caught up with those who forget.
+      // A base snapshot replaced the state, so report the root as changed.
       if (now !== graph) touched = [{ item: this.#state.root, key: '' }];
       if ((now !== graph || now.length > start) && this.#listeners.all.size > 0) {
         const before = this.#currentEvent;
@@ -432,10 +421,12 @@ export class Document<S extends DocumentSchema> {
   }
 }
 
-/** What is awaited would come when the transaction is over. */
+/**
+ * Rejects an async callback, whose code after `await` would run after the transaction has ended.
+ */
 function assertSynchronous(result: unknown): void {
   if (typeof (result as { then?: unknown } | undefined)?.then !== 'function') return;
-  // It may fail as well when it goes on. Whoever called is told of the first mistake.
+  // The promise may reject later. Mark it handled, because the caller gets the error below.
   Promise.resolve(result).catch(() => {});
   throw new TypeError('change: the callback must not await');
 }

@@ -1,19 +1,18 @@
 /**
- * The order of all that stands in the lists and texts of a document: places of items, and
- * characters.
+ * Orders the elements of a document's lists and texts (item placements and characters) by Fugue.
  *
- * Each element was put before or behind another one, its parent, so the elements beside the head of
- * a list or text are a tree. The order is that of the tree from left to right; elements on one side
- * of one parent are ordered by name. So it depends on the tree alone, and not on the order in which
- * a copy heard of it, whoever made it up. A copy puts an element behind its left neighbour, or
- * before its right one where that is a descendant of the left one: then what two people type or
- * insert at one place, in either direction, is not mixed.
+ * Each element is the left or right child of another, so each list or text is a tree under a head
+ * sentinel. The order is the in-order traversal, with siblings on one side sorted by id. It depends
+ * only on the tree, never on arrival order, even for a maliciously built tree. A new element
+ * becomes the right child of its left neighbour, or the left child of its right neighbour if that
+ * is a descendant of the left one. Concurrent runs of insertions therefore do not interleave,
+ * whether typed forward or backward.
  *
- * All lists and texts share one tree of spans (../text/span-tree.ts), each behind a head of its
- * own. A run of characters is one span.
+ * All lists and texts share one span tree (../text/span-tree.ts), each after its own head. A run of
+ * characters is one span.
  *
- * Cost: O(log n) to find and to change. To insert beside others that were inserted at the same
- * place by people who did not know of each other takes a step for each span of theirs.
+ * Cost: O(log n) per lookup or change, plus one step per span that was inserted concurrently at the
+ * same position.
  * Source: M. Weidner and M. Kleppmann, "The Art of the Fugue", 2023.
  */
 import type { EventGraph, EventRange } from '../text/event-graph.ts';
@@ -21,23 +20,23 @@ import { BEFORE, NO_ID, type SpanCursor, SpanTree } from '../text/span-tree.ts';
 
 export class Elements {
   readonly #graph: EventGraph;
-  /** What was there before everything are the heads, as many as there can ever be. */
+  /** The tree's initial placeholder span supplies the head sentinels, up to the maximum number. */
   readonly #tree: SpanTree = new SpanTree(0, BEFORE - 1);
   #heads = 0;
-  /** What has something before it as a child. */
+  /** The elements that have a left child. */
   readonly #leftParents: Set<number> = new Set();
 
   constructor(graph: EventGraph) {
     this.#graph = graph;
   }
 
-  /** The head of a new list or text. It is no element, and stands before all of them. */
+  /** Allocates the head sentinel of a new list or text. It precedes the elements and is not one. */
   begin(): number {
     this.#heads += 1;
     return BEFORE + this.#heads - 1;
   }
 
-  /** Inserts `count` elements, the first called `event`, each behind the one before it. */
+  /** Inserts a run of `count` elements with consecutive numbers, starting at `event`. */
   insert(event: number, count: number, parent: number, isBefore: boolean): void {
     const tree = this.#tree;
     tree.seekId(parent);
@@ -53,8 +52,8 @@ export class Elements {
   }
 
   /**
-   * Puts elements directly behind `before`, and on the right side of `left`: for what is left of
-   * lists whose history was forgotten.
+   * Inserts a run directly after `before`, in the right subtree of `left`. Used to restore lists
+   * from a base snapshot.
    */
   arrange(event: number, count: number, before: number, left: number): void {
     this.#tree.seekId(before);
@@ -62,7 +61,7 @@ export class Elements {
     this.#tree.insert(event, count, left, NO_ID);
   }
 
-  /** Where a copy that knows all this inserts, so that it stands at `index` behind `head`. */
+  /** Returns the parent and side for a local insertion at visible `index` after `head`. */
   parentAt(head: number, index: number): { readonly parent: number; readonly isBefore: boolean } {
     const left = index === 0 ? head : this.at(head, index - 1);
     const tree = this.#tree;
@@ -74,7 +73,7 @@ export class Elements {
     return { parent: tree.idHere(), isBefore: true };
   }
 
-  /** The element that is seen at `index` behind `head`. */
+  /** Returns the visible element at `index` after `head`. */
   at(head: number, index: number): number {
     const tree = this.#tree;
     tree.seekId(head);
@@ -82,7 +81,7 @@ export class Elements {
     return tree.idHere();
   }
 
-  /** The runs of `count` elements that are seen from `index` on. */
+  /** Returns the `count` visible elements from `index` on, as ranges. */
   rangesAt(head: number, index: number, count: number): EventRange[] {
     const tree = this.#tree;
     const ranges: EventRange[] = [];
@@ -98,7 +97,7 @@ export class Elements {
     return ranges;
   }
 
-  /** How many elements are seen between `head` and `element`. */
+  /** Counts the visible elements between `head` and `element`. */
   indexOf(head: number, element: number): number {
     const tree = this.#tree;
     tree.seekId(head);
@@ -107,7 +106,9 @@ export class Elements {
     return tree.newestBefore() - start;
   }
 
-  /** The element directly behind another or a head, seen or not; negative when there is none. */
+  /**
+   * Returns the next element, visible or not, after an element or head. Negative if there is none.
+   */
   after(element: number): number {
     const tree = this.#tree;
     tree.seekId(element);
@@ -115,15 +116,15 @@ export class Elements {
     return tree.nextSpan() && tree.idHere() < BEFORE ? tree.idHere() : NO_ID;
   }
 
-  /** How many elements are seen between `head` and what is directly behind `element`. */
+  /** Counts the visible elements after `head`, up to and including `element`. */
   endOf(head: number, element: number): number {
     const index = this.indexOf(head, element);
     return this.#tree.visibleHere ? index + 1 : index;
   }
 
   /**
-   * Adds `by` to the number of edits that hide `count` elements from `element` on. Returns how many
-   * more are seen then.
+   * Adds `by` to the deletion count of `count` elements from `element` on. Returns the change in
+   * the number of visible elements.
    */
   hide(element: number, count: number, by: number): number {
     const tree = this.#tree;
@@ -140,7 +141,7 @@ export class Elements {
     return more;
   }
 
-  /** Calls `visit` with each run of elements behind `head` that are seen. */
+  /** Calls `visit` with each run of visible elements after `head`. */
   each(head: number, visit: (element: number, count: number) => void): void {
     const tree = this.#tree;
     tree.seekId(head);
@@ -150,11 +151,11 @@ export class Elements {
     }
   }
 
-  /** Of the element that was sought last. Leaves a seat behind it. */
+  /** The tree's cursor must be at `parent`, and is left directly after it. */
   #hasRightChild(parent: number): boolean {
     const tree = this.#tree;
     const behind = tree.cursor(tree.offset + 1);
-    // In a span each is the child of the one before it, but for the heads.
+    // Within a span each element is the right child of the previous one, except for head sentinels.
     if (behind.offset < tree.lengthHere) {
       tree.seek(behind);
       return parent < BEFORE;
@@ -164,15 +165,15 @@ export class Elements {
     return has;
   }
 
-  /** The parent of the leftmost ancestor of the element here, on whose right side it stands. */
+  /** Returns the left origin of the current element: the nearest ancestor that precedes it. */
   #leftHere(): number {
     return this.#tree.offset > 0 ? this.#tree.idHere(-1) : this.#tree.leftHere;
   }
 
   /**
-   * The seat for `event` between `left` and `right`, where others are. Those that stand before
-   * `right` are its siblings; all else with the same left neighbour belongs to the next element
-   * that stands between them, or to `right`.
+   * Finds the position of `event` among concurrent insertions between `left` and `right`. Left
+   * children of `right` are its siblings. Any other element with the same left origin belongs to
+   * the subtree of the next element in between, or to that of `right`.
    */
   #insertionPoint(event: number, left: number, right: number): SpanCursor {
     const tree = this.#tree;
@@ -180,7 +181,7 @@ export class Elements {
     let seat = tree.cursor(tree.offset + 1);
     let isHere = true;
     if (seat.offset < tree.lengthHere) {
-      // What follows has to begin a span, to be looked at.
+      // Split the span, because the scan below inspects only the first element of each span.
       tree.offset += 1;
       tree.isolate(tree.lengthHere);
       seat = tree.cursor(0);

@@ -1,4 +1,4 @@
-/** An item of a document, wherever it goes, for editors of what is in it. */
+/** A handle for editors that tracks one item across moves and snapshot replacement. */
 import type { Item } from './contents.ts';
 import { type Document, type DocumentParts, partsOf } from './document.ts';
 import { type Path, pathOf } from './document-change.ts';
@@ -7,8 +7,10 @@ import type { DocumentSchema } from './options.ts';
 
 export class ItemBinding {
   readonly #document: Document<DocumentSchema>;
-  /** Where the item was found last: another one after the document has caught up with others who
-   * forget, and is made of new parts. */
+  /**
+   * The state in which the item was last resolved. Receiving a base snapshot replaces the
+   * document's state, and the item must then be looked up again.
+   */
   #parts: DocumentParts;
   #item: Item | undefined;
 
@@ -18,7 +20,7 @@ export class ItemBinding {
     this.#item = item;
   }
 
-  /** The item; undefined when it was removed, and what was removed forgotten. */
+  /** The item, or undefined if it was removed and then pruned. */
   get item(): Item | undefined {
     const { state, commits } = this.#parts;
     const now = partsOf(this.#document);
@@ -34,7 +36,7 @@ export class ItemBinding {
     return this.#item;
   }
 
-  /** Where it is to be seen now; undefined when it is not. */
+  /** The item's current path, or undefined if it is not visible. */
   get path(): Path | undefined {
     const { item } = this;
     return item && pathOf(this.#parts.state, item);

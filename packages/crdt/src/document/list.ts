@@ -1,4 +1,4 @@
-/** Lists, whose items can be moved while others change or move them. */
+/** The list field, whose items can be moved concurrently with edits and other moves. */
 import { argument, integer, type Validator, validator } from '@ds/internal';
 import type { Container, Item, Placement } from './contents.ts';
 import { reuseIfEqual } from './registers.ts';
@@ -16,33 +16,33 @@ import type { State } from './state.ts';
 import { strict } from './strict-draft.ts';
 import type { Transaction } from './transaction.ts';
 
-/** An item: by its index now, or as `value` showed it at any time, if it is an object. */
+/** Selects an item by its current index, or by an object that `value` returned at any time. */
 export type Which<Value> = number | (Value extends object ? Value : never);
 
-/** What `change` hands out for a list. */
+/** The draft of a list inside `change`. */
 export interface ListDraft<Value, Draft, Given> extends Iterable<Draft> {
   readonly length: number;
-  /** The item, to be read and changed. */
+  /** Returns the draft of an item. */
   at(which: Which<Value>): Draft;
-  /** Where an item is; -1 when somebody has removed it. */
+  /** Returns the index of an item, or -1 if it is no longer in this list. */
   indexOf(which: Which<Value>): number;
   push(...items: readonly Given[]): void;
   /** Inserts items before the one at `index`. */
   insert(index: number, ...items: readonly Given[]): void;
-  /** Sets an item, or those of its fields that are given. */
+  /** Assigns an item. For an object, only the given fields are assigned. */
   set(which: Which<Value>, item: Given): void;
   delete(which: Which<Value>, count?: number): void;
   /**
-   * Moves an item, so that it then stands at `index`. It may be one of another list whose `list()`
-   * was given the same object: it leaves that list.
+   * Moves an item so that it ends up at `index`. The item may come from another list whose `list()`
+   * was given the same schema object.
    */
   move(which: Which<Value>, index: number): void;
 }
 
 /**
- * A list. Items that two people insert at one place both stay. An item that two people move ends in
- * one of the two places. One that somebody removes is gone, even if others change or move it at the
- * same time; when the removal is taken back, it comes back with what they did.
+ * A list. Concurrent insertions at one position are all kept. Of concurrent moves of one item, one
+ * wins. A removal wins over concurrent edits and moves; undoing it restores the item with those
+ * edits.
  */
 export function list<S extends Schema>(
   items: S,
@@ -59,7 +59,7 @@ export function list<S extends Schema>(
   };
 }
 
-/** Of each object that says what items are: lists that share it can exchange items. */
+/** Caches the field of each item schema. Lists that share a field can move items between them. */
 const bound: WeakMap<object, Field> = new WeakMap();
 
 function bindItem(items: Schema, depth: number): Field {
@@ -71,7 +71,7 @@ function bindItem(items: Schema, depth: number): Field {
 
 const anArray: Validator<readonly unknown[]> = /* @__PURE__ */ validator('an array', Array.isArray);
 
-/** The plain value of an item; the one before where nothing in it has changed. */
+/** Returns the plain value of an item, reusing the cached one if it is unchanged. */
 export function readItem(state: State, item: Item, field: Field): unknown {
   if (!item.isFresh) {
     item.value = field.read(state, item, item.value);
@@ -84,7 +84,7 @@ export function readItem(state: State, item: Item, field: Field): unknown {
 
 export class ListField implements Field {
   readonly key: string;
-  /** How its items are read; asked for late, since those of a tree hold the same. */
+  /** Returns the field type of the items. Lazy, because a tree's item type contains this list. */
   readonly items: () => Field;
 
   constructor(key: string, items: () => Field) {
@@ -109,7 +109,7 @@ export class ListField implements Field {
     return strict(new Draft(transaction, item, this));
   }
 
-  /** Takes items as an array: there may be more than a call takes as arguments. */
+  /** Takes the items as an array, because a spread could exceed the argument limit. */
   insert(transaction: Transaction, item: Item, start: number, values: readonly unknown[]): void {
     values.forEach((value, nth) => {
       this.items().assign(transaction, transaction.insert(item, this.key, start + nth), value);
@@ -117,8 +117,8 @@ export class ListField implements Field {
   }
 
   /**
-   * Apps hand over whole arrays, as after a drag. Were each item made anew, two who do so at once
-   * would double the list.
+   * Diffs an assigned array against the list, as after drag and drop. Recreating every item instead
+   * would duplicate the list when two replicas assign concurrently.
    */
   assign(transaction: Transaction, item: Item, value: unknown): void {
     const values = argument(this.key.slice(1) || 'an item', value, anArray);
@@ -126,7 +126,7 @@ export class ListField implements Field {
     const shown = this.read(state, item, undefined) as readonly unknown[];
     const list = state.container(item, this.key) as Container;
     const there = list?.order ?? [];
-    // An object stands for the item that was shown as it, anything else for one that is the same.
+    // Match an object to the item that it was read from, and a primitive to an equal item.
     const nameOf = (each: unknown): unknown => state.shownAs(each as object) ?? each;
     const named = new Map<unknown, Item[]>();
     there.forEach((each, index) => {
@@ -139,7 +139,7 @@ export class ListField implements Field {
     const kept = new Set(wanted);
     there.forEach((each, index) => {
       if (kept.has(each)) return;
-      // `todos.map(...)` makes new objects of old ones, at the same places.
+      // Treat a new object at the same index as an edit, as produced by `todos.map(...)`.
       const isChanged = there.length === values.length && wanted[index] === undefined;
       if (isChanged && isWhole(values[index], shown[index])) {
         this.items().assign(transaction, (wanted[index] = each), values[index]);
@@ -153,7 +153,7 @@ export class ListField implements Field {
       }
       const other = state.itemAt(list, index);
       if (other === each) return;
-      // Of two ways to put it in its place the one that moves what was dragged.
+      // Either of two moves gives this order. Choose the one that moves the dragged item.
       if (state.itemAt(list, index + 1) !== each) {
         draft.move(state.elements.indexOf(list.head, (each.place as Placement).event), index);
       } else draft.move(index, Math.min(wanted.indexOf(other), draft.length - 1));
@@ -161,7 +161,7 @@ export class ListField implements Field {
   }
 }
 
-/** Whether `given` says all that was shown: what it leaves out would stay. */
+/** Whether `given` has every field of `shown`. An omitted field would keep its old value. */
 function isWhole(given: unknown, shown: unknown): boolean {
   return !isRecord(shown) || Object.keys(shown as object).every((name) => name in Object(given));
 }
@@ -190,7 +190,7 @@ class Draft implements ListDraft<object, unknown, unknown> {
     return this.#placeOf(this.#known('indexOf', which));
   }
 
-  /** Where an item is; -1 when it is not in this list. */
+  /** Returns the index of an item, or -1 if it is not in this list. */
   #placeOf(item: Item): number {
     const list = this.#list;
     if (list === undefined || item.place?.list !== list) return -1;
@@ -230,7 +230,7 @@ class Draft implements ListDraft<object, unknown, unknown> {
     for (let each: Item | undefined = this.#item; each; each = each.container?.item) {
       if (each === moved) throw new RangeError('move: an item cannot be in itself');
     }
-    // The item still stands at its old place when it is put at the new one.
+    // The item still occupies its old position, which shifts a later target by one.
     const behind = from >= 0 && from < index ? 1 : 0;
     this.#transaction.move(moved, this.#item, this.#field.key, index + behind);
   }
@@ -258,7 +258,7 @@ class Draft implements ListDraft<object, unknown, unknown> {
     return this.#itemAt(this.#indexOf(who, which));
   }
 
-  /** The item, which may be elsewhere by now, or have been removed. */
+  /** Resolves `which` to an item, which may since have been moved to another list or removed. */
   #known(who: string, which: Which<object>): Item {
     this.#transaction.check();
     if (typeof which === 'number') return this.#find(who, which);

@@ -1,12 +1,13 @@
 /**
- * What a document still needs when nobody can take back, or be unaware of, any of its events: what
- * is to be seen, and the names that later edits may speak of.
+ * Determines the live set that pruning must retain: the visible content, and the ids that later
+ * edits may reference.
  *
- * Of a field that is the last value of each kind, the highest number, the sum of what was added,
- * and the values that stand side by side. Of a list or text it is what is seen, and the element
- * directly behind each of these: whoever inserts between two elements names one of the two that
- * stand there, seen or not. Of a map it is also each key that was ever removed, since what comes
- * under it next has to be the same for all who put it there.
+ * - Register: the last value of each type, the highest number, the sum of the additions, and the
+ *   concurrent values.
+ * - List or text: the visible elements and the direct successor of each, even if deleted, because
+ *   an insertion references one of its two neighbours.
+ * - Map: the entries and every key ever removed, so that concurrent re-insertions of a key still
+ *   merge into one entry.
  */
 import type { ElementRun } from './base-snapshot.ts';
 import type { Mark, Write } from './contents.ts';
@@ -16,16 +17,16 @@ import { ADD, KEEP, NONE, WRITE } from './operation.ts';
 import { concurrentWrites } from './registers.ts';
 import type { State } from './state.ts';
 
-/** A write that stays, perhaps with what others have added before it. */
+/** A retained write. An addition may include the sum of the additions before it. */
 export interface KeptWrite {
   readonly kind: number;
   readonly value: Write['value'];
 }
 
-/** The writes of a field that stay, by their events. */
+/** Returns the retained writes of a field, by event. */
 export function keptWrites(written: OneOrMany<Write> | undefined): ReadonlyMap<number, KeptWrite> {
   const kept = new Map<number, KeptWrite>();
-  // Most fields were written once.
+  // Fast path: most fields are written once.
   if (written !== undefined && !Array.isArray(written)) {
     const { event, value, isActive, isAddition, replaced } = written;
     const kind = isAddition ? ADD : replaced ? KEEP : WRITE;
@@ -48,17 +49,17 @@ export function keptWrites(written: OneOrMany<Write> | undefined): ReadonlyMap<n
   return kept;
 }
 
-/** Values of one kind can stand in one field: a schema that has changed finds its own again. */
+/** Classifies a value by type. One value per type is retained, for replicas with other schemas. */
 function kindOf({ value }: Write): string {
   return Array.isArray(value) ? 'array' : value === null ? 'null' : typeof value;
 }
 
-/** What stays of all that became of one key of a map, or of one element of a set. */
+/** The retained state of one map key or set element. */
 export interface KeptEntry {
   readonly isThere: boolean;
-  /** The event that made what is there, or what is there again when somebody enters the key. */
+  /** The event that created the current entry, or the entry that a re-insertion would revive. */
   readonly made: number;
-  /** The last removal before that; of a set it says nothing to anybody. */
+  /** The last removal before that event. Unused for sets. */
   readonly removal: number;
 }
 
@@ -67,12 +68,12 @@ export function keptEntry(key: string, entries: OneOrMany<Entry> | undefined): K
   const isThere = newest?.exists ?? false;
   if (!key.startsWith('m')) return { isThere, made: newest?.event ?? NONE, removal: NONE };
   const removal = isThere ? (newest?.after ?? NONE) : (newest?.event ?? NONE);
-  // Whoever made it may have taken that back; it has what others did in it since.
+  // The creator may have undone the entry, which still holds the edits that others made to it.
   const made = all(entries).find(({ item, after }) => item && after === removal)?.item?.name;
   return { isThere, made: made ?? NONE, removal };
 }
 
-/** What of a list or text stays, in order. */
+/** Returns the retained elements of a list or text, in order. */
 export function* keptPieces(
   { elements }: State,
   { head }: Container,
@@ -94,7 +95,7 @@ export function* keptPieces(
   return pieces;
 }
 
-/** Tells which items are to be seen, or may be again; O(1) for each, however deep it lies. */
+/** Decides whether an item is visible or can become so. Amortized O(1) at any depth. */
 export class LiveSet {
   readonly #known: Map<Item, boolean>;
 
@@ -118,19 +119,19 @@ export class LiveSet {
   }
 }
 
-/** What an item is in; undefined when it is not to be seen, and never will be. */
+/** Returns the parent of an item, or undefined if the item can never become visible again. */
 function parentOf({ place, places, container: home, key, name }: Item): Item | undefined {
   if (places !== undefined || home === undefined) return place?.list.item;
   return keptEntry(home.key, home.entries.get(key as string)).made === name ? home.item : undefined;
 }
 
-/** A mark between two gaps that stay. */
+/** A retained mark, with its boundaries moved to retained elements. */
 export type KeptMark = Pick<Mark, 'name' | 'value' | 'from' | 'to'>;
 
 /**
- * The marks of a text that something seen has, or something typed later could have, by their
- * events. Between the elements that are seen are gaps, in which text may still be typed: the nth
- * gap has number 2 n, the nth element 2 n + 1.
+ * Returns the marks that cover a visible character or could cover a future one, by event. Positions
+ * count both the visible elements and the gaps between them, where text can still be typed: gap n
+ * is 2n, and element n is 2n + 1.
  */
 export function keptMarks(state: State, text: Container): ReadonlyMap<number, KeptMark> {
   const placeOf = ({ element, isBefore }: Mark['from'], none: number): number => {
@@ -149,7 +150,7 @@ export function keptMarks(state: State, text: Container): ReadonlyMap<number, Ke
     (a, b) => a - b,
   );
   const places = new Map(borders.map((border, index) => [border, index]));
-  // Of each name, the first part from each border on that has no later mark.
+  // For each mark name, a union-find that gives the next interval not covered by a later mark.
   const free = new Map<string, number[]>();
   const shown = marks.reverse().filter(({ mark: { name }, start, end }) => {
     const next = free.get(name) ?? borders.map((_, index) => index);
@@ -173,7 +174,7 @@ export function keptMarks(state: State, text: Container): ReadonlyMap<number, Ke
   const begun = new Set<string>();
   for (const { mark, start, end } of shown.reverse()) {
     const { name, value, event } = mark;
-    // There is nothing that it would take away.
+    // Drop a removal that has no earlier mark to remove.
     if (value === null && !begun.has(name)) continue;
     begun.add(name);
     kept.set(event, { name, value, from: gapAt(start), to: gapAt(end) });

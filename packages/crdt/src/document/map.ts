@@ -1,4 +1,4 @@
-/** Maps whose keys come and go, and sets. */
+/** The map and set fields. */
 import { argument, type Validator, validator } from '@ds/internal';
 import { compareKeys, type Key } from '../keys.ts';
 import { isWellFormed } from '../plain.ts';
@@ -19,23 +19,23 @@ import type { State } from './state.ts';
 import { strict } from './strict-draft.ts';
 import type { Transaction } from './transaction.ts';
 
-/** What `change` hands out for a map. */
+/** The draft of a map inside `change`. */
 export interface MapDraft<Draft, Given> {
   readonly size: number;
   keys(): readonly string[];
   has(key: string): boolean;
-  /** The entry, to be read and changed; undefined when there is none. */
+  /** Returns the draft of an entry, or undefined if the key is absent. */
   get(key: string): Draft | undefined;
-  /** The entry, which is made when there is none. Two people who make one at once make the same. */
+  /** Returns the draft of an entry, creating it if absent. Concurrent creations yield one entry. */
   getOrInsert(key: string, given?: Given): Draft;
-  /** Sets an entry, or those of its fields that are given. It is made when there is none. */
+  /** Assigns an entry, creating it if absent. For an object, only the given fields are assigned. */
   set(key: string, given: Given): void;
   delete(key: string): void;
 }
 
 /**
- * A map from strings, as many as there are. Entries that two people make under one key at once are
- * one entry. Of setting and deleting a key at once, one wins.
+ * A map with string keys. Entries created concurrently under one key merge into one. Of a
+ * concurrent set and delete, the later in the total order wins.
  */
 export function map<S extends Schema>(
   entries: S,
@@ -58,13 +58,13 @@ const keyKind: Validator<string> = /* @__PURE__ */ validator(
   (value) => typeof value === 'string' && value !== '__proto__' && isWellFormed(value),
 );
 
-/** The entry that counts for `key`, if it is there. */
+/** Returns the winning entry for `key`, or undefined if the key is absent. */
 function entryOf(container: Container | undefined, key: Key): Entry | undefined {
   const entry = latest(container?.entries.get(key));
   return entry?.exists ? entry : undefined;
 }
 
-/** Keys in one order everywhere, of those that are there and `accepts` takes. */
+/** Returns the present keys that `accepts` allows, sorted identically on all replicas. */
 function keysOf<K extends Key>(container: Container | undefined, { accepts }: Validator<K>): K[] {
   const keys = [...(container?.entries.keys() ?? [])] as K[];
   return keys.filter((key) => accepts(key) && entryOf(container, key)).sort(compareKeys);
@@ -164,7 +164,7 @@ class Draft implements MapDraft<unknown, unknown> {
   }
 }
 
-/** What `change` hands out for a set. */
+/** The draft of a set inside `change`. */
 export interface SetDraft<T extends Key> {
   readonly size: number;
   has(element: T): boolean;
@@ -173,8 +173,8 @@ export interface SetDraft<T extends Key> {
 }
 
 /**
- * A set of strings, numbers, true, false or null, shown as a sorted array. Of adding and deleting
- * an element at once, one wins.
+ * A set of strings, numbers, booleans or null, read as a sorted array. Of a concurrent add and
+ * delete of one element, the later in the total order wins.
  */
 export function set<T extends Key = string>(): Type<readonly T[], SetDraft<T>, readonly T[]> {
   return { bind: (name) => new SetField(`s${name}`) };

@@ -1,21 +1,20 @@
 /**
- * Which of the places that items were given count: of each item the last one in force, but for
- * moves that have given way.
+ * Resolves concurrent moves. An item's position is its last active placement that is not skipped.
  *
- * Two people may move A into B and B into A at once. In the order of all events the later move
- * would then put its item inside of itself: it gives way, and the item stays where it was. What is
- * moved later changes nothing about that. So the result is always what it would be had people moved
- * their items one after the other, in whatever order a copy heard of it.
+ * Two replicas may concurrently move A into B and B into A. The move that is later in the total
+ * order would create a cycle, so it is skipped and its item stays in place. Later moves do not
+ * affect that decision. The result equals a sequential execution in the total order, regardless of
+ * arrival order.
  *
- * Cost: of a move that is the last in the order, a step for each item around its new place; of one
- * that comes late, the same for each later move of an item that has something in it.
- * Source: M. Kleppmann and others, "A highly-available move operation for replicated trees", 2021.
+ * Cost: for the last move in the order, one step per ancestor of its destination. A move that
+ * arrives late repeats this for each later move of an item with children.
+ * Source: M. Kleppmann et al., "A highly-available move operation for replicated trees", 2021.
  */
 import { all, type Item, type Placement, type Revertible } from './contents.ts';
 
 export class MoveResolver {
   readonly #isBefore: (a: Revertible, b: Revertible) => boolean;
-  /** The moves into other items, in order: only these can put an item inside of itself. */
+  /** The moves into other items, in the total order. Only these can create a cycle. */
   readonly #moves: Placement[] = [];
 
   constructor(isBefore: (a: Revertible, b: Revertible) => boolean) {
@@ -23,8 +22,8 @@ export class MoveResolver {
   }
 
   /**
-   * An item was moved to `place`, or that was taken back or done again. Returns all items whose
-   * seat may have changed.
+   * Re-evaluates the moves after `place` was added, reverted or restored. Returns the items whose
+   * winning placement may have changed.
    */
   settle(place: Placement): Iterable<Item> {
     const moves = this.#moves;
@@ -41,7 +40,9 @@ export class MoveResolver {
     return changed;
   }
 
-  /** Whether a move puts its item into itself, or into something that was in it by then. */
+  /**
+   * Whether a move puts its item into itself or a descendant, as of the move's place in the order.
+   */
   #createsCycle(move: Placement): boolean {
     let around: Item | undefined = move.item.isParent ? move.list.item : undefined;
     while (around !== undefined && around !== move.item) {
@@ -50,7 +51,7 @@ export class MoveResolver {
     return around !== undefined;
   }
 
-  /** The place of an item that counts, or did before `move`. */
+  /** Returns an item's winning placement, considering only those before `move` if it is given. */
   #winner({ id, places }: Item, move?: Placement): Placement | undefined {
     const moved = all(places).findLast(
       (each) =>
@@ -59,7 +60,7 @@ export class MoveResolver {
         each.event !== id &&
         (!move || this.#isBefore(each, move)),
     );
-    // Where it was made comes first, whatever its author has made up about the order.
+    // The creating placement always ranks first, even if a malicious author ordered it otherwise.
     return moved ?? all(places).find(({ event }) => event === id);
   }
 }

@@ -1,8 +1,8 @@
 /**
- * What one event of a document does, and how that is written (docs/format.md draws it).
+ * The operations of a document and their encoding (docs/format.md).
  *
- * Invariant: whether an operation can be read depends on its bytes alone, and what it does on the
- * events that it names. So what one copy accepts every copy accepts, and does the same with it.
+ * Invariant: an operation's validity depends only on its bytes, and its effect only on the events
+ * that it references. All replicas therefore accept the same operations, with the same effect.
  */
 import { type ByteReader, ByteWriter } from '../bytes.ts';
 import { malformed } from '../errors.ts';
@@ -11,51 +11,51 @@ import { frozen, type Plain, readPlain, writeValue } from '../plain.ts';
 import type { EventGraph, EventRange } from '../text/event-graph.ts';
 import { type EventId, MAX_EVENTS, MAX_REPLICA, readText, writeText } from '../text/update.ts';
 
-/** A field gets a value. */
+/** Assigns a value to a field. */
 export const WRITE = 0;
-/** A number is added to a field. */
+/** Adds a number to a counter. */
 export const ADD = 1;
-/** A field gets one more value, in place of some of those it has. */
+/** Writes a value to a multi-value register, superseding the listed writes. */
 export const KEEP = 2;
-/** A map gets an entry, or a set an element. */
+/** Inserts a map entry or set element. */
 export const ENTER = 3;
-/** A map loses an entry, or a set an element. */
+/** Removes a map entry or set element. */
 export const LEAVE = 4;
-/** A list gets a new item. */
+/** Inserts a list item. */
 export const INSERT = 5;
-/** An item gets another place. */
+/** Moves an item. */
 export const MOVE = 6;
-/** A text gets characters, an event for each. */
+/** Inserts characters into a text, one event each. */
 export const TYPE = 7;
-/** An item is removed from its list. */
+/** Removes a list item. */
 export const REMOVE = 8;
-/** Characters are removed. */
+/** Deletes characters. */
 export const ERASE = 9;
-/** Its author takes back some of their earlier events, or puts them in force again. */
+/** Reverts some of the author's earlier events, or restores them if they are reverted. */
 export const REVERT = 10;
-/** A mark is put on part of a text: its name, its value, and whether it ends before `target`. */
+/** Marks a text range. The value is [name, value, whether the range ends before `target`]. */
 export const MARK = 11;
 
-/** As an item: the document itself. As a parent: the head of a list or text. */
+/** As an item, the document root. As a parent, the head of a list or text. */
 export const NONE = -1;
 
 export interface Operation {
   readonly kind: number;
-  /** The first event that it is; all but {@link TYPE} are one. */
+  /** The operation's first event. Only {@link TYPE} spans more than one. */
   readonly event: number;
-  /** Whose field `key` it concerns: the event that made the item; {@link NONE} is the document. */
+  /** The item that owns the field `key`, given by its creating event. {@link NONE} is the root. */
   readonly item: number;
-  /** Empty for a field that it cannot concern; then it does nothing. */
+  /** The field key. Empty if the field's type does not fit the operation, which is then a no-op. */
   readonly key: string;
-  /** The element beside which it puts others; {@link NONE} for the head of the field. */
+  /** The Fugue parent of the inserted elements, or {@link NONE} for the head of the field. */
   readonly parent: number;
   readonly isBefore: boolean;
   /**
-   * The item that it moves or removes; of an entry, which one it comes after; of a mark, where it
-   * ends.
+   * The item to move or remove. For an entry, the preceding removal of its key. For a mark, its
+   * end.
    */
   readonly target: number;
-  /** What it writes, adds or types; the key of an entry. */
+  /** The value to write, add or type, or the key of an entry. */
   readonly value: Plain;
   /** The events that it removes, replaces or reverts. */
   readonly ranges: readonly EventRange[];
@@ -66,33 +66,33 @@ export function eventsOf({ kind, value }: Pick<Operation, 'kind' | 'value'>): nu
 }
 
 /**
- * The key of a field is a letter for what it is and its name: register, map, set, list, text. Here
- * are, for each kind of operation, the fields that it may concern.
+ * The field types that each kind of operation applies to. A field key is a type letter (register,
+ * map, set, list, text) followed by the field's name.
  */
 const LETTERS = ['r', 'r', 'r', 'ms', 'ms', 'l', 'l', 't', '', '', '', 't'];
 
 const KIND = 0x0f;
 const BEFORE_PARENT = 0x10;
 const BESIDE_HEAD = 0x20;
-/** It concerns the same item as the operation before, or the one that that has made. */
+/** Flag: the item is the one that the previous operation addressed or created. */
 const SAME_ITEM = 0x40;
 const KNOWN_FLAGS = 0x7f;
 
-/** The events of the commit that is written or read. */
+/** The context for resolving event references within one commit. */
 export interface Names {
   readonly graph: Pick<EventGraph, 'eventOf' | 'rangesOf'>;
   readonly replica: number;
-  /** The first event, by number and by sequence. */
+  /** The local number and the sequence of the commit's first event. */
   readonly start: number;
   readonly sequence: number;
 }
 
 export class OperationWriter {
-  /** The fields that were not named before this commit. */
+  /** The field keys that this commit uses for the first time. */
   readonly fields: string[] = [];
   readonly bytes: ByteWriter = new ByteWriter(256);
   readonly #graph: EventGraph;
-  /** All that the author has named, in order, and the number of each. */
+  /** The author's field table, and the index of each key in it. */
   readonly #known: string[];
   readonly #numbers: Map<string, number> = new Map();
   #item = NONE;
@@ -103,12 +103,12 @@ export class OperationWriter {
     this.#known = known;
   }
 
-  /** Begins another commit. */
+  /** Resets the writer for the next commit. */
   clear(): void {
     this.fields.length = 0;
     this.bytes.clear();
     this.#item = NONE;
-    // Its author may have been here before under the same id.
+    // Loaded history may have extended the table with this replica's fields from an earlier run.
     for (let at = this.#numbers.size; at < this.#known.length; at += 1) {
       this.#numbers.set(this.#known[at] as string, at);
     }
@@ -185,9 +185,11 @@ export class OperationWriter {
   }
 }
 
-/** Reads operations, and finds the events that they name. */
+/** Decodes operations and resolves their event references. */
 export class OperationReader {
-  /** An event that is named and not known here; then what was read says nothing. */
+  /**
+   * A referenced event that is unknown here. If set, the decoded operations must not be applied.
+   */
   missing: EventId | undefined;
   readonly #reader: ByteReader;
   readonly #fields: readonly string[];
@@ -202,15 +204,15 @@ export class OperationReader {
     this.#event = names.start;
   }
 
-  /** The event that comes after what was read. */
+  /** The number of the first event after the decoded operations. */
   get end(): number {
     return this.#event;
   }
 
   /**
-   * All that is left. The loop is in a function of its own: after a long first commit V8 has
-   * compiled the loop, but nothing behind it, and would give up that code at the end of each of the
-   * next thousand commits (0.04 ms each).
+   * Decodes the remaining operations. The loop has its own function because, after a long first
+   * commit, V8 has optimized the loop but not the code after it, and would deoptimize at the end of
+   * each of the next thousand commits (0.04 ms each).
    */
   readAll(): readonly Operation[] {
     const operations: Operation[] = [];
@@ -245,7 +247,7 @@ export class OperationReader {
     return operation;
   }
 
-  /** The field that it concerns; empty for one that it cannot concern. */
+  /** Reads a field key. Returns '' if the field's type does not fit the operation. */
   #key(kind: number): string {
     const key = this.#fields[this.#reader.integer()] ?? '';
     return LETTERS[kind]?.includes(key.slice(0, 1)) ? key : '';
@@ -266,7 +268,7 @@ export class OperationReader {
     return readText(reader, length);
   }
 
-  /** The event that is named next; {@link NONE}, where that may be, for nobody. */
+  /** Reads an event reference. An optional reference may be {@link NONE}. */
   #name(isOptional: boolean): number {
     const code = this.#reader.integer();
     if (code === 0) {
@@ -314,14 +316,14 @@ export class OperationReader {
     const isWrong =
       author > MAX_REPLICA || first < 0 || count === 0 || (author === replica) !== isOwnName;
     const isTooLate = isOwnName && count > code / 2;
-    // What is taken back was done by earlier commits.
+    // A revert may target only the author's earlier commits.
     if (isWrong || isTooLate || (isOwn && (!isOwnName || first + count > sequence))) {
       throw malformed('invalid operation');
     }
-    // What this commit itself did is not in the graph yet.
+    // Events of the current commit are not in the graph yet.
     const fresh = isOwnName ? Math.max(0, first + count - Math.max(first, sequence)) : 0;
     if (fresh < count) {
-      // None are found when one is still to come, or was forgotten.
+      // The result is empty if any of the events has not arrived or was pruned.
       const found = graph.rangesOf(author, first, count - fresh);
       const sequence = first + count - fresh - 1;
       if (found.length === 0) this.missing = { replica: author, sequence };

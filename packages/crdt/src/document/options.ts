@@ -1,4 +1,4 @@
-/** What a document is made with, and what it gives to those who listen. */
+/** The options and listener types of `Document`. */
 import {
   type Fields,
   flag,
@@ -14,26 +14,27 @@ import type { DocumentChange } from './document-change.ts';
 import type { Pruning } from './prune.ts';
 import { isRecord, type Schema } from './schema.ts';
 
-/** What a document holds, by name. */
+/** The top-level fields of a document. */
 export interface DocumentSchema {
   readonly [name: string]: Schema;
 }
 
 export interface DocumentOptions<S extends DocumentSchema> {
   /**
-   * Who edits here: a whole number below 2^32 that no other copy of the document uses at the same
-   * time. Small ones make small updates.
+   * This replica's id: an integer below 2^32 that no other replica of the document uses
+   * concurrently. Small ids give smaller updates.
    */
   readonly replica: number;
-  /** What the document holds, and how it merges; the same in all copies. */
+  /** The document's fields and their merge semantics. Must be compatible on all replicas. */
   readonly schema: S;
-  /** How many steps can be undone; the oldest are forgotten. @default 1000 */
+  /** The maximum number of undo steps. The oldest are dropped. @default 1000 */
   readonly maxUndoSteps?: number;
-  /** How much of early updates to keep for later. @default 16 MiB */
+  /** The size limit for buffered updates whose dependencies are missing. @default 16 MiB */
   readonly maxPendingBytes?: number;
   /**
-   * `pruning` of `@ds/crdt/document`, to let the document `forget()` its history. Either all
-   * copies have it or none. @default none: all history is kept
+   * The `pruning` export of `@ds/crdt/document`, which enables `prune()`. Pass it to all replicas
+   * or to none.
+   * @default undefined, which keeps all history
    */
   readonly pruning?: Pruning | undefined;
   /** @deprecated Use `pruning`. */
@@ -41,13 +42,15 @@ export interface DocumentOptions<S extends DocumentSchema> {
 }
 
 export interface ChangeOptions {
-  /** Undone together with the change before it, as the letters of a word are. @default false */
+  /**
+   * Merges this change into the previous undo step, as for the letters of a word. @default false
+   */
   readonly mergeUndo?: boolean;
   /** @deprecated Use `mergeUndo`. */
   readonly joins?: boolean;
 }
 
-/** How to be told of changes, and to read; the same functions for as long as a document lives. */
+/** The arguments of React's `useSyncExternalStore`. They are stable for the document's lifetime. */
 export type Store<Value> = readonly [
   subscribe: (tell: () => void) => () => void,
   read: () => Value,

@@ -1,11 +1,12 @@
 /**
- * Makes a document forget the changes that nobody can take back or be unaware of any more: those
- * before a stable event (../text/causal-stability.ts). A base (base.ts) replaces them.
+ * Garbage-collects a document's history. Commits up to a causally stable event
+ * (../text/causal-stability.ts), which every replica has seen and none can undo, are replaced by a
+ * base snapshot (base-snapshot.ts).
  *
- * It is passed as an option, so a program whose documents do not forget does not contain this code.
+ * This module is passed as an option, so bundles that do not prune omit it.
  *
- * Invariant: a document that has forgotten and one that has not show the same after the same
- * updates. Cost: O(n log n) for all that a copy has heard.
+ * Invariant: given the same updates, pruned and unpruned documents have the same value.
+ * Cost: O(n log n) in the known events.
  */
 import { argument } from '@ds/internal';
 import { ByteReader, ByteWriter } from '../bytes.ts';
@@ -24,16 +25,16 @@ import { countsOf, type LoadedSnapshot, type MakeState, readSnapshot } from './r
 import { State } from './state.ts';
 import { snapshotAt } from './write-snapshot.ts';
 
-/** The functions by which a document forgets, and works with others that do. Only it calls them. */
+/** The type of the `pruning` option. Its methods are for `Document` only. */
 export interface Pruning {
   /**
-   * Gives `commits` a base in the place of what is stable by `reports`. `own` is the first event of
-   * this copy that it may still revert. Returns how many events that has replaced.
+   * Replaces the commits that `reports` show to be stable with a base snapshot. `own` is the first
+   * local event that may still be reverted. Returns the number of pruned events.
    */
   forget(commits: Commits, reports: ReadonlyMap<number, VersionVector>, own: EventId): number;
   /**
-   * Takes the base off an update. `copy` is what to go on with, for one who lacks something that it
-   * stands for.
+   * Splits the base snapshot off an update. If the snapshot covers events that `known` lacks,
+   * `copy` is the state that must replace the local one.
    */
   receive(
     update: Uint8Array,
@@ -50,7 +51,7 @@ export const pruning: Pruning = {
   receive: (update, known) => receive(update, known),
 };
 
-/** {@link Pruning.receive}, for a copy whose state is made by `make`. */
+/** Implements {@link Pruning.receive}. `make` constructs the new state. */
 export function receive(
   update: Uint8Array,
   known: VersionVector,
@@ -65,7 +66,7 @@ export function receive(
   return { copy: runToCompletion(readSnapshot(content, framed.slice(), make)), counts, rest };
 }
 
-/** {@link Pruning.prune} in slices. Between them the document may be changed. */
+/** Prunes cooperatively. The document may be changed whenever the generator yields. */
 export function* prune(
   commits: Commits,
   reports: ReadonlyMap<number, VersionVector>,
@@ -96,7 +97,7 @@ export function* prune(
   return more;
 }
 
-/** Whether a commit from number `first` on needs something before the event `cut`. */
+/** Whether a commit from index `first` on depends on, or reverts, history up to the event `cut`. */
 function dependsOnPruned(commits: Commits, first: number, cut: number): boolean {
   for (let index = first; index < commits.length; index += 1) {
     const [oldest = BEGINNING] = commits.graph.parents(commits.startOf(index));
@@ -107,12 +108,14 @@ function dependsOnPruned(commits: Commits, first: number, cut: number): boolean 
   return false;
 }
 
-/** Whether an update would put a base in the place of what somebody has who knows `known`. */
+/** Whether an update carries a base snapshot that would replace the history at version `known`. */
 export function replacesHistory(update: Uint8Array, known: VersionVector): boolean {
   return update[0] === BASE && exceeds(countsOf(split(update).content), known);
 }
 
-/** An update that begins with a base, as that and the rest. */
+/**
+ * Splits an update that starts with a base snapshot into the snapshot and the remaining commits.
+ */
 export function split(update: Uint8Array): {
   content: Uint8Array;
   framed: Uint8Array;
@@ -125,8 +128,8 @@ export function split(update: Uint8Array): {
 }
 
 /**
- * Finds events as a copy does that has only the base: what is refused there has to be refused here,
- * or nobody could load what is saved here.
+ * Resolves only the event ids that the snapshot retains. This replica must reject the same commits
+ * as one loaded from the snapshot, or its saved data could not be loaded.
  */
 function namesLeft(graph: EventGraph, { counts }: BaseSnapshot, left: EventGraph): Names['graph'] {
   const isLeft = (replica: number, sequence: number, count: number): boolean => {
@@ -141,7 +144,7 @@ function namesLeft(graph: EventGraph, { counts }: BaseSnapshot, left: EventGraph
   };
 }
 
-/** What living copies may still take back, and how far back that which was taken back reaches. */
+/** Collects the first event that each reporting replica may undo, and the reach of past reverts. */
 function* undoConstraints(
   commits: Commits,
   reports: ReadonlyMap<number, VersionVector>,
@@ -156,7 +159,7 @@ function* undoConstraints(
   for (let index = commits.first; index < commits.length; index += 1) {
     if (index % YIELD_EVERY === 0) yield;
     for (const { kind, event, item, key, value, ranges } of commits.operationsOf(index)) {
-      // Commits are forgotten whole.
+      // Commits are pruned as a unit, so extend the reach to the start of the commit.
       if (kind === REVERT && ranges.length > 0) {
         const oldest = ranges.reduce((least, { start }) => Math.min(least, start), event);
         reaches.add(event, commits.startOf(commits.indexOf(oldest)));
@@ -171,7 +174,7 @@ function* undoConstraints(
   return { reaches, promises };
 }
 
-/** How many events of each replica there are up to `cut`. */
+/** Returns the version vector of the events up to and including `cut`. */
 function countsAt({ graph, base }: Commits, cut: number): VersionVector {
   const counts = new Map(base?.counts);
   for (let index = 0; index < graph.runs && graph.startOf(index) <= cut; index += 1) {
@@ -181,7 +184,7 @@ function countsAt({ graph, base }: Commits, cut: number): VersionVector {
   return counts;
 }
 
-/** The document as it was after commit number `last`, with all that led to it. */
+/** Rebuilds the document's state and operations up to and including commit `last`. */
 function* copyAt(all: Commits, last: number): Cooperative<LoadedSnapshot> {
   const fresh = new Commits();
   const opened = all.base

@@ -1,4 +1,4 @@
-/** Reads what {@link writeBase} wrote, or what somebody made look like it, and begins with it. */
+/** Decodes and validates an untrusted base snapshot, and builds a replica's state from it. */
 import { ByteReader } from '../bytes.ts';
 import { malformed } from '../errors.ts';
 import { readString } from '../keys.ts';
@@ -30,9 +30,9 @@ import {
 } from './operation.ts';
 import { State } from './state.ts';
 
-/** A base with all that it says, and what its commits did. */
+/** The state restored from a base snapshot, with the operations of its synthetic commits. */
 export interface LoadedSnapshot extends ReplicaState {
-  /** As the base has it. */
+  /** The update that identifies the document, as stored in the snapshot. */
   readonly origin: Uint8Array;
   readonly operations: readonly Operation[];
 }
@@ -50,11 +50,11 @@ export function countsOf(bytes: Uint8Array): VersionVector {
   return new Map(readAuthors(reader).map(({ replica, count }) => [replica, count]));
 }
 
-/** Makes the state of a copy. */
+/** Constructs the state of a replica. */
 export type MakeState = (commits: Commits) => State;
 
 /**
- * @param framed the same bytes as an update begins with them
+ * @param framed the snapshot with the prefix that it has at the start of an update
  * @throws {CrdtError} `CRDT_MALFORMED`
  */
 export function* readSnapshot(
@@ -77,7 +77,7 @@ export function* readSnapshot(
   return { origin, commits, state, operations };
 }
 
-/** What a base does, without a document that it is done to. */
+/** Decodes the operations of a snapshot without applying them. */
 export function operationsOf(bytes: Uint8Array): readonly Operation[] {
   return runToCompletion(read(bytes)).operations;
 }
@@ -90,7 +90,7 @@ interface Content {
   readonly unnamed: number;
   readonly names: readonly CharacterRun[];
   readonly order: readonly (readonly ElementRun[])[];
-  /** How many events there are. */
+  /** The number of events in the snapshot. */
   readonly size: number;
   readonly operations: readonly Operation[];
 }
@@ -111,7 +111,7 @@ function* read(bytes: Uint8Array): Cooperative<Content> {
     newest.replica === last?.replica &&
     newest.sequence + newest.count === last.count;
   if (!isLast) throw malformed('invalid last event');
-  // Each of them takes a byte at least of what follows.
+  // Each event takes at least one of the remaining bytes, which bounds the allocation.
   if (size > reader.remaining) throw malformed('event count exceeds the data');
   const order = readOrder(reader);
   const operations = yield* readOperations(reader, unnamed, named);
@@ -175,7 +175,9 @@ function readOrder(reader: ByteReader): ElementRun[][] {
   return order;
 }
 
-/** Puts all elements where they belong. Returns behind which head each is; 0 for what is none. */
+/**
+ * Inserts all elements in their stored order. Returns each event's list head, or 0 if it has none.
+ */
 function* arrange(
   order: readonly (readonly ElementRun[])[],
   { elements }: State,
@@ -198,7 +200,7 @@ function* arrange(
   return homes;
 }
 
-/** What makes all that is left, then what was done to it. */
+/** Decodes the commit that creates the content, then the one that removes and marks it. */
 function* readOperations(
   reader: ByteReader,
   unnamed: number,
@@ -233,7 +235,7 @@ function* readOperations(
   return operations;
 }
 
-/** An entry of which its maker has taken back that they made it. */
+/** Marks a map entry as reverted by its creator. */
 function revertEntry(state: State, { item: maker, key, value }: Operation): void {
   const item = state.itemOf(maker);
   const entries = item && state.container(item, key)?.entries.get(value as string);
@@ -242,7 +244,7 @@ function revertEntry(state: State, { item: maker, key, value }: Operation): void
   made.isActive = false;
 }
 
-/** Does all that a base says, in which each element and item is in its place already. */
+/** Applies the snapshot's operations, after {@link arrange} has positioned every element. */
 function* restore(
   state: State,
   operations: readonly Operation[],
@@ -255,7 +257,7 @@ function* restore(
   let next = BEFORE;
   let left = homes.reduce((sum, home) => (home === 0 ? sum : sum + 1), 0);
   elements.insert = () => {};
-  // What had given way before is not here any more.
+  // The snapshot has no skipped moves, so every placement wins without a cycle check.
   places.settle = (place) => {
     place.item.winner = place;
     return [place.item];
@@ -288,7 +290,7 @@ function* restore(
   yield* checkNesting(state, operations);
 }
 
-/** @throws {CrdtError} `CRDT_MALFORMED` for an item that would be inside of itself. */
+/** @throws {CrdtError} `CRDT_MALFORMED` if an item is its own ancestor. */
 function* checkNesting(state: State, operations: readonly Operation[]): Cooperative<void> {
   const seen = new Set([state.root]);
   yield* runYielding(operations, ({ kind, event }) => {

@@ -1,12 +1,9 @@
-/**
- * Makes the changes of a copy again under a new id, after its old id was found to be used by
- * another copy.
- */
+/** Replays a replica's changes under a new id, after a replica id conflict. */
 import type { EventId } from '../text/update.ts';
 import type { Commits } from './commits.ts';
 import { eventsOf, type Operation, REVERT } from './operation.ts';
 
-/** Does an operation with the events that `here` makes of its own; returns its first event. */
+/** Replays an operation, mapping its references with `translate`. Returns its new first event. */
 export interface Replayer {
   replay(
     operation: Operation,
@@ -15,8 +12,8 @@ export interface Replayer {
 }
 
 /**
- * Repeats in a new copy what `replica` did in `old` from its event `sequence` on, commit by commit:
- * what is taken back has to be of an earlier one.
+ * Replays the events of `replica` from `sequence` on into a new document. Commit boundaries are
+ * preserved, because a revert may target only earlier commits.
  */
 export function replayUnderNewId(
   old: Commits,
@@ -35,7 +32,7 @@ export function replayUnderNewId(
     return found < 0 ? undefined : found;
   };
   const replay = (transaction: Replayer, operation: Operation): void => {
-    // Only what was made again can be taken back under the new id.
+    // The new id can revert only the events that were replayed under it.
     if (operation.kind === REVERT && !operation.ranges.every(({ start }) => made.has(start)))
       return;
     const first = transaction.replay(operation, translate);

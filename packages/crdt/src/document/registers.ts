@@ -1,4 +1,4 @@
-/** Fields that hold a value. Each kind says what becomes of values that were set at once. */
+/** Register and counter fields. Each type resolves concurrent writes differently. */
 import { argument, type Validator, validator } from '@ds/internal';
 import type { Plain } from '../plain.ts';
 import { plainCopy } from '../plain.ts';
@@ -8,7 +8,7 @@ import type { Field, Type } from './schema.ts';
 import type { State } from './state.ts';
 import { strict } from './strict-draft.ts';
 
-/** Of two that set it at once one wins, the same in all copies. Others see one or the other. */
+/** A last-writer-wins register. Of concurrent writes, the same one wins on all replicas. */
 export function lww<T>(initial: T): Type<T, T, T> {
   const accepted = like(initial as Plain);
   const start = plainCopy(initial as Plain);
@@ -19,7 +19,7 @@ export function lww<T>(initial: T): Type<T, T, T> {
         const writes = state.writes(item, key);
         const newest = latest(writes);
         if (newest === undefined) return start;
-        // Nearly always the newest is what counts.
+        // Fast path: the newest write nearly always has the field's type.
         if (isValue(newest, accepted)) return newest.value;
         const found = latest(all(writes).filter((write) => isValue(write, accepted)));
         return found === undefined ? start : found.value;
@@ -34,7 +34,7 @@ export function lww<T>(initial: T): Type<T, T, T> {
   };
 }
 
-/** The highest number that anybody has set it to. It never goes down. */
+/** A register that holds the highest number ever assigned. Assignments cannot lower it. */
 export function max(initial = 0): Type<number, number, number> {
   argument('max: the initial value', initial, finite);
   return {
@@ -61,16 +61,16 @@ export function max(initial = 0): Type<number, number, number> {
   };
 }
 
-/** What `change` hands out for a {@link counter}. */
+/** The draft of a {@link counter} inside `change`. */
 export interface CounterDraft {
   readonly value: number;
-  /** Adds `amount`, or takes it away when it is negative. What others add at once counts, too. */
+  /** Adds `amount`, which may be negative. Concurrent additions all count. */
   add(amount: number): void;
-  /** Begins anew from `value`. Two who set it to 1 at once get 1. */
+  /** Resets the counter to `value`. Two concurrent resets to 1 give 1. */
   set(value: number): void;
 }
 
-/** A number to which several people add at once. */
+/** A counter that sums concurrent additions. */
 export function counter(initial = 0): Type<number, CounterDraft, number> {
   argument('counter: the initial value', initial, finite);
   return {
@@ -97,14 +97,14 @@ export function counter(initial = 0): Type<number, CounterDraft, number> {
   };
 }
 
-/** What `change` hands out for {@link multiValue}. */
+/** The draft of a {@link multiValue} register inside `change`. */
 export interface MultiValueDraft<T> {
   readonly values: readonly T[];
-  /** Puts `value` in the place of all values that are there. */
+  /** Replaces all current values with `value`. */
   set(value: T): void;
 }
 
-/** Keeps what was set at once side by side, for people to choose: mostly one value, never none. */
+/** A multi-value register. It keeps all concurrent writes, and always has at least one value. */
 export function multiValue<T>(initial: T): Type<readonly T[], MultiValueDraft<T>, T> {
   const accepted = like(initial as Plain);
   const start = plainCopy(initial as Plain);
@@ -136,7 +136,7 @@ export function multiValue<T>(initial: T): Type<readonly T[], MultiValueDraft<T>
   };
 }
 
-/** A list as it was before, if it holds the same; else the new one, for good. */
+/** Returns `before` if it has the same elements as `list`, otherwise `list`, frozen. */
 export function reuseIfEqual<T>(before: unknown, list: readonly T[]): readonly T[] {
   const old = before as readonly T[] | undefined;
   const isSame = old?.length === list.length && list.every((each, index) => each === old[index]);
@@ -153,7 +153,7 @@ function isValue({ isAddition, value }: Write, { accepts }: Validator): boolean 
   return !isAddition && accepts(value);
 }
 
-/** What may stand where `initial` stands. In the place of null that is any plain data. */
+/** Returns a validator for values of the same type as `initial`. Null allows any plain data. */
 function like(initial: Plain): Validator<Plain> {
   argument('the initial value', initial, plain);
   if (initial === null) return plain;
@@ -183,16 +183,16 @@ function sumOf(writes: readonly Write[], initial: number): number {
     const { isActive, isAddition, value } = writes[at] as Write;
     if (isActive && isAddition) total += value as number;
   }
-  // Added last, so that those who have forgotten the first additions come to the same, to the bit.
+  // Add the start value last, so that replicas with pruned additions get the same float result.
   return total + (start < 0 ? initial : (writes[start]?.value as number));
 }
 
-/** The writes in force that none of the others in force came after, of those that say so. */
+/** Returns the active writes of a multi-value register that no active write supersedes. */
 export function concurrentWrites(written: OneOrMany<Write> | undefined): Write[] {
   const writes = all(written).filter(({ replaced }) => replaced);
   const replaced = new Set<number>();
   const found: Write[] = [];
-  // Nearly always each came in the place of the one before it: no set is needed for that.
+  // Fast path: a write usually supersedes only its predecessor, which needs no set lookup.
   let next: number | undefined;
   for (let at = writes.length - 1; at >= 0; at -= 1) {
     const write = writes[at] as Write;

@@ -1,12 +1,12 @@
 /**
- * Texts with marks: bold, links, remarks.
+ * The rich text field: a text with formatting marks, such as bold, links and comments.
  *
- * A mark lies between two gaps of the text, each before or behind a character, and so holds what
- * others type in between. Of several marks of one name on a character the last in the order of all
- * events counts. Where a mark ends when somebody types at its end depends on its kind: bold text
- * grows, a link does not.
+ * A mark spans two boundaries, each before or after a character, so it covers text that is
+ * concurrently inserted between them. Of several marks with one name on a character, the last in
+ * the total order wins. The mark's expansion decides whether it covers text typed at its end: bold
+ * expands, a link does not.
  *
- * Cost: O(m log m) for m marks that were ever put, besides reading the text.
+ * Cost of a read: O(m log m) for all m marks ever applied, plus the text.
  * Source: G. Litt, S. Lim, M. Kleppmann, P. van Hardenberg, "Peritext: A CRDT for Collaborative
  * Rich Text Editing", 2022.
  */
@@ -23,7 +23,7 @@ import { strict } from './strict-draft.ts';
 import { PlainTextDraft, type TextDraft, TextField } from './text-field.ts';
 import type { Transaction } from './transaction.ts';
 
-/** What becomes of text typed directly behind a mark: it `grows`, as bold does, or it `stays`. */
+/** Whether a mark covers text typed at its end: `'expand'` for bold, `'none'` for a link. */
 export type MarkExpansion = 'expand' | 'none';
 
 /** @deprecated Use {@link MarkExpansion}: `'expand'` for `'grows'`, `'none'` for `'stays'`. */
@@ -38,21 +38,21 @@ const MARKS: Validator<object> = /* @__PURE__ */ validator(
     ),
 );
 
-/** Characters with the same marks. */
+/** A run of characters with the same marks. */
 export interface Span<Name extends string = string> {
   readonly text: string;
   readonly marks: { readonly [Each in Name]?: Plain };
 }
 
-/** What `change` hands out for a rich text. */
+/** The draft of a rich text inside `change`. */
 export interface RichTextDraft<Name extends string> extends TextDraft {
-  /** Puts a mark on `count` characters from `position` on; with the value null it takes it away. */
+  /** Marks `count` characters from `position` on. The value null removes the mark. */
   mark(position: number, count: number, name: Name, value?: Plain): void;
 }
 
 /**
- * A text with marks, each of which grows or stays, as in `{ bold: 'expand', link: 'none' }`. It can
- * be set to a string, or to what `value` shows, as when an item is copied.
+ * A text with the given marks, as in `{ bold: 'expand', link: 'none' }`. It can be assigned a
+ * string, or spans from `value`, as when an item is copied.
  */
 export function richText<Name extends string>(
   marks: {
@@ -139,7 +139,7 @@ class Draft extends PlainTextDraft implements RichTextDraft<string> {
     argument('mark: the position', position, integer(0, this.length));
     argument('mark: the count', count, integer(0, this.length - position));
     argument('mark: the name', name, oneOf(...expansion.keys()));
-    // An address that is undefined by mistake is none.
+    // An explicit undefined, such as a missing URL, is rejected instead of defaulting to true.
     const value = values.length > 0 ? values[0] : true;
     const given = plainCopy(argument('mark: the value', value as Plain, plain));
     if (count === 0) return;
@@ -148,7 +148,7 @@ class Draft extends PlainTextDraft implements RichTextDraft<string> {
     const { head } = state.container(this.#item, key) as Container;
     const first = elements.at(head, position);
     const last = elements.at(head, position + count - 1);
-    // What is typed behind a link is not in it, nor what is typed beside where it was taken away.
+    // Text typed after a link must not be linked, nor text typed next to a range that was unlinked.
     const grows = expansion.get(name) === 'expand' || given === null;
     const from: Gap =
       expansion.get(name) === 'none' && given === null
@@ -162,7 +162,7 @@ class Draft extends PlainTextDraft implements RichTextDraft<string> {
   }
 }
 
-/** The text in pieces, each as long as all its characters have the same marks. */
+/** Splits the text into maximal spans with equal marks. */
 function spansOf(
   state: State,
   text: Container,
@@ -184,7 +184,8 @@ function spansOf(
   const borders = [...cuts].sort((a, b) => a - b);
   const places = new Map(borders.map((border, index) => [border, index]));
   const found: Record<string, Plain>[] = borders.slice(1).map(() => ({}));
-  // The latest first: a piece that has a mark is not looked at again for one of the same name.
+  // Process the newest mark first. A union-find per name skips the intervals that are already
+  // decided.
   const nexts = new Map<string, Int32Array>();
   for (const { name, value, start, end } of marks.reverse()) {
     let next = nexts.get(name);
@@ -198,11 +199,11 @@ function spansOf(
   return joined(found, borders, content, [...expansion.keys()]);
 }
 
-/** The first piece from `at` on that has no such mark yet. */
+/** Returns the first interval from `at` on that has no mark of this name yet. */
 function free(next: Int32Array, at: number): number {
   let end = at;
   while (next[end] !== end) end = next[end] as number;
-  // All on the way there go there at once from now on.
+  // Path compression.
   for (let each = at; each !== end; ) {
     const after = next[each] as number;
     next[each] = end;

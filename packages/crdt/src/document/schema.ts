@@ -1,10 +1,10 @@
 /**
- * What a document holds, and how each part of it merges. All copies are made with one schema, so
- * nobody has to create a part before others can use it: two copies that never met merge.
+ * The schema defines a document's fields and their merge semantics. Its fields exist implicitly on
+ * every replica, so independently created replicas can merge.
  *
- * The schema says how to read what people did, not what they may do. A newer version of an app may
- * add fields; older copies keep and pass on what they do not know. What a field cannot hold, such
- * as a number in place of a text, it does not show.
+ * The schema governs how operations are read, not which are accepted. A newer application may add
+ * fields, which older replicas store and forward. A value of the wrong type, such as a number in a
+ * string field, is ignored on read.
  */
 import { argument, show, type Validator, validator } from '@ds/internal';
 import { isWellFormed } from '../plain.ts';
@@ -15,25 +15,25 @@ import { isProbedProperty } from './strict-draft.ts';
 import type { Transaction } from './transaction.ts';
 
 /**
- * One part of a document: `Value` is how one reads it, `Draft` how `change` hands it out, and
- * `Given` what it may be set to.
+ * A field type. `Value` is the type read from `value`, `Draft` the type inside `change`, and
+ * `Given` the type that can be assigned.
  */
 export interface Type<Value, Draft, Given> {
-  /** The field called `name`, inside of so many others. */
+  /** Creates the field called `name`, at nesting level `depth`. */
   bind(name: string, depth: number): Field;
-  /** Only for the compiler. */
+  /** Never set. Carries the type parameters for the compiler. */
   readonly types?: readonly [Value, Draft, Given];
 }
 
-/** A type that knows its place in an item. */
+/** A field type bound to its key within an item. */
 export interface Field {
-  /** The plain value; `before`, as it was last read, where nothing has changed. */
+  /** Returns the plain value, reusing the unchanged parts of the previous value `before`. */
   read(state: State, item: Item, before: unknown): unknown;
   draft(transaction: Transaction, item: Item): unknown;
   assign(transaction: Transaction, item: Item, value: unknown): void;
 }
 
-/** A plain value stands for `last(value)`, and an object for the fields that it lists. */
+/** A primitive is shorthand for `lww(value)`. An object is a group of named fields. */
 export type Schema =
   | string
   | number
@@ -44,7 +44,7 @@ export type Schema =
 type Wide<S> = S extends string ? string : S extends number ? number : boolean;
 type Plain = string | number | boolean;
 
-/** A document, or part of it, as plain JavaScript. */
+/** The plain value of a schema, as read from `value`. */
 export type ValueOf<S> =
   S extends Type<infer Value, infer _, infer __>
     ? Value
@@ -52,7 +52,7 @@ export type ValueOf<S> =
       ? Wide<S>
       : { readonly [Name in keyof S]: ValueOf<S[Name]> };
 
-/** The same as `change` hands it out. */
+/** The draft of a schema inside `change`. */
 export type DraftOf<S> =
   S extends Type<infer _, infer Draft, infer __>
     ? Draft
@@ -60,7 +60,7 @@ export type DraftOf<S> =
       ? Wide<S>
       : { -readonly [Name in keyof S]: DraftOf<S[Name]> };
 
-/** What a part may be set to. What is left out of an object stays as it is. */
+/** The values that can be assigned to a schema. Omitted fields of an object keep their values. */
 export type GivenOf<S> =
   S extends Type<infer _, infer __, infer Given>
     ? Given
@@ -87,12 +87,12 @@ export function bind(schema: Schema, name = '', depth = 0): Field {
   return new Fields(name, schema as Readonly<Record<string, Schema>>, depth);
 }
 
-/** An object that lists its fields: not a Date or a Map, whose content would be lost unnoticed. */
+/** Whether `value` is a plain object. The contents of a Date or Map would be lost silently. */
 export function isRecord(value: unknown): boolean {
   return Object.prototype.toString.call(value) === '[object Object]';
 }
 
-/** The fields that an object of the schema lists. */
+/** A group of named fields. */
 class Fields implements Field {
   readonly #name: string;
   readonly #fields: ReadonlyMap<string, Field>;
@@ -130,7 +130,8 @@ class Fields implements Field {
     for (const [name, part] of Object.entries(given)) {
       if (part === undefined) continue;
       const field = this.field(name);
-      // `{ ...todo, done: true }` ticks it, and leaves its title to those who change it meanwhile.
+      // Skip unchanged fields, so that `{ ...todo, done: true }` preserves concurrent edits of the
+      // title.
       const before = Array.isArray(part) ? part : undefined;
       const isShown = item.value && field.read(transaction.state, item, before) === part;
       if (!isShown) field.assign(transaction, item, part);
@@ -152,7 +153,7 @@ class Fields implements Field {
   }
 }
 
-/** An object whose fields are those of the schema, and no others. */
+/** The proxy handler that exposes exactly the schema's fields as properties. */
 class FieldsDraft implements ProxyHandler<object> {
   readonly #fields: Fields;
   readonly #transaction: Transaction;

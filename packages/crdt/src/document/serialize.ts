@@ -1,4 +1,4 @@
-/** A document with its whole history as bytes (docs/format.md draws them). */
+/** Saves and loads a document with its history. See docs/format.md for the layout. */
 import { ByteReader, ByteWriter } from '../bytes.ts';
 import { CrdtError, malformed } from '../errors.ts';
 import { readColumn, readSection, writeColumn, writeSection } from '../text/sections.ts';
@@ -16,12 +16,12 @@ export function writeArchive(update: Uint8Array): Uint8Array {
   return writer.take();
 }
 
-/** Whether these are saved bytes. No update begins like them. */
+/** Whether `bytes` start with the magic number of a saved document. No update does. */
 export function isArchive(bytes: Uint8Array): boolean {
   return MAGIC.every((byte, index) => bytes[index] === byte);
 }
 
-/** Tells `receive` the update that holds everything. */
+/** Verifies a saved document and passes its contents to `receive` as one update. */
 export function readArchive(bytes: Uint8Array, receive: (update: Uint8Array) => void): void {
   const reader = new ByteReader(bytes);
   if (reader.remaining < 5 || !isArchive(bytes)) throw malformed('not a saved document');

@@ -1,13 +1,12 @@
 /**
- * What the events of a document come to.
+ * The materialized state of a document.
  *
- * An operation is in force or was taken back by its author; nothing else ever changes about it. Of
- * all values that a field was given the last one in force counts, in the order of all events
- * (commits.ts): so the result is always what it would be had people edited one after the other.
- * Characters and items are there when their insertion is in force and no removal of them is.
+ * An operation is immutable, and is either active or reverted by its author. A field's value is its
+ * last active write in the total order (commits.ts), so the result equals a sequential execution. A
+ * character or item is visible if its insertion is active and none of its removals is.
  *
- * Invariant: the state follows from the set of events, in whatever order they came. An operation
- * that makes no sense, such as one that moves a character, does nothing in any copy.
+ * Invariant: the state is a function of the set of events, regardless of arrival order. A
+ * meaningless operation, such as moving a character, is a no-op on every replica.
  */
 import type { Key } from '../keys.ts';
 import type { Plain } from '../plain.ts';
@@ -47,10 +46,10 @@ import {
 
 type Event = Pick<Revertible, 'event'>;
 
-/** What later operations name: the makers of items, places, runs of characters. */
+/** The objects that later operations can reference: placements, character runs and entries. */
 type Named = Placement | Characters | Entry;
 
-/** A field in which something has changed. */
+/** A changed field. */
 export interface Touched {
   readonly item: Item;
   readonly key: string;
@@ -59,17 +58,19 @@ export interface Touched {
 export class State {
   readonly root: Item = new Item(NONE, undefined);
   readonly elements: Elements;
-  /** Of each object that was read as an item, that item; null for one that several begin with. */
+  /**
+   * Maps each object in `value` to its item. Null for an initial value that several items share.
+   */
   readonly #shown: WeakMap<object, Item | null> = new WeakMap();
-  /** What has changed, while somebody wants to know. */
+  /** Collects the changed fields. Undefined while the document has no listeners. */
   touched: Touched[] | undefined;
   readonly #commits: Commits;
   readonly #reverted: RevertStates = new RevertStates(0);
-  /** By the key of the field, then by item: the writes of each, in order. */
+  /** The writes in the total order, indexed by field key, then by item. */
   readonly #writes: Map<string, Map<number, OneOrMany<Write>>> = new Map();
   readonly #containers: Map<string, Map<number, Container>> = new Map();
   readonly places: MoveResolver = new MoveResolver((a, b) => this.#isBefore(a, b));
-  /** In the order of events, with the event of each. */
+  /** The referenceable objects, sorted by event number, and their event numbers. */
   readonly #named: Named[] = [];
   readonly #events: Int32Vector = new Int32Vector();
 
@@ -78,7 +79,7 @@ export class State {
     this.elements = new Elements(commits.graph);
   }
 
-  /** What was written to a field, in order. */
+  /** Returns the writes of a field in the total order. */
   writes(item: Item, key: string): OneOrMany<Write> | undefined {
     return this.#writes.get(key)?.get(item.id);
   }
@@ -87,23 +88,25 @@ export class State {
     return this.#containers.get(key)?.get(item.id);
   }
 
-  /** Notes that `value` is what `item` is read as. */
+  /** Records that `value` was read from `item`. */
   show(value: object, item: Item): void {
     const other = this.#shown.get(value);
     this.#shown.set(value, other === undefined || other === item ? item : null);
   }
 
-  /** The item of a list that was read as `value`; undefined when there is none, or several. */
+  /**
+   * Returns the list item that `value` was read from, or undefined if it is unknown or ambiguous.
+   */
   shownAs(value: object): Item | undefined {
     const item = this.#shown.get(value);
     return item?.places === undefined ? undefined : item;
   }
 
-  /** The items of a list, in order. */
+  /** Returns the visible items of a list, in order. */
   itemsOf(list: Container): Item[] {
     const items: Item[] = [];
     this.elements.each(list.head, (element, count) => {
-      // Places that were inserted one after the other may be one run.
+      // Consecutively inserted items may share one run.
       for (let event = element; event < element + count; event += 1) {
         items.push((this.#at(event) as Placement).item);
       }
@@ -144,7 +147,7 @@ export class State {
     }
   }
 
-  /** What an event made that has fields; undefined when it made nothing of the kind. */
+  /** Returns the item that an event created or placed, if any. */
   itemOf(maker: number): Item | undefined {
     if (maker === NONE) return this.root;
     const made = this.#at(maker);
@@ -178,7 +181,9 @@ export class State {
     this.#changeAll(map);
   }
 
-  /** Puts an item or characters beside others, or at the head of a field. */
+  /**
+   * Inserts or moves an item, or inserts characters, at a parent element or the head of a field.
+   */
   #put({ kind, event, item: maker, key, parent, isBefore, target, value }: Operation): void {
     const list = parent === NONE ? this.#open(maker, key) : this.containerAt(parent, kind);
     const item = kind === MOVE ? this.itemOf(target) : undefined;
@@ -203,7 +208,7 @@ export class State {
       this.#changeAll(list);
       return;
     }
-    // What is inserted is seen, and an item is seen in one of its places only.
+    // New elements start visible. Hide this one until it is known to be the winning placement.
     this.elements.hide(event, 1, 1);
     this.#settle(place);
   }
@@ -221,14 +226,14 @@ export class State {
     this.#changeAll(text);
   }
 
-  /** The list or text that an element of this kind of operation was put in. */
+  /** Returns the list or text that contains `element`, if its type fits the operation `kind`. */
   containerAt(element: number, kind: number): Container | undefined {
     const named = this.#at(element);
     if (named instanceof Characters) return kind === TYPE ? named.container : undefined;
     return kind !== TYPE && named !== undefined && 'list' in named ? named.list : undefined;
   }
 
-  /** Reverts what the events of `range` did, or does it again. */
+  /** Reverts or restores the operations in a range of events. */
   #setRangeActive({ start, end }: EventRange, isActive: boolean): void {
     const commits = this.#commits;
     for (let index = commits.indexOf(start); index < commits.length; index += 1) {
@@ -241,7 +246,7 @@ export class State {
     }
   }
 
-  /** Puts an operation in force or takes it back, of typing the events from `from` to `to`. */
+  /** Reverts or restores an operation. For typed text, only the events in [`from`, `to`). */
   #setActive(operation: Operation, from: number, to: number, isActive: boolean): void {
     const { kind, event, item: maker, key, value, target, ranges } = operation;
     const removes = isActive ? 1 : -1;
@@ -257,7 +262,7 @@ export class State {
     else if (kind === ERASE) for (const range of ranges) this.#hide(range, removes);
     else {
       const item = this.itemOf(kind === INSERT ? event : target);
-      // Entries of maps leave by themselves.
+      // Map entries have no placements, and are removed only by `LEAVE`.
       if (item?.places === undefined) return;
       if (kind === MOVE) {
         const place = set(item.places, event, isActive);
@@ -269,12 +274,12 @@ export class State {
     }
   }
 
-  /** Lets the item of a place that has changed, and all that this concerns, be seen where they are. */
+  /** Re-resolves moves after `place` changed, and updates the visibility of the affected items. */
   #settle(place: Placement): void {
     for (const each of this.places.settle(place)) this.#show(each);
   }
 
-  /** Shows an item in the place that counts, and nowhere else. */
+  /** Makes an item visible at its winning placement only, or nowhere if it is removed. */
   #show(item: Item): void {
     const place = item.removals === 0 ? item.winner : undefined;
     const before = item.place;
@@ -289,7 +294,7 @@ export class State {
     item.container = place?.list ?? item.container;
   }
 
-  /** Adds `by` to the number of edits that hide the characters among `range`. */
+  /** Adds `by` to the deletion count of the characters in a range of events. */
   #hide({ start, end }: EventRange, by: number): void {
     for (let event = start; event < end; ) {
       const index = this.#events.lastAtMost(event);
@@ -304,7 +309,7 @@ export class State {
     }
   }
 
-  /** Notes that a list, text, map or set is not what it was. */
+  /** Invalidates the cached values of a list, text, map or set. */
   #changeAll(container: Container): void {
     container.isFresh = false;
     container.order = undefined;
@@ -314,7 +319,7 @@ export class State {
 
   #change(item: Item, key: string): void {
     this.touched?.push({ item, key });
-    // What holds something that is not fresh is not fresh either.
+    // Invalidate the cached values of the ancestors, stopping at one that is already invalid.
     for (let each: Item | undefined = item; each?.isFresh; each = each.container?.item) {
       each.isFresh = false;
       if (each.container) each.container.isFresh = false;
@@ -333,7 +338,7 @@ export class State {
     return container;
   }
 
-  /** Puts what was done where it belongs in the order of all events: mostly at the end. */
+  /** Inserts an operation at its position in the total order, which is usually the end. */
   #with<Of extends Revertible>(few: OneOrMany<Of> | undefined, added: Of): OneOrMany<Of> {
     if (few === undefined) return added;
     const done = Array.isArray(few) ? few : [few];
@@ -371,10 +376,10 @@ export class State {
     else this.#name(event, new Characters(event, container, text));
   }
 
-  /** What was made by `event`, or for characters by it and its neighbours. */
+  /** Returns the object that `event` created, or the character run that contains it. */
   #at(event: number): Named | undefined {
     const last = this.#events.length - 1;
-    // Mostly what was made last.
+    // Fast path: most references are to the newest object.
     const isLast = last >= 0 && event >= this.#events.at(last);
     const named = this.#named[isLast ? last : this.#events.lastAtMost(event)];
     const length = named instanceof Characters ? named.text.length : 1;

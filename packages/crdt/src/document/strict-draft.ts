@@ -1,10 +1,10 @@
 /**
- * Tells of what a draft does not have. Without it `todos[0] = milk` or `cart.apples = 3` would set
- * a property that nobody reads, and the change would be lost.
+ * Makes drafts throw on unsupported property access. Otherwise `todos[0] = milk` or `cart.apples =
+ * 3` would set an ordinary property, and the change would be lost silently.
  */
 import { show } from '@ds/internal';
 
-/** Whether `await`, `JSON.stringify` and others ask any object for it. */
+/** Whether `await`, `JSON.stringify` or the runtime probe arbitrary objects for this property. */
 export function isProbedProperty(name: string | symbol): boolean {
   return typeof name === 'symbol' || name === 'then' || name === 'toJSON';
 }
@@ -16,7 +16,7 @@ export function strict<Draft extends object>(draft: Draft): Draft {
 const handler: ProxyHandler<object> = {
   get(draft, name) {
     const found = Reflect.get(draft, name);
-    // `quantity += 1` asks a sum for its text, which would be '[object Object]'.
+    // `quantity += 1` would coerce a counter draft to '[object Object]'.
     const isNone =
       !(name in draft || isProbedProperty(name)) || found === Object.prototype.toString;
     if (isNone) throwUnsupported(draft, name);
@@ -26,7 +26,7 @@ const handler: ProxyHandler<object> = {
   set: throwUnsupported,
   deleteProperty: throwUnsupported,
   has: throwUnsupported,
-  // As `Object.keys` and `JSON.stringify` do: they would find nothing.
+  // Otherwise `Object.keys` and `JSON.stringify` would report an empty object.
   ownKeys: throwUnsupported,
 };
 

@@ -1,10 +1,9 @@
 /**
- * One text of a document as an editor sees it: wherever the item goes that it belongs to, and each
- * change as what was inserted and deleted where.
+ * Exposes one text field to an editor: tracks it across moves of its item, and reports changes as
+ * positional edits.
  *
- * Characters keep their order, and each has a name. So what has changed follows from the names that
- * were seen before and those that are seen now. Cost: O(r log r) for r runs of characters, once for
- * each change of the document.
+ * Characters have stable ids and never change order, so the edits follow from comparing the visible
+ * ids before and after a change. Cost: O(r log r) per document change, for r runs of characters.
  */
 import { changeBetween } from '../text/diff.ts';
 import type { EventRange } from '../text/event-graph.ts';
@@ -15,7 +14,7 @@ import type { Path } from './document-change.ts';
 import { ItemBinding } from './item-binding.ts';
 import type { DocumentSchema } from './options.ts';
 
-/** Puts `insert` in the place of what is between two positions of the text before the change. */
+/** Replaces the range [`from`, `to`) of the text before the change with `insert`. */
 export interface TextEdit {
   readonly from: number;
   readonly to: number;
@@ -40,12 +39,12 @@ export class TextBinding {
     return text === undefined ? '' : partsOf(this.#document).state.textOf(text);
   }
 
-  /** Whether it is to be seen. Nobody is to write in what was removed: others may forget it. */
+  /** Whether the text is visible. A removed text must not be edited, because it may be pruned. */
   get isVisible(): boolean {
     return this.#owner.path !== undefined;
   }
 
-  /** Makes edits that do not overlap, from the start to the end of the text. */
+  /** Applies non-overlapping edits, given in ascending order, as one change. */
   edit(edits: readonly TextEdit[], mergeUndo: boolean): void {
     const { item } = this.#owner;
     if (item === undefined) return;
@@ -59,7 +58,9 @@ export class TextBinding {
     }, mergeUndo);
   }
 
-  /** Calls `listener` with what has changed in this text, until the returned function is called. */
+  /**
+   * Calls `listener` with the edits of each change to this text. Returns an unsubscribe function.
+   */
   onChange(listener: (edits: readonly TextEdit[]) => void): () => void {
     this.#runs = this.#visibleRuns();
     let { state } = partsOf(this.#document);
@@ -69,7 +70,7 @@ export class TextBinding {
       ({ state } = partsOf(this.#document));
       text = this.#text;
       this.#runs = this.#visibleRuns();
-      // A document that has caught up with others who forget calls everything anew.
+      // A base snapshot renumbers all events, so fall back to comparing the strings.
       const edits =
         state === old
           ? editsBetween(before, this.#runs, () => this.toString())
@@ -84,7 +85,7 @@ export class TextBinding {
     return item ? anchorIn(parts, { item, key: this.#key }, position, 'left') : '';
   }
 
-  /** Where an anchor is in this text; undefined for one of another. */
+  /** Resolves an anchor in this text. Returns undefined if it belongs to another text. */
   positionOf(anchor: string): number | undefined {
     const place = placeOf(partsOf(this.#document), anchor);
     const isHere = place?.key === this.#key && place.item === this.#owner.item;
@@ -96,7 +97,7 @@ export class TextBinding {
     return item && partsOf(this.#document).state.container(item, this.#key);
   }
 
-  /** The characters that are seen, by name. */
+  /** Returns the visible characters as ranges of event numbers. */
   #visibleRuns(): readonly EventRange[] {
     const text = this.#text;
     const runs: EventRange[] = [];
@@ -114,7 +115,7 @@ function editFrom(before: string, after: string): readonly TextEdit[] {
   return [{ from: position, to: position + deleted, insert: inserted }];
 }
 
-/** The edits that lead from some characters to others; `textOf` gives the text after them. */
+/** Computes the edits between two sequences of character runs. `textOf` returns the new text. */
 export function editsBetween(
   before: readonly EventRange[],
   after: readonly EventRange[],
@@ -141,7 +142,7 @@ export function editsBetween(
       old.advance(gone);
       now.advance(come);
     } else {
-      // Both stand at the same character.
+      // Both cursors are at the same character.
       const same = Math.min(old.rest, now.rest);
       old.advance(same);
       now.advance(same);
@@ -151,7 +152,7 @@ export function editsBetween(
   return edits.map(({ from, to, start, end }) => ({ from, to, insert: text.slice(start, end) }));
 }
 
-/** Goes along some runs of characters. */
+/** A cursor over runs of characters. */
 class Walk {
   position = 0;
   readonly #runs: readonly EventRange[];
@@ -162,19 +163,19 @@ class Walk {
     this.#runs = runs;
   }
 
-  /** The character here; negative at the end. */
+  /** The event number of the current character, or -1 at the end. */
   get event(): number {
     const run = this.#runs[this.#index];
     return run === undefined ? -1 : run.start + this.#offset;
   }
 
-  /** How much of the run lies ahead. */
+  /** The number of characters left in the current run. */
   get rest(): number {
     const run = this.#runs[this.#index];
     return run === undefined ? 0 : run.end - run.start - this.#offset;
   }
 
-  /** Goes on by no more than {@link rest}. */
+  /** Advances by `count`, which must not exceed {@link rest}. */
   advance(count: number): void {
     const isEnd = count === this.rest;
     this.position += count;
@@ -187,7 +188,7 @@ function inOrder(runs: readonly EventRange[]): readonly EventRange[] {
   return [...runs].sort((a, b) => a.start - b.start);
 }
 
-/** How many of `count` characters from `event` on come before the first that is in `runs`. */
+/** Counts the leading characters of [`event`, `event + count`) that are not in `runs`. */
 function lengthOutside(runs: readonly EventRange[], event: number, count: number): number {
   let low = 0;
   let high = runs.length;

@@ -1,4 +1,4 @@
-/** Texts in a document, in which several people type at once. */
+/** The collaborative plain text field. */
 import { argument, integer, text as textKind } from '@ds/internal';
 import { changeBetween } from '../text/diff.ts';
 import type { Container, Item } from './contents.ts';
@@ -7,18 +7,18 @@ import type { State } from './state.ts';
 import { strict } from './strict-draft.ts';
 import type { Transaction } from './transaction.ts';
 
-/** What `change` hands out for a text. Positions count UTF-16 code units, as strings do. */
+/** The draft of a text inside `change`. Positions count UTF-16 code units, as in strings. */
 export interface TextDraft {
   readonly length: number;
   toString(): string;
   /** Inserts `text` before the character at `position`. */
   insert(position: number, text: string): void;
   delete(position: number, count?: number): void;
-  /** Makes it `text`, by changing only the part that differs: for an input field. */
+  /** Replaces the content with `text` by editing only the differing middle. Suits input fields. */
   set(text: string): void;
 }
 
-/** A text that is empty at first. What several people type at once all stays, word by word. */
+/** A text, initially empty. Concurrent insertions are all kept and do not interleave. */
 export function text(): Type<string, TextDraft, string> {
   return { bind: (name) => new TextField(`t${name}`) };
 }

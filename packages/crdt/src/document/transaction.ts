@@ -1,6 +1,6 @@
 /**
- * Makes the changes of one transaction: each is done at once, so that the next one sees it, and
- * written down. All of them are one commit.
+ * A local transaction. Each operation is applied immediately, so that the next one sees it, and is
+ * encoded into the transaction's single commit.
  */
 import type { Key } from '../keys.ts';
 import type { Plain } from '../plain.ts';
@@ -51,7 +51,7 @@ export class Transaction {
     writer.clear();
   }
 
-  /** Ends it. Returns whether it changed anything, and so is a commit now. */
+  /** Ends the transaction. Returns whether it had operations, and so produced a commit. */
   finish(): boolean {
     this.#isFinished = true;
     if (this.#commits.graph.length === this.#start) return false;
@@ -59,7 +59,7 @@ export class Transaction {
     return true;
   }
 
-  /** What `change` hands out is good only until its function returns. */
+  /** Throws if a draft is used after its `change` callback has returned. */
   check(): void {
     if (this.#isFinished) throw new TypeError('the draft expired: call change() again');
   }
@@ -72,24 +72,24 @@ export class Transaction {
     this.#do(ADD, item.name, key, amount);
   }
 
-  /** Writes in the place of some earlier writes; others stay beside it. */
+  /** Writes to a multi-value register, superseding `replaced`. Concurrent writes remain. */
   keep(item: Item, key: string, value: Plain, replaced: readonly Write[]): void {
     const ranges = replaced.map(({ event }) => ({ start: event, end: event + 1 }));
     this.#do(KEEP, item.name, key, value, { ranges });
   }
 
   /**
-   * Makes an entry of a map, or an element of a set. One that is there is from now on this author's
-   * as well, so that it stays when others take theirs back.
+   * Inserts a map entry or set element. An existing one is inserted again under this author, once,
+   * so that it survives if the others undo their insertions.
    */
   enter(item: Item, key: string, name: Key): Item {
     const entries = this.state.container(item, key)?.entries.get(name);
     const newest = latest(entries);
     const removal = newest?.exists ? newest.after : (newest?.event ?? NONE);
-    // Elements of sets have nothing in them: none is another than the one before.
+    // Set elements have no content, so they need no reference to the preceding removal.
     const target = key < 's' ? removal : NONE;
     const { graph } = this.#commits;
-    // The last removal, or what this author has entered since.
+    // Find the last removal, or this author's own insertion since then.
     const found = all(entries).findLast(({ event, isActive, exists: isThere, after }) => {
       const isOwn = after === target && graph.replicaOf(event) === this.#replica;
       return isActive && (isOwn || !isThere);
@@ -102,13 +102,13 @@ export class Transaction {
     this.#do(LEAVE, item.name, key, name);
   }
 
-  /** Makes a new item of a list. */
+  /** Inserts a new list item. */
   insert(item: Item, key: string, index: number): Item {
     const seat = this.#insertionPoint(item, key, index);
     return this.state.itemOf(this.#do(INSERT, item.name, key, null, seat)) as Item;
   }
 
-  /** Puts an item of this or another list before the one that stands at `index`. */
+  /** Moves an item of this or another list in front of the item at `index`. */
   move(moved: Item, item: Item, key: string, index: number): void {
     const seat = this.#insertionPoint(item, key, index);
     this.#do(MOVE, item.name, key, null, { ...seat, target: moved.id });
@@ -130,20 +130,20 @@ export class Transaction {
     });
   }
 
-  /** Puts a mark on what is between two gaps of a text. */
+  /** Applies a mark between two boundaries of a text. */
   mark(item: Item, key: string, mark: Pick<Mark, 'name' | 'value' | 'from' | 'to'>): void {
     const { name, value, from, to } = mark;
     const details = { parent: from.element, isBefore: from.isBefore, target: to.element };
     this.#do(MARK, item.name, key, [name, value, to.isBefore], details);
   }
 
-  /** Takes back some of this author's earlier events, or puts them in force again. */
+  /** Reverts some of this author's earlier events, or restores them if they are reverted. */
   revert(sequence: number, count: number): void {
     const ranges = this.#commits.graph.rangesOf(this.#replica, sequence, count);
     this.#do(REVERT, NONE, '', null, { ranges });
   }
 
-  /** Does what an operation of another copy did, with the events that `here` makes of its own. */
+  /** Replays an operation of another document, mapping its event references with `translate`. */
   replay(
     operation: Operation,
     translate: (event: number) => number | undefined,

@@ -1,4 +1,4 @@
-/** Trees: lists whose items have lists of the same kind, to any depth. */
+/** The tree field: a list whose items have a `children` list of the same type, to any depth. */
 import type { Item } from './contents.ts';
 import { type ListDraft, ListField, readItem } from './list.ts';
 import {
@@ -12,7 +12,7 @@ import {
 } from './schema.ts';
 import type { State } from './state.ts';
 
-/** What the nodes of a tree hold, by name. */
+/** The fields of a tree node. */
 interface Fields {
   readonly [name: string]: Schema;
 }
@@ -23,13 +23,12 @@ export type NodeDraft<S> = DraftOf<S> & { readonly children: TreeDraft<S> };
 
 export type GivenNode<S> = GivenOf<S> & { readonly children?: readonly GivenNode<S>[] };
 
-/** As that of a list. A node is moved with all that is in it, but never into itself. */
+/** The draft of a tree, like a list's. A node moves with its subtree, and never into it. */
 export interface TreeDraft<S> extends ListDraft<TreeNode<S>, NodeDraft<S>, GivenNode<S>> {}
 
 /**
- * A list whose items, besides `fields`, have `children`: items of the same kind, which can be moved
- * from anywhere to anywhere in it. When two people move two nodes into each other, the later of the
- * two moves gives way.
+ * A list whose items have `fields` and `children` of the same type. Nodes can be moved anywhere in
+ * the tree. If concurrent moves would create a cycle, the later one is skipped.
  */
 export function tree<S extends Fields>(
   fields: S,
@@ -38,7 +37,7 @@ export function tree<S extends Fields>(
   return {
     bind(name, depth) {
       if (node === undefined) {
-        // Made first, since it is a field of the nodes that it holds.
+        // The node type is recursive, so create its `children` field first.
         const children = new TreeField('lchildren', () => node as Field);
         node = bind({ ...fields, children: { bind: () => children } }, '', depth + 1);
       }
@@ -49,7 +48,7 @@ export function tree<S extends Fields>(
 
 class TreeField extends ListField {
   override read(state: State, item: Item, before: unknown): unknown {
-    // Reads what is deepest first, so that a tree of any depth can be read.
+    // Read the nodes bottom-up, so that a deep tree cannot overflow the call stack.
     const nodes: Item[] = [];
     const lists = [state.container(item, this.key)];
     for (const list of lists) {

@@ -1,6 +1,6 @@
-/** What one user can undo and redo: steps, each of some of their own events. */
+/** The undo and redo stacks of one replica. Each step is a set of its own events. */
 
-/** Events of one replica: the `first`th and those after it. */
+/** A run of `count` events of one replica, starting at sequence `first`. */
 export interface OwnEvents {
   readonly first: number;
   readonly count: number;
@@ -17,7 +17,7 @@ export class UndoStack {
     this.#max = max;
   }
 
-  /** The first event that can still be taken back or done again; undefined when there is none. */
+  /** The first event that can still be undone or redone, if any. */
   get first(): number | undefined {
     return (this.#done[0] ?? this.#undone.at(-1))?.[0]?.first;
   }
@@ -30,7 +30,7 @@ export class UndoStack {
     return this.#undone.length > 0;
   }
 
-  /** Remembers a new change. What was undone before it cannot be redone any more. */
+  /** Records a new change and clears the redo stack. */
   add(events: OwnEvents, mergeUndo: boolean): void {
     if (events.count === 0) return;
     const canJoin = mergeUndo && this.#undone.length === 0;
@@ -46,7 +46,7 @@ export class UndoStack {
     if (this.#done.length > this.#max) this.#done.shift();
   }
 
-  /** Drops the steps of which some event came before number `first`. */
+  /** Drops the steps that contain an event before sequence `first`. */
   clear(first: number): void {
     const stays = ([oldest]: Step): boolean => (oldest as OwnEvents).first >= first;
     this.#done = this.#done.filter(stays);

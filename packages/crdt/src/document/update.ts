@@ -1,12 +1,13 @@
 /**
- * What copies of a document tell each other: commits, one after the other, as their authors wrote
- * them (docs/format.md).
+ * Encodes and applies document updates: sequences of commits in their authors' encoding
+ * (docs/format.md).
  *
- * Two copies may use one replica id, as after duplicating a tab or restoring a backup. Then they
- * give one name to different events. So a commit that is known here already has to have the same
- * bytes, and before a new one there may be a sum of the commits that it follows on, which have to
- * be those that are here. Invariant: nothing is applied that follows on events of one copy where
- * those of another are known.
+ * A duplicated tab or a restored backup can make two writers share a replica id, and so give one
+ * event id to different events. Two checks detect this. A commit that is already known must have
+ * identical bytes. A new commit may carry a checksum of its dependencies, which must match the
+ * local ones.
+ *
+ * Invariant: a commit that depends on one writer's events is never applied on top of the other's.
  */
 import { crc32, varintBytes } from '@ds/internal';
 import { ByteReader, ByteWriter, readWord, writeWord } from '../bytes.ts';
@@ -21,19 +22,19 @@ import type { State } from './state.ts';
 
 interface Sent {
   readonly bytes: Uint8Array;
-  /** A sum of what it follows on, for a receiver that has that. */
+  /** Checksum of the commit's dependencies, included if the receiver already has some of them. */
   readonly past: number | undefined;
 }
 
 interface Bounds {
-  /** Only commits of which it counts everything. */
+  /** Includes only the commits that this version contains completely. */
   readonly until?: VersionVector;
   readonly maxBytes?: number | undefined;
-  /** So many events, in the order in which they became known here, need not be looked at. */
+  /** Skips this many events, in local arrival order. */
   readonly after?: number | undefined;
 }
 
-/** The commits of which `known` lacks something. */
+/** Encodes the commits that `known` lacks, in whole or in part. */
 export function updateFor(
   commits: Commits,
   known: VersionVector,
@@ -68,7 +69,7 @@ export function updateFor(
   return writer.take();
 }
 
-/** Some commits as an update, without what tells of two copies with one id. */
+/** Encodes commits as an update, without dependency checksums. */
 export function updateOf(...commits: readonly Uint8Array[]): Uint8Array {
   const writer = new ByteWriter(64);
   for (const bytes of commits) writeSent(writer, { bytes, past: undefined }, 0);
@@ -76,7 +77,9 @@ export function updateOf(...commits: readonly Uint8Array[]): Uint8Array {
 }
 
 const HAS_CHECKSUM = 1;
-/** It is by the author of the commit before it, and comes after that: its name is left out. */
+/**
+ * Flag: the commit directly continues the previous one by the same author, so its id is omitted.
+ */
 const CONTINUES = 2;
 
 function writeSent(writer: ByteWriter, { bytes, past }: Sent, nameLength: number): void {
@@ -86,12 +89,12 @@ function writeSent(writer: ByteWriter, { bytes, past }: Sent, nameLength: number
   writer.bytes(bytes.subarray(nameLength));
 }
 
-/** The events that a commit follows on. */
+/** Returns the direct dependencies of a commit: the author's previous event and other parents. */
 function dependenciesOf({ replica, sequence, others }: CommitHead): readonly EventId[] {
   return sequence === 0 ? others : [{ replica, sequence: sequence - 1 }, ...others];
 }
 
-/** A sum of the commits that hold known `events`; undefined when not all are known. */
+/** Returns the checksum of the commits that contain `events`, or undefined if one is unknown. */
 function dependencyChecksum(commits: Commits, events: readonly EventId[]): number | undefined {
   const sums = new ByteWriter(16);
   for (const { replica, sequence } of events) {
@@ -103,19 +106,23 @@ function dependencyChecksum(commits: Commits, events: readonly EventId[]): numbe
 }
 
 export class Inbox {
-  /** Whether this copy has made changes: then nobody else knows more of its replica. */
+  /**
+   * Whether this replica has edited. If so, unknown events under its id are from another writer.
+   */
   hasEdited = false;
-  /** The first event of this copy whose name another copy has given to a different one. */
+  /** The sequence of the first local event whose id another writer also used. */
   conflictAt: number | undefined;
   readonly #commits: Commits;
   readonly #state: State;
   readonly #replica: number;
   readonly #pending: PendingUpdates<Sent>;
-  /** Of one update: up to where the commits of each replica were the same here, and which id is
-   * used twice. */
+  /**
+   * For the current update: the version up to which it matches local history, and the id conflicts
+   * found.
+   */
   #agreed: Map<number, number> = new Map();
   #conflicts: Map<number, IdConflict> = new Map();
-  /** The event that comes after the commit that was read last. */
+  /** The id of the event that follows the commit read last. */
   #next: EventId | undefined;
 
   constructor(commits: Commits, state: State, replica: number, maxPendingBytes: number) {
@@ -133,7 +140,7 @@ export class Inbox {
     return this.#pending.size;
   }
 
-  /** Applies an update. Returns up to which event of each replica it told. */
+  /** Applies an update and returns the version that it covers. */
   receive(update: Uint8Array): VersionVector {
     const reader = new ByteReader(update);
     this.#agreed = new Map();
@@ -157,7 +164,7 @@ export class Inbox {
     const grown = this.#apply(sent);
     const next = this.#next;
     if (grown === undefined || this.#pending.size === 0) return;
-    // What it was awaited by may be awaited itself.
+    // Applying a buffered commit may unblock further ones.
     const all = [grown];
     for (let replica = all.pop(); replica !== undefined; replica = all.pop()) {
       for (;;) {
@@ -170,7 +177,7 @@ export class Inbox {
     this.#next = next;
   }
 
-  /** Applies a commit if it is new and all that it names is here. Returns whose it was then. */
+  /** Applies a new commit whose dependencies are present. Returns its author if it was applied. */
   #apply(sent: Sent): number | undefined {
     const commits = this.#commits;
     const { graph } = commits;
@@ -178,7 +185,7 @@ export class Inbox {
     const head = readHead(bytes);
     const { replica, sequence } = head;
     const start = graph.length;
-    // Whether it can be read has to be known before anything else depends on it.
+    // Decode first, so that a malformed commit is rejected before it has any effect.
     const { operations, count, missing } = commits.read(head, start);
     this.#next = { replica, sequence: sequence + count };
     const conflict = this.#findConflict(head, sent);
@@ -203,13 +210,15 @@ export class Inbox {
       operations.some(({ kind, ranges }) => kind === REVERT && ranges.some((r) => r.start < kept));
     if (isLate) throw prunedError(`an edit${PRUNED_REMEDY}`);
     commits.append(replica, count, parents);
-    // No loop here, for the reason that `readAll` gives.
+    // Avoids a loop, for the V8 deoptimization described at `readAll`.
     operations.forEach((operation) => void this.#state.apply(operation));
     commits.keep(start, bytes, head);
     return replica;
   }
 
-  /** Where two copies with one id parted, if this commit is of the other or follows on it. */
+  /**
+   * Returns the conflict if this commit is from, or depends on, a second writer with a known id.
+   */
   #findConflict(head: CommitHead, { bytes, past }: Sent): IdConflict | undefined {
     const { replica, sequence, others } = head;
     const commits = this.#commits;
@@ -233,7 +242,7 @@ export class Inbox {
       : undefined;
   }
 
-  /** What of `others` is of another copy, and came with the same update. */
+  /** Returns a conflict found earlier in this update that affects one of the parents `others`. */
   #inheritedConflict(others: readonly EventId[]): IdConflict | undefined {
     for (const { replica, sequence } of this.#conflicts.size > 0 ? others : []) {
       const conflict = this.#conflicts.get(replica);
@@ -248,7 +257,7 @@ export class Inbox {
   }
 }
 
-/** A commit whose name, `next`, follows from that of the commit before it. */
+/** Restores the omitted id `next` at the front of a commit that continues the previous one. */
 function named(bytes: Uint8Array, next: EventId | undefined): Uint8Array {
   if (next === undefined) throw malformed('invalid operation');
   const writer = new ByteWriter(bytes.length + 10);
@@ -258,7 +267,7 @@ function named(bytes: Uint8Array, next: EventId | undefined): Uint8Array {
   return writer.view();
 }
 
-/** Calls `visit` with all that an update does, and the name of each commit; keeps nothing. */
+/** Calls `visit` with each operation of an update and its commit's id, without applying it. */
 export function eachOperation(
   update: Uint8Array,
   visit: (commit: EventId, operation: Operation) => void,

@@ -1,9 +1,9 @@
 /**
- * Writes down what is left of a document (survivors.ts) as a base: everything that is to be seen,
- * made anew in the order in which it was made.
+ * Builds a base snapshot from a document's live set (live-set.ts), by recreating the retained
+ * content in its original order.
  *
- * Every value, item and character that stays keeps its name. The order of lists and texts is
- * written by itself, so it does not matter in which order their elements were made.
+ * Every retained value, item and character keeps its event id. The element order of lists and texts
+ * is stored separately, so it does not depend on the order of creation.
  */
 import { EventGraph } from '../text/event-graph.ts';
 import type { EventId } from '../text/update.ts';
@@ -40,14 +40,14 @@ import type { LoadedSnapshot } from './read-snapshot.ts';
 import { updateOf } from './update.ts';
 
 const VISIBLE = 1;
-/** It is not to be seen, but an edit may still speak of it. */
+/** The element is invisible, but is retained because later edits may reference it. */
 const TOMBSTONE = 2;
-/** The list for items that were made in a list which is gone: no schema can name it. */
+/** The list for items whose original list is gone. No schema can address this key. */
 const ORPHAN_LIST = 'l';
-/** For a deleted character of which only the name is left. */
+/** Stands in for a deleted character that is retained as a tombstone. */
 const BLANK = ' ';
 
-/** An operation that can still change; all have one shape, since there may be very many. */
+/** A mutable operation. All have the same hidden class, because there may be very many. */
 type MutableOperation = { -readonly [Part in keyof Operation]: Operation[Part] };
 
 const NO_RANGES: Operation['ranges'] = [];
@@ -62,7 +62,7 @@ function operation(
   return { kind, event: 0, item, key, parent, isBefore, target, value, ranges: NO_RANGES };
 }
 
-/** What the base says of a document that is as it was at a stable event. */
+/** Builds the snapshot of a document whose state is at a causally stable event. */
 export function* snapshotAt(copy: LoadedSnapshot): Cooperative<SnapshotContent> {
   const builder = new SnapshotBuilder(copy);
   yield* builder.find();
@@ -72,10 +72,10 @@ export function* snapshotAt(copy: LoadedSnapshot): Cooperative<SnapshotContent> 
 class SnapshotBuilder {
   readonly #copy: LoadedSnapshot;
   readonly #live: LiveSet;
-  /** Of each event whether it stays as an element, and its number among all that stay. */
+  /** For each event, whether it is retained as an element, and its number in the snapshot. */
   readonly #retained: Uint8Array;
   readonly #numbers: Int32Array;
-  /** Items that were moved, by what made them. */
+  /** The creating events of the items that were moved. */
   readonly #moved: Set<number> = new Set();
   readonly #pieces: Map<Container, readonly ElementRun[]> = new Map();
   readonly #writes: Map<object, ReadonlyMap<number, KeptWrite>> = new Map();
@@ -85,10 +85,10 @@ class SnapshotBuilder {
   readonly #done: MutableOperation[] = [];
   readonly #names: (EventId & { count: number })[] = [];
   #next = 0;
-  /** Lists and texts in the order in which they are spoken of. */
+  /** The lists and texts, in the order in which the snapshot's operations first mention them. */
   readonly #order: Set<Container | undefined> = new Set();
   readonly #orphans: ElementRun[] = [];
-  /** Deleted characters of which the name stays, by number. */
+  /** The snapshot numbers of the character tombstones. */
   readonly #blanks: number[] = [];
 
   constructor(copy: LoadedSnapshot) {
@@ -99,7 +99,7 @@ class SnapshotBuilder {
     this.#numbers = new Int32Array(length).fill(NONE);
   }
 
-  /** Finds all that stays, and gives it its numbers. */
+  /** Determines the retained events and numbers them. */
   *find(): Cooperative<void> {
     const { state, commits, operations } = this.#copy;
     const lists = new Set<Container>();
@@ -110,7 +110,7 @@ class SnapshotBuilder {
     for (const list of lists) yield* this.#scan(list);
     const ordered = yield* this.#inOrder();
     yield* runYielding(ordered, (each) => this.#take(each));
-    // Last, since they end at characters that may have been typed later.
+    // Marks come last, because their boundaries may be characters that were typed after them.
     yield* runYielding(ordered, (each) => {
       if (each.kind === MARK) this.#takeMark(each);
     });
@@ -165,7 +165,7 @@ class SnapshotBuilder {
     };
   }
 
-  /** Notes what stays of a list or text. */
+  /** Records the retained elements of a list or text. */
   *#scan(list: Container): Cooperative<void> {
     const { state } = this.#copy;
     const isSeen = list.key !== ORPHAN_LIST && this.#live.has(list.item);
@@ -183,7 +183,7 @@ class SnapshotBuilder {
     });
   }
 
-  /** All that was ever done, in the one order of all events. */
+  /** Returns all operations in the total order. */
   *#inOrder(): Cooperative<readonly Operation[]> {
     const { commits, operations } = this.#copy;
     const { graph } = commits;
@@ -304,7 +304,7 @@ class SnapshotBuilder {
     return this.#name(event);
   }
 
-  /** Gives the next number to an event that stays, with its name. */
+  /** Assigns the next snapshot number to a retained event, and records its id. */
   #name(event: number): number {
     const { graph } = this.#copy.commits;
     const number = this.#next;
@@ -322,7 +322,7 @@ class SnapshotBuilder {
     return event === NONE ? NONE : (this.#numbers[event] as number);
   }
 
-  /** The elements of a list or text by their new numbers. */
+  /** Returns the elements of a list or text as runs of snapshot numbers. */
   *#orderOf(list: Container | undefined, unnamed: number): Cooperative<readonly ElementRun[]> {
     if (list === undefined) {
       return this.#orphans.map((piece) => ({ ...piece, start: piece.start + unnamed }));
@@ -341,7 +341,7 @@ class SnapshotBuilder {
   }
 }
 
-/** Numbers of what stays, which follow on those without names. */
+/** Offsets an operation's references by the number of synthetic events, which come first. */
 function shift(made: MutableOperation, by: number): void {
   if (made.item !== NONE) made.item += by;
   if (made.parent !== NONE) made.parent += by;

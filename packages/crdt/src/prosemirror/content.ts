@@ -1,10 +1,9 @@
 /**
- * What ProseMirror edits as part of a document: a tree of blocks, each with its attributes one by
- * one, and texts with marks. So of two people who change one paragraph at once, or one its words
- * and the other its kind, both are heard, and a block that two people drag is not doubled.
+ * The document field for ProseMirror content: a tree of blocks, each with per-attribute registers
+ * and a rich text. Concurrent edits of a paragraph's text and type both survive, and concurrent
+ * moves do not duplicate a block.
  *
- * What stands among the words and is none, such as an image or a line break, is one character with
- * a mark of its own.
+ * An inline leaf node, such as an image or a hard break, is one placeholder character with a mark.
  */
 import { argument, object } from '@ds/internal';
 import type { Schema } from 'prosemirror-model';
@@ -21,13 +20,13 @@ import type { Type } from '../document/schema.ts';
 import { tree } from '../document/tree.ts';
 import type { Plain } from '../plain.ts';
 
-/** A block as `document.value` shows it. */
+/** A block as read from `document.value`. */
 export interface Block {
-  /** The name of its type in the schema of ProseMirror. */
+  /** The name of the node type in the ProseMirror schema. */
   readonly type: string;
-  /** Those that are not as by default. */
+  /** The attributes that differ from their defaults. */
   readonly attrs: { readonly [name: string]: Plain };
-  /** Of a block with words: these; of others none. */
+  /** The inline content of a text block. Empty for other blocks. */
   readonly text: readonly Span[];
   readonly children: readonly Block[];
 }
@@ -39,7 +38,7 @@ export interface BlockDraft {
   readonly children: BlocksDraft;
 }
 
-/** What a block may be set to; what is left out stays as it is. */
+/** The assignable form of a block. Omitted fields keep their values. */
 export interface GivenBlock {
   readonly type?: string;
   readonly attrs?: { readonly [name: string]: Plain };
@@ -49,13 +48,12 @@ export interface GivenBlock {
 
 export interface BlocksDraft extends ListDraft<Block, BlockDraft, GivenBlock> {}
 
-/** Stands for a node among words; its mark tells which. No schema can have a mark of this name. */
+/** The placeholder for an inline leaf node, and the reserved mark that stores the node's type. */
 export const LEAF = '\uFFFC';
 export const LEAF_MARK = ' node';
 
 /**
- * A field of a document for what an editor with this schema of ProseMirror or TipTap edits, as in
- * `{ body: content(schema) }`.
+ * Creates the document field for a ProseMirror or TipTap schema, as in `{ body: content(schema) }`.
  */
 export function content(
   schema: Schema,

@@ -1,10 +1,9 @@
 /**
- * Makes what was changed in an editor a change of the blocks that it shows.
+ * Converts an editor change into a change of the document's blocks.
  *
- * ProseMirror makes a new document at each change, in which what has not changed is the same nodes.
- * So blocks whose nodes are the same are left alone; a block that has gone from one place and come
- * to another as the same node was moved, and not deleted and written again: if somebody else moves
- * it as well, it is there once.
+ * ProseMirror documents are persistent, so unchanged nodes keep their identity, and their blocks
+ * are skipped. An identical node at another position becomes a move instead of a delete and insert,
+ * so that a concurrent move does not duplicate it.
  */
 import type { Mark, Node } from 'prosemirror-model';
 import type { Span } from '../document/rich-text.ts';
@@ -12,17 +11,17 @@ import type { Plain } from '../plain.ts';
 import { type BlockDraft, type BlocksDraft, LEAF_MARK } from './content.ts';
 import { givenAttributes, type Shown, wordsOf } from './to-prosemirror.ts';
 
-/** A block whose text was written, by its place in the lists of blocks. */
+/** A block whose text was written, with its index path. */
 interface Written {
   readonly place: readonly number[];
   readonly node: Node;
 }
 
 export class BlockWriter {
-  /** Texts whose marks are still to be compared. */
+  /** The texts whose marks must still be compared. */
   readonly texts: Written[] = [];
 
-  /** Makes `list`, whose blocks are shown as `before`, what the children of `after` show. */
+  /** Edits `list`, currently rendered as `before`, to match the children of `after`. */
   write(
     list: BlocksDraft,
     before: readonly Shown[],
@@ -57,7 +56,7 @@ export class BlockWriter {
         const next = left[0] === undefined || staying.has(left[0]) ? undefined : old[left[0]];
         const shown = next && isAlike(next.node, node) ? next : undefined;
         if (shown) left.shift();
-        // What the schema asks for is written when somebody writes in it.
+        // A placeholder is written to the document only once it is edited.
         if (shown && !shown.block && shown.node.eq(node)) continue;
         if (shown?.block) index = list.indexOf(shown.block);
         else list.insert(index, { type: node.type.name });
@@ -85,7 +84,7 @@ export class BlockWriter {
   }
 }
 
-/** Puts the marks on a text that it has in the editor; what is typed in bold is bold already. */
+/** Updates a text's marks to match the editor node. Marks that already expanded need no write. */
 export function writeMarks(draft: BlockDraft, spans: readonly Span[], node: Node): void {
   const [is, wanted] = [new Map<string, Run[]>(), new Map<string, Run[]>()];
   let at = 0;
@@ -132,8 +131,8 @@ function valueOfMark({ attrs }: Mark): Plain {
 }
 
 /**
- * Of each node that is there now, which it was before, or -1; and which of these stay where they
- * are, while the others move around them.
+ * Returns the previous index of each current node (-1 if new), and the indexes that stay in place
+ * while the others move.
  */
 function match(
   old: readonly Shown[],
@@ -144,7 +143,7 @@ function match(
     places.set(node, [...(places.get(node) ?? []), each]);
   });
   const found = now.map((node) => places.get(node)?.shift() ?? -1);
-  // The longest row that goes up: of each length the row with the lowest end.
+  // Longest increasing subsequence: for each length, track the subsequence with the lowest end.
   const ends: number[] = [];
   const before = new Map<number, number | undefined>();
   for (const each of found) {
@@ -159,12 +158,12 @@ function match(
   return { found, staying };
 }
 
-/** Whether one can become the other, and keep what others do in it meanwhile. */
+/** Whether one node can be edited into the other, which preserves concurrent edits inside it. */
 function isAlike(a: Node, b: Node): boolean {
   return a.isTextblock === b.isTextblock && (a.isTextblock || a.type === b.type);
 }
 
-/** How many elements are the same at the start and at the end. */
+/** Returns the lengths of the common prefix and the common suffix. */
 export function sameEnds<T>(
   before: readonly T[],
   after: readonly T[],

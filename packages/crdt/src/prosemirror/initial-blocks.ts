@@ -1,9 +1,8 @@
 /**
- * The blocks that an empty page begins with, such as a title and a paragraph.
+ * Creates the blocks that the editor schema requires in an empty document, such as a title.
  *
- * Whoever writes first in a new document makes them, and two people may do so at once. So they are
- * made under a name that depends on nothing but what they are: both make the same blocks, write in
- * the same title, and their words come together in one line.
+ * The first writer creates them, and two may do so concurrently. Their replica id is therefore a
+ * hash of their content: both writers create identical blocks, and type into the same title.
  */
 import { crc32 } from '@ds/internal';
 import type { Node, Schema } from 'prosemirror-model';
@@ -12,14 +11,14 @@ import type { DocumentSchema } from '../document/options.ts';
 import { SERVER } from '../rooms/document-identity.ts';
 import { type BlocksDraft, content, type GivenBlock } from './content.ts';
 
-/** Whether nobody has done anything in a document; the server may have given it its name. */
+/** Whether the document has no events other than the server's identity event. */
 export function isNew(document: Document<DocumentSchema>): boolean {
   return [...document.version()].every(([replica, count]) => replica === SERVER && count === 1);
 }
 
 /**
- * An update that makes what the schema of an editor asks for, in the field `names` of a document.
- * Undefined when that is nothing.
+ * Returns an update that creates the schema's required blocks in the field at path `names`, or
+ * undefined if it requires none.
  */
 export function firstBlocks(names: readonly string[], schema: Schema): Uint8Array | undefined {
   const page = schema.topNodeType.createAndFill();

@@ -1,4 +1,4 @@
-/** Other people's cursors and selections in ProseMirror, each with a name and a colour. */
+/** Renders the cursors and selections of remote users in ProseMirror, with name and colour. */
 import type { Node } from 'prosemirror-model';
 import { Decoration, DecorationSet } from 'prosemirror-view';
 import type { Cursor } from '../remote-cursors.ts';
@@ -12,8 +12,8 @@ const NAME = [
 ].join(';');
 
 /**
- * They have a look of their own, and classes for those who want another: `ProseMirror-otherCursor`,
- * `ProseMirror-otherName` and `ProseMirror-otherSelection`, with the colour as `--other`.
+ * The decorations have inline styles. To restyle them, use the classes `ProseMirror-otherCursor`,
+ * `ProseMirror-otherName` and `ProseMirror-otherSelection`, and the colour variable `--other`.
  */
 export function drawn(doc: Node, cursors: readonly Cursor[]): DecorationSet {
   const decorations = cursors.flatMap(({ id, name, colour, anchor, head }) => {
@@ -37,7 +37,7 @@ function flag(page: Document, name: string, colour: string): HTMLElement {
   label.className = 'ProseMirror-otherName';
   label.style.cssText = `background: ${colour}; ${NAME}`;
   label.textContent = name;
-  // Joined to no character, so that the line does not break before it.
+  // U+2060 WORD JOINER prevents a line break before the widget.
   cursor.append('\u2060', label);
   return cursor;
 }

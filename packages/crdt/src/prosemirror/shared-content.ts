@@ -1,8 +1,8 @@
 /**
- * Binds ProseMirror, and so TipTap, to blocks of a document: what is typed becomes changes of the
- * document, and what changes there from elsewhere, or by undoing, becomes a change of the editor.
+ * Binds ProseMirror, and thus TipTap, to a `content()` field. Editor transactions become document
+ * changes, and remote changes and undos become editor transactions.
  *
- * Invariant: after each transaction the editor shows the blocks (shown-blocks.ts).
+ * Invariant: after each transaction the editor shows the field's blocks (to-prosemirror.ts).
  */
 import { argument, checkOptions, type Fields, object } from '@ds/internal';
 import type { Node, ResolvedPos, Schema } from 'prosemirror-model';
@@ -28,13 +28,13 @@ import { firstBlocks, isNew } from './initial-blocks.ts';
 import { drawn, NOBODY } from './remote-cursors.ts';
 import { type Shown, ShownBlocks } from './to-prosemirror.ts';
 
-/** What `joinRoom` of `@ds/crdt/rooms` returns, with a `cursor: ''` in its `presence`. */
+/** A room from `joinRoom` of `@ds/crdt/rooms` whose `presence` includes `cursor: ''`. */
 export type SharedContentRoom = CursorRoom;
 
 export interface SharedContentOptions {
   /**
-   * Shows others where the cursor is here, and where theirs are, with what else they tell: a
-   * `name`, and a `colour` of CSS.
+   * Publishes the local cursor and shows remote cursors, labelled with the presence fields `name`
+   * and `colour` (a CSS colour).
    */
   readonly room?: SharedContentRoom;
 }
@@ -42,14 +42,14 @@ export interface SharedContentOptions {
 const FIELDS: Fields<SharedContentOptions> = {
   room: object<SharedContentRoom>('a Room from joinRoom', 'onStatus', 'setPresence'),
 };
-/** A pause this long ends what one undo takes back. */
+/** A pause of this length starts a new undo step. */
 const UNDO_GROUP_MS = 700;
 
 interface PluginState {
   readonly others: DecorationSet;
-  /** When letters were typed last, and where they end; after what is undone by itself never. */
+  /** The time and end position of the last typing. The time is 0 after a standalone undo step. */
   readonly typed: { readonly ms: number; readonly at: number };
-  /** Whether the last change is undone together with the one before it. */
+  /** Whether the last change is merged into the previous undo step. */
   readonly joins: boolean;
 }
 
@@ -59,8 +59,8 @@ const key = new PluginKey<PluginState>('shared content');
 const bindings: WeakMap<EditorView, Binding> = new WeakMap();
 
 /**
- * The plugin for an editor of the blocks at `path`, such as `['body']`, whose field is
- * `content(schema)`. It brings an undo of one's own changes along: leave out `history()`.
+ * Returns the plugin that binds an editor to the `content(schema)` field at `path`, such as
+ * `['body']`. It includes undo of local changes, so omit `history()`.
  */
 export function sharedContent<S extends DocumentSchema>(
   document: Document<S>,
@@ -80,7 +80,8 @@ export function sharedContent<S extends DocumentSchema>(
         ...groupOf(change, state),
       }),
     },
-    // Others may have forgotten what was removed. It is written in again when that is undone.
+    // Block edits while the item is removed: other replicas may have pruned it. Undoing the removal
+    // unblocks them.
     filterTransaction: (change) =>
       !change.docChanged || change.getMeta(key) !== undefined || blocks.path !== undefined,
     props: {
@@ -92,7 +93,7 @@ export function sharedContent<S extends DocumentSchema>(
         return letter === 'y' && redo(view.state, view.dispatch, view);
       },
       handleDOMEvents: {
-        // From the browser's own menu.
+        // Handles undo and redo from the browser's menu.
         beforeinput(view, event) {
           const command = { historyUndo: undo, historyRedo: redo }[event.inputType];
           if (command === undefined) return false;
@@ -112,10 +113,10 @@ export function sharedContent<S extends DocumentSchema>(
   });
 }
 
-/** Takes back the last change that was made here, whatever others did since. */
+/** Undoes the last local change and preserves the changes of others. */
 export const undo: Command = (_state, dispatch, view) => revert('undo', dispatch, view);
 
-/** Does again what was last taken back. */
+/** Redoes the last undone change. */
 export const redo: Command = (_state, dispatch, view) => revert('redo', dispatch, view);
 
 function revert(what: 'undo' | 'redo', dispatch: unknown, view: EditorView | undefined): boolean {
@@ -124,19 +125,21 @@ function revert(what: 'undo' | 'redo', dispatch: unknown, view: EditorView | und
   const { document } = binding.blocks;
   const can = what === 'undo' ? document.canUndo : document.canRedo;
   if (dispatch !== undefined && can) binding.revert(() => document[what]());
-  // The browser would undo by itself otherwise, and not know of the others.
+  // Always report the command as handled, or the browser would run its native undo.
   return dispatch !== undefined || can;
 }
 
 /**
- * The block at a position of an editor, as `document.value` shows it; undefined where nobody has
- * written yet.
+ * Returns the block at an editor position, as read from `document.value`. Undefined for a
+ * placeholder block that has not been written to.
  */
 export function blockAt(view: EditorView, position: number): Block | undefined {
   return bindings.get(view)?.shownAt(view.state.doc.resolve(position)).at(-1)?.block;
 }
 
-/** Letters are undone together with their word; a line, a tick or what was pasted by itself. */
+/**
+ * Merges continuous typing into one undo step. A new line, attribute change or paste is its own.
+ */
 function groupOf(change: Transaction, { typed }: PluginState): Omit<PluginState, 'others'> {
   const isOurs = change.docChanged && change.getMeta(key) === undefined;
   if (!isOurs) return { joins: false, typed: { ...typed, at: change.mapping.map(typed.at) } };
@@ -154,7 +157,7 @@ function groupOf(change: Transaction, { typed }: PluginState): Omit<PluginState,
   return { joins, typed: { ms: isAlone ? 0 : change.time, at } };
 }
 
-/** Blocks of a document, wherever the item goes that they are in. */
+/** A handle that tracks a `content()` field across moves of its item. */
 class BoundBlocks {
   readonly document: AnyDocument;
   readonly #owner: ItemBinding;
@@ -180,7 +183,7 @@ class BoundBlocks {
     return this.path === undefined ? [] : (value as readonly Block[]);
   }
 
-  /** Makes what the schema asks for, if nobody has done anything in the document yet. */
+  /** Creates the blocks that the schema requires, if the document is still empty. */
   begin(schema: Schema): boolean {
     const isOurs = this.#owner.item === partsOf(this.document).state.root;
     const blocks = isOurs && isNew(this.document) ? firstBlocks(this.#names, schema) : undefined;
@@ -214,11 +217,11 @@ class Binding {
   readonly #drawing: ShownBlocks;
   readonly #ends: (() => void)[];
   #root: Shown | undefined;
-  /** Where the cursor is, by anchors, and what of that was told to others. */
+  /** The local selection as anchors, and the cursor that was last published. */
   #places: readonly (string | undefined)[] = [];
   #told = '';
   #others: SharedContentRoom['status']['others'] = [];
-  /** The cursors of others as they are drawn. */
+  /** The remote cursors as last rendered, in JSON. */
   #looks = '[]';
   #isBusy = false;
 
@@ -233,7 +236,7 @@ class Binding {
         if (room.status.others !== this.#others) this.#show();
       }) ?? (() => {}),
     ];
-    // An editor cannot be changed while it is made.
+    // ProseMirror forbids dispatching while the view is being constructed.
     void Promise.resolve().then(() => {
       if (this.#ends.length === 0) return;
       this.#root = { node: view.state.doc, block: undefined, children: [] };
@@ -252,7 +255,8 @@ class Binding {
     if (state.doc !== before.doc) {
       this.#quietly(() => {
         this.#write(state.doc, key.getState(state)?.joins ?? false);
-        // A block that the schema asked for, and no longer does, is one that somebody made.
+        // A placeholder block that the schema no longer requires must now be written as a real
+        // block.
         if (!this.#root?.node.eq(state.doc)) this.#write(state.doc, true);
       });
       this.#look();
@@ -266,7 +270,7 @@ class Binding {
     this.#show(true);
   }
 
-  /** What is shown around a position, from the outside in. */
+  /** Returns the rendered blocks that enclose a position, outermost first. */
   shownAt($position: ResolvedPos): readonly Shown[] {
     const path: Shown[] = [];
     let at = this.#root;
@@ -301,7 +305,7 @@ class Binding {
     this.#root = this.#drawing.draw(this.blocks.value, doc);
   }
 
-  /** Shows what the document has. With `follows` the cursor goes to what has changed. */
+  /** Renders the document in the editor. With `follows`, moves the cursor to the change. */
   #show(follows = false): void {
     if (this.#root === undefined || this.#isBusy) return;
     const { doc, tr, selection } = this.#view.state;
@@ -322,7 +326,8 @@ class Binding {
     this.#others = this.#room?.status.others ?? [];
     const cursors = cursorsOf(this.#others, (each) => this.#positionOf(each));
     const looks = JSON.stringify(cursors);
-    // Each change puts the browser's cursor where ProseMirror knows it, perhaps not where it is.
+    // Skip an empty dispatch: it would reset the DOM selection to a possibly stale editor
+    // selection.
     if (isSame && looks === this.#looks) return;
     this.#looks = looks;
     tr.setMeta(key, { others: drawn(tr.doc, cursors) }).setMeta('addToHistory', false);
@@ -330,7 +335,7 @@ class Binding {
     this.#look();
   }
 
-  /** Notes where the cursor is, and tells others. */
+  /** Records the selection as anchors and publishes it. */
   #look(): void {
     const { $anchor, $head } = this.#view.state.selection;
     this.#places = [$anchor, $head].map((each) => this.#anchorAt(each));
@@ -342,7 +347,7 @@ class Binding {
   }
 
   #anchorAt($position: ResolvedPos): string | undefined {
-    // Whoever selects everything selects more than words.
+    // After select-all, the position is outside any text block.
     const $at = $position.parent.isTextblock ? $position : Selection.near($position).$head;
     const path = [...(this.blocks.path ?? [])];
     let list = this.blocks.value;
@@ -356,7 +361,7 @@ class Binding {
     return anchorAt(this.blocks.document, [...path, 'text'], $at.parentOffset);
   }
 
-  /** Where an anchor is in the document that is to be shown. */
+  /** Resolves an anchor to a position in the editor document that is about to be rendered. */
   #positionOf(anchor: string): number | undefined {
     const { path = [], position = 0 } = positionOf(this.blocks.document, anchor) ?? {};
     const above = this.blocks.path ?? [];
@@ -390,7 +395,7 @@ class Binding {
   }
 }
 
-/** Where the nth child begins. */
+/** Returns the position at which child `index` starts. */
 function startOf(doc: Node, index: number): number {
   let position = 0;
   for (const each of doc.children.slice(0, index)) position += each.nodeSize;

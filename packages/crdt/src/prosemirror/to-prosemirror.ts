@@ -1,12 +1,11 @@
 /**
- * Draws blocks as nodes of ProseMirror, and remembers which node shows which block.
+ * Converts blocks to ProseMirror nodes, and records which node renders which block.
  *
- * A schema may ask for more than people can agree on: a note that begins with one title, when two
- * have written one. So a block that does not fit where it stands is shown as one that does, with
- * its words, and what is missing is filled in until somebody writes there. The document keeps what
- * it has.
+ * Concurrent edits can violate the editor schema, for example by creating two titles. A block that
+ * is invalid at its position is rendered as a valid type with the same text, and missing blocks are
+ * rendered as placeholders until they are edited. The document itself is not changed.
  *
- * Cost: blocks that have not changed are the same objects as before, and keep their nodes.
+ * Cost: unchanged blocks keep their identity and reuse their nodes.
  */
 import { Fragment, Mark, type Node, type NodeType, type Schema } from 'prosemirror-model';
 import type { Plain } from '../plain.ts';
@@ -14,7 +13,7 @@ import { type Block, LEAF, LEAF_MARK } from './content.ts';
 
 export interface Shown {
   readonly node: Node;
-  /** Undefined for what the schema asks for and nobody has written. */
+  /** Undefined for a placeholder that the schema requires. */
   readonly block: Block | undefined;
   readonly children: readonly Shown[];
 }
@@ -23,14 +22,14 @@ type Attributes = { readonly [name: string]: Plain };
 
 export class ShownBlocks {
   readonly #schema: Schema;
-  /** By type too, since a block may be shown as another one. */
+  /** Caches rendered blocks. A hit must also match the node type, which may be substituted. */
   readonly #known: WeakMap<Block, Shown> = new WeakMap();
 
   constructor(schema: Schema) {
     this.#schema = schema;
   }
 
-  /** A document that shows `blocks`; nodes that are `there` and show the same are kept. */
+  /** Renders `blocks` as an editor document, reusing the equal nodes of `there`. */
   draw(blocks: readonly Block[], there: Node): Shown {
     const children = this.#fit(there.type, blocks, there);
     const node = there.type.create(there.attrs, nodesOf(children));
@@ -68,14 +67,14 @@ export class ShownBlocks {
   #typeOf({ type: name }: Block): NodeType {
     const type = this.#schema.nodes[name];
     if (type?.isBlock) return type;
-    // A newer version of the app may know more.
+    // The type may come from a newer version of the application. Fall back to a text block.
     const blocks = Object.values(this.#schema.nodes).filter((each) => each.isTextblock);
     return blocks[0] as NodeType;
   }
 
   #draw(block: Block, type: NodeType, there: Node | undefined): Shown {
     const known = this.#known.get(block);
-    // An editor may have made an equal node anew, as when a line is split at its end.
+    // The editor may have recreated an equal node, as when a line is split at its end.
     const isAnew = known && there && there !== known.node && there.eq(known.node);
     if (known?.node.type === type && !isAnew) return known;
     const children = type.isTextblock ? [] : this.#fit(type, block.children, there);
@@ -106,7 +105,7 @@ export class ShownBlocks {
   }
 }
 
-/** The attributes of a node as its type has them: what it does not know is left out. */
+/** Returns the attributes that the node type defines, with defaults. Drops unknown ones. */
 function attributesFor(type: NodeType, attrs: Attributes): Attributes {
   const known = Object.keys(type.spec.attrs ?? {});
   return Object.fromEntries(
@@ -118,7 +117,7 @@ function nodesOf(children: readonly Shown[]): Node[] {
   return children.map(({ node }) => node);
 }
 
-/** The attributes that are not as by default. */
+/** Returns the attributes that differ from their defaults. */
 export function givenAttributes({ type, attrs }: Node): Record<string, Plain> {
   const given: Record<string, Plain> = {};
   for (const [name, value] of Object.entries(attrs)) {
@@ -128,7 +127,7 @@ export function givenAttributes({ type, attrs }: Node): Record<string, Plain> {
   return given;
 }
 
-/** The words of a text block; each node among them is one character. */
+/** Returns the text of a text block, with one placeholder character per inline node. */
 export function wordsOf(node: Node): string {
   return node.textBetween(0, node.content.size, '', LEAF);
 }

@@ -1,18 +1,19 @@
 /**
- * Tells two documents apart that had the same name at different times, as after a server has lost
- * its disk or was begun anew: pages that still have the old one must not mix it with the new one.
+ * Distinguishes documents that had the same name at different times, as after a server lost its
+ * disk or was reinstalled. A client with the old document must not merge it into the new one.
  *
- * The first event of a document is the server's, with a random number in it. It is part of the
- * history, so every copy has it. A document that was never on a server has none, and may go to any.
+ * The server writes the first event of each document, with a random id in it. That event is part of
+ * the history, so every replica has it. A document that was never on a server has no identity, and
+ * may join any room.
  */
 import { ByteReader } from '../bytes.ts';
 import { BASE } from '../document/commits.ts';
 import type { VersionVector } from '../text/update.ts';
 
-/** The server writes as this replica. */
+/** The server's replica id. */
 export const SERVER = 0;
 
-/** The first event as bytes; empty for a document that was never on a server. */
+/** Returns the identity event as an update. Empty if the document was never on a server. */
 export function documentIdOf(
   document: { updateSince(known: VersionVector, maxBytes: number): Uint8Array },
   version: VersionVector,
@@ -20,7 +21,7 @@ export function documentIdOf(
   const known = new Map(version);
   const update = known.delete(SERVER) ? document.updateSince(known, 1) : new Uint8Array(0);
   if (update[0] !== BASE) return update;
-  // What has forgotten the event keeps it for this alone, in front of all else.
+  // A base snapshot keeps the pruned identity event as its first field.
   const reader = new ByteReader(update, 1);
   reader.integer();
   return reader.bytes(reader.integer()).slice();

@@ -1,9 +1,9 @@
 /**
- * One document on the server, and those who have it open.
+ * One loaded document on the server, and its connected clients.
  *
- * Whatever leaves a room waits until all that it may tell of is on disk. So nobody ever sees an
- * edit that a power cut could take from the server, and what the server says that it knows is
- * saved. While one write is under way the changes for the next one gather.
+ * Outgoing messages are held until every change that they could reveal is durable. No client sees
+ * an edit that the server could lose in a power failure, and every version that the server reports
+ * is saved. Changes that arrive during a write are batched into the next one (group commit).
  */
 import type { Clock } from '@ds/clock';
 import { replacesHistory } from '../document/prune.ts';
@@ -11,7 +11,7 @@ import { CrdtError, prunedError } from '../errors.ts';
 import { totalSizeOf } from '../sync/chunking.ts';
 import { Replicator } from '../sync/replicator.ts';
 import type { SyncMessage } from '../sync/sync-message.ts';
-import { undecodableWarning } from '../sync/undecodable-warning.ts';
+import { undecodableWarning } from '../sync/sync-message.ts';
 import { encodeVersion, type VersionVector } from '../sync/version-vector.ts';
 import { documentIdOf } from './document-identity.ts';
 import type { Presence } from './presence.ts';
@@ -28,14 +28,14 @@ export interface RoomDependencies {
   readonly exchangeMs: number;
   readonly maxDocumentBytes: number;
   readonly send: (to: string, message: RoomMessage) => unknown;
-  /** It could not be written: the room has closed. */
+  /** Called when writing or pruning fails. The room must then be closed. */
   readonly failed: (error: unknown) => void;
 }
 
-/** What somebody who joins says of their copy. */
+/** The document identity and replica id of a joining client. */
 export interface JoinRequest {
   readonly origin: Uint8Array;
-  /** Left out: as they said before. */
+  /** If omitted, the id from the client's previous join. */
   readonly replica?: number;
 }
 
@@ -48,14 +48,16 @@ type PeerListener = (event: { readonly kind: 'up' | 'down'; readonly peer: strin
 
 export class HostedRoom {
   readonly members: Map<string, 'read' | 'write'> = new Map();
-  /** The replica by which each member edits. */
+  /** The replica id of each member. */
   readonly #replicas: Map<string, number> = new Map();
-  /** How many edits each member was told that it cannot take back any more. */
+  /**
+   * The undo floor last sent to each member: the number of its edits that it may no longer undo.
+   */
   readonly #settled: Map<string, number> = new Map();
   readonly #dependencies: RoomDependencies;
   readonly #replicator: Replicator;
   readonly #presence: PresenceServer;
-  /** What leaves when all that is known now is on disk. */
+  /** Outgoing messages that wait until the current changes are durable. */
   #held: Held[] = [];
   #heldBytes = 0;
   #saving: Promise<void> | undefined;
@@ -63,7 +65,7 @@ export class HostedRoom {
   #isClosed = false;
   #deliver: (from: string, message: SyncMessage) => void = () => {};
   #emitPeer: PeerListener = () => {};
-  /** What the update told that is being applied. */
+  /** The version covered by the update that is being applied. */
   #received: VersionVector | undefined;
 
   constructor(dependencies: RoomDependencies) {
@@ -105,7 +107,7 @@ export class HostedRoom {
     });
   }
 
-  /** A member tells who it is. */
+  /** Handles a member's presence message. */
   here(from: string, presence: Presence, seen: number): void {
     this.#presence.here(from, presence, seen);
   }
@@ -114,12 +116,12 @@ export class HostedRoom {
     return this.#dependencies.log;
   }
 
-  /** Whether everything is on disk. */
+  /** Whether all changes are durable. */
   get isSaved(): boolean {
     return this.#saving === undefined && !this.#dependencies.log.isChanged;
   }
 
-  /** Lets somebody in, whose copy says where it is from. Returns why not. */
+  /** Admits a client after checking its document identity. Returns the reason if it is rejected. */
   admit(
     peer: string,
     access: 'read' | 'write',
@@ -129,8 +131,8 @@ export class HostedRoom {
     const own = documentIdOf(document, document.version());
     if (origin.length > 0 && own.length > 0 && !isSame(origin, own)) return 'another-document';
     if (origin.length > 0 && own.length === 0) {
-      // The server has lost it, or the page has it from elsewhere. It goes on as the same, once
-      // somebody brings it who may write; until then readers ask again.
+      // The server lost the document, or the client got it elsewhere. Adopt the identity from the
+      // first client with write access. Until then, readers must retry.
       if (access === 'read') return 'unavailable';
       if (!isApplied(document, origin)) return 'another-document';
       this.#save();
@@ -139,7 +141,7 @@ export class HostedRoom {
     this.members.set(peer, access);
     this.#replicas.set(peer, replica);
     this.#sendJoined(peer);
-    // Who is here already wants to know what the server has.
+    // A repeated join from a member is a request for anti-entropy.
     if (isMember) this.#replicator.exchange([peer]);
     else this.#emitPeer({ kind: 'up', peer });
     return undefined;
@@ -153,7 +155,7 @@ export class HostedRoom {
     this.#presence.gone(peer);
   }
 
-  /** What a member says. */
+  /** Handles a member's sync message. */
   receive(from: string, message: SyncMessage): void {
     const { name, log } = this.#dependencies;
     const refusal = isChange(message) ? this.#refusalOf(from, message) : undefined;
@@ -169,7 +171,7 @@ export class HostedRoom {
     this.#save();
   }
 
-  /** Resolves when everything is on disk, or has failed. */
+  /** Resolves when the write in flight has completed or failed. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#replicator.close();
@@ -181,12 +183,12 @@ export class HostedRoom {
     const { log, random, maxDocumentBytes } = this.#dependencies;
     if (log.isEmpty) {
       begin(log.document, random);
-      // Whoever is told that all is saved, and leaves, has to know which document that was.
+      // Send the identity before any acknowledgement: a client may leave as soon as it is saved.
       const bytes = documentIdOf(log.document, log.document.version());
       const message = { room: this.#dependencies.name, kind: 'update', bytes } as const;
       for (const peer of this.members.keys()) this.#send(peer, message);
     }
-    // What a page has not heard of is not gone: only a server that has lost all takes its word.
+    // A client's snapshot could rewrite history, so accept one only while the room is empty.
     if (!log.isFresh && replacesHistory(update, log.document.version())) {
       throw prunedError('this room by a client, which must not send a snapshot');
     }
@@ -217,7 +219,7 @@ export class HostedRoom {
   #send(to: string, message: RoomMessage): unknown {
     const isHeld = this.#held.length > 0 || !this.isSaved;
     if (!isHeld) return this.#dependencies.send(to, message);
-    // Whoever does not get it asks again, and the next exchange sends what is missing.
+    // Dropping is safe: the client retries, and anti-entropy resends the missing updates.
     if (this.#heldBytes > MAX_HELD_BYTES) return 'saturated';
     this.#heldBytes += sizeOf(message);
     this.#held.push({ to, message });
@@ -244,7 +246,7 @@ export class HostedRoom {
     if (log.isDue && !this.#isPruning) void this.#prune();
   }
 
-  /** Forgets what is old enough, and lets others have their turn again and again. */
+  /** Prunes old history, yielding to the event loop between slices. */
   async #prune(): Promise<void> {
     const { log, clock, failed } = this.#dependencies;
     this.#isPruning = true;
@@ -264,13 +266,13 @@ export class HostedRoom {
   #release(held: readonly Held[]): void {
     for (const { to, message } of held) {
       this.#heldBytes -= sizeOf(message);
-      // What finds no room is sent again after the next exchange.
+      // If the channel is saturated, the next anti-entropy round resends the content.
       if (this.members.has(to) && !this.#isClosed) this.#dependencies.send(to, message);
     }
   }
 }
 
-/** While a disk is slow, so much may wait for it. */
+/** Bounds the memory of the messages that wait for a slow disk. */
 const MAX_HELD_BYTES = 2 ** 22;
 
 function sizeOf(message: RoomMessage): number {
@@ -280,7 +282,7 @@ function sizeOf(message: RoomMessage): number {
 const FULL = /* @__PURE__ */ new CrdtError('CRDT_LIMIT', 'the document is full');
 const NOTHING: VersionVector = new Map();
 
-/** False for bytes that are no update: somebody made them up. */
+/** Applies an untrusted update. Returns false if it is invalid. */
 function isApplied(document: ServerDocument, update: Uint8Array): boolean {
   try {
     document.apply(update);

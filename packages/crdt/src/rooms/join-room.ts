@@ -1,9 +1,9 @@
 /**
- * A page's part: keeps its copy of a document in step with the room on the server, over a
- * connection that may break and come back at any time.
+ * The room client. Syncs a local replica with its room on the server, over a connection that may
+ * drop and reconnect at any time.
  *
- * It says `join` to every server that it is connected with, again after each break, and again while
- * it does not know that everything is saved: then the server compares. So any message may be lost.
+ * It sends `join` to every connected server, repeats it after each reconnect, and retries while any
+ * change is unacknowledged. Each `join` triggers anti-entropy, so any message may be lost.
  */
 
 import { type Clock, systemClock, type Timer } from '@ds/clock';
@@ -23,7 +23,7 @@ import { EventCounter } from '../sync/event-counter.ts';
 import { Replicator } from '../sync/replicator.ts';
 import { versionOf } from '../sync/replicator-options.ts';
 import type { SyncMessage } from '../sync/sync-message.ts';
-import { undecodableWarning } from '../sync/undecodable-warning.ts';
+import { undecodableWarning } from '../sync/sync-message.ts';
 import { decodeVersion, type VersionVector } from '../sync/version-vector.ts';
 import { documentIdOf, SERVER } from './document-identity.ts';
 import { isPresence, type Presence, type PresenceOf } from './presence.ts';
@@ -41,20 +41,20 @@ import { problemOf, type RoomProblem, type RoomStatus } from './room-status.ts';
 export interface RoomOptions<P extends Presence = Presence> {
   /** The name of the document on the server: 1 to 128 characters. */
   readonly name: string;
-  /** What `openBrowserTransport` of `@ds/transport-ws/browser` returns, for example. */
+  /** The connection to the server, such as `openBrowserTransport` of `@ds/transport-ws/browser`. */
   readonly transport: RoomTransport;
   /**
-   * What people in the room tell each other of themselves, with what it is at first, as in
-   * `{ name: 'Somebody', colour: 0, cursor: '' }`. @default nothing
+   * The presence fields and their defaults, as in `{ name: 'Guest', colour: 0, cursor: '' }`.
+   * @default undefined, which disables presence
    */
   readonly presence?: P;
-  /** How often to compare what both know, besides at each connection. @default 10000 */
+  /** The anti-entropy interval. A round also runs on each connection. @default 10000 */
   readonly exchangeMs?: number;
   /** @default systemClock */
   readonly clock?: Pick<Clock, 'setTimer'>;
 }
 
-/** A `Document` of `@ds/crdt/document` is one. */
+/** The document interface that a room needs. `Document` of `@ds/crdt/document` implements it. */
 export interface SharedDocument extends Replicated {
   readonly replica: number;
   readonly edits: number;
@@ -71,7 +71,7 @@ const FIELDS: Fields<RoomOptions> = {
   clock: object<Pick<Clock, 'setTimer'>>('a clock', 'setTimer'),
 };
 
-/** After these there is no use in asking again over the same connection. */
+/** Rejections that are not retried on the same connection. */
 const FINAL: ReadonlySet<string> = new Set([
   'no-access',
   'another-document',
@@ -82,8 +82,8 @@ const DIVERGED: ReadonlySet<string> = new Set(['another-document', 'replica-take
 const FIRST_RETRY_MS = 500;
 
 /**
- * Keeps `document` in step with its room on the server, until `leave()`. Pages and server find out
- * themselves what either lacks, also after days apart.
+ * Syncs `document` with its room on the server until `leave()`. Client and server exchange missing
+ * changes automatically, also after days offline.
  */
 export function joinRoom<P extends Presence = Presence>(
   document: SharedDocument,
@@ -98,7 +98,7 @@ export function joinRoom<P extends Presence = Presence>(
   return new Room(document, given);
 }
 
-/** A page's end of a room; {@link joinRoom} returns it. */
+/** The client side of a room, returned by {@link joinRoom}. */
 export class Room<P extends Presence = Presence> {
   readonly #document: SharedDocument;
   readonly #version = (after?: number): VersionVector => versionOf(this.#document, after);
@@ -107,15 +107,15 @@ export class Room<P extends Presence = Presence> {
   readonly #clock: Pick<Clock, 'setTimer'>;
   readonly #exchangeMs: number;
   readonly #replicator: Replicator;
-  /** Servers that are connected, and what one may do there once they have said so. */
+  /** The connected servers, and the access level that each has granted so far. */
   readonly #servers: Map<string, Access | undefined> = new Map();
-  /** Of which replicas the server may lack something, and up to where. */
+  /** For each replica with unacknowledged events, the count that the server must reach. */
   readonly #unsaved: Map<number, number> = new Map();
   readonly #counter: EventCounter;
   readonly #unsubscribe: (() => void)[];
   #deliver: (from: string, message: SyncMessage) => void = () => {};
   #emitPeer: (event: { readonly kind: 'up' | 'down'; readonly peer: string }) => void = () => {};
-  /** A change is from the server. */
+  /** Whether an update from the server is being applied. */
   #isApplyingRemote = false;
   readonly #warnUndecodable: (from: string, error: CrdtError) => void = undecodableWarning();
   #problem: RoomProblem | undefined;
@@ -164,24 +164,24 @@ export class Room<P extends Presence = Presence> {
   }
 
   /**
-   * Calls `listener` when {@link status} has changed, until the returned function is called. In
-   * React: `useSyncExternalStore(room.onStatus, () => room.status)`.
+   * Calls `listener` when {@link status} changes. Returns an unsubscribe function. In React:
+   * `useSyncExternalStore(room.onStatus, () => room.status)`.
    */
   get onStatus(): (listener: () => void) => () => void {
     return this.#status.listen;
   }
 
-  /** Changes what the others see of this page's user, as in `{ name: 'Alice' }`. */
+  /** Updates some of the local user's presence fields, as in `{ name: 'Alice' }`. */
   setPresence(presence: Partial<PresenceOf<P>>): void {
     argument('setPresence: the presence', presence, PRESENCE);
     if (this.#presence === undefined) {
       throw new TypeError('setPresence: joinRoom was called without `presence`');
     }
-    // An editor may close after its room was left: nobody is to be told of its cursor any more.
+    // An editor may clear its cursor after the room was left. Ignore the call then.
     if (this.#unsubscribe.length > 0) this.#presence.update(presence as Presence);
   }
 
-  /** Sends what was changed last, and leaves the room. The document stays as it is. */
+  /** Sends the latest changes and leaves the room. The document is unaffected. */
   leave(): void {
     if (this.#unsubscribe.length === 0) return;
     for (const end of this.#unsubscribe.splice(0)) end();
@@ -240,7 +240,7 @@ export class Room<P extends Presence = Presence> {
         if (message.access === 'write' || this.#problem?.reason !== 'read-only') {
           this.#problem = undefined;
         }
-        // The server will not remember any more what that was.
+        // The server is going to prune these edits, so they must no longer be undone.
         this.#document.clearUndo?.(message.settled);
         this.#enter(from, message.access);
         break;
@@ -264,7 +264,7 @@ export class Room<P extends Presence = Presence> {
 
   #join(server: string): void {
     this.#servers.set(server, undefined);
-    // It may be another one, or have lost something since the last time.
+    // This may be another server, or one that lost data, so treat every event as unacknowledged.
     for (const [replica, count] of this.#version()) this.#unsaved.set(replica, count);
     this.#retryMs = FIRST_RETRY_MS;
     this.#sendJoin(server);
@@ -336,14 +336,14 @@ export class Room<P extends Presence = Presence> {
     }
   }
 
-  /** Notes what has come to the document, but for what the server has told. */
+  /** Marks new events as unacknowledged, except those in `told`, which came from the server. */
   #count(told: VersionVector = NOTHING): void {
     for (const [replica, count] of this.#counter.takeAdvanced()) {
       if (count > (told.get(replica) ?? 0)) this.#unsaved.set(replica, count);
     }
   }
 
-  /** The server has so much on its disk. */
+  /** Handles the server's acknowledgement that version `known` is durable. */
   #saved(known: VersionVector): void {
     for (const [replica, count] of known) {
       if (count >= (this.#unsaved.get(replica) ?? Number.POSITIVE_INFINITY)) {
@@ -363,7 +363,7 @@ export class Room<P extends Presence = Presence> {
     const [access] = [...this.#servers.values()].sort(byPrivilege);
     const isConnected = isIn(access);
     const reason = this.#problem?.reason ?? '';
-    // Of two documents that parted the server may know as many changes, and other ones.
+    // After a divergence, equal event counts on the server do not imply equal events.
     const isSaved = this.#unsaved.size === 0 && !DIVERGED.has(reason);
     const isOver = isConnected && isSaved && !FINAL.has(reason);
     if (isOver) this.#problem = undefined;
@@ -371,13 +371,16 @@ export class Room<P extends Presence = Presence> {
     return { isConnected, isSaved, access, problem: this.#problem, others };
   }
 
-  /** A message may have been lost; and a server that could not help before may do so now. */
+  /**
+   * Retries `join` with backoff: a message may have been lost, or the server may have recovered.
+   */
   #scheduleRetry(): void {
     this.#retry ??= this.#clock.setTimer(this.#retryMs, () => {
       this.#retry = undefined;
       this.#retryMs = Math.min(2 * this.#retryMs, this.#exchangeMs);
       for (const [server, access] of this.#servers) {
-        // Nothing is sent that would be refused, so nobody else says it.
+        // A read-only client sends no updates for the server to reject, so report the problem
+        // locally.
         if (access === 'read' && this.#unsaved.size > 0) this.#problem ??= problemOf('read-only');
         if (access === undefined || (access !== 'none' && this.#unsaved.size > 0))
           this.#sendJoin(server);

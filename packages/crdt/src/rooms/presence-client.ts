@@ -1,4 +1,4 @@
-/** Who else is in a room, as a page shows it, and what it tells of its own user (presence.ts). */
+/** The client side of presence: publishes the local user and tracks the others (presence.ts). */
 import type { Clock, Timer } from '@ds/clock';
 import {
   BATCH_MS,
@@ -9,10 +9,10 @@ import {
 } from './presence.ts';
 
 export interface PresenceClientOptions {
-  /** The name of this page's connection. */
+  /** The name of this client's connection. */
   readonly self: string;
   readonly clock: Pick<Clock, 'setTimer'>;
-  /** How often to say that one is still here. */
+  /** The interval at which the local presence is resent. */
   readonly heartbeatIntervalMs: number;
   readonly send: (message: PresenceMessage) => void;
   readonly changed: () => void;
@@ -24,7 +24,7 @@ export class PresenceClient<P extends Presence> {
   readonly #heartbeatIntervalMs: number;
   readonly #send: (message: PresenceMessage) => void;
   readonly #changed: () => void;
-  /** What each field is when somebody has none, or another kind of value. */
+  /** Replaces fields that a remote user omitted, or sent with the wrong type. */
   readonly #defaults: P;
   #own: Presence;
   readonly #people: Map<string, Presence> = new Map();
@@ -47,22 +47,22 @@ export class PresenceClient<P extends Presence> {
     return this.#others;
   }
 
-  /** Changes what the others see of this page's user. */
+  /** Merges fields into the local presence and schedules sending it. */
   update(presence: Presence): void {
     const own = { ...this.#own, ...presence };
-    // The server would not hear it, and the others would see for ever what was told before.
+    // The server would drop an oversized presence, and others would keep seeing the previous one.
     if (!isPresence(own)) throw new TypeError('setPresence: all fields together are too long');
     this.#own = own;
     this.#sendWithin(BATCH_MS);
   }
 
-  /** The server is there, perhaps anew. */
+  /** Starts publishing after a connection or reconnection. */
   begin(): void {
     this.#seen = -1;
     this.#sendNow();
   }
 
-  /** The server is not there any more, and so nobody else. */
+  /** Stops publishing and clears the remote users after a disconnection. */
   end(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
@@ -74,7 +74,7 @@ export class PresenceClient<P extends Presence> {
     const isLate = isAll ? number < this.#seen : number <= this.#seen;
     if (isLate) return;
     if (!isAll && number > this.#seen + 1) {
-      // Something was lost: the server hears that, and tells everything.
+      // A message was lost. Reporting the last number seen makes the server send the full list.
       this.#sendWithin(BATCH_MS);
       return;
     }

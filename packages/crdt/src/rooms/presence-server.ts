@@ -1,8 +1,8 @@
-/** Who is in a room, as the server tells it to all who are there (presence.ts). */
+/** The server side of presence: tracks a room's users and broadcasts changes (presence.ts). */
 import type { Clock, Timer } from '@ds/clock';
 import { BATCH_MS, type Presence, type PresenceMessage } from './presence.ts';
 
-/** Of more people in one room nobody is told. */
+/** Users beyond this number per room are not announced. */
 const MAX_PEOPLE = 200;
 
 export class PresenceServer {
@@ -24,7 +24,7 @@ export class PresenceServer {
     this.#send = send;
   }
 
-  /** A member says that it is here, and what it was told last. */
+  /** Handles a member's heartbeat. `seen` is the number of the last broadcast that it received. */
   here(member: string, presence: Presence, seen: number): void {
     const before = this.#people.get(member);
     if (before !== undefined || this.#people.size < MAX_PEOPLE) {

@@ -1,18 +1,18 @@
 /**
- * Who else is in a room, and what they tell of themselves: names, colours, cursors. It is no part
- * of the document, and gone when they are.
+ * The presence protocol: ephemeral per-user data such as names, colours and cursors. It is not part
+ * of the document, and disappears when the user leaves.
  *
- * The server numbers what it tells. A page that has missed something sees that the next number does
- * not follow, or hears so when it says again that it is here; then it is told everything.
+ * The server numbers its broadcasts. A lost one is detected by the client from a gap, or by the
+ * server from the client's next heartbeat. The server then sends the full list.
  */
 import { malformed } from '../errors.ts';
 
-/** What somebody tells of themselves: a few short fields. */
+/** The presence data of one user: a few short fields. */
 export interface Presence {
   readonly [name: string]: string | number | boolean;
 }
 
-/** Somebody who has gone has no presence. */
+/** One user in a broadcast. `presence` is null if the user has left. */
 export interface Person {
   readonly id: string;
   readonly presence: Presence | null;
@@ -27,7 +27,7 @@ export type PresenceMessage =
       readonly isAll: boolean;
     };
 
-/** The same fields, whatever is in them. */
+/** The fields of `P`, with literal types widened. */
 export type PresenceOf<P extends Presence> = {
   readonly [Name in keyof P]: P[Name] extends string
     ? string
@@ -36,12 +36,12 @@ export type PresenceOf<P extends Presence> = {
       : boolean;
 };
 
-/** Somebody else, as an app shows them. */
+/** A remote user's presence and connection id. */
 export type Other<P extends Presence> = PresenceOf<P> & { readonly id: string };
 
 const MAX_FIELDS = 32;
 const MAX_LENGTH = 1000;
-/** Changes of so long are told together. */
+/** Presence changes within this window are sent together. */
 export const BATCH_MS = 50;
 
 export function isPresence(value: unknown): value is Presence {
@@ -55,7 +55,7 @@ function isShort(field: unknown): boolean {
   return typeof field === 'string' || typeof field === 'boolean' || Number.isFinite(field);
 }
 
-/** Checks a message from anywhere; undefined for one of another kind. */
+/** Validates an untrusted presence message. Returns undefined for other kinds of message. */
 export function decodePresenceMessage(plain: object): PresenceMessage | undefined {
   const { kind, presence, seen, people, number, isAll } = plain as Record<string, unknown>;
   if (kind === 'here') {

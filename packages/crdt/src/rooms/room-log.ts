@@ -1,17 +1,16 @@
 /**
- * A document in a key-value store: everything up to some moment in one value, and what came since
- * then in the order in which it came.
+ * Persists a room's document in a key-value store, as a checkpoint plus a log of later updates.
  *
- *     rooms/<name> 0 0            what `Document.save` gave
- *     rooms/<name> 0 1 <n>        updates to apply on top of it; n has 8 bytes, highest first
- *     rooms/<name> 0 2            a moment, what was known then, and what is settled: `Mark`
+ *     rooms/<name> 0 0            the checkpoint: the result of `Document.save`
+ *     rooms/<name> 0 1 <n>        updates to apply to it; n is 8 bytes, big-endian
+ *     rooms/<name> 0 2            the pruning watermark: `Watermark`
  *
- * When the updates have grown as large as the saved value they are folded into it, in the batch
- * that deletes them: a crash leaves either both or neither. So each byte is folded a few times at
- * most, and there are never more than `MAX_UPDATES` to apply when the document is loaded.
+ * When the log outgrows the checkpoint, one atomic batch rewrites the checkpoint and deletes the
+ * log. Write amplification is therefore a small constant, and loading replays at most `MAX_UPDATES`
+ * updates.
  *
- * Invariants: the store holds no update that cannot be applied; when {@link RoomLog.save} has
- * resolved, all that the document held when it was called survives a power cut.
+ * Invariants: every stored update can be applied. Once {@link RoomLog.save} resolves, the changes
+ * that preceded the call survive a power failure.
  */
 import type { Clock } from '@ds/clock';
 import { ByteReader, ByteWriter } from '../bytes.ts';
@@ -37,7 +36,7 @@ type Operation =
   | { readonly type: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }
   | { readonly type: 'deleteRange'; readonly prefix: Uint8Array };
 
-/** A `KeyValueStore` of `@ds/storage` is one. */
+/** The storage interface that rooms need. `KeyValueStore` of `@ds/storage` implements it. */
 export interface RoomStore {
   get(key: Uint8Array): Uint8Array | undefined;
   range(bounds: {
@@ -47,15 +46,15 @@ export interface RoomStore {
 }
 
 export interface PruneSettings {
-  /** How long history is kept at least; undefined: for ever. */
+  /** The minimum age of pruned history. Undefined disables pruning. */
   readonly pruneAfterMs: number | undefined;
   readonly clock: Pick<Clock, 'now'>;
 }
 
 /**
- * What was known at some moment. When that is old enough it is settled: from then on pages take
- * none of it back. When that is old enough as well, it is forgotten how it came about. So an undo
- * that was made before its page heard that it was too late for it still finds what it takes back.
+ * Drives two-phase pruning. `known` is the version at `atMs`. After `pruneAfterMs` it becomes
+ * `settled`, which clients may no longer undo, and after another period it is pruned. The delay
+ * lets an undo succeed that a client made before it learned of the new floor.
  */
 interface Watermark {
   readonly atMs: number;
@@ -64,26 +63,26 @@ interface Watermark {
 }
 
 export class RoomLog {
-  /** Another one after something was forgotten. */
+  /** Replaced by a smaller document after pruning. */
   document: ServerDocument;
-  /** About how many bytes its history has. */
+  /** The approximate encoded size of the history. */
   #historyBytes = 0;
   readonly #store: RoomStore;
   readonly #name: string;
   readonly #pruning: PruneSettings;
   #mark: Watermark | undefined;
   #isMarkWritten = true;
-  /** Whether the store has more than the document: something was forgotten. */
+  /** Whether history was pruned since the last save, so that the checkpoint must be rewritten. */
   #wasPruned = false;
   readonly #counter: EventCounter;
-  /** How many events are in the store. */
+  /** The number of events in the store. */
   #written: number;
   #next = 0;
   #updates = 0;
   #updateBytes = 0;
   #savedBytes = 0;
 
-  /** @throws {CrdtError} for a document that is damaged. */
+  /** @throws {CrdtError} if the stored document is corrupt. */
   constructor(store: RoomStore, name: string, settings: PruneSettings) {
     this.#store = store;
     this.#name = name;
@@ -105,7 +104,7 @@ export class RoomLog {
     this.#written = this.#counter.events;
   }
 
-  /** Applies an update. Returns up to which event of each replica it told. */
+  /** Applies an update and returns the version that it covers. */
   apply(update: Uint8Array): VersionVector {
     const { events } = this.#counter;
     const told = this.document.apply(update);
@@ -113,23 +112,23 @@ export class RoomLog {
     return told;
   }
 
-  /** Whether the document would take more than `maxBytes` of memory with an update. */
+  /** Whether applying `update` would raise the document's memory above `maxBytes`. */
   isFullWith(update: Uint8Array, maxBytes: number): boolean {
     return exceedsMemory(update, maxBytes - this.memory, (replica) => this.countOf(replica));
   }
 
-  /** About how much memory the document takes. */
+  /** The approximate memory use of the document, in bytes. */
   get memory(): number {
     return this.#historyBytes + weightOfAll(this.document);
   }
 
-  /** How many events of a replica it is too late to take back. */
+  /** Returns the number of a replica's events that can no longer be undone. */
   settledOf(replica: number): number {
     const settled = this.#mark?.settled.get(replica) ?? 0;
     return Math.max(settled, prunedVersion(this.document)?.get(replica) ?? 0);
   }
 
-  /** How many events of a replica the document has. */
+  /** Returns the number of a replica's events in the document. */
   countOf(replica: number): number {
     this.#counter.takeAdvanced();
     return this.#counter.countOf(replica);
@@ -139,12 +138,14 @@ export class RoomLog {
     return this.#counter.events === 0;
   }
 
-  /** Whether nothing has come after the first event, which tells where the document is from. */
+  /** Whether the document has no events beyond its identity event. */
   get isFresh(): boolean {
     return this.#counter.events <= 1;
   }
 
-  /** What the document has of `known`: an update tells also of what waits for others. */
+  /**
+   * Clamps `known` to the applied events, because an update's version includes buffered commits.
+   */
   heldOf(known: VersionVector): VersionVector {
     this.#counter.takeAdvanced();
     const held = new Map<number, number>();
@@ -155,12 +156,12 @@ export class RoomLog {
     return held;
   }
 
-  /** Whether the store does not have what is here. */
+  /** Whether there are unsaved changes. */
   get isChanged(): boolean {
     return this.#counter.events > this.#written || !this.#isMarkWritten;
   }
 
-  /** Writes what is here and the store does not have. Call it again only after it settled. */
+  /** Durably writes the unsaved changes. Calls must not overlap. */
   async save(): Promise<void> {
     const { events } = this.#counter;
     const update = this.document.updateSince(new Map(), undefined, this.#written);
@@ -178,18 +179,18 @@ export class RoomLog {
     this.#written = events;
   }
 
-  /** Whether what was known at the last mark is old enough, or there is none yet. */
+  /** Whether to prune: the watermark is older than `pruneAfterMs`, or does not exist yet. */
   get isDue(): boolean {
     const { pruneAfterMs, clock } = this.#pruning;
     if (pruneAfterMs === undefined || this.isEmpty) return false;
     const ageMs = clock.now() - (this.#mark?.atMs ?? Number.NEGATIVE_INFINITY);
-    // A clock that was set back begins anew.
+    // If the clock was set back, restart the period.
     return ageMs >= pruneAfterMs || ageMs < 0;
   }
 
   /**
-   * Forgets what was settled at the last mark, and sets another. It takes a second for ten thousand
-   * items. In the pauses between its slices all else may go on.
+   * Prunes the settled version and advances the watermark. Takes about a second per 10,000 items.
+   * The document may be changed whenever the generator yields.
    */
   *prune(): Cooperative<void> {
     const atMs = this.#pruning.clock.now();
@@ -250,7 +251,7 @@ const SAVED = 0;
 const UPDATE = 1;
 const MARK = 2;
 
-/** Removes a document. */
+/** Returns the batch operation that deletes a document. */
 export function deletionOf(name: string): Operation {
   return { type: 'deleteRange', prefix: keyOf(name, SAVED).subarray(0, -1) };
 }

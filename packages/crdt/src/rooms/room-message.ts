@@ -1,19 +1,18 @@
 /**
- * What pages and the server of their rooms tell each other, over one channel for all rooms.
+ * The room protocol. All rooms of a connection share one channel.
  *
- *     page                                                  server
- *       | join     what its copy says of where it is from     |
- *       |---------------------------------------------------->|  may this one come in?
- *       |   joined, with the access it has, and how many of   |
- *       |      its edits it is too late to take back          |
+ *     client                                                server
+ *       | join: document identity and replica id              |
+ *       |---------------------------------------------------->|  checks access
+ *       | joined: access level and undo floor                 |
  *       |<----------------------------------------------------|
- *       |           messages of two replicators               |
+ *       |            sync messages (replicator.ts)            |
  *       |<--------------------------------------------------->|
- *       |            saved: so much of that is on disk        |
+ *       | saved: the version that is durable                  |
  *       |<----------------------------------------------------|
  *
- * Any of these may be lost, doubled or late. A page says `join` again until it is answered, and
- * whoever hears from a page that is not in a room tells it so.
+ * Any message may be lost, duplicated or delayed. A client retries `join` until it is answered. The
+ * server answers a message from a non-member with `not-joined`.
  */
 import { validator as kindOf, type Validator } from '@ds/internal';
 import { malformed } from '../errors.ts';
@@ -21,10 +20,10 @@ import { decodeSyncMessage, type SyncMessage } from '../sync/sync-message.ts';
 import { decodeVersion } from '../sync/version-vector.ts';
 import { decodePresenceMessage, type PresenceMessage } from './presence.ts';
 
-/** What somebody may do in a room. */
+/** A client's access level in a room. */
 export type Access = 'write' | 'read' | 'none';
 
-/** Why a page is not in a room, or not heard there. */
+/** Why the server rejected a join or an update. */
 export type RefusalReason =
   | 'no-access'
   | 'read-only'
@@ -45,14 +44,14 @@ export type RoomMessage = { readonly room: string } & (
   | SyncMessage
 );
 
-/** A channel of `@ds/transport` is one. */
+/** The channel interface that rooms need. A channel of `@ds/transport` implements it. */
 export interface RoomChannel {
   send(to: string, message: RoomMessage): unknown;
   onMessage(handle: (from: string, message: RoomMessage) => void): () => void;
   close(): void;
 }
 
-/** A `Transport` of `@ds/transport` is one. */
+/** The transport interface that rooms need. `Transport` of `@ds/transport` implements it. */
 export interface RoomTransport {
   readonly self: string;
   channel(name: string, decode: (plain: unknown) => RoomMessage): RoomChannel;
@@ -70,7 +69,7 @@ const REASONS: readonly RefusalReason[] = [
 ];
 const MAX_NAME_LENGTH = 128;
 
-/** What can be the name of a room. */
+/** Validates a room name. */
 export const ROOM_NAME: Validator<string> = /* @__PURE__ */ kindOf(
   'a string of 1 to 128 characters, none of them a control character',
   (name) => {
@@ -80,9 +79,9 @@ export const ROOM_NAME: Validator<string> = /* @__PURE__ */ kindOf(
   'string',
 );
 
-/** Checks a message from anywhere. */
+/** Validates an untrusted message. */
 export function decodeRoomMessage(plain: unknown): RoomMessage {
-  if (typeof plain !== 'object' || plain === null) throw malformed('message is not an object');
+  if (typeof plain !== 'object' || plain === null) throw malformed('a message must be an object');
   const { kind, origin, replica, access, settled, reason, known, ...rest } = plain as Record<
     string,
     unknown

@@ -1,4 +1,4 @@
-/** Lets the rooms that a page has open share one channel of its transport. */
+/** Multiplexes a client's open rooms over one transport channel. */
 import type { RoomChannel, RoomMessage, RoomTransport } from './room-message.ts';
 import { CHANNEL, decodeRoomMessage } from './room-message.ts';
 
@@ -23,7 +23,7 @@ export class RoomMultiplexer {
     this.#channel.onMessage((from, message) => this.#rooms.get(message.room)?.(from, message));
   }
 
-  /** Hands `hear` what is said in a room. */
+  /** Routes the messages of `room` to `handler`. */
   enter(room: string, handler: Handler): void {
     if (this.#rooms.has(room)) {
       throw new TypeError(`joinRoom: '${room}' is already joined on this transport; leave() first`);

@@ -1,24 +1,24 @@
-/** What an app shows of a room: whether it is connected and saved, and what is wrong. */
+/** The client's room status, for display in an application. */
 import type { Other, Presence } from './presence.ts';
 import type { Access, RefusalReason } from './room-message.ts';
 
-/** How a page and its room stand; a new object at each change. */
+/** The state of a client's room. The object is replaced on each change. */
 export interface RoomStatus<P extends Presence = Presence> {
-  /** Whether changes go to and fro now. */
+  /** Whether the client has joined the room and is syncing. */
   readonly isConnected: boolean;
-  /** Whether everything that is here is on the server's disk. */
+  /** Whether every change in the local replica is durable on the server. */
   readonly isSaved: boolean;
-  /** What one may do there; undefined until the server has said so. */
+  /** The granted access level. Undefined until the server responds. */
   readonly access: Access | undefined;
-  /** Why something is not taken by the server, for as long as that is so. */
+  /** Why the server is rejecting this client or its changes. Cleared on recovery. */
   readonly problem: RoomProblem | undefined;
-  /** Who else is there, for pages that were given a `presence`. `id` is their connection's name. */
+  /** The other users, if `presence` was given. `id` is the name of each user's connection. */
   readonly others: readonly Other<P>[];
 }
 
 export interface RoomProblem {
   readonly reason: RefusalReason | 'replica-taken';
-  /** A sentence. */
+  /** A description to show to the user. */
   readonly message: string;
 }
 

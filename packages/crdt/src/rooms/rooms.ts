@@ -1,12 +1,12 @@
 /**
- * A server of many documents: who may open which, over any transport, kept in any store.
+ * The room server: hosts many documents with access control, over any transport and store.
  *
- * A document is loaded when somebody joins its room, and let go some time after the last one has
- * left. Memory depends on what is open.
+ * A document is loaded on the first join, and unloaded `lingerMs` after the last client leaves.
+ * Memory therefore depends on the open documents only.
  *
- * Invariants: nobody hears of a room, or changes it, without the access that `access` has given
- * them on this connection; a message costs its sender something, so that nobody can keep the server
- * from the others.
+ * Invariants: a connection reads or writes a room only with the level that `access` granted to it.
+ * Every message is charged to its connection's rate limit, so that one client cannot starve the
+ * others.
  */
 
 import { type Clock, systemClock, type Timer } from '@ds/clock';
@@ -37,55 +37,56 @@ import {
 } from './room-message.ts';
 
 export interface RoomsOptions {
-  /** Where pages come in: what `openClientDoor` of `@ds/transport-ws` returns, for example. */
+  /** The client listener, such as `openClientListener` of `@ds/transport-ws`. */
   readonly transport: RoomTransport;
-  /** Keeps the documents, under keys that begin with `rooms/`: any store of `@ds/storage`. */
+  /** Stores the documents under the key prefix `rooms/`. Any store of `@ds/storage` works. */
   readonly store: RoomStore;
   /**
-   * What `peer` may do in `room`: `'write'`, `'read'` or `'none'`. It is asked whenever somebody
-   * joins. With `openClientDoor`, `door.identityOf(peer)` tells who it is.
+   * Returns the access level of `peer` in `room`: `'write'`, `'read'` or `'none'`. Called on every
+   * join. With `openClientListener`, `listener.identityOf(peer)` returns the authenticated
+   * identity.
    */
   readonly access: (room: string, peer: string) => Access | Promise<Access>;
   /**
-   * The store has failed, a document in it is damaged, or `access` threw: its room is closed, the
-   * others go on. @default a line on the console
+   * Called when the store fails, a stored document is corrupt, or `access` throws. Other rooms are
+   * unaffected.
+   * @default a console warning
    */
   readonly onFailure?: (error: unknown, room: string) => void;
-  /** About how much memory a document may take, with its history. @default 256 MiB */
+  /** The approximate memory limit per document, including its history. @default 256 MiB */
   readonly maxDocumentBytes?: number;
   /**
-   * How long somebody can be away and come back with changes of their own, and how far back an undo
-   * goes at least. History is kept two to three times as long. Pages need `pruning` for it. At
-   * least a minute.
-   * @default for ever
+   * Enables pruning. Clients can stay offline with local changes, and undo, for at least this long.
+   * History is kept for two to three times as long. Clients must use `pruning`. At least 60000.
+   * @default undefined, which keeps all history
    */
   readonly pruneAfterMs?: number;
   /** @deprecated Use `pruneAfterMs`. */
   readonly forgetAfterMs?: number;
-  /** How many rooms a connection may have open. @default 100 */
+  /** The maximum number of open rooms per connection. @default 100 */
   readonly maxRoomsPerPeer?: number;
-  /** What a connection may send in the long run, and 128 times that at once. @default 256 KiB */
+  /** The sustained inbound rate per connection. Bursts may be 128 times this. @default 256 KiB */
   readonly maxBytesPerSecond?: number;
-  /** How long a document stays loaded after the last one has left. @default 10000 */
+  /** How long a document stays loaded after its last client leaves. @default 10000 */
   readonly lingerMs?: number;
-  /** How often copies compare what they know, besides when they meet. @default 10000 */
+  /** The anti-entropy interval. A round also runs on each join. @default 10000 */
   readonly exchangeMs?: number;
   /** @default systemClock */
   readonly clock?: Clock;
-  /** A number in [0, 1), to tell documents apart. @default Math.random */
+  /** Returns a number in [0, 1). Generates document identities. @default Math.random */
   readonly random?: () => number;
 }
 
 export interface RoomsStatus {
-  /** The documents that are loaded, and who has each open. */
+  /** The loaded rooms, each with the names of its connected clients. */
   readonly rooms: { readonly [name: string]: readonly string[] };
-  /** How many requests were refused, by reason. */
+  /** The number of rejected requests, by reason. */
   readonly refused: { readonly [reason in RefusalReason]?: number };
 }
 
 const ACCESS = oneOf<Access>('write', 'read', 'none');
 const MAX_DELAY_MS = 2 ** 31 - 1;
-/** While so many rooms without anybody are loaded, further ones are let go at once. */
+/** Beyond this many loaded idle rooms, further ones are unloaded after `CROWDED_LINGER_MS`. */
 const MAX_LINGERING = 200;
 const CROWDED_LINGER_MS = 20;
 const FIELDS: Fields<Omit<RoomsOptions, 'forgetAfterMs'>> = {
@@ -132,7 +133,7 @@ export class Rooms {
     this.#pruning = { pruneAfterMs: given.pruneAfterMs, clock };
     this.#channel = transport.channel(CHANNEL, decodeRoomMessage);
     this.#channel.onMessage((from, message) => this.#receive(from, message));
-    // A new connection has to join anew.
+    // Drop the peer's memberships on connect and disconnect: a new connection must join again.
     this.#stopListening = transport.onPeer(({ peer }) => {
       const connection = this.#connections.get(peer);
       this.#connections.delete(peer);
@@ -146,8 +147,8 @@ export class Rooms {
   }
 
   /**
-   * Asks `access` again about everybody who is in `room`, or in any: call it when somebody may do
-   * more or less than before.
+   * Calls `access` again for every member of `room`, or of all rooms. Call it when permissions
+   * change.
    */
   async recheck(room?: string): Promise<void> {
     if (room !== undefined) argument('recheck: the room', room, ROOM_NAME);
@@ -166,8 +167,9 @@ export class Rooms {
   }
 
   /**
-   * A document as `Document.load` takes it, with its whole history; undefined when there is none.
-   * @throws {CrdtError} for one that is damaged.
+   * Returns a room's document and history as bytes for `Document.load`, or undefined if it is
+   * empty.
+   * @throws {CrdtError} if the stored document is corrupt.
    */
   read(room: string): Uint8Array | undefined {
     argument('read: the room', room, ROOM_NAME);
@@ -176,17 +178,17 @@ export class Rooms {
   }
 
   /**
-   * Removes a document from the store, and those who have it open from its room. `access` has to
-   * say `'none'` from then on: pages still have it, and would bring it back.
+   * Evicts a room's clients and deletes its document from the store. `access` must return `'none'`
+   * for it afterwards, or a client would upload its replica again.
    */
   async delete(room: string): Promise<void> {
     argument('delete: the room', room, ROOM_NAME);
-    // Somebody may join while the last changes are written.
+    // Loop, because a client may reopen the room while its last changes are being written.
     while (this.#rooms.has(room)) await this.#end(room, 'no-access');
     await this.#options.store.write([deletionOf(room)], { durable: true });
   }
 
-  /** Lets nobody in any more. Resolves when everything is on disk. */
+  /** Stops accepting messages. Resolves when the writes in flight have finished. */
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -241,7 +243,7 @@ export class Rooms {
     let refusal: RefusalReason | undefined;
     try {
       const access = await this.#accessOf(from, connection, name);
-      // It may have left meanwhile, or come back under the same name.
+      // The client may have left, or reconnected under the same name, while `access` was pending.
       if (this.#isClosed || this.#connections.get(from) !== connection || !rooms.has(name)) return;
       const mayEnter = access === 'write' || access === 'read';
       refusal = mayEnter ? this.#open(name).admit(from, access, request) : 'no-access';
@@ -261,7 +263,7 @@ export class Rooms {
     for (;;) {
       const { rechecks } = connection;
       const access = await this.#options.access(name, from);
-      // An answer from before a recheck may be the one that it takes back: then it asks again.
+      // A result that was requested before a `recheck` may be stale, so call `access` again.
       if (rechecks === connection.rechecks) return argument('the result of access', access, ACCESS);
     }
   }
@@ -296,7 +298,7 @@ export class Rooms {
 
   #unloadLater(name: string, room: HostedRoom): void {
     const { clock, lingerMs } = this.#options;
-    // Or a page that joins and leaves one room after the other would fill the memory.
+    // Otherwise a client could exhaust memory by joining and leaving many rooms.
     const isCrowded = this.#lingering.size >= MAX_LINGERING;
     const ms = isCrowded ? Math.min(lingerMs, CROWDED_LINGER_MS) : lingerMs;
     const timer = clock.setTimer(ms, () => {
@@ -310,13 +312,13 @@ export class Rooms {
     this.#lingering.set(name, timer);
   }
 
-  /** What is in the store is good; what is not was told to nobody, and pages have it. */
+  /** Closes a failed room. The store is consistent, and clients still hold the unsaved changes. */
   #failed(name: string, error: unknown): void {
     void this.#end(name, 'unavailable');
     this.#options.onFailure(error, name);
   }
 
-  /** Closes a room, and tells those who are there why. */
+  /** Closes a room and sends `reason` to its clients. */
   async #end(name: string, reason: RefusalReason): Promise<void> {
     const room = this.#rooms.get(name);
     this.#rooms.delete(name);
@@ -335,32 +337,32 @@ export class Rooms {
   }
 }
 
-/** What only a server says. */
+/** The message kinds that only a server sends. They are ignored when a client sends them. */
 const SERVER_MESSAGES: ReadonlySet<string> = new Set(['joined', 'refused', 'saved', 'people']);
 
-/** A connection. */
+/** The state of one client connection. */
 interface Connection {
-  /** Where it is, or about to be. */
+  /** The rooms that it has joined or is joining. */
   readonly rooms: Set<string>;
   readonly bucket: TokenBucket;
-  /** How often its access was asked for again. */
+  /** Incremented by `recheck`, to detect stale results of `access`. */
   rechecks: number;
 }
 
-/** What a message costs besides its bytes. */
+/** The fixed rate-limit cost of a message, in addition to its payload. */
 const MESSAGE_BYTES = 256;
 
-/** How many bytes a message may leave on the server. */
+/** Returns the payload size that a message is charged for. */
 function sizeOf(message: RoomMessage): number {
-  // An honest origin is short, and in the price of each message.
+  // A legitimate document identity is short enough to be covered by the fixed cost.
   if (message.kind === 'join') return Math.max(0, message.origin.length - MESSAGE_BYTES);
   return 'bytes' in message ? message.bytes.length : 0;
 }
 
-/** A page that comes back after a long time has much to send at once. */
+/** The burst size in seconds of the rate. A client that was offline for long has much to send. */
 const BURST_SECONDS = 128;
 
-/** How much a connection may still send: a token bucket. */
+/** The inbound rate limit of one connection. */
 class TokenBucket {
   readonly #perSecond: number;
   readonly #clock: Pick<Clock, 'monotonic'>;

@@ -1,9 +1,9 @@
 /**
- * A document as the server has it: it keeps all fields, and needs to know only one of them.
+ * The server's replica of a document. It stores all fields, but its schema has only the room id.
  *
- * It counts what is done in it, since its bytes do not tell how much memory it takes: a text that
- * repeats itself packs into nothing, and an item of a list, two bytes long, takes a hundred times
- * as many.
+ * It estimates its memory from the applied operations, because the encoded size is a poor guide:
+ * repetitive text compresses to almost nothing, and a two-byte list item takes a hundred times that
+ * in memory.
  */
 
 import { BASE, Commits } from '../document/commits.ts';
@@ -19,11 +19,11 @@ import { eachOperation } from '../document/update.ts';
 import type { VersionVector } from '../text/update.ts';
 import { SERVER } from './document-identity.ts';
 
-/** Of what an operation makes, of a run of text, and of a character: measured in Node 20. */
+/** Estimated memory per operation, per text run and per character, as measured on Node 20. */
 const OPERATION_BYTES = 250;
 const TEXT_BYTES = 60;
 const CHARACTER_BYTES = 30;
-/** No operation has less than two bytes. */
+/** The worst-case memory per encoded byte. An operation takes at least two bytes. */
 const MAX_MEMORY_PER_BYTE = 1 + OPERATION_BYTES / 2;
 
 function weightOf({ kind, value }: Operation): number {
@@ -32,7 +32,7 @@ function weightOf({ kind, value }: Operation): number {
 }
 
 class MeteredState extends State {
-  /** About how much memory it takes. */
+  /** The estimated memory use, in bytes. */
   weight = 0;
 
   override apply(operation: Operation): void {
@@ -51,7 +51,7 @@ const OPTIONS: DocumentOptions<{ readonly 'room id': '' }> = {
   pruning: { ...pruning, receive: (update, known) => receive(update, known, metered) },
 };
 
-/** @throws {CrdtError} for a document that is damaged. */
+/** @throws {CrdtError} if the saved document is corrupt. */
 export function openServerDocument(saved?: Uint8Array): ServerDocument {
   const document = new Document(OPTIONS);
   const commits = new Commits();
@@ -60,7 +60,7 @@ export function openServerDocument(saved?: Uint8Array): ServerDocument {
   return document;
 }
 
-/** Makes the first event of a document that is empty. The server has nothing to undo there. */
+/** Writes the identity event of an empty document. Applied as an update, so it cannot be undone. */
 export function begin(document: ServerDocument, random: () => number): void {
   const digits = Array.from({ length: 4 }, () => Math.floor(random() * 2 ** 32).toString(36));
   const first = new Document(OPTIONS).change((draft) => {
@@ -69,21 +69,21 @@ export function begin(document: ServerDocument, random: () => number): void {
   document.apply(first);
 }
 
-/** About how much memory a document takes, but for the bytes of its history. */
+/** Returns the estimated memory of a document's state, excluding its encoded history. */
 export function weightOfAll(document: ServerDocument): number {
   return (partsOf(document).state as MeteredState).weight;
 }
 
-/** How many events of each replica are forgotten. */
+/** Returns the version vector of the pruned events, if any. */
 export function prunedVersion(document: ServerDocument): VersionVector | undefined {
   return partsOf(document).commits.base?.counts;
 }
 
 /**
- * Whether an update would take more than `left` bytes of memory. Most cannot, however they are
- * made: only where there is little left, an update is read to find out.
+ * Whether applying an update would take more than `left` bytes of memory. The update is decoded
+ * only if its worst case exceeds `left`.
  *
- * @param countOf how many events of each replica are there already
+ * @param countOf returns the number of a replica's events that are already applied
  */
 export function exceedsMemory(
   update: Uint8Array,
@@ -104,12 +104,12 @@ export function exceedsMemory(
   return bytes > left;
 }
 
-/** So many bytes of history are taken over at once. */
+/** The amount of history to copy between yields. */
 const PIECE_BYTES = 2 ** 13;
 
 /**
- * Forgets what everybody knows who knows `known`. Returns a smaller document that goes on from
- * there; undefined when there was nothing to forget. The old one may be changed meanwhile.
+ * Prunes the history up to version `known`. Returns a smaller replacement document, or undefined if
+ * nothing could be pruned. The old document may be changed whenever the generator yields.
  */
 export function* pruneUpTo(
   document: ServerDocument,

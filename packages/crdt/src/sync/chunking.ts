@@ -1,11 +1,12 @@
 /**
- * Sends an update that is larger than a message in parts. The receiver asks for each part.
+ * Transfers an update that exceeds the message size in chunks, which the receiver requests one by
+ * one.
  *
- * A text is sent in several updates that can be applied one by one. The whole state of another type
- * cannot be divided like that, so the parts are joined here before they are read.
+ * Text history can be split into updates that apply independently, but a full CRDT state cannot.
+ * Its chunks are therefore reassembled here before decoding.
  *
- * Invariants: parts of different updates are never mixed, for each names the sum of its whole; for
- * each peer it keeps only bytes that the peer has really sent, and at most `MAX_BYTES`.
+ * Invariants: chunks of different updates are never mixed, because each carries the checksum of its
+ * update. Per peer, only bytes that actually arrived are buffered, and at most `MAX_BYTES`.
  */
 import { crc32 } from '@ds/internal';
 import { ByteReader, ByteWriter } from '../bytes.ts';
@@ -26,7 +27,7 @@ interface Incoming {
   hasProgressed: boolean;
 }
 
-/** How large the update is that a part belongs to; without end for bytes that are no part. */
+/** Returns the size of the update that a chunk belongs to, or Infinity for a malformed chunk. */
 export function totalSizeOf(part: Uint8Array): number {
   try {
     const reader = new ByteReader(part);
@@ -48,14 +49,14 @@ export class ChunkTransfer {
     this.#partBytes = partBytes;
   }
 
-  /** Sends the first part, the others when they are asked for. */
+  /** Starts a transfer by sending the first chunk. */
   send(to: string, update: Uint8Array): void {
     const outgoing = { sum: crc32(update), update };
     this.#outgoing.set(to, outgoing);
     this.#sendPart(to, outgoing, 0);
   }
 
-  /** Sends the part that `wish` asks for. False when nothing like that is on its way. */
+  /** Sends the requested chunk. Returns false if it belongs to no current transfer. */
   sendNext(to: string, request: Uint8Array): boolean {
     const reader = new ByteReader(request);
     const sum = reader.integer();
@@ -67,7 +68,7 @@ export class ChunkTransfer {
     return true;
   }
 
-  /** Takes a part and asks for the next; returns the whole after the last. */
+  /** Buffers a chunk and requests the next. Returns the complete update after the last chunk. */
   take(from: string, part: Uint8Array): Uint8Array | undefined {
     const reader = new ByteReader(part);
     const [sum, size, at] = [reader.integer(), reader.integer(), reader.integer()];
@@ -78,7 +79,7 @@ export class ChunkTransfer {
       incoming = { sum, size, received: new ByteWriter(part.length), hasProgressed: true };
       this.#incoming.set(from, incoming);
     }
-    // After a doubled or late part nothing is requested: it would start a second chain of requests.
+    // Ignore a duplicated or stale chunk. Answering it would start a second chain of requests.
     const isNext = incoming?.sum === sum && at === incoming.received.length;
     if (incoming === undefined || !isNext || reader.remaining === 0) return undefined;
     const { received } = incoming;
@@ -95,7 +96,7 @@ export class ChunkTransfer {
     return whole;
   }
 
-  /** Whether parts have come from a peer since the last call. If not, it is asked once more. */
+  /** Whether a chunk arrived from a peer since the last call. If not, repeats the last request. */
   isProgressing(from: string): boolean {
     const incoming = this.#incoming.get(from);
     if (incoming === undefined) return false;
@@ -105,7 +106,7 @@ export class ChunkTransfer {
     return hasProgressed;
   }
 
-  /** Drops what was on its way to a peer that has gone, and from it. */
+  /** Drops the transfers to and from a disconnected peer. */
   drop(peer: string): void {
     this.#outgoing.delete(peer);
     this.#incoming.delete(peer);

@@ -1,12 +1,13 @@
 /**
- * One replica's copy of a state-based type, that remembers its latest deltas: others get the deltas
- * that they lack, or the whole state if they lack more than it remembers.
+ * A replica of a state-based CRDT with a buffer of recent deltas. A peer receives the deltas that
+ * it lacks, or the full state if the buffer no longer has them.
  *
- * Every delta has a name, the nth of its replica, and is passed on under it; so it reaches
- * everybody in any topology, and nobody twice. Several are sent as one, joined.
+ * Each delta is identified by (replica, sequence) and forwarded under that id, so it reaches every
+ * node in any topology and is applied once. Several deltas are joined into one update.
  *
- * Invariant: the state holds every delta that `known` counts. An update says which earlier deltas
- * it builds on. A replica that lacks one of these does not apply it, because there would be a gap.
+ * Invariant: the state includes every delta that the version vector counts. An update declares the
+ * version that it builds on, and a replica that lacks that version ignores the update to avoid a
+ * gap.
  */
 import {
   argument,
@@ -24,13 +25,19 @@ import { ByteReader, ByteWriter } from '../bytes.ts';
 import type { Lattice, ReplicaId } from '../crdt.ts';
 import { malformed } from '../errors.ts';
 import { Listeners } from '../listeners.ts';
-import { changeCount, replicaId, versionVector } from './kinds.ts';
-import { decodeVersion, encodeVersion, type VersionVector } from './version-vector.ts';
+import {
+  changeCount,
+  decodeVersion,
+  encodeVersion,
+  replicaId,
+  type VersionVector,
+  versionVector,
+} from './version-vector.ts';
 
 export interface DeltaReplicaOptions<State> {
   readonly type: Lattice<State>;
   readonly replica: ReplicaId;
-  /** How many deltas to remember, own and others'. @default 1024 */
+  /** The minimum number of recent local and remote deltas to buffer. @default 1024 */
   readonly maxDeltas?: number;
 }
 
@@ -67,9 +74,9 @@ export class DeltaReplica<State> {
   readonly #listeners: Listeners<Parameters<DeltaListener<State>>> = new Listeners();
   #state: State;
   readonly #version: Map<ReplicaId, number> = new Map();
-  /** How many changes that are. */
+  /** The sum of the version vector's counts. */
   #changes = 0;
-  /** The latest deltas, oldest first; of each replica without gaps. */
+  /** The recent deltas, oldest first. Each replica's deltas are contiguous. */
   #deltas: Named<State>[] = [];
 
   constructor(options: DeltaReplicaOptions<State>) {
@@ -81,24 +88,26 @@ export class DeltaReplica<State> {
     this.#state = argument('DeltaReplica: the result of type.initial()', type.initial(), state);
   }
 
-  /** A replica from {@link save}d bytes. */
+  /** Loads a replica from the result of {@link save}. */
   static load<State>(bytes: Uint8Array, options: DeltaReplicaOptions<State>): DeltaReplica<State> {
     const replica = new DeltaReplica(options);
     replica.apply(bytes);
     return replica;
   }
 
-  /** Not to be changed, except through {@link change}. */
+  /** The current state. Modify it only through {@link change}. */
   get state(): State {
     return this.#state;
   }
 
-  /** What the state says. */
+  /** The value of the current state. */
   get value(): unknown {
     return this.#type.value(this.#state);
   }
 
-  /** Makes a change: `mutate` is given the state and this replica, and returns a delta. */
+  /**
+   * Applies a local change. `mutate` receives the state and the replica id, and returns a delta.
+   */
   change(mutate: (state: State, replica: ReplicaId) => State): void {
     argument('DeltaReplica.change: the callback', mutate, callable);
     const delta = mutate(this.#state, this.replica);
@@ -109,10 +118,7 @@ export class DeltaReplica<State> {
     this.#listeners.emit([[delta, 'local']]);
   }
 
-  /**
-   * Calls `listener` after each change, made here or elsewhere, until the returned function is
-   * called.
-   */
+  /** Calls `listener` after each local or remote change. Returns an unsubscribe function. */
   onChange(listener: DeltaListener<State>): () => void {
     return this.#listeners.add(listener);
   }
@@ -123,20 +129,20 @@ export class DeltaReplica<State> {
   }
 
   /**
-   * What is known here. With `after` it may tell only of the replicas that made any but the first
-   * `after` changes that became known here, which costs no more than these.
+   * Returns the version vector. With `after`, it may list only the replicas that have changes
+   * beyond the first `after` known here, at a cost proportional to those changes.
    */
   version(after = 0): VersionVector {
     argument('DeltaReplica.known: after', after, changeCount);
     const news = this.#changes - after;
-    // Counts from elsewhere may be so large that their sum is not exact.
+    // Untrusted counts may be so large that their sum is not a safe integer.
     const isExact = this.#changes < Number.MAX_SAFE_INTEGER;
     if (!isExact || news > this.#deltas.length) return new Map(this.#version);
     const latest = this.#deltas.slice(this.#deltas.length - news);
     return new Map(latest.map(({ replica }) => [replica, this.#count(replica)]));
   }
 
-  /** What is here and `known` lacks; empty when there is nothing. */
+  /** Returns an update with the changes that `known` lacks, or an empty one. */
   updateSince(known: VersionVector = new Map()): Uint8Array {
     argument('DeltaReplica.updateSince: the version', known, versionVector);
     const missing = this.#deltas.filter(({ replica, nth }) => nth >= (known.get(replica) ?? 0));
@@ -153,15 +159,15 @@ export class DeltaReplica<State> {
     return this.#write(DELTAS, from, group);
   }
 
-  /** The whole state and what it knows, as bytes for {@link DeltaReplica.load}. */
+  /** Serializes the full state and its version vector for {@link DeltaReplica.load}. */
   save(): Uint8Array {
     return this.#write(WHOLE, new Map(), this.#state);
   }
 
   /**
-   * Applies what another replica sent. Does nothing with deltas that follow on others which are
-   * not here. Returns how many changes of each replica there are up to those of the update.
-   * @throws {CrdtError} `CRDT_MALFORMED` for bytes that are no update.
+   * Applies a remote update, or ignores it if it builds on deltas that are missing here. Returns
+   * the version that the update covers.
+   * @throws {CrdtError} `CRDT_MALFORMED` for an invalid update.
    */
   apply(update: Uint8Array): VersionVector {
     argument('DeltaReplica.apply: the update', update, bytesKind);
@@ -178,8 +184,8 @@ export class DeltaReplica<State> {
     if (kind === DELTAS && fresh.some(([replica]) => !from.has(replica))) {
       throw malformed('deltas without a start version');
     }
-    // The deltas in a whole state cannot be separated. A replica that lacks them gets the whole
-    // state from here, too.
+    // A full state cannot be split into deltas, so peers that lack them must get the full state
+    // too.
     if (kind === WHOLE) this.#deltas = [];
     for (const [replica, count] of fresh) {
       this.#note(replica, count, kind === DELTAS ? delta : undefined);
@@ -193,7 +199,7 @@ export class DeltaReplica<State> {
     return this.#version.get(replica) ?? 0;
   }
 
-  /** Counts `replica`'s deltas up to `count`, each of which is in `group`. */
+  /** Advances the version of `replica` to `count`, and buffers `group` for each new delta. */
   #note(replica: ReplicaId, count: number, group: State | undefined): void {
     const first = Math.max(this.#count(replica), count - this.#maxDeltas);
     if (group === undefined) {

@@ -1,4 +1,4 @@
-/** Counts the events of a document, and tells which came since the last time. Cost: O(new ones). */
+/** Counts a document's events incrementally. Cost: O(new events) per refresh. */
 import type { VersionVector } from './version-vector.ts';
 
 export class EventCounter {
@@ -10,18 +10,18 @@ export class EventCounter {
     this.#document = document;
   }
 
-  /** How many events there are. */
+  /** The total number of events. */
   get events(): number {
     this.takeAdvanced();
     return this.#events;
   }
 
-  /** Those of a replica. */
+  /** Returns a replica's event count as of the last refresh. */
   countOf(replica: number): number {
     return this.#counts.get(replica) ?? 0;
   }
 
-  /** The counts that have grown since the last look. */
+  /** Refreshes the counts, and returns those that have advanced. */
   takeAdvanced(): VersionVector {
     const news = new Map<number, number>();
     for (const [replica, count] of this.#document.version(this.#events)) {

@@ -1,40 +1,41 @@
 /**
- * How two nodes find the differences in what they know, without sending everything they know.
+ * Set reconciliation of version vectors: finds the differing entries without sending a full vector.
  *
- * A document may have been edited by ten thousand replicas, of which two are active now. So a node
- * lists the few replicas with recent changes, and sends one sum for all others. If the sums differ,
- * it divides the others into parts, with about as many parts as there are replicas in a part, and
- * sends a sum for each. Then it sends everything it knows in the parts that differ.
+ * A document may have had ten thousand writers, of which two are active. A node therefore lists the
+ * recently active replicas, and sends one hash for all others. If the hashes differ, it splits the
+ * others into about sqrt(n) buckets and sends a hash per bucket. The entries of the differing
+ * buckets are then sent in full.
  *
- * Invariant: equal sums mean equal knowledge, but for one chance in 2^64. Each exchange uses
- * different sums. So a difference that is missed once, by chance or because of an attack, is found
- * by the next exchange. Cost: O(replicas) of time; O(recent replicas) of bytes when nothing is
- * missing, else about O(sqrt(replicas)) for each that differs. Source: after A. Meyer, "Range-Based
- * Set Reconciliation", 2022, with parts in place of ranges; the constants of `mix` are those of C.
- * Wellons, "Prospecting for hash functions", 2018.
+ * Invariant: equal hashes imply equal entries, except with probability 2^-64. Each round salts the
+ * hashes differently, so the next round finds a difference that an accidental or crafted collision
+ * hid.
+ * Cost: O(replicas) time. O(active replicas) bytes when in sync, else about O(sqrt(replicas)) per
+ * differing entry.
+ * Source: after A. Meyer, "Range-Based Set Reconciliation", 2022, with buckets instead of ranges.
+ * The constants of `mix` are from C. Wellons, "Prospecting for hash functions", 2018.
  */
 import { ByteReader, ByteWriter, readWord, writeWord } from '../bytes.ts';
 import type { ReplicaId } from '../crdt.ts';
 import { malformed } from '../errors.ts';
 import { readVersion, type VersionVector, writeVersion } from './version-vector.ts';
 
-/** A short description of what a node knows, for the comparison. */
+/** A digest of a node's version vector. */
 export interface Summary {
-  /** Which exchange it belongs to: the sums of each are different. */
+  /** The anti-entropy round, which salts the hashes. */
   readonly round: number;
-  /** How many changes the node knows. */
+  /** The total number of changes that the node has. */
   readonly changes: number;
-  /** What it knows of some replicas. */
+  /** The entries of the recently active replicas. */
   readonly listed: VersionVector;
-  /** Two numbers for each part of all other replicas; there are 2 to the power of some `bits`. */
+  /** Two 32-bit hashes per bucket of the unlisted replicas. The bucket count is a power of two. */
   readonly sums: Uint32Array;
 }
 
-/** All that a node knows in some parts of the replicas. */
+/** A node's version vector entries in selected buckets. */
 export interface Excerpt {
-  /** The replicas are in 2 to the power of so many parts. */
+  /** The base-2 logarithm of the bucket count. */
   readonly bits: number;
-  /** In ascending order. */
+  /** The selected buckets, in ascending order. */
   readonly parts: readonly number[];
   readonly entries: VersionVector;
 }
@@ -42,17 +43,17 @@ export interface Excerpt {
 const LANES = 2;
 const MAX_BITS = 16;
 
-/** In how many parts to compare what is known, so that neither their number nor they are large. */
+/** Returns log2 of a bucket count near sqrt(n), which balances the buckets' number and size. */
 export function bitsFor(known: VersionVector): number {
   return Math.min(MAX_BITS, Math.ceil(Math.log2(known.size + 1) / 2));
 }
 
-/** In how many parts a summary tells what is known; as a power of 2. */
+/** Returns log2 of a summary's bucket count. */
 export function bitsOf({ sums }: Summary): number {
   return Math.log2(sums.length / LANES);
 }
 
-/** The parts in which `known` is not what the summary says. */
+/** Returns the buckets in which the hashes of `known` differ from the summary's. */
 export function differingBuckets(known: VersionVector, summary: Summary): number[] {
   const { round, listed, sums } = summary;
   const here = sumsOf(known, round, bitsOf(summary), listed);
@@ -64,7 +65,7 @@ export function differingBuckets(known: VersionVector, summary: Summary): number
   return parts;
 }
 
-/** All of `known` that lies in some parts. */
+/** Returns the entries of `known` that fall into the given buckets. */
 export function excerptOf(known: VersionVector, bits: number, parts: readonly number[]): Excerpt {
   const wanted = new Set(parts);
   const entries = new Map<ReplicaId, number>();
@@ -111,7 +112,7 @@ export function encodeExcerpt({ bits, parts, entries }: Excerpt): Uint8Array {
   return writer.take();
 }
 
-/** @throws {CrdtError} `CRDT_MALFORMED` also for entries that lie in other parts. */
+/** @throws {CrdtError} `CRDT_MALFORMED`, also for an entry outside the listed buckets. */
 export function decodeExcerpt(bytes: Uint8Array): Excerpt {
   const reader = new ByteReader(bytes);
   const bits = reader.atMost(MAX_BITS, 'a bucket count');
@@ -132,7 +133,7 @@ export function bucketOf(replica: ReplicaId, bits: number): number {
   return bits === 0 ? 0 : mix(replica) >>> (32 - bits);
 }
 
-/** Two numbers for each part, over all of `known` but what is in `except`. */
+/** Computes two hashes per bucket over the entries of `known` that are not in `except`. */
 export function sumsOf(
   known: VersionVector,
   round: number,
@@ -151,7 +152,7 @@ export function sumsOf(
   return sums;
 }
 
-/** Spreads 32 bits, so that each of them changes about half of the result; no two meet. */
+/** A bijective 32-bit hash in which each input bit flips about half of the output bits. */
 function mix(value: number): number {
   let bits = value | 0;
   bits = Math.imul(bits ^ (bits >>> 16), 0x7feb352d);

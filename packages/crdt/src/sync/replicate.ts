@@ -1,4 +1,4 @@
-/** The short way to a {@link Replicator}: a document and a transport. */
+/** Creates a {@link Replicator} from a document and a transport. */
 import { argument, checkOptions, type Fields, name as nameKind, object } from '@ds/internal';
 import type { Replicated } from './deprecated.ts';
 import { Replicator } from './replicator.ts';
@@ -11,20 +11,23 @@ import {
 } from './replicator-options.ts';
 import { decodeSyncMessage, type SyncMessage } from './sync-message.ts';
 
-/** A `Transport` of `@ds/transport` is one. */
+/** The transport interface that `replicate` needs. `Transport` of `@ds/transport` implements it. */
 export interface SyncTransport extends Neighbours {
   channel(name: string, decode: (plain: unknown) => SyncMessage): SyncChannel;
 }
 
 export interface ReplicateOptions
   extends Omit<ReplicatorOptions, 'replicated' | 'channel' | 'neighbours'> {
-  /** Tells documents apart that share a transport; the same at all nodes. @default 'document' */
+  /**
+   * The channel name, which must be equal on all nodes and unique per transport. @default
+   * 'document'
+   */
   readonly name?: string;
 }
 
 const FIELDS: Fields<ReplicateOptions> = { name: nameKind, ...SETTINGS };
 
-/** Keeps `document` the same on all nodes that `transport` reaches, until it is closed. */
+/** Syncs `document` with all nodes that `transport` reaches, until the replicator is closed. */
 export function replicate(
   document: Replicable | Replicated,
   transport: SyncTransport,

@@ -1,4 +1,4 @@
-/** What a replicator is given. */
+/** The options of a replicator, and the interfaces that it depends on. */
 
 import type { Clock } from '@ds/clock';
 import {
@@ -16,41 +16,43 @@ import type { SyncMessage } from './sync-message.ts';
 import type { VersionVector } from './version-vector.ts';
 
 /**
- * The document to replicate: a `Text`, a `DeltaReplica`, or anything else with these methods.
- * `after` may be ignored. It says that the first so many changes that became known here need not be
- * looked at, which makes the cost that of what is new.
+ * A replicable document: a `Text`, a `Document`, a `DeltaReplica` or any object with these methods.
+ * The `after` arguments are optional hints that the first `after` changes known here can be
+ * skipped, which makes the cost proportional to the new changes.
  */
 export interface Replicable {
   version(after?: number): VersionVector;
   /**
-   * What `known` lacks; `known` is good until this returns. It may leave out what follows after
-   * `maxBytes`.
+   * Returns the changes that `known` lacks. `known` is valid only during the call. The update may
+   * be truncated after `maxBytes`.
    */
   updateSince(known: VersionVector, maxBytes?: number, after?: number): Uint8Array;
   /**
-   * May return, for each replica, how many changes there are up to those of `update`. The sender
-   * has all of these, so they are not sent to it.
+   * Applies an update. May return the version that it covers, so that those changes are not sent
+   * back to the sender.
    */
   apply(update: Uint8Array): VersionVector | void;
   /**
-   * The id under which this copy makes changes, and how many it has made: a `Text` has both. Then
-   * two copies that use one id are found out, and `apply` throws `CRDT_REPLICA_TAKEN`.
+   * The local replica id and its number of edits, as on a `Text`. With both, the replicator detects
+   * two writers with one id, for which `apply` throws `CRDT_REPLICA_TAKEN`.
    */
   readonly replica?: number;
   readonly edits?: number;
-  /** Calls `listener` after each change, until the returned function is called. */
+  /** Calls `listener` after each change. Returns an unsubscribe function. */
   onChange?(listener: (change: unknown, origin: 'local' | 'remote') => void): () => void;
 }
 
-/** A channel of `@ds/transport` is one. */
+/** The channel interface that a replicator needs. A channel of `@ds/transport` implements it. */
 export interface SyncChannel {
   send(to: string, message: SyncMessage): unknown;
   onMessage(handle: (from: string, message: SyncMessage) => void): () => void;
-  /** Whether it is closed, as with its transport. No timer keeps the process alive for it then. */
+  /**
+   * Whether the channel or its transport is closed. The replicator then stops its periodic timer.
+   */
   isClosed?(): boolean;
 }
 
-/** A `Transport` of `@ds/transport` is one. */
+/** The source of connected peers. `Transport` of `@ds/transport` implements it. */
 export interface Neighbours {
   peers(): Iterable<string>;
   onPeer(
@@ -64,15 +66,15 @@ export interface ReplicatorOptions {
   readonly neighbours: Neighbours;
   /** @default systemClock */
   readonly clock?: Pick<Clock, 'setTimer'>;
-  /** How long changes wait, so that several are sent together. @default 20 */
+  /** The window in which changes are batched into one update. @default 20 */
   readonly batchMs?: number;
-  /** How often peers compare what they know. @default 1000 */
+  /** The anti-entropy interval. @default 1000 */
   readonly exchangeMs?: number;
-  /** About how large an update may be; what is more follows. @default 256 KiB */
+  /** The approximate size limit of one update. Larger ones are split. @default 256 KiB */
   readonly maxUpdateBytes?: number;
-  /** Called after something arrived. */
+  /** Called after a remote update added changes. */
   readonly onApplied?: () => void;
-  /** Called with all that a peer knows, as `Text.forget` asks for. @default nothing */
+  /** Called with a peer's complete version vector, as `prune` needs. @default none */
   readonly onReport?: (from: string, known: VersionVector) => void;
   /**
    * Called when a peer's message could not be applied.
@@ -82,7 +84,7 @@ export interface ReplicatorOptions {
 }
 
 const MAX_DELAY_MS = 2 ** 31 - 1;
-/** What may be left out. */
+/** Validators of the optional settings. */
 export const SETTINGS: Fields<Omit<ReplicatorOptions, 'replicated' | 'channel' | 'neighbours'>> = {
   clock: object<Pick<Clock, 'setTimer'>>('a clock', 'setTimer'),
   batchMs: number(0, MAX_DELAY_MS),

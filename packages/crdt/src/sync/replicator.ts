@@ -1,16 +1,16 @@
 /**
- * Keeps one document the same on all nodes that can reach each other, however they are connected.
+ * Replicates one document across all connected nodes, in any topology.
  *
- * Changes that are made here or arrive here are sent to every peer that may not have them, all
- * changes of `batchMs` together. Whenever a peer appears, and now and then, two nodes compare what
- * they know (comparison.ts), and each sends what the other lacks. Messages may be lost, doubled or
- * late: the next exchange repairs it (anti-entropy; A. Demers et al., "Epidemic algorithms for
- * replicated database maintenance", 1987).
+ * Local and received changes are batched for `batchMs` and pushed to every peer that may lack them.
+ * When a peer connects, and every `exchangeMs`, the nodes reconcile their version vectors
+ * (reconciliation.ts) and send each other the missing changes. This anti-entropy repairs lost,
+ * duplicated and delayed messages (A. Demers et al., "Epidemic algorithms for replicated database
+ * maintenance", 1987).
  *
- * Invariant: a peer counts as knowing what it has reported itself, plus what was sent to it since
- * then. The second part is forgotten at the next exchange. Cost: neither the messages nor the work
- * for a change grow with the number of replicas that ever made one. An exchange takes O(replicas)
- * of time.
+ * Invariant: a peer's assumed version is its last report plus the changes sent to it since. The
+ * next round replaces that assumption.
+ * Cost: the messages and work per change do not grow with the number of past writers. A round takes
+ * O(replicas) time.
  */
 
 import { systemClock, type Timer } from '@ds/clock';
@@ -32,21 +32,19 @@ import {
 } from './reconciliation.ts';
 import { checkReplicatorOptions, type ReplicatorOptions, versionOf } from './replicator-options.ts';
 import type { SyncMessage } from './sync-message.ts';
-import { undecodableWarning } from './undecodable-warning.ts';
+import { undecodableWarning } from './sync-message.ts';
 import { decodeVersion, encodeVersion, type VersionVector } from './version-vector.ts';
 
 interface Peer {
-  /** How much it is thought to know of the replicas of which it lacks something. */
+  /** The peer's assumed count for each replica on which it is behind. */
   readonly lacks: Map<number, number>;
-  /** It lacks none of the first so many changes that became known here. */
+  /** The peer has at least this many of the first changes known here. */
   after: number;
-  /** Ids that it has used and another copy uses, too: it was told so since the last exchange. */
+  /** The replica ids for which the peer was notified of a conflict in this round. */
   readonly reportedConflicts: Set<number>;
-  /** It was shown an edit of this copy. */
+  /** Whether the peer was sent one local edit as a probe for a replica id conflict. */
   isProbed: boolean;
-  /**
-   * The peer is receiving an update in parts. For this many exchanges nothing else is sent to it.
-   */
+  /** Set while the peer pulls a large update. Nothing is pushed to it for this many rounds. */
   pausedRounds: number;
 }
 
@@ -57,9 +55,9 @@ export interface ReplicatorStatus {
   readonly rejected: number;
 }
 
-/** More replicas than these are told as a sum. */
+/** The maximum number of replicas to list individually. More are sent as a hash. */
 const FEW = 32;
-/** What one message holds at most, besides an update. */
+/** The maximum number of version vector entries per message. */
 const MAX_ENTRIES = 2 ** 15;
 const PAUSE_ROUNDS = 10;
 
@@ -70,15 +68,15 @@ export class Replicator {
   readonly #onRejected: (from: string, error: CrdtError) => void;
   readonly #peers: Map<string, Peer> = new Map();
   readonly #chunks: ChunkTransfer;
-  /** What was known here when last looked, and how many changes that are. */
+  /** The local version vector at the last refresh, and the sum of its counts. */
   readonly #version: Map<number, number> = new Map();
   #changes = 0;
-  /** Of whom there was news since the last exchange, and between that and the one before. */
+  /** The replicas that made changes in the current round, and in the previous one. */
   #active: Set<number> = new Set();
   #previouslyActive: Set<number> = new Set();
-  /** The update that was made last, which most peers need alike. */
+  /** Caches the last encoded update, because most peers need the same one. */
   #latest: { readonly lacks: string; readonly update: Uint8Array } | undefined;
-  /** From which of its own edits on this copy has asked for what another made of them. */
+  /** The earliest sequence of the local id requested in this round to locate an id conflict. */
   #requestedFrom: number = Number.POSITIVE_INFINITY;
   #round = 0;
   readonly #unsubscribe: (() => void)[];
@@ -119,8 +117,8 @@ export class Replicator {
   }
 
   /**
-   * Sends what has changed here, within `batchMs`. A `Text` and a `DeltaReplica` tell of their
-   * changes themselves; call it for what has no `onChange`.
+   * Schedules sending the local changes within `batchMs`. Needed only for a document without
+   * `onChange`.
    */
   changed(): void {
     if (this.#closed) throw new CrdtError('CRDT_CLOSED', 'this replicator was closed');
@@ -134,7 +132,7 @@ export class Replicator {
     });
   }
 
-  /** Sends what has changed here, and compares with peers, now: not only when it is time. */
+  /** Immediately sends the local changes and starts an anti-entropy round with `peers`. */
   exchange(peers: Iterable<string> = this.#options.neighbours.peers()): void {
     this.#sendChanges();
     this.#exchange(peers);
@@ -150,8 +148,8 @@ export class Replicator {
   }
 
   /**
-   * Ends it. Changes that were not sent yet will be sent by the next exchange of another node that
-   * has them.
+   * Stops replicating. Changes that another node has received still spread through that node.
+   * Unsent changes are not flushed: call {@link exchange} first.
    */
   close(): void {
     if (this.#closed) return;
@@ -165,7 +163,7 @@ export class Replicator {
     this.close();
   }
 
-  /** Finds out what has changed here: everybody but its author is thought to lack it. */
+  /** Refreshes the local version, and marks the new changes as missing at every peer. */
   #refresh(): VersionVector {
     const grown = new Map<number, number>();
     const before = this.#changes;
@@ -192,14 +190,14 @@ export class Replicator {
 
   #setExchange(): void {
     this.#exchangeTimer = this.#options.clock.setTimer(this.#options.exchangeMs, () => {
-      // First sends what is new. Otherwise the comparison would count it as lost.
+      // Push new changes first. Otherwise reconciliation would treat them as lost.
       this.#sendChanges();
       this.#round += 1;
       const due: string[] = [];
       for (const name of this.#options.neighbours.peers()) {
         const peer = this.#peerOf(name);
         peer.reportedConflicts.clear();
-        // What it was shown, or its answer, may have been lost.
+        // Probe again periodically, because the probe or its response may have been lost.
         if (this.#round % PAUSE_ROUNDS === 0) peer.isProbed = false;
         const isMoving = this.#chunks.isProgressing(name);
         if (peer.pausedRounds > 0) peer.pausedRounds -= 1;
@@ -216,7 +214,7 @@ export class Replicator {
   #exchange(peers: Iterable<string>): void {
     const bytes = encodeSummary(this.#summary(0));
     for (const peer of peers) {
-      // From now on it hears of every change; what it lacks of those before, it will say.
+      // Register the peer for future changes. Reconciliation finds the earlier ones that it lacks.
       this.#peerOf(peer);
       this.#options.channel.send(peer, { kind: 'exchange', bytes });
     }
@@ -278,25 +276,25 @@ export class Replicator {
   }
 
   /**
-   * Where another copy uses the id of this one, asks for ever earlier edits of it until some are
-   * the same: this copy has to know where the two parted.
+   * If another writer uses the local replica id, requests exponentially earlier edits until some
+   * match, to locate the point of divergence.
    */
   #requestEarlier(from: string, { replica, sequence = 0, isFirst }: CrdtError): boolean {
     const { replica: own, edits = 0 } = this.#options.replicated;
     if (replica === undefined || replica !== own || isFirst) return false;
     const earlier = Math.max(0, sequence - 1 - 2 * (edits - sequence));
-    // Once for each place until the next exchange: answers may be doubled.
+    // Request each position once per round, because responses may be duplicated.
     if (earlier >= this.#requestedFrom) return true;
     this.#requestedFrom = earlier;
     this.#request(from, new Map([[replica, earlier]]));
     return true;
   }
 
-  /** Tells one who writes under the id of another what that other wrote. */
+  /** Notifies a peer of its replica id conflict by sending it the other writer's edits. */
   #reportConflict(from: string, peer: Peer, { replica, sequence }: CrdtError): void {
     const isOwn = replica === this.#options.replicated.replica;
     if (replica === undefined || sequence === undefined || isOwn || this.#closed) return;
-    // Only once between two exchanges, so that two nodes do not go on contradicting each other.
+    // Notify once per round, so that two nodes cannot trigger each other indefinitely.
     if (peer.reportedConflicts.has(replica)) return;
     peer.reportedConflicts.add(replica);
     peer.lacks.set(replica, sequence);
@@ -304,7 +302,7 @@ export class Replicator {
     this.#sendLacking(from, peer);
   }
 
-  /** Compares all that a peer knows with what is known here. */
+  /** Reconciles a peer's summary with the local version. */
   #compare(from: string, peer: Peer, summary: Summary): void {
     const { listed } = summary;
     this.#request(from, this.#note(peer, listed));
@@ -312,7 +310,7 @@ export class Replicator {
     if (parts.length === 0) {
       for (const replica of peer.lacks.keys()) if (!listed.has(replica)) peer.lacks.delete(replica);
       const { replica, edits = 0 } = this.#options.replicated;
-      // It knows as many edits of this copy. It is shown one, in case they are those of another.
+      // Equal counts can hide an id conflict, so send the last local edit as a probe.
       const isLacking = replica === undefined || peer.lacks.has(replica);
       if (!peer.isProbed && !isLacking && edits > 0) {
         peer.lacks.set(replica, edits - 1);
@@ -323,20 +321,20 @@ export class Replicator {
       return;
     }
     const bits = bitsOf(summary);
-    // Of two who both begin, as they do when they meet, one goes on: who has more to learn.
+    // Both nodes start a round when they connect. Only the one that is further behind continues.
     if (bits === 0 && this.#changes > summary.changes) return;
     if (bits === 0 && this.#version.size > FEW) {
       const bytes = encodeSummary(this.#summary(bitsFor(this.#version)));
       this.#options.channel.send(from, { kind: 'exchange', bytes });
       return;
     }
-    // The rest follows at the next exchange.
+    // Limit the message size. The remaining buckets follow in the next round.
     const some = parts.slice(0, Math.ceil((MAX_ENTRIES * 2 ** bits) / this.#version.size));
     const bytes = encodeExcerpt(excerptOf(this.#version, bits, some));
     this.#options.channel.send(from, { kind: 'entries', bytes });
   }
 
-  /** Takes note of all that a peer knows in the parts in which something differs. */
+  /** Handles a peer's version vector entries for the differing buckets. */
   #learn(from: string, peer: Peer, bytes: Uint8Array): void {
     const { bits, parts, entries } = decodeExcerpt(bytes);
     const told = new Set(parts);
@@ -349,7 +347,7 @@ export class Replicator {
     if (bits === 0 && parts.length > 0) this.#onReport?.(from, entries);
   }
 
-  /** Takes note of what a peer says that it knows. Returns what it has and this node lacks. */
+  /** Records a peer's reported entries. Returns the local counts where the peer is ahead. */
   #note(peer: Peer, entries: VersionVector): VersionVector {
     const more = new Map<number, number>();
     for (const [replica, count] of entries) {
@@ -364,7 +362,7 @@ export class Replicator {
     return more;
   }
 
-  /** Tells all that is known here; where that is too much for a message, another part each time. */
+  /** Sends the local version vector or, if it is too large, a different subset in each round. */
   #sendEntries(to: string): void {
     const bits = this.#version.size > MAX_ENTRIES ? bitsFor(this.#version) : 0;
     const parts = 2 ** bits;
@@ -394,7 +392,7 @@ export class Replicator {
     try {
       told = replicated.apply(update);
     } finally {
-      // What came before a fault is applied.
+      // Even if `apply` threw, it applied the valid prefix of the update.
       grown = this.#refresh();
       if (grown.size > 0 && !this.#closed) this.#sendSoon();
     }
@@ -405,8 +403,8 @@ export class Replicator {
     }
     if (this.#closed) return;
     if (update.length >= maxUpdateBytes) {
-      // The sender may have more. If it sent something that is known here already, it is wrong
-      // about this node.
+      // The update may be truncated, so request the rest. If it had nothing new, correct the
+      // sender's view of this node's version.
       if (grown.size > 0) this.#request(from, grown);
       else this.#sendEntries(from);
     }
@@ -421,22 +419,22 @@ export class Replicator {
     const update = this.#updateFor(peer);
     if (update.length > 0) {
       if (update.length > 2 * maxUpdateBytes) this.#chunks.send(to, update);
-      // The rest is sent with the next change, or at the next exchange.
+      // The channel is saturated. Retry with the next change or round.
       else if (channel.send(to, { kind: 'update', bytes: update }) === 'saturated') return;
       this.#sentUpdates += 1;
       this.#sentBytes += update.length;
     }
-    // Not again until they tell what they know: what is lost is made up for by the exchange.
+    // Do not resend until the peer reports its version. Anti-entropy repairs a lost update.
     if (update.length >= maxUpdateBytes) peer.pausedRounds = PAUSE_ROUNDS;
     else lacks.clear();
   }
 
   #updateFor({ lacks, after }: Peer): Uint8Array {
-    // Two peers that lack the same may have come to it from different sides.
+    // The key includes `after`, because peers that lack the same entries may differ in it.
     const key = [after, ...lacks].join(' ');
     if (this.#latest?.lacks !== key) {
       const { replicated, maxUpdateBytes } = this.#options;
-      // The peer knows everything that is known here, except for this. This is faster than a copy.
+      // Temporarily patch the local version into the peer's, which is faster than copying the map.
       const here = [...lacks.keys()].map((replica) => [replica, this.#countOf(replica)] as const);
       for (const [replica, count] of lacks) this.#version.set(replica, count);
       try {

@@ -1,16 +1,21 @@
-/** What replicators tell each other. */
+/** The messages of the sync protocol. */
+
+import type { CrdtError } from '../errors.ts';
 import { malformed } from '../errors.ts';
 
 /**
- * Plain data. What `bytes` holds depends on the kind:
+ * Plain data. The content of `bytes` depends on `kind`:
  *
- * - `exchange`: a summary of what the sender knows (comparison.ts). Who knows something else, and
- *   no more changes than the sender, answers with sums of smaller parts, or with `entries`.
- * - `entries`: all that the sender knows in the parts that differ. It is answered by what the
- *   sender lacks, and by a `request` for what it has more.
- * - `request`: how much the sender knows of some replicas. It is answered by what comes after that.
+ * - `exchange`: a digest of the sender's version (reconciliation.ts). A receiver whose version
+ *   differs, and which has no more changes than the sender, responds with finer hashes or
+ *   `entries`.
+ * - `entries`: the sender's version vector entries in the differing buckets. The receiver responds
+ *   with an `update`, and with a `request` for the changes that it lacks itself.
+ * - `request`: the sender's counts for some replicas. The response is an `update` with later
+ *   changes.
  * - `update`: changes.
- * - `part`: a part of an update (parts.ts). It is answered by `next`, the wish for another.
+ * - `part`: a chunk of an update (chunking.ts). The response is `next`, which requests the next
+ *   chunk.
  */
 export interface SyncMessage {
   readonly kind: (typeof KINDS)[number];
@@ -19,11 +24,27 @@ export interface SyncMessage {
 
 const KINDS = ['exchange', 'entries', 'request', 'update', 'part', 'next'] as const;
 
-/** Checks a message from anywhere: hand it to `transport.channel(name, decodeSyncMessage)`. */
+/** Validates an untrusted message. Use it as in `transport.channel(name, decodeSyncMessage)`. */
 export function decodeSyncMessage(plain: unknown): SyncMessage {
-  if (typeof plain !== 'object' || plain === null) throw malformed('message is not an object');
+  if (typeof plain !== 'object' || plain === null) throw malformed('a message must be an object');
   const { kind, bytes } = plain as Partial<SyncMessage>;
   if (kind === undefined || !KINDS.includes(kind)) throw malformed('unknown message kind');
   if (!(bytes instanceof Uint8Array)) throw malformed('a message without bytes');
   return { kind, bytes };
+}
+
+/**
+ * Returns a handler for rejected messages that warns on the console about the first one that could
+ * not be decoded. Without it, a peer with another encoding would silently never converge.
+ */
+export function undecodableWarning(): (from: string, error: CrdtError) => void {
+  let hasWarned = false;
+  return (from, { code, message }) => {
+    if (hasWarned || (code !== 'CRDT_MALFORMED' && code !== 'CRDT_FORMAT')) return;
+    hasWarned = true;
+    console.warn(
+      `@ds/crdt: cannot decode a message from ${JSON.stringify(from)} (${message}): ` +
+        'check that both run compatible versions',
+    );
+  };
 }

@@ -1,9 +1,8 @@
-/** Version vectors in bytes: for each replica, how many of its changes are known. */
-import { argument, bytes as bytesKind } from '@ds/internal';
+/** Version vectors, which count the known changes of each replica, and their encoding. */
+import { argument, bytes as bytesKind, integer, type Validator, validator } from '@ds/internal';
 import { ByteReader, ByteWriter } from '../bytes.ts';
 import type { ReplicaId } from '../crdt.ts';
 import { malformed } from '../errors.ts';
-import { changeCount, replicaId, versionVector } from './kinds.ts';
 
 export type VersionVector = ReadonlyMap<ReplicaId, number>;
 
@@ -28,7 +27,7 @@ export function writeVersion(writer: ByteWriter, version: VersionVector): void {
   }
 }
 
-/** Reads the next `size` entries, or all that is left. */
+/** Reads the next `size` entries, or all remaining ones. */
 export function readVersion(
   reader: ByteReader,
   size: number = Number.POSITIVE_INFINITY,
@@ -42,8 +41,17 @@ export function readVersion(
   return version;
 }
 
-/** Whether `known` holds something that `other` lacks. */
+/** Whether `version` includes a change that `other` lacks. */
 export function exceeds(version: VersionVector, other: VersionVector): boolean {
   for (const [replica, count] of version) if (count > (other.get(replica) ?? 0)) return true;
   return false;
 }
+
+export const replicaId: Validator<ReplicaId> = /* @__PURE__ */ integer(0, 2 ** 32 - 1);
+/** Checks only for a Map. The entries are validated when they are encoded. */
+export const versionVector: Validator<VersionVector> = /* @__PURE__ */ validator(
+  'a Map from replica id to change count, as version() returns',
+  (value) => value instanceof Map,
+);
+/** Validates a number of changes. */
+export const changeCount: Validator<number> = /* @__PURE__ */ integer(0);

@@ -1,14 +1,14 @@
 /**
- * A place in a text that keeps its meaning while the text changes around it: a cursor, the end of a
- * selection, a comment. It is attached to a character, even after that character is deleted.
+ * Anchors: positions in a text that stay valid across edits, for cursors, selections and comments.
+ * An anchor is attached to a character, even after that character is deleted.
  */
 import { argument, integer, object, oneOf, type Validator, validator } from '@ds/internal';
 import type { Text } from './text.ts';
 import { type EventId, eventId } from './update.ts';
 
 /**
- * Plain data, for every replica of the text to resolve. `side` tells which neighbour it holds on
- * to: what is inserted right at an anchor that holds on to the left one goes behind it.
+ * Plain data that every replica can resolve. `side` is the neighbour that the anchor is attached
+ * to: text inserted exactly at a `'left'` anchor goes after it.
  */
 export interface Anchor {
   readonly side: 'left' | 'right';
@@ -27,7 +27,7 @@ export const anchorKind: Validator<Anchor> = /* @__PURE__ */ validator(
   },
 );
 
-/** The anchor of `position`. */
+/** Returns an anchor for `position`. */
 export function anchorAt(text: Text, position: number, side: Anchor['side'] = 'left'): Anchor {
   argument('anchorAt: the first argument', text, TEXT);
   argument('anchorAt: the position', position, integer(0, text.length));
@@ -39,7 +39,7 @@ export function anchorAt(text: Text, position: number, side: Anchor['side'] = 'l
   return { side, character: { replica: run.replica, sequence: run.sequence } };
 }
 
-/** Where `anchor` is now; undefined while its character has not arrived here. */
+/** Resolves an anchor to its current position. Undefined if its character is unknown here. */
 export function positionOf(text: Text, anchor: Anchor): number | undefined {
   argument('positionOf: the first argument', text, TEXT);
   const { side, character } = argument('positionOf: the anchor', anchor, anchorKind);

@@ -1,10 +1,10 @@
 /**
- * The base replaces the events that a text has forgotten. It contains the text after the last of
- * them, the author of each character, and how many events of each replica were forgotten.
+ * The base snapshot that replaces a text's pruned events. It holds the text after the last of them,
+ * the id of each character, and the number of pruned events per replica.
  *
- * Invariants: everything forgotten came before `last` or is it; every character has one name and no
- * two have the same; what is not forgotten follows on `last`. So it can serve as the beginning.
- * Cost: O(log runs) to find a character; 16 bytes per run of characters typed on, and the text.
+ * Invariants: every pruned event is `last` or precedes it, and every later event follows it, so the
+ * snapshot can serve as the root of the event graph. Character ids are unique.
+ * Cost: O(log runs) per character lookup; 16 bytes per run of consecutive ids, plus the text.
  */
 import { ByteReader, ByteWriter } from '../bytes.ts';
 import { malformed } from '../errors.ts';
@@ -19,41 +19,41 @@ import {
   writeText,
 } from './update.ts';
 
-/** A replica's share of what was forgotten. */
+/** The pruned events of one replica. */
 export interface PrunedReplica {
   readonly replica: number;
-  /** How many of its events. */
+  /** The number of pruned events. */
   readonly count: number;
-  /** Where the last of them ended, in its author's document. */
+  /** The author's cursor position after the last pruned event. */
   readonly end: number;
 }
 
 export interface SnapshotContent {
-  /** Everybody who made any of the events. */
+  /** The authors of the pruned events. */
   readonly replicas: readonly PrunedReplica[];
-  /** The one who made the last. */
+  /** The author of the last pruned event. */
   readonly lastReplica: number;
   readonly text: string;
-  /** Who typed the characters of the text, in its order. */
+  /** The character ids, in text order. */
   readonly characters: readonly CharacterRun[];
 }
 
 export class BaseSnapshot {
   readonly counts: VersionVector;
-  /** The event that knew all others. */
+  /** The last pruned event, which causally follows all the others. */
   readonly last: EventId;
   readonly text: string;
   readonly #replicas: readonly PrunedReplica[];
-  /** Where each replica is among those. */
+  /** Maps a replica id to its index in `#replicas`. */
   readonly #indexes: ReadonlyMap<number, number>;
-  /** Of each run of characters: where it starts, who typed it (an index), its first sequence. */
+  /** For each run of characters: its start position, author index and first sequence. */
   readonly #starts: Int32Vector = new Int32Vector();
   readonly #authors: Int32Vector = new Int32Vector();
   readonly #sequences: Int32Vector = new Int32Vector();
-  /** The runs by author, then by sequence. */
+  /** The run indexes, sorted by author, then by sequence. */
   readonly #byId: Int32Array;
 
-  /** @throws {CrdtError} `CRDT_MALFORMED` for what breaks the invariants. */
+  /** @throws {CrdtError} `CRDT_MALFORMED` if the content violates the invariants. */
   constructor({ replicas, lastReplica, text, characters }: SnapshotContent) {
     this.#replicas = replicas;
     this.counts = new Map(replicas.map(({ replica, count }) => [replica, count]));
@@ -83,7 +83,9 @@ export class BaseSnapshot {
     return this.text.length;
   }
 
-  /** The name of the character at `index`, and how many from there on are named on. */
+  /**
+   * Returns the id of the character at `index`, and the number of consecutive ids from there on.
+   */
   idAt(index: number): CharacterRun {
     const run = this.#starts.lastAtMost(index);
     const { replica } = this.#replicas[this.#authors.at(run)] as PrunedReplica;
@@ -91,7 +93,9 @@ export class BaseSnapshot {
     return { replica, sequence, count: this.#endOf(run) - index };
   }
 
-  /** Where the character called so stood; -1 when it had been deleted, or is none of these. */
+  /**
+   * Returns the position of a character in the snapshot, or -1 if it was deleted or is not in it.
+   */
   indexOf({ replica, sequence }: EventId): number {
     const wanted = this.#indexes.get(replica) ?? -1;
     let low = -1;
@@ -110,12 +114,12 @@ export class BaseSnapshot {
     return index < this.#endOf(run) ? index : -1;
   }
 
-  /** Where the last of the events of `replica` ended. */
+  /** Returns the cursor position of `replica` after its last pruned event. */
   endOf(replica: number): number {
     return this.#replicas[this.#indexes.get(replica) ?? -1]?.end ?? 0;
   }
 
-  /** As {@link readBase} reads it. */
+  /** Encodes the snapshot for {@link readBase}. */
   bytes(): Uint8Array {
     const writer = new ByteWriter(this.text.length + 1024);
     writer.integer(this.#replicas.length);
@@ -141,7 +145,7 @@ export class BaseSnapshot {
     return writer.take();
   }
 
-  /** Adds a run of characters, which may go on from the one before. */
+  /** Appends a run of characters, merging it into the previous run if the ids are consecutive. */
   #append(author: number, sequence: number, start: number): void {
     const last = this.#starts.length - 1;
     const next = this.#sequences.at(last) + start - this.#starts.at(last);
@@ -155,7 +159,7 @@ export class BaseSnapshot {
     return run + 1 < this.#starts.length ? this.#starts.at(run + 1) : this.text.length;
   }
 
-  /** No character of the `nth` run by name is one of the run before it. */
+  /** Throws if the `nth` run in id order overlaps the run before it. */
   #checkDisjoint(nth: number): void {
     const before = this.#byId[nth - 1] as number;
     const run = this.#byId[nth] as number;
@@ -166,7 +170,7 @@ export class BaseSnapshot {
 }
 
 /**
- * Reads what {@link BaseSnapshot.bytes} wrote, or what somebody made look like it.
+ * Decodes and validates an untrusted snapshot in the encoding of {@link BaseSnapshot.bytes}.
  * @throws {CrdtError} `CRDT_MALFORMED`
  */
 export function readBase(bytes: Uint8Array): BaseSnapshot {

@@ -1,17 +1,15 @@
 /**
- * Finds the point up to which a text may forget: every copy is known to have all events before it,
- * and all later events knew them.
+ * Finds the event up to which history can be pruned: every replica has all earlier events, and all
+ * later events follow it.
  *
- * An event is *critical* when every other came before it or after it. It is *stable* when every
- * copy that may still edit has said that it knows it, and all edits are here that those copies had
- * made when they said so, or had heard from copies that are gone. Then every edit that is made from
- * now on, or is on its way, follows on this event. So the exact places of earlier edits will never
- * be needed again.
+ * An event is *critical* if no event is concurrent with it. It is *stable* if every replica that
+ * may still edit has reported it, and this replica has all edits that those replicas had made, or
+ * had received from departed replicas, at the time of their reports. Every future or in-flight edit
+ * then follows that event, so the earlier operations are never needed for a merge again.
  *
- * It is not enough that a copy knows an event: it may have made an edit before it learned of the
- * event, and this edit may not have arrived yet. So the minimum of a matrix clock is not
- * sufficient, unless messages are delivered in causal order. Therefore this uses each copy's own
- * report.
+ * Knowing that a replica has the event is not enough: it may have made a concurrent edit that is
+ * still in flight. The minimum of a matrix clock therefore suffices only with causal delivery, and
+ * this module uses each replica's own report instead.
  *
  * Cost: O(runs of events).
  * Source: C. Baquero, P. S. Almeida, A. Shoker, "Making Operation-Based CRDTs Operation-Based",
@@ -23,9 +21,9 @@ import type { History } from './history.ts';
 import type { VersionVector } from './update.ts';
 
 /**
- * The newest event that is critical and stable, with nothing before it that a revert reaches or
- * that a copy may still revert: `replica`, or one of those who reported. {@link BEGINNING} when
- * there is none.
+ * Returns the newest critical and stable event that precedes every edit that a later revert refers
+ * to, or that `replica` or a reporting replica may still undo. Returns {@link BEGINNING} if there
+ * is none.
  */
 export function stableCut(
   { graph, reaches, promises }: Pick<History, 'graph' | 'reaches' | 'promises'>,
@@ -34,13 +32,14 @@ export function stableCut(
 ): number {
   for (const [reporter, report] of reports) {
     for (const [author, count] of report) {
-      // The edits of a living copy that its own report does not have follow on that report.
+      // Missing edits of another reporting replica are harmless: they follow that replica's own
+      // report.
       const mayBeEarly = author === reporter || !reports.has(author);
       if (mayBeEarly && count > graph.count(author)) return BEGINNING;
     }
   }
   const joins = joiningRuns(graph);
-  // The oldest event that is needed later, or on which anything later follows directly.
+  // The oldest event that may still be undone, or that a later event has as a direct parent.
   let oldest = graph.length;
   for (const living of replica === undefined ? promises.keys() : [replica, ...reports.keys()]) {
     const kept = graph.eventOf(living, promises.get(living)?.first ?? Number.POSITIVE_INFINITY);
@@ -60,7 +59,7 @@ export function stableCut(
   return BEGINNING;
 }
 
-/** For each run, whether its events know all that has a smaller number. */
+/** For each run, whether its events causally follow all events with smaller numbers. */
 function joiningRuns(graph: EventGraph): boolean[] {
   const joins: boolean[] = [];
   let heads: number[] = [];

@@ -1,4 +1,4 @@
-/** Which characters stand where: what anchors hold on to. */
+/** Maps between positions and character ids, for anchors. */
 import { argument, integer } from '@ds/internal';
 import { characterOf, eventIdOf } from './event-ids.ts';
 import type { History } from './history.ts';
@@ -37,7 +37,7 @@ export function placeOf(
   return { position: tree.newestBefore(), count: length, visible: tree.visibleHere };
 }
 
-/** Throws unless `count` characters stand from `start` on, in a text of `length`. */
+/** Throws unless [`start`, `start + count`) is a range within a text of `length`. */
 export function checkRange(length: number, start: number, count: number): void {
   if (Number.isInteger(start) && Number.isInteger(count) && start >= 0 && count >= 0) {
     if (start + count <= length) return;

@@ -1,14 +1,14 @@
 /**
- * Bytes made smaller, and made whole again at some 100 MB/s: repeated strings become references
- * back (J. Ziv and A. Lempel, 1977), and what is left is written in prefix codes.
+ * LZ77 compression (J. Ziv and A. Lempel, 1977) with Huffman coding. Decompresses at about 100
+ * MB/s.
  *
- * It works like deflate, with an unlimited window and a single block. A `dictionary` is text that
- * both sides have, and that references may reach back into: the deleted text of a document is
- * mostly made of what is still there.
+ * It resembles deflate with an unlimited window and a single block. Back-references may reach into
+ * a `dictionary` that both sides have, which pays off because a document's deleted text mostly
+ * resembles its current text.
  *
- * Layout: code lengths of 304 symbols (bytes, then lengths of references) and of 64 distances, four
- * bits each; then the symbols. Numbers in references are a slot and extra bits: slots 0, 1, 2, 3
- * are themselves, and from 4 on two slots share each power of two.
+ * Layout: the 4-bit code lengths of 304 symbols (literals, then match lengths) and of 64 distances,
+ * followed by the symbols. A length or distance is a slot plus extra bits. Slots 0 to 3 are the
+ * value itself, and from 4 on two slots share each power of two.
  */
 import { malformed } from '../errors.ts';
 import { Int32Vector } from './int32-vector.ts';
@@ -19,11 +19,11 @@ const SYMBOLS: number = LENGTHS + 48;
 const DISTANCES = 64;
 const MIN_MATCH = 4;
 const HASH_BITS = 15;
-/** How many places are tried for a match; fewer for long inputs, to save time. */
+/** The number of match candidates to try. Long inputs use fewer, to save time. */
 const TRIES = 48;
 const FEW_TRIES = 12;
 const MANY_BYTES = 2 ** 19;
-/** A match as long as this is good enough. */
+/** The search stops at a match of this length. */
 const LONG = 128;
 const NONE: Uint8Array = new Uint8Array(0);
 
@@ -68,7 +68,7 @@ export function compress(bytes: Uint8Array, dictionary: Uint8Array = NONE): Uint
   return writer.finish();
 }
 
-/** Restores `size` bytes. */
+/** Decompresses to exactly `size` bytes. */
 export function decompress(
   compressed: Uint8Array,
   size: number,
@@ -101,7 +101,7 @@ export function decompress(
   return output.subarray(start);
 }
 
-/** The number whose slot is `slot`. */
+/** Reads the extra bits of `slot` and returns the encoded value. */
 function readNumber(reader: BitReader, slot: number): number {
   const extra = extraBits(slot);
   return extra === 0 ? slot : ((2 + (slot & 1)) << extra) + reader.bits(extra);
@@ -118,8 +118,8 @@ function extraBits(slot: number): number {
 }
 
 /**
- * Finds what to refer to: the longest of the last occurrences, or the one that starts next. Two
- * numbers each: the length of a reference and its distance, or 0 and a byte.
+ * Tokenizes the input with lazy matching: takes the longest match, unless the next position has a
+ * better one. Each token is two numbers: (length, distance), or (0, literal).
  */
 function tokensOf(bytes: Uint8Array, dictionary: Uint8Array): Int32Vector {
   const all = new Uint8Array(dictionary.length + bytes.length);
@@ -143,7 +143,7 @@ function tokensOf(bytes: Uint8Array, dictionary: Uint8Array): Int32Vector {
     }
     tokens.push(length);
     tokens.push(distance);
-    // Places inside a long match need not be noted: its source has the same text.
+    // Index only the end of a long match. Its source already indexes the same bytes.
     const noted = Math.max(1, length - LONG);
     for (let index = noted; index < length; index += 1) matches.note(at + index);
     at += length;
@@ -152,13 +152,13 @@ function tokensOf(bytes: Uint8Array, dictionary: Uint8Array): Int32Vector {
   return tokens;
 }
 
-/** Chains of places that start with the same four bytes, newest first. */
+/** Hash chains of the positions that start with the same four bytes, newest first. */
 class Matches {
   readonly #bytes: Uint8Array;
   readonly #heads: Int32Array = new Int32Array(1 << HASH_BITS).fill(-1);
   readonly #previous: Int32Array;
   readonly #tries: number;
-  /** How far back the match that was found last is. */
+  /** The distance of the match found last. */
   distance = 0;
 
   constructor(bytes: Uint8Array) {
@@ -174,7 +174,7 @@ class Matches {
     this.#heads[hash] = at;
   }
 
-  /** The length of the best match, 0 when there is none; sets {@link distance}. */
+  /** Returns the length of the best match, or 0, and sets {@link distance}. */
   longest(at: number): number {
     const bytes = this.#bytes;
     let best = 0;
@@ -186,7 +186,7 @@ class Matches {
         while (at + length < bytes.length && bytes[from + length] === bytes[at + length]) {
           length += 1;
         }
-        // A far reference costs more bits than a short one saves.
+        // A short, distant match costs more bits than it saves.
         const worth = length > best && (length > 4 || at - from < 4096);
         if (length >= MIN_MATCH && worth) {
           best = length;

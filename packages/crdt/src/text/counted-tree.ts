@@ -1,12 +1,13 @@
 /**
- * An ordered sequence of leaves with sums: a B+tree that finds the leaf where a position falls.
+ * A counted B+tree: an ordered sequence of leaves with prefix sums, which maps a position to its
+ * leaf.
  *
- * The leaves themselves are kept elsewhere (characters in rope.ts, spans in span-tree.ts); here
- * each is a number, with one count per metric. Nodes are rows of flat arrays, so a tree of a
- * million characters is a handful of objects.
+ * The caller stores the leaf contents (characters in rope.ts, spans in span-tree.ts). Here a leaf
+ * is a number with one count per metric. Nodes are rows of typed arrays, so a tree over a million
+ * characters is a handful of objects.
  *
- * Invariants: a node's count is the sum of its children's; all leaves are equally deep; no node but
- * the root is empty. Nodes are freed when empty and never joined before (T. Johnson and D. Shasha,
+ * Invariants: a node's count is the sum of its children's; all leaves have the same depth; only the
+ * root may be empty. Nodes are freed when empty and never merged (T. Johnson and D. Shasha,
  * "B-trees with inserts and deletes: why free-at-empty is better than merge-at-half", 1993).
  * Cost: O(log n) per call; `next` and `previous` O(1).
  */
@@ -17,7 +18,7 @@ const NONE = -1;
 
 export class CountedTree {
   readonly #metrics: number;
-  /** Rows of FANOUT children: leaves in the lowest nodes, nodes above. */
+  /** One row of `FANOUT` children per node: leaves at the lowest level, nodes above it. */
   #children: Int32Array;
   /** For each child, a count per metric. */
   #counts: Int32Array;
@@ -33,7 +34,7 @@ export class CountedTree {
   readonly #totals: number[];
   #first: number = NONE;
 
-  /** After {@link find}: how far into the leaf the position is. */
+  /** The offset of the position within the leaf that {@link find} returned last. */
   remainder = 0;
 
   constructor(metrics: number) {
@@ -64,8 +65,8 @@ export class CountedTree {
   }
 
   /**
-   * The leaf in which `position` falls, counted by `metric`. Between two leaves it is the earlier
-   * one, or the later one when `later` is set. Sets {@link remainder}.
+   * Returns the leaf that contains `position` in `metric`, and sets {@link remainder}. At a
+   * boundary it returns the earlier leaf, or the later one if `later` is set.
    */
   find(metric: number, position: number, later: boolean): number {
     const metrics = this.#metrics;
@@ -89,7 +90,7 @@ export class CountedTree {
     return node;
   }
 
-  /** What lies before `leaf`, counted by `metric`. */
+  /** Returns the sum of `metric` over the leaves before `leaf`. */
   before(leaf: number, metric: number): number {
     const metrics = this.#metrics;
     let sum = 0;
@@ -119,7 +120,7 @@ export class CountedTree {
     this.#totals[metric] = (this.#totals[metric] as number) + delta;
   }
 
-  /** As {@link add} for the first three metrics at once, on one way up. */
+  /** Like {@link add}, but updates the first three metrics in one pass to the root. */
   addThree(leaf: number, first: number, second: number, third: number): void {
     const metrics = this.#metrics;
     const counts = this.#counts;
@@ -139,7 +140,7 @@ export class CountedTree {
     totals[2] = (totals[2] as number) + third;
   }
 
-  /** Negative when `left` stands before `right`, positive after, 0 when they are the same. */
+  /** Compares two leaves by their order in the sequence. */
   compare(left: number, right: number): number {
     if (left === right) return 0;
     let a = left;
@@ -155,7 +156,7 @@ export class CountedTree {
     return this.#slotOf(above, a) - this.#slotOf(above, b);
   }
 
-  /** Puts `leaf`, with all counts 0, after `after`; at the front when that is -1. */
+  /** Inserts `leaf` with zero counts after `after`, or at the front if `after` is -1. */
   insertAfter(after: number, leaf: number): void {
     this.#reserveLeaf(leaf);
     const next = after === NONE ? this.#first : (this.#nexts[after] as number);
@@ -170,7 +171,7 @@ export class CountedTree {
     this.#insertChild(node, at, leaf, true);
   }
 
-  /** Takes out `leaf`, whose counts must be 0. */
+  /** Removes `leaf`, whose counts must be 0. */
   remove(leaf: number): void {
     const previous = this.#previous[leaf] as number;
     this.#link(previous, this.#nexts[leaf] as number);
@@ -233,8 +234,8 @@ export class CountedTree {
   }
 
   /**
-   * Moves the upper half of `node` into a new node after it, which is returned. At the end of a
-   * row nothing is moved, so that what is appended leaves full nodes behind.
+   * Moves the upper half of `node` into a new right sibling and returns it. With `atEnd` nothing is
+   * moved, so that appends leave full nodes behind.
    */
   #split(node: number, holdsLeaves: boolean, atEnd: boolean): number {
     if (node === this.#root) this.#raiseRoot();
@@ -265,7 +266,7 @@ export class CountedTree {
     return right;
   }
 
-  /** Moves `sum` from the one node's count to the other's, up to where their paths meet. */
+  /** Transfers `sum` between the counts of two nodes and their ancestors, up to the common one. */
   #shift(from: number, to: number, home: number, away: number, sum: number): void {
     let a = from;
     let b = to;

@@ -1,6 +1,6 @@
 import type { TextChange } from './history.ts';
 
-/** The middle in which two texts differ. It holds whole characters: of an emoji never one half. */
+/** Diffs two strings by trimming their common prefix and suffix. Never splits a surrogate pair. */
 export function changeBetween(before: string, after: string): TextChange | undefined {
   if (before === after) return undefined;
   const most = Math.min(before.length, after.length);
@@ -14,7 +14,7 @@ export function changeBetween(before: string, after: string): TextChange | undef
   return { position: start, deleted: before.length - same - start, inserted };
 }
 
-/** Whether there is the first half of a character, from 0xd800 on, or the second, from 0xdc00 on. */
+/** Whether the code unit at `at` is a high (`first` = 0xd800) or low (0xdc00) surrogate. */
 function isHalf(text: string, at: number, first: number): boolean {
   return (text.charCodeAt(at) & 0xfc00) === first;
 }

@@ -1,22 +1,19 @@
 /**
- * Translates an operation from its author's version of the document into the present version.
+ * Eg-walker: transforms an operation from its author's version to the newest version.
  *
- * The tracker replays events since a critical one. Its tree knows each character in two ways: as
- * the version at hand shows it, in which positions of operations are meant, and as the newest
- * version shows it, in which positions of changes are. To read a concurrent operation, the tree is
- * first moved to the author's version: events that the author did not know are taken back, and
- * events that the author knew are applied. Then insertions find their place by the rule of
- * FugueMax.
+ * The tracker replays the events since a critical event. Its span tree holds each character's state
+ * in two versions: the current (prepare) version, in which operation positions are interpreted, and
+ * the newest (effect) version, in which changes are reported. For a concurrent operation, the tree
+ * first moves to the author's version by retreating the events that the author had not seen and
+ * advancing those it had. FugueMax then orders concurrent insertions.
  *
- * A character stands where its insertion is in force and no deletion of it is. An author may take
- * back earlier edits, and put them in force again. Nobody else may, so those decisions have one
- * order, and no two can contradict each other.
+ * A character is visible if its insertion is active and none of its deletions is. Only an edit's
+ * author can revert or restore it, so those toggles are totally ordered and cannot conflict.
  *
- * Invariant: everything up to `base` is known to everything after it, and nothing after it reverts
- * anything of that.
- * Cost: O(log n) per operation, plus the events by which its version differs from the last one's.
- * Source: J. Gentle and M. Kleppmann, "Collaborative Text Editing with Eg-walker", section 3; the
- * order: M. Weidner and M. Kleppmann, "The Art of the Fugue", 2023, as FugueMax.
+ * Invariant: every event after `base` follows it, and none reverts an event up to `base`.
+ * Cost: O(log n) per operation, plus the events by which its version differs from the previous one.
+ * Source: J. Gentle and M. Kleppmann, "Collaborative Text Editing with Eg-walker", section 3;
+ * FugueMax: M. Weidner and M. Kleppmann, "The Art of the Fugue", 2023.
  */
 import { malformed } from '../errors.ts';
 import {
@@ -36,14 +33,13 @@ import {
   type RunOfOperations,
 } from './operation-log.ts';
 import { RevertStates } from './reverts.ts';
-import { BEFORE, NO_ID, type SpanCursor } from './span-tree.ts';
-import { TrackedSpans } from './tracked-spans.ts';
+import { BEFORE, CURRENT, NEWEST, NO_ID, type SpanCursor, SpanTree } from './span-tree.ts';
 
-/** The changes of the newest version. Positions are valid after the changes before them. */
+/** Receives the edits to the newest version. Each position accounts for the preceding edits. */
 export interface Changes {
   inserted(position: number): void;
   deleted(position: number, count: number): void;
-  /** Characters with consecutive ids from `id` on stand again. */
+  /** `count` characters with consecutive ids from `id` on became visible again. */
   shown(position: number, id: number, count: number): void;
 }
 
@@ -53,13 +49,16 @@ export class Tracker {
   readonly #graph: EventGraph;
   readonly #log: OperationLog;
   readonly #reverted: RevertStates;
-  /** What each deletion of more than one character deleted: ids and counts, by turns. */
+  /** The characters that each range deletion removed, as flat (id, count) pairs. */
   readonly #deleted: Map<number, Int32Array> = new Map();
-  /** Events from here on have not been replayed. */
+  /** The first event that has not been replayed. */
   #end: number;
   #version: Version;
 
-  /** Replays what came after `base`, a critical event, when `before` characters were there. */
+  /**
+   * Creates a tracker that starts after the critical event `base`, with `before` placeholder
+   * characters.
+   */
   constructor(graph: EventGraph, log: OperationLog, base: number, before: number) {
     this.#graph = graph;
     this.#log = log;
@@ -74,7 +73,7 @@ export class Tracker {
     return this.#end;
   }
 
-  /** How many events it has replayed. */
+  /** The number of replayed events. */
   get replayed(): number {
     return this.#end - this.base - 1;
   }
@@ -88,7 +87,7 @@ export class Tracker {
       const cursor = this.#log.cursor(this.#end);
       while (this.#end < end) {
         cursor.take(end - this.#end);
-        // A promise changes nothing, so the tree need not move to its version.
+        // An undo promise changes no text, so the tree need not move to its version.
         const isPromise = cursor.kind === REVERT && cursor.count === 0;
         if (isPromise) this.#notePromise(this.#end);
         else {
@@ -101,7 +100,7 @@ export class Tracker {
     return this;
   }
 
-  /** Makes `version` the one at hand. */
+  /** Makes `version` the current version, by retreating and advancing events. */
   moveTo(version: Version): void {
     if (isSame(version, this.#version)) return;
     const { left, right } = this.#graph.difference(this.#version, version);
@@ -113,8 +112,8 @@ export class Tracker {
   }
 
   /**
-   * Applies an operation, whose first event is `event`, to the version at hand, and tells `changes`
-   * what it does to the newest one.
+   * Applies an operation, whose first event is `event`, at the current version. Reports its effect
+   * on the newest version to `changes`.
    */
   apply(event: number, operation: RunOfOperations, changes: Changes | undefined): void {
     const { kind, position, count } = operation;
@@ -134,7 +133,7 @@ export class Tracker {
       this.#deleted.set(event, Int32Array.from(deleted));
       tree.noteOther(event);
     } else {
-      // The last of these events deleted the first of the characters.
+      // Backspaces run right to left, so the last event deleted the first character.
       let last = next;
       this.#delete(from, count, changes, (id, taken) => {
         for (let each = id; each < id + taken; each += 1) tree.noteDeleted((last -= 1), each);
@@ -143,12 +142,12 @@ export class Tracker {
     this.#finish(next);
   }
 
-  /** Whether the events `ranges` are all in force, or all not, and none is a revert itself. */
+  /** Whether the events in `ranges` are all active or all reverted, and none is itself a revert. */
   canRevert(ranges: readonly EventRange[]): boolean {
     return ranges.length > 0 && this.#reverted.isUniform(ranges);
   }
 
-  /** Whether the events `ranges` deleted characters whose insertions lie before `base`. */
+  /** Whether the events in `ranges` deleted characters that were inserted before `base`. */
   deletedEarlier(ranges: readonly EventRange[]): boolean {
     return this.#some(ranges, false, (start, end) => {
       for (let event = start; event < end; event += 1) {
@@ -181,8 +180,8 @@ export class Tracker {
   }
 
   /**
-   * Takes the events `ranges` back when `sign` is 1, puts them in force again when it is -1. What
-   * hides characters goes first, so that none is shown only to vanish.
+   * Reverts the events in `ranges` if `sign` is 1, and restores them if it is -1. Hiding comes
+   * first, so that no character appears only to vanish again.
    */
   #flip(
     ranges: readonly EventRange[],
@@ -200,7 +199,10 @@ export class Tracker {
     }
   }
 
-  /** Whether `test` is true of any run of insertions, or else of deletions, among `ranges`. */
+  /**
+   * Whether `test` holds for any run of insertions (or, if not `insertions`, deletions) in
+   * `ranges`.
+   */
   #some(
     ranges: readonly EventRange[],
     insertions: boolean,
@@ -223,7 +225,8 @@ export class Tracker {
     const left = position === 0 ? NO_ID : tree.idHere(-1);
     let right = NO_ID;
     if (tree.offset < tree.lengthHere && tree.isHere && tree.offset > 0) {
-      // Inside a span: the character behind was typed after the one before.
+      // Inside a span there are no concurrent insertions, and the next character is the right
+      // origin.
       right = tree.idHere();
     } else right = this.#place(event, left);
     tree.insert(event, count, left, right);
@@ -231,9 +234,9 @@ export class Tracker {
   }
 
   /**
-   * Seeks where a character goes whose left neighbour is before the seek position, among what the
-   * version at hand does not know. Returns its right parent: the next character that this version
-   * knows, if that has the same left neighbour.
+   * Moves the cursor, which is just after `left`, to the insertion point among concurrent
+   * insertions. Returns the right origin: the next character of the current version, if it has the
+   * same left origin.
    */
   #place(event: number, left: number): number {
     const { tree } = this;
@@ -252,7 +255,7 @@ export class Tracker {
     return right;
   }
 
-  /** The rule of FugueMax among the spans from `first` on; returns the place to insert at. */
+  /** Applies the FugueMax ordering to the spans from `first` on. Returns the insertion point. */
   #scan(
     event: number,
     left: number,
@@ -282,7 +285,7 @@ export class Tracker {
     }
   }
 
-  /** Deletes `count` characters from `from` on, and tells `note` which, in runs. */
+  /** Deletes `count` characters from `from` on, and passes each deleted run to `note`. */
   #delete(
     from: number,
     count: number,
@@ -300,7 +303,7 @@ export class Tracker {
     }
   }
 
-  /** Adds `delta` to the states of what the events inserted, deleted or reverted. */
+  /** Advances (`delta` 1) or retreats (-1) a range of events in the current version. */
   #change({ start, end }: EventRange, delta: number): void {
     for (let event = start; event < end; ) {
       if (!this.tree.isOther(event) || this.#deleted.has(event)) {
@@ -317,8 +320,8 @@ export class Tracker {
   }
 
   /**
-   * Adds `delta` to the states of what the next of the events from `event` on, at most `most`,
-   * inserted or deleted. Returns how many of them that were.
+   * Adds `delta` to the state of the characters that up to `most` events from `event` on inserted
+   * or deleted. Returns the number of events processed.
    */
   #changeEvents(
     event: number,
@@ -343,7 +346,7 @@ export class Tracker {
     return 1;
   }
 
-  /** Of the events from `event` on as many as deleted neighbours; returns how many. */
+  /** Processes the longest run of events that deleted adjacent ids. Returns its length. */
   #changeDeleted(
     event: number,
     most: number,
@@ -357,7 +360,7 @@ export class Tracker {
     while (count < most && tree.deletedBy(event + count) === id + count) count += 1;
     let first = id;
     if (count === 1) {
-      // Down to the first character there can be: what follows on that is nobody.
+      // Stop at id 0, because -1 would match `NO_ID`.
       const least = Math.min(most, id + 1);
       while (count < least && tree.deletedBy(event + count) === id - count) count += 1;
       first = id - count + 1;
@@ -369,8 +372,8 @@ export class Tracker {
   }
 
   /**
-   * Of the characters from `id` on as many as are one span; returns how many. A new change concerns
-   * the newest version, too.
+   * Adds `delta` to the state of up to `most` characters from `id` on, within one span. Returns
+   * their number. With `isNew`, also updates the newest version.
    */
   #changeSpan(id: number, most: number, delta: number, isNew = false, changes?: Changes): number {
     const { tree } = this;
@@ -383,5 +386,61 @@ export class Tracker {
     }
     tree.changeState(delta, isNew ? delta : 0);
     return count;
+  }
+}
+
+/**
+ * The index entry of an event that neither inserted nor deleted one character. No id maps to it.
+ */
+const NO_LEAF = -(2 ** 31);
+
+/**
+ * Extends the span tree with the queries that only replay needs: positions in the current version,
+ * and the character that each event deleted. It is a subclass so that `Document` bundles omit it.
+ */
+export class TrackedSpans extends SpanTree {
+  /** The number of visible characters in the current version. */
+  get current(): number {
+    return this.tree.total(CURRENT);
+  }
+
+  /** The number of visible characters in the newest version. */
+  get newest(): number {
+    return this.tree.total(NEWEST);
+  }
+
+  /** Moves the cursor behind the first `position` characters of the current version. */
+  seekBehind(position: number): void {
+    if (position === 0) {
+      this.seek({ leaf: this.tree.first, slot: 0, offset: 0 });
+      return;
+    }
+    this.seekAt(position - 1);
+    this.offset += 1;
+  }
+
+  /** Seeks the character at `position` in the current version. */
+  seekAt(position: number): void {
+    this.seekIn(CURRENT, position);
+  }
+
+  /** Records that `event` deleted the character `id`. */
+  noteDeleted(event: number, id: number): void {
+    this.leaves.set(event - this.first, ~id);
+  }
+
+  /** Records that `event` is a revert, an undo promise or a range deletion. */
+  noteOther(event: number): void {
+    this.leaves.set(event - this.first, NO_LEAF);
+  }
+
+  isOther(event: number): boolean {
+    return this.leaves.get(event - this.first) === NO_LEAF;
+  }
+
+  /** Returns the character that `event` deleted, or {@link NO_ID} for an insertion. */
+  deletedBy(event: number): number {
+    const home = this.leaves.get(event - this.first);
+    return home < 0 ? ~home : NO_ID;
   }
 }

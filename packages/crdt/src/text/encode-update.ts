@@ -1,4 +1,4 @@
-/** What a text tells others: the events they lack, as updates (update.ts). */
+/** Encodes the events that a peer lacks as an update (update.ts). */
 import { ByteWriter } from '../bytes.ts';
 import { exceeds } from '../sync/version-vector.ts';
 import { endBefore, parentIds } from './event-ids.ts';
@@ -16,16 +16,16 @@ import {
 } from './update.ts';
 
 interface Limits {
-  /** Nothing beyond what it counts. */
+  /** Includes only the events in this version. */
   readonly until?: VersionVector;
   readonly maxBytes?: number | undefined;
-  /** So many events, in the order in which they became known here, need not be looked at. */
+  /** Skips this many events, in local arrival order. */
   readonly after?: number | undefined;
 }
 
 /**
- * What is known and `from` lacks; cut off after about `maxBytes`. Who lacks anything that was
- * forgotten is sent the whole base.
+ * Encodes the events that version `from` lacks, truncated after about `maxBytes`. If `from` lacks a
+ * pruned event, the update starts with the complete base snapshot.
  */
 export function updateBetween(
   history: History,
@@ -57,7 +57,8 @@ export function updateBetween(
       const named = event === start ? parentIds(history, parents, replica) : undefined;
       const nth = sequence + event - start;
       const offset = position - expectedAt(kind, ended, nth);
-      // Where the receiver has what came before, that may be of another copy under the same id.
+      // Add a checksum if the receiver has the dependencies: they could be from another writer with
+      // that id.
       const events = dependenciesOf({ replica, sequence: nth, parents: named });
       const isThere = events.some((each) => each.sequence < (from.get(each.replica) ?? 0));
       const past = isThere ? dependencyChecksum(history, events) : undefined;

@@ -1,28 +1,31 @@
 /**
- * The events of a document and their causal order: which event knew which others.
+ * The event graph: the causal order of a document's events, as a run-length encoded DAG.
  *
- * An event is one character inserted or deleted. It has a global name, (replica, sequence), and a
- * number here: its place in the order in which this replica learned of it, which is a causal order.
- * Events that a replica made one after another, each knowing all and only those before it, are one
- * run, so a document typed by one person is a single run. A version is the list of the events that
- * no other event of it comes after; its numbers ascend.
+ * An event is one operation, such as an inserted character. It has a global id, (replica,
+ * sequence), and a local number: its index in this replica's arrival order, which is a topological
+ * order. A run is a chain of one replica's events in which each has only the previous one as its
+ * parent, so a document typed by one user is a single run. A version is a frontier: the ascending
+ * list of the events that have no successor in it.
  *
- * The beginning may be the end of events that were forgotten (base.ts): then the sequences of their
- * authors start where those ended.
+ * The root may be a base snapshot (base-snapshot.ts). Each author's sequences then continue from
+ * its pruned events.
  *
- * Invariants: parents have smaller numbers than their children; sequences of a replica are
- * contiguous and each follows causally on the one before.
- * Cost: O(log runs) to look up; {@link difference} O(runs in which the two versions differ).
+ * Invariants: parents have smaller numbers than their children. A replica's sequences are
+ * contiguous, and each of its events causally follows the previous one.
+ * Cost: O(log runs) per lookup; {@link difference} O(runs in which the two versions differ).
  * Source: J. Gentle and M. Kleppmann, "Collaborative Text Editing with Eg-walker", EuroSys 2025,
  * sections 2.2 and 3.5.
  */
 import { Int32Vector } from './int32-vector.ts';
 import type { VersionVector } from './update.ts';
 
-/** Events, by number, ascending, and all that came before them. Empty: the beginning. */
+/**
+ * A frontier: ascending event numbers, standing for themselves and their ancestors. Empty: the
+ * root.
+ */
 export type Version = readonly number[];
 
-/** Events from `start` up to, not including, `end`. */
+/** The half-open range of event numbers [`start`, `end`). */
 export interface EventRange {
   readonly start: number;
   readonly end: number;
@@ -32,11 +35,11 @@ export interface Run extends EventRange {
   readonly replica: number;
   /** The sequence of the event `start`. */
   readonly sequence: number;
-  /** What the event `start` follows on; each later one follows on the one before it. */
+  /** The parents of the event `start`. Each later event has the previous one as its only parent. */
   readonly parents: Version;
 }
 
-/** Whether both list the same events, or bytes. */
+/** Whether two arrays of events or bytes are equal. */
 export function isSame(a: ArrayLike<number>, b: ArrayLike<number>): boolean {
   if (a.length !== b.length) return false;
   for (let index = 0; index < a.length; index += 1) if (a[index] !== b[index]) return false;
@@ -53,32 +56,32 @@ function without(version: Version, others: Version): number[] {
 }
 
 const NO_REPLICA = -1;
-/** What before all events stands for. */
+/** The virtual root event, which precedes all others. Also returned for an unknown event. */
 export const BEGINNING = -1;
 
 export class EventGraph {
   readonly #starts: Int32Vector = new Int32Vector();
   readonly #replicas: Int32Vector = new Int32Vector();
   readonly #sequences: Int32Vector = new Int32Vector();
-  /** The parents of all runs, and where those of each end. */
+  /** The concatenated parents of all runs, and the end offset of each run's parents. */
   readonly #parents: Int32Vector = new Int32Vector();
   readonly #parentEnds: Int32Vector = new Int32Vector();
-  /** Names of replicas, and by the same index the runs of each. */
+  /** The replica ids. The per-replica arrays below use the same indexes. */
   readonly #names: number[] = [];
   readonly #indexes: Map<number, number> = new Map();
-  /** The name that was looked up last, and its index: mostly the next one, too. */
+  /** Caches the last replica lookup, because the next one is usually for the same id. */
   #latestName = NO_REPLICA;
   #latestIndex: number | undefined;
   readonly #runsOf: Int32Vector[] = [];
   readonly #counts: number[] = [];
-  /** The newest event of each. */
+  /** The newest event of each replica. */
   readonly #lasts: number[] = [];
-  /** How many events came before the beginning. */
+  /** The number of pruned events. */
   #before = 0;
   #length = 0;
   #heads: Version = [];
 
-  /** @param before how many events of each replica came before the beginning */
+  /** @param before the number of pruned events of each replica */
   constructor(before: Iterable<readonly [replica: number, count: number]> = []) {
     for (const [replica, count] of before) {
       this.#counts[this.#indexOf(replica)] = count;
@@ -86,7 +89,7 @@ export class EventGraph {
     }
   }
 
-  /** How many events there are. */
+  /** The number of events in the graph. */
   get length(): number {
     return this.#length;
   }
@@ -99,21 +102,21 @@ export class EventGraph {
     return this.#starts.length;
   }
 
-  /** How many events of `replica` are known, those before the beginning among them. */
+  /** Returns the number of known events of `replica`, including pruned ones. */
   count(replica: number): number {
     const index = this.#find(replica);
     return index === undefined ? 0 : (this.#counts[index] as number);
   }
 
-  /** The newest event of `replica`; {@link BEGINNING} when it has made none since. */
+  /** Returns the newest event of `replica`, or {@link BEGINNING} if it has none in the graph. */
   lastOf(replica: number): number {
     const index = this.#find(replica);
     return index === undefined ? BEGINNING : (this.#lasts[index] as number);
   }
 
   /**
-   * Every replica that has made events, with their number; only those who made others than the
-   * first `after` that became known here, at the cost of these others.
+   * Returns the version vector. With `after`, lists only the replicas that have events beyond the
+   * first `after`, at a cost proportional to those events.
    */
   counts(after = 0): VersionVector {
     const counts = new Map<number, number>();
@@ -130,14 +133,19 @@ export class EventGraph {
     return counts;
   }
 
-  /** The run with which those begin that came after the first `after` events. */
+  /**
+   * Returns the run that contains the event following the first `after` events, pruned ones
+   * included.
+   */
   runAfter(after: number): number {
     const first = after - this.#before;
     if (first <= 0) return 0;
     return first < this.#length ? this.runOf(first) : this.runs;
   }
 
-  /** Adds the next `count` events of `replica`, the first after `parents`. Returns its number. */
+  /**
+   * Appends the next `count` events of `replica` after `parents`. Returns the number of the first.
+   */
   append(replica: number, count: number, parents: Version): number {
     const start = this.#length;
     const index = this.#indexOf(replica);
@@ -162,7 +170,7 @@ export class EventGraph {
     return start;
   }
 
-  /** The run that holds `event`. */
+  /** Returns the index of the run that contains `event`. */
   runOf(event: number): number {
     const last = this.#starts.length - 1;
     if (event >= this.#starts.at(last)) return last;
@@ -179,7 +187,7 @@ export class EventGraph {
     };
   }
 
-  /** What `event` follows on. */
+  /** Returns the direct causal predecessors of `event`. */
   parents(event: number): Version {
     const index = this.runOf(event);
     return event === this.#starts.at(index) ? this.#parentsOf(index) : [event - 1];
@@ -194,7 +202,10 @@ export class EventGraph {
     return this.#sequences.at(index) + event - this.#starts.at(index);
   }
 
-  /** The number of the event called (replica, sequence); {@link BEGINNING} when it is none here. */
+  /**
+   * Returns the local number of the event (replica, sequence), or {@link BEGINNING} if it is
+   * absent.
+   */
   eventOf(replica: number, sequence: number): number {
     const index = this.#find(replica);
     if (index === undefined || sequence >= (this.#counts[index] as number)) return BEGINNING;
@@ -203,14 +214,14 @@ export class EventGraph {
     return this.#starts.at(run) + sequence - this.#sequences.at(run);
   }
 
-  /** Whether `version` holds `event`. */
+  /** Whether `event` is in `version` or is an ancestor of it. */
   holds(version: Version, event: number): boolean {
     return version.includes(event) || this.difference([event], version).left.length === 0;
   }
 
   /**
-   * Where `count` events of `replica` from `sequence` on are, ascending; empty when some are not
-   * here.
+   * Returns the ascending local ranges of `count` events of `replica` from `sequence` on. Empty if
+   * any of them is absent.
    */
   rangesOf(replica: number, sequence: number, count: number): EventRange[] {
     const ranges: EventRange[] = [];
@@ -224,18 +235,18 @@ export class EventGraph {
     return ranges;
   }
 
-  /** From `event` on, how many events carry consecutive names and numbers. */
+  /** Returns the number of events from `event` to the end of its run. */
   contiguous(event: number): number {
     return this.#endOf(this.runOf(event)) - event;
   }
 
-  /** Orders two concurrent events at the same place. */
+  /** Compares two events by id, to break ties between concurrent events. */
   compareIds(left: number, right: number): number {
     const byReplica = this.replicaOf(left) - this.replicaOf(right);
     return byReplica === 0 ? this.sequenceOf(left) - this.sequenceOf(right) : byReplica;
   }
 
-  /** The events of `left` that `right` does not hold, and the reverse; each newest first. */
+  /** Returns the events only in `left` and those only in `right`, each newest first. */
   difference(left: Version, right: Version): { left: EventRange[]; right: EventRange[] } {
     const result = { left: [] as EventRange[], right: [] as EventRange[] };
     new Walk(left, right).run(this, result.left, result.right);
@@ -280,7 +291,7 @@ export class EventGraph {
     return index;
   }
 
-  /** The run of `replica` with `sequence`; -1 when that came before the beginning. */
+  /** Returns the run that contains a replica's `sequence`, or -1 if that event was pruned. */
   #runHolding(replica: number, sequence: number): number {
     const runs = this.#runsOf[replica] as Int32Vector;
     let low = -1;
@@ -298,7 +309,7 @@ const LEFT = 1;
 const RIGHT = 2;
 const BOTH = 3;
 
-/** Walks two versions back to where they meet, always from the newest event. */
+/** Walks two versions back to their common ancestors, always advancing the newest event. */
 class Walk {
   readonly #events: number[] = [];
   readonly #sides: number[] = [];
@@ -356,13 +367,13 @@ function collect(
   (side === LEFT ? onlyLeft : onlyRight).push({ start, end });
 }
 
-/** Puts `value` at its place among ascending numbers, unless it is there. */
+/** Inserts `value` into an ascending array, unless it is already present. */
 export function insert(sorted: number[], value: number): void {
   const at = placeOf(sorted, value);
   if (at === 0 || sorted[at - 1] !== value) putAt(sorted, at, value);
 }
 
-/** As `splice`, without the list that it returns: these lists have two or three elements. */
+/** Like `splice`, but allocates no result array. These lists have two or three elements. */
 function putAt(list: number[], at: number, value: number): void {
   list.push(value);
   for (let index = list.length - 1; index > at; index -= 1) {
@@ -371,7 +382,7 @@ function putAt(list: number[], at: number, value: number): void {
   list[at] = value;
 }
 
-/** Behind the last element that is at most `value`. */
+/** Returns the index after the last element that is at most `value`. */
 function placeOf(sorted: readonly number[], value: number): number {
   let at = sorted.length;
   while (at > 0 && (sorted[at - 1] as number) > value) at -= 1;

@@ -1,6 +1,6 @@
 /**
- * From the numbers that events have here to the names that all replicas know them by, and back,
- * also of what was forgotten (base.ts), which stands for the beginning.
+ * Converts between local event numbers and global event ids, including those in the base snapshot
+ * (base-snapshot.ts).
  */
 import { malformed, PRUNED_REMEDY, prunedError } from '../errors.ts';
 import { BEGINNING, insert, isSame, type Version } from './event-graph.ts';
@@ -9,14 +9,16 @@ import { INSERT } from './operation-log.ts';
 import { BEFORE } from './span-tree.ts';
 import type { CharacterRun, EventId, Segment } from './update.ts';
 
-/** The name of an event or of a character of the base, and how many go on from it. */
+/**
+ * Returns the id of an event or snapshot character, and the number of consecutive ids from there.
+ */
 export function eventIdOf({ graph, base }: History, id: number): CharacterRun {
   if (base !== undefined && id >= BEFORE) return base.idAt(id - BEFORE);
   const { start, end, replica, sequence } = graph.run(graph.runOf(id));
   return { replica, sequence: sequence + id - start, count: end - id };
 }
 
-/** The character that is called so, as the tracker knows it; negative when none is. */
+/** Returns the tracker's number for the character with the given id, or -1 if there is none. */
 export function characterOf({ graph, log, base }: History, name: EventId): number {
   const event = graph.eventOf(name.replica, name.sequence);
   if (event >= 0) return log.kindOf(event) === INSERT ? event : -1;
@@ -24,7 +26,7 @@ export function characterOf({ graph, log, base }: History, name: EventId): numbe
   return index < 0 ? -1 : BEFORE + index;
 }
 
-/** What an event of `replica` follows on; undefined for the one before it alone. */
+/** Returns the parent ids to encode, or undefined if the only parent is the author's last event. */
 export function parentIds(
   history: History,
   parents: Version,
@@ -36,8 +38,8 @@ export function parentIds(
 }
 
 /**
- * What `segment` follows on, all of which is known.
- * @throws {CrdtError} `CRDT_FORGOTTEN` when its author did not know all that was forgotten.
+ * Returns the parents of `segment` as local event numbers. None of them may be missing.
+ * @throws {CrdtError} `CRDT_FORGOTTEN` if the segment is concurrent with pruned events.
  */
 export function parentsOf({ graph, base }: History, segment: Segment): Version {
   const { replica, sequence, parents } = segment;
@@ -61,14 +63,14 @@ export function parentsOf({ graph, base }: History, segment: Segment): Version {
   return events;
 }
 
-/** Where the event before `name` ended, of the same author. */
+/** Returns the author's cursor position after the event that precedes the given one. */
 export function endBefore({ graph, log, base }: History, { replica, sequence }: EventId): number {
   if (sequence === 0) return 0;
   const event = graph.eventOf(replica, sequence - 1);
   return event < 0 ? (base?.endOf(replica) ?? 0) : log.endOf(event);
 }
 
-/** An event that `segment` follows on and that is not known. */
+/** Returns a dependency of `segment` that has not arrived, if any. */
 export function missingFor({ graph }: History, segment: Segment): EventId | undefined {
   const { replica, sequence, parents } = segment;
   if (sequence > graph.count(replica)) return { replica, sequence: sequence - 1 };

@@ -1,17 +1,16 @@
 /**
- * All a replica knows: the events, what they did, and the text that follows from them.
+ * The state of a text replica: its event graph, its operation log and the resulting text.
  *
- * If the author of an operation knew exactly what is known here, the operation is applied as it is.
- * A concurrent operation goes through a tracker (tracker.ts). The tracker is kept while such
- * operations keep coming, and dropped afterwards.
+ * An operation whose parents are the current version is applied directly. A concurrent operation is
+ * transformed by a tracker (eg-walker.ts). The tracker is cached while concurrent operations keep
+ * arriving, and dropped afterwards.
  *
- * Invariant: the text is that of the newest version, the merge of all known events.
+ * Invariant: the rope holds the newest version, the merge of all known events.
  */
 import { malformed, PRUNED_REMEDY, prunedError } from '../errors.ts';
 import type { BaseSnapshot } from './base-snapshot.ts';
-import { criticalEvent } from './critical-event.ts';
 import { type Changes, Tracker } from './eg-walker.ts';
-import { BEGINNING, EventGraph, isSame, type Version } from './event-graph.ts';
+import { BEGINNING, EventGraph, insert, isSame, type Version } from './event-graph.ts';
 import {
   eventsOf,
   firstOf,
@@ -24,7 +23,7 @@ import { RevertReach } from './reverts.ts';
 import { Rope } from './rope.ts';
 import { BEFORE } from './span-tree.ts';
 
-/** A change of the text: at `position`, `deleted` characters give way to `inserted`. */
+/** A change of the text: at `position`, `deleted` characters are replaced by `inserted`. */
 export interface TextChange {
   readonly position: number;
   readonly deleted: number;
@@ -32,34 +31,31 @@ export interface TextChange {
 }
 
 export interface NewOperation extends RunOfOperations {
-  /** What it inserts; empty for a deletion. */
+  /** The inserted text. Empty for other operations. */
   readonly text: string;
 }
 
 /**
- * A promise that a replica made in `event`: it will not revert any of its edits before the
- * `first`th.
+ * An undo promise, made in `event`: its author will not revert any of its edits before sequence
+ * `first`.
  */
 export interface RevertPromise {
   readonly first: number;
   readonly event: number;
 }
 
-/**
- * A tracker that is behind by at most this many events is brought up to date; otherwise a new one
- * is made.
- */
+/** A tracker that lags by at most this many events is caught up. Otherwise it may be rebuilt. */
 const MAX_LAG = 2048;
 
 export class History {
   readonly graph: EventGraph;
   readonly log: OperationLog = new OperationLog();
   readonly rope: Rope;
-  /** What was forgotten: for the graph it is the beginning. */
+  /** The snapshot of the pruned events, which is the root of the graph. */
   readonly base: BaseSnapshot | undefined;
-  /** How far back reverts reach. */
+  /** The oldest events that reverts refer to. */
   readonly reaches: RevertReach = new RevertReach();
-  /** What each replica may revert. A replica without a promise may revert nothing. */
+  /** The latest undo promise of each replica. A replica without one may not revert anything. */
   readonly promises: Map<number, RevertPromise> = new Map();
   #tracker: Tracker | undefined;
 
@@ -69,7 +65,7 @@ export class History {
     this.graph = new EventGraph(base?.counts);
   }
 
-  /** Adds an insertion or deletion by one who knew everything that is known here. */
+  /** Appends an insertion or deletion whose parents are the current version. */
   append(replica: number, operation: NewOperation): void {
     const { kind, position, count, text } = operation;
     if (kind === INSERT) this.rope.insert(position, text);
@@ -77,7 +73,9 @@ export class History {
     this.#record(replica, operation, this.graph.heads);
   }
 
-  /** Adds what a replica did knowing `parents`; tells `changed` what that does to the text. */
+  /**
+   * Merges an operation made at version `parents`, and reports the resulting edits to `changed`.
+   */
   merge(
     replica: number,
     operation: NewOperation,
@@ -96,7 +94,7 @@ export class History {
       return;
     }
     const tracker = this.#trackerFor(parents);
-    // By so much the tracker may count more characters than there are.
+    // The tracker's placeholder span may count this many more characters than exist.
     const surplus = tracker.tree.newest - this.rope.length;
     tracker.moveTo(parents);
     checkPosition(operation, tracker.tree.current - surplus);
@@ -104,7 +102,7 @@ export class History {
     tracker.apply(event, operation, this.#changes(operation.text, changed));
   }
 
-  /** A tracker that knows every event, and has the newest version at hand. */
+  /** Returns a tracker that has replayed the full history and is at the newest version. */
   identities(): Tracker {
     if (this.#tracker === undefined || this.#tracker.base !== BEGINNING) {
       this.#tracker = this.#trackerFrom(BEGINNING);
@@ -113,7 +111,7 @@ export class History {
     return this.#tracker;
   }
 
-  /** The text of characters that were inserted one after the other, the first of them `id`. */
+  /** Returns the text of `count` consecutively inserted characters, starting at `id`. */
   textOf(id: number, count: number): string {
     const { log, base } = this;
     if (base !== undefined && id >= BEFORE) {
@@ -124,7 +122,7 @@ export class History {
     return log.content.slice(cursor.contentStart, cursor.contentStart + count);
   }
 
-  /** Adds a revert: nothing of it is recorded when there is nothing that it could revert. */
+  /** Merges a revert or an undo promise. An invalid revert throws before it is recorded. */
   #revert(
     replica: number,
     operation: NewOperation,
@@ -133,7 +131,8 @@ export class History {
   ): void {
     const { position, count } = operation;
     if (count === 0) {
-      // Nothing happens to the text; but a tracker has to have begun before all that comes later.
+      // A promise changes no text, but a cached tracker must still start before the promise's
+      // parents.
       if (this.#tracker !== undefined) this.#trackerFor(parents);
       this.#record(replica, operation, parents);
       return;
@@ -143,7 +142,8 @@ export class History {
     const [oldest] = ranges;
     if (oldest === undefined) throw prunedError(`an undo of replica ${replica}${PRUNED_REMEDY}`);
     let tracker = this.#trackerFor(parents, oldest.start - 1);
-    // Only the whole history tells the text of what was there before a tracker's first event.
+    // Restoring characters that predate the tracker needs their text, which only a full replay
+    // finds.
     if (tracker.base !== BEGINNING && tracker.deletedEarlier(ranges)) tracker = this.identities();
     if (!tracker.canRevert(ranges)) throw malformed('invalid revert');
     tracker.moveTo(parents);
@@ -151,7 +151,7 @@ export class History {
     tracker.apply(event, operation, this.#changes('', changed));
   }
 
-  /** Does to the text what a tracker says, and tells `changed`. */
+  /** Returns callbacks that apply a tracker's output to the rope and report it to `changed`. */
   #changes(text: string, changed: ((change: TextChange) => void) | undefined): Changes {
     const { rope } = this;
     const insert = (position: number, inserted: string): void => {
@@ -179,8 +179,8 @@ export class History {
   }
 
   /**
-   * Notes how far back the revert `event` reaches, or what it promises.
-   * @throws {CrdtError} `CRDT_MALFORMED` when that is no earlier event of the same author.
+   * Records the reach of the revert `event`, or its undo promise.
+   * @throws {CrdtError} `CRDT_MALFORMED` if it does not refer to an earlier event of its author.
    */
   noteRevert(event: number, { position, count }: RunOfOperations): void {
     const { graph, promises } = this;
@@ -194,7 +194,7 @@ export class History {
     const promise = this.#promiseFor(replica, position);
     const oldest = graph.eventOf(replica, position);
     if (oldest === BEGINNING) throw malformed('revert of a pruned edit');
-    // Others that learn of the revert have to see that it was allowed.
+    // Include the promise in the reach: other replicas need it to validate the revert.
     this.reaches.add(event, Math.min(oldest, promise.event));
   }
 
@@ -207,9 +207,9 @@ export class History {
   }
 
   /**
-   * A tracker that knows all events, and was started before everything that `parents` lack, and
-   * not after `latest`. Each time it has to start earlier it goes back at least twice as far, so
-   * that edits which knew ever less do not cost the whole history each.
+   * Returns a caught-up tracker that starts before every event missing from `parents`, and not
+   * after `latest`. Each restart goes back at least twice as far, so that a series of edits with
+   * ever older parents does not replay the whole history each time.
    */
   #trackerFor(parents: Version, latest: number = this.graph.length): Tracker {
     const oldest = Math.min(parents[0] ?? BEGINNING, latest);
@@ -232,7 +232,7 @@ export class History {
     return tracker;
   }
 
-  /** As that of the graph, and nothing after it reverts anything before it. */
+  /** Returns the newest critical event that no later revert reaches across. */
   #criticalEvent(version: Version): number {
     let event = criticalEvent(this.graph, version);
     for (;;) {
@@ -243,8 +243,7 @@ export class History {
   }
 
   #trackerFrom(event: number): Tracker {
-    // The number of characters is known only for the beginning. Otherwise it uses the largest
-    // possible number.
+    // The text's length is known only at the root. Elsewhere, use a placeholder of maximum length.
     const before = event === BEGINNING ? (this.base?.length ?? 0) : BEFORE - 1;
     return new Tracker(this.graph, this.log, event, before);
   }
@@ -255,7 +254,7 @@ export class History {
   }
 }
 
-/** As {@link TextChange} what `operation` does to the text its author saw. */
+/** Converts `operation` to a {@link TextChange} of the version that its author saw. */
 export function changeOf(operation: NewOperation): TextChange {
   const { kind, count, text } = operation;
   return { position: firstOf(operation), deleted: kind === INSERT ? 0 : count, inserted: text };
@@ -267,4 +266,23 @@ function checkPosition(operation: NewOperation, length: number): void {
   const end = kind === INSERT ? from : from + count;
   if (from < 0 || end > length) throw malformed(`an edit at ${position} of ${length} characters`);
   if (kind === INSERT && length + count >= BEFORE) throw malformed('too many events');
+}
+
+/**
+ * Returns the newest critical event: one that is not concurrent with any known event or with
+ * `version`, or {@link BEGINNING} if there is none. Operations after it can be transformed without
+ * replaying earlier history.
+ */
+export function criticalEvent(graph: EventGraph, version: Version): number {
+  if (version.length === 0) return BEGINNING;
+  const pending = [...new Set([...graph.heads, ...version])].sort((a, b) => a - b);
+  for (;;) {
+    const event = pending.pop() ?? BEGINNING;
+    if (event === BEGINNING || pending.length === 0) return event;
+    const start = graph.startOf(graph.runOf(event));
+    // Another pending event is earlier in the same run. Continue from the oldest such event.
+    if ((pending.at(-1) as number) >= start) continue;
+    const parents = graph.parents(start);
+    for (const parent of parents.length === 0 ? [BEGINNING] : parents) insert(pending, parent);
+  }
 }

@@ -1,4 +1,4 @@
-/** A list of 32-bit integers that grows at its end: 4 bytes each, and no object per element. */
+/** A growable array of 32-bit integers, at 4 bytes per element. */
 export class Int32Vector {
   values: Int32Array = new Int32Array(8);
   length = 0;
@@ -13,14 +13,14 @@ export class Int32Vector {
     return this.values[index] as number;
   }
 
-  /** Makes room for `count` integers, and a quarter more, so that growing stays cheap. */
+  /** Ensures capacity for `count` integers. Grows by at least a quarter, to amortize copying. */
   reserve(count: number): void {
     if (count <= this.values.length) return;
     const { length } = this.values;
     this.values = grown(this.values, Math.max(count, length + (length >> 2) + 8));
   }
 
-  /** The last index whose value is at most `value`, in an ascending list; -1 if there is none. */
+  /** Binary search in ascending values: returns the last index with at most `value`, or -1. */
   lastAtMost(value: number): number {
     let low = 0;
     let high = this.length;
@@ -33,7 +33,7 @@ export class Int32Vector {
   }
 }
 
-/** A longer array that begins with what `old` holds. */
+/** Returns a copy of `old`, extended to `length`. */
 export function grown(old: Int32Array, length: number): Int32Array {
   const values = new Int32Array(length);
   values.set(old);

@@ -1,8 +1,8 @@
 /**
- * A number for each event, in pages. A page whose numbers are all the same is that number: so a
- * paste of a megabyte costs a step for each thousand characters.
+ * Maps each event to its leaf in the span tree, as a paged array. A page of equal values is stored
+ * as one number, so a large paste costs one step per 1,024 characters.
  *
- * Cost: O(1) to get and set; to fill O(pages), and O(1) for each event at the ends.
+ * Cost: O(1) to get or set. A fill costs O(pages), plus O(1) per event in partial pages.
  */
 const PAGE_BITS = 10;
 const PAGE = 2 ** PAGE_BITS;
@@ -19,7 +19,7 @@ export class LeafIndex {
     this.#open(event >>> PAGE_BITS)[event & (PAGE - 1)] = value;
   }
 
-  /** Sets all from `from` up to, not including, `to`. */
+  /** Sets the entries in [`from`, `to`) to `value`. */
   fill(value: number, from: number, to: number): void {
     for (let at = from; at < to; ) {
       if (at % PAGE === 0 && at + PAGE <= to) {

@@ -1,24 +1,24 @@
 /**
- * The order in which the parts of an update are merged: one branch after the other, the oldest
- * first. Changing from one branch to another costs as much as the two differ (tracker.ts). Without
- * this order, an update could change the branch with every edit, and cost the square of its length,
- * or the whole history for each edit.
+ * Orders the segments of an update for merging: branch by branch, oldest first.
  *
- * Invariant: nothing comes before what it follows on.
+ * Switching branches costs as much as they differ (eg-walker.ts). Unsorted, an update could switch
+ * on every edit, and cost the square of its length, or the whole history per edit.
+ *
+ * Invariant: the order is causal.
  */
 
 import { missingFor } from './event-ids.ts';
 import type { History } from './history.ts';
 import { type Segment, sequenceAfter } from './update.ts';
 
-/** Segments that follow on each other, and on nothing else but what the first follows on. */
+/** A chain of segments in which each depends only on the previous one. */
 interface Branch {
   readonly segments: Segment[];
-  /** The newest known event that the first follows on; infinite while not all of them are known. */
+  /** The newest dependency of the first segment. Infinity if one of its dependencies is unknown. */
   readonly since: number;
 }
 
-/** All `segments`, in the order in which they cost least. */
+/** Returns `segments` in the order that minimizes branch switches. */
 export function branchByBranch(history: History, segments: readonly Segment[]): readonly Segment[] {
   if (segments.length < 2) return segments;
   const branches: Branch[] = [];
@@ -34,7 +34,7 @@ export function branchByBranch(history: History, segments: readonly Segment[]): 
     latest.set(segment.replica, begun);
     branches.push(begun);
   }
-  // Branches that follow on others of this update stay after them, because the sort is stable.
+  // The sort is stable, so a branch stays after the branches of this update that it depends on.
   branches.sort((a, b) => (a.since < b.since ? -1 : a.since > b.since ? 1 : 0));
   return branches.flatMap((branch) => branch.segments);
 }

@@ -1,33 +1,32 @@
 /**
- * What each event did, as runs: where it inserted or deleted, as its author saw the document, or
- * which of its author's earlier events it took back.
+ * The run-length encoded log of each event's operation: an insertion or deletion at a position in
+ * its author's version, or a revert of its author's earlier events.
  *
- * Typing on makes one run of any length, and so does pressing backspace, up to a bound. A deletion
- * is one event, however much it deletes. So deleting a whole book is no work for others. All runs
- * but the last are bytes, about three each; every 8th has an entry in an index, so that reading may
- * start anywhere.
+ * Continuous typing forms one run of any length, and backspacing one of bounded length. A range
+ * deletion is one event regardless of its size, so deleting a whole book is cheap for other
+ * replicas. All runs but the last are encoded, in about three bytes each. Every 8th run is indexed
+ * for random access.
  *
- * Cost: O(1) to append; O(log runs) to find a start, then O(1) per run.
+ * Cost: O(1) to append; O(log runs) to seek, then O(1) per run.
  */
 import { ByteReader, ByteWriter } from '../bytes.ts';
-import { Content } from './content.ts';
 import { Int32Vector } from './int32-vector.ts';
 
 export type OperationKind = typeof INSERT | typeof DELETE | typeof BACKSPACE | typeof REVERT;
-/** An event for each character; they stand at `position`, `position + 1`, ... */
+/** Inserts characters at `position`, `position + 1` and so on, one event each. */
 export const INSERT = 0;
-/** One event: `count` characters go, from `position` on. */
+/** Deletes `count` characters from `position` on, as one event. */
 export const DELETE = 1;
-/** An event for each character; they go from `position`, `position - 1`, ... */
+/** Deletes the characters at `position`, `position - 1` and so on, one event each. */
 export const BACKSPACE = 2;
 /**
- * One event, which takes back `count` earlier events of the same author, or puts them in force
- * again when they were taken back. `position` is the sequence of the first of them. Without any it
- * is a promise: no event before `position` will ever be reverted.
+ * One event that reverts `count` of its author's earlier events from sequence `position` on, or
+ * restores them if they are reverted. With a count of 0 it is an undo promise: the author will
+ * never revert an event before `position`.
  */
 export const REVERT = 3;
 
-/** A limit, so that a few bytes cannot stand for a huge number of events. */
+/** Bounds a run of backspaces, so that a few bytes cannot expand to a huge number of events. */
 export const MAX_BACKSPACES = 16;
 
 const INDEX_EVERY = 8;
@@ -36,7 +35,7 @@ export class OperationLog {
   readonly content: Content = new Content();
   readonly #sealed: ByteWriter = new ByteWriter(256);
   #sealedRuns = 0;
-  /** For every 8th run: its first event, its byte, its content, where the one before it ended. */
+  /** For every 8th run: its first event, byte offset, content offset and the previous run's end. */
   readonly #indexEvents: Int32Vector = new Int32Vector();
   readonly #indexBytes: Int32Vector = new Int32Vector();
   readonly #indexContents: Int32Vector = new Int32Vector();
@@ -46,10 +45,10 @@ export class OperationLog {
   #kind: OperationKind = INSERT;
   #position = 0;
   #count = 0;
-  /** Where the last run but one ended. */
+  /** The cursor position after the second-to-last run. */
   #from = 0;
 
-  /** How many events it holds. */
+  /** The number of events in the log. */
   get length(): number {
     return this.#length;
   }
@@ -77,12 +76,12 @@ export class OperationLog {
     this.#length += eventsOf(kind, count);
   }
 
-  /** Where the last event's author stood after it. */
+  /** The author's cursor position after the last event. */
   get end(): number {
     return endOf(this.#kind, this.#position, this.#count);
   }
 
-  /** Where its author stood after `event`. */
+  /** Returns the author's cursor position after `event`. */
   endOf(event: number): number {
     if (event === this.#length - 1) return this.end;
     const cursor = this.cursor(event);
@@ -96,7 +95,7 @@ export class OperationLog {
     return cursor.kind;
   }
 
-  /** A reader that stands at `event`. */
+  /** Returns a cursor positioned at `event`. */
   cursor(event: number): OperationCursor {
     const entry = this.#indexEvents.lastAtMost(event);
     const last = { kind: this.#kind, position: this.#position, count: this.#count };
@@ -122,7 +121,7 @@ export class OperationLog {
     this.#position = position;
   }
 
-  /** Whether the last run and this one are backspaces, one after the other. */
+  /** Whether a deletion extends the last run as consecutive backspaces. */
   #goesBack(kind: OperationKind, position: number, count: number): boolean {
     return (
       (this.#kind === BACKSPACE || (this.#kind === DELETE && this.#count === 1)) &&
@@ -140,7 +139,7 @@ export class OperationLog {
       this.#indexContents.push(this.content.length - inserted);
       this.#indexPositions.push(this.#from);
     }
-    // Kind and count share a number: most runs are short, and fit in one byte.
+    // Pack kind and count into one varint, which takes one byte for most runs.
     this.#sealed.integer(this.#count * 4 + this.#kind);
     this.#sealed.signed(this.#position - this.#from);
     this.#from = endOf(this.#kind, this.#position, this.#count);
@@ -150,42 +149,42 @@ export class OperationLog {
   }
 }
 
-/** How many events a run is. */
+/** Returns the number of events in a run. */
 export function eventsOf(kind: OperationKind, count: number): number {
   return kind === REVERT || kind === DELETE ? 1 : count;
 }
 
-/** Where the author's cursor stood after a run; 0 after a revert, which says nothing of it. */
+/** Returns the author's cursor position after a run, or 0 after a revert, which has no position. */
 export function endOf(kind: OperationKind, position: number, count: number): number {
   if (kind === REVERT) return 0;
   if (kind === INSERT) return position + count;
   return kind === DELETE ? position : position - count + 1;
 }
 
-/** The first of the positions that a run deletes, or where it inserts. */
+/** Returns the lowest position that a run deletes, or the position at which it inserts. */
 export function firstOf({ kind, position, count }: RunOfOperations): number {
   return kind === BACKSPACE ? position - count + 1 : position;
 }
 
-/** What one author did in one go. */
+/** A run of consecutive operations of one kind. */
 export interface RunOfOperations {
   readonly kind: OperationKind;
   readonly position: number;
   readonly count: number;
 }
 
-/** Reads operations in the order of their events. Valid until the log is appended to. */
+/** Reads operations in event order. Valid until the next append to the log. */
 export class OperationCursor {
-  /** The part that {@link take} took. */
+  /** The operation that {@link take} read last. */
   kind: OperationKind = INSERT;
   position = 0;
   count = 0;
-  /** Where an insertion's text starts in the content. */
+  /** The offset of an insertion's text in the content buffer. */
   contentStart = 0;
 
   readonly #reader: ByteReader;
   readonly #last: RunOfOperations;
-  /** The run at hand, and how many of its events are taken. */
+  /** The current run, and the number of its events that have been read. */
   #runKind: OperationKind = INSERT;
   #runPosition = 0;
   #runCount = 0;
@@ -209,17 +208,17 @@ export class OperationCursor {
     this.#from = from;
   }
 
-  /** How many events were taken. */
+  /** The number of events that {@link take} read last. */
   get events(): number {
     return eventsOf(this.kind, this.count);
   }
 
-  /** Where the author stood after what was taken. */
+  /** The author's cursor position after the operation read last. */
   get end(): number {
     return endOf(this.kind, this.position, this.count);
   }
 
-  /** Takes the operation at hand, at most `maxCount` events of it. */
+  /** Reads at most `maxCount` events of the current run. */
   take(maxCount: number): void {
     if (this.#taken === eventsOf(this.#runKind, this.#runCount)) this.#readRun();
     if (this.#runKind === REVERT || this.#runKind === DELETE) {
@@ -262,4 +261,57 @@ export class OperationCursor {
     }
     this.#taken = 0;
   }
+}
+
+const CHUNK = 1024;
+
+/**
+ * An append-only buffer of all inserted text, in event order, including text that was deleted
+ * later.
+ *
+ * Full chunks are strings, which V8 stores in one byte per Latin-1 character. The last chunk is an
+ * array. Cost: O(length) to append or slice.
+ */
+export class Content {
+  readonly #chunks: string[] = [];
+  readonly #tail: Uint16Array = new Uint16Array(CHUNK);
+  #tailLength = 0;
+
+  get length(): number {
+    return this.#chunks.length * CHUNK + this.#tailLength;
+  }
+
+  append(text: string): void {
+    for (let index = 0; index < text.length; index += 1) {
+      // Slice full chunks directly from the input instead of copying them.
+      while (this.#tailLength === 0 && text.length - index >= CHUNK) {
+        this.#chunks.push(text.slice(index, index + CHUNK));
+        index += CHUNK;
+      }
+      if (index === text.length) return;
+      this.#tail[this.#tailLength] = text.charCodeAt(index);
+      this.#tailLength += 1;
+      if (this.#tailLength === CHUNK) {
+        this.#chunks.push(textOf(this.#tail));
+        this.#tailLength = 0;
+      }
+    }
+  }
+
+  slice(from: number, to: number): string {
+    let text = '';
+    for (let at = from; at < to; ) {
+      const chunk = Math.floor(at / CHUNK);
+      const start = at - chunk * CHUNK;
+      const end = Math.min(CHUNK, start + to - at);
+      const full = this.#chunks[chunk];
+      text += full === undefined ? textOf(this.#tail.subarray(start, end)) : full.slice(start, end);
+      at += end - start;
+    }
+    return text;
+  }
+}
+
+function textOf(units: Uint16Array): string {
+  return String.fromCharCode.apply(null, units as unknown as number[]);
 }

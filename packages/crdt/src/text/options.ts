@@ -1,20 +1,20 @@
-/** What a text is made with. */
+/** The options of `Text`. */
 import { type Fields, object, positive, required } from '@ds/internal';
 import { replicaId } from '../validators.ts';
 import type { Pruning } from './prune.ts';
 
 export interface TextOptions {
   /**
-   * Who edits here: a whole number below 2^32 that no other copy of the document uses at the same
-   * time, and that this copy does not use again after it has lost edits that others have. Small
-   * ones make small updates.
+   * This replica's id: an integer below 2^32 that no other replica uses concurrently. A replica
+   * that lost edits which others have received must not reuse its id. Small ids give smaller
+   * updates.
    */
   readonly replica: number;
-  /** How much of early updates to keep for later. @default 16 MiB */
+  /** The size limit for buffered updates whose dependencies are missing. @default 16 MiB */
   readonly maxPendingBytes?: number;
   /**
-   * `pruning` lets this copy {@link Text.forget}, and understand others that do. Without it all
-   * history is kept. @default undefined
+   * The `pruning` export, which enables {@link Text.prune} and reading the data of pruned replicas.
+   * @default undefined, which keeps all history
    */
   readonly pruning?: Pruning | undefined;
   /** @deprecated Use `pruning`. */

@@ -1,17 +1,17 @@
 /**
- * Keeps what arrived before the events that it follows on, until those arrive.
+ * The causal buffer: holds updates until their dependencies arrive.
  *
- * Each waits for one event by name, and is asked for again when that replica's events grow. How
- * much is kept is bounded: if more arrives too early, it is dropped, and the next exchange of
- * versions asks for it again.
+ * Each entry waits for one event id, and is retried when that replica's count advances. The buffer
+ * is bounded. An update that does not fit is dropped, and anti-entropy fetches it again.
  */
 import { CrdtError } from '../errors.ts';
-import type { EventId } from './update.ts';
+import type { ReplicaIdConflictDetector } from './replica-id-conflict.ts';
+import type { EventId, Segment } from './update.ts';
 
-/** What waits, and the sequence that it waits for, of the replica under which it is kept. */
+/** A buffered update, and the sequence that it awaits from the replica under which it is stored. */
 type Waiting<Early> = readonly [early: Early, sequence: number];
 
-/** What each costs besides its bytes. */
+/** The fixed size charged per entry, in addition to its payload. */
 const COST = 64;
 
 export class PendingUpdates<Early> {
@@ -36,7 +36,7 @@ export class PendingUpdates<Early> {
     return this.#size;
   }
 
-  /** Keeps `early` until `missing` is known. */
+  /** Buffers `early` until the event `missing` arrives. */
   add(early: Early, { replica, sequence }: EventId): void {
     const bytes = COST + this.#bytesOf(early);
     if (this.#bytes + bytes > this.#maxBytes) {
@@ -47,7 +47,7 @@ export class PendingUpdates<Early> {
     }
     const list = this.#waiting.get(replica) ?? [];
     this.#waiting.set(replica, list);
-    // The least is last, where it is taken; mostly they come in descending order of urgency.
+    // Keep the list in descending order of sequence, so that `take` pops the lowest.
     let at = list.length;
     for (; at > 0; at -= 1) {
       const [other, nth] = list[at - 1] as Waiting<Early>;
@@ -59,7 +59,7 @@ export class PendingUpdates<Early> {
     this.#size += 1;
   }
 
-  /** Takes what waits for one of the first `known` events of `replica`. */
+  /** Removes and returns an entry that awaits one of the first `known` events of `replica`. */
   take(replica: number, known: number): Early | undefined {
     const list = this.#waiting.get(replica) ?? [];
     const [early, sequence = known] = list.at(-1) ?? [];
@@ -70,4 +70,27 @@ export class PendingUpdates<Early> {
     this.#size -= 1;
     return early;
   }
+}
+
+/** A buffered text segment whose dependencies have not arrived. */
+
+export interface PendingSegment {
+  readonly segment: Segment;
+  /** The conflict detector of the update that carried the segment. */
+  readonly detector: ReplicaIdConflictDetector;
+}
+
+export function pendingSegments(maxBytes: number): PendingUpdates<PendingSegment> {
+  return new PendingUpdates(
+    maxBytes,
+    ({ segment }) => 2 * segment.text.length,
+    ({ segment: a }, { segment: b }) =>
+      // Compare the content too, because two writers with one id give different edits equal ids.
+      a.replica === b.replica &&
+      a.sequence === b.sequence &&
+      a.count === b.count &&
+      a.offset === b.offset &&
+      a.text === b.text &&
+      a.checksum === b.checksum,
+  );
 }

@@ -1,15 +1,15 @@
 /**
- * Canonical prefix codes of at most 12 bits (D. Huffman, 1952), and the bits they are written in.
+ * Canonical Huffman codes of at most 12 bits (D. Huffman, 1952), and bit-level I/O.
  *
- * Code lengths come from a tree over the frequencies; where it is too deep, frequencies are halved
- * until it is not, which costs next to nothing at 12 bits.
+ * If the Huffman tree is too deep, the frequencies are halved until it fits. At 12 bits the loss in
+ * compression is negligible.
  */
 import { malformed } from '../errors.ts';
 
 const MAX_BITS = 12;
 const TABLE = 1 << MAX_BITS;
 
-/** For each symbol the length of its code, 0 for symbols that do not occur. */
+/** Returns the code length of each symbol, or 0 for a symbol that does not occur. */
 export function codeLengths(frequencies: Uint32Array): Uint8Array {
   for (let weights = frequencies; ; weights = weights.map((weight) => (weight + 1) >> 1)) {
     const lengths = treeDepths(weights);
@@ -37,7 +37,7 @@ function treeDepths(frequencies: Uint32Array): Uint8Array {
   return lengths;
 }
 
-/** The codes for `lengths`, with their first bit lowest. */
+/** Returns the canonical codes for `lengths`, with the first bit least significant. */
 export function codesOf(lengths: Uint8Array): Uint16Array {
   const codes = new Uint16Array(lengths.length);
   let code = 0;
@@ -58,7 +58,7 @@ function reversed(code: number, bits: number): number {
   return result;
 }
 
-/** For each 12 bits to come: the symbol that they start with, times 16, plus its length. */
+/** Builds a lookup table from the next 12 input bits to 16 * symbol + code length. */
 export function decodingTable(lengths: Uint8Array): Uint16Array {
   const codes = codesOf(lengths);
   const table = new Uint16Array(TABLE);
@@ -131,14 +131,14 @@ export class BitReader {
     return value;
   }
 
-  /** Throws when more was read than there is. */
+  /** Throws if more bits were read than the input has. */
   finish(): void {
     if (this.#position - (this.#bits >> 3) > this.#bytes.length) {
       throw malformed('unexpected end of data');
     }
   }
 
-  /** Takes two more bytes; behind the end there are zeros. */
+  /** Loads two more bytes. Reading past the end yields zeros. */
   #fill(): void {
     const [bytes, at] = [this.#bytes, this.#position];
     const next = (bytes[at] as number) | ((bytes[at + 1] as number) << 8);

@@ -1,9 +1,10 @@
 /**
- * Who else is here, and where their cursors are: not part of the document, and soon forgotten.
+ * Presence for a `Text`: the other users and their selections. It is ephemeral, and not part of the
+ * document.
  *
- * Each replica sends messages about itself with a growing number. The largest number wins, so
- * messages may be lost, doubled and reordered. A replica without a message for `maxAgeMs` counts as
- * gone, so send one again well before that. Time is handed in.
+ * Each replica numbers its messages, and the highest number wins, so messages may be lost,
+ * duplicated and reordered. A replica expires after `maxAgeMs` without a message, so announce again
+ * well before that. The caller supplies the time.
  */
 import {
   argument,
@@ -17,17 +18,17 @@ import {
 import { type Anchor, anchorAt, anchorKind, positionOf } from './anchor.ts';
 import type { Text } from './text.ts';
 
-/** A selection: it was begun at `anchor`, and the cursor is at `head`. */
+/** A selection from its fixed end `anchor` to the caret at `head`. */
 export interface Selection {
   readonly anchor: number;
   readonly head: number;
 }
 
-/** Plain data to send to the others. */
+/** Plain data to send to the other replicas. */
 export interface PresenceMessage<User> {
   readonly replica: number;
   readonly count: number;
-  /** Undefined for one that leaves. */
+  /** Undefined if the user is leaving. */
   readonly user?: User;
   readonly anchor?: Anchor;
   readonly head?: Anchor;
@@ -36,14 +37,14 @@ export interface PresenceMessage<User> {
 export interface Present<User> {
   readonly replica: number;
   readonly user: User;
-  /** Undefined while they have none, or what it holds on to has not arrived. */
+  /** Undefined if the user has no selection, or its characters have not arrived. */
   readonly selection: Selection | undefined;
 }
 
 export interface PresenceOptions {
-  /** @default 30000 */
+  /** A replica expires after this long without a message. @default 30000 */
   readonly maxAgeMs?: number;
-  /** How many others to keep at most; those not heard of for longest go first. @default 1000 */
+  /** The maximum number of tracked replicas. The longest silent is evicted first. @default 1000 */
   readonly maxReplicas?: number;
 }
 
@@ -88,8 +89,8 @@ export class Presence<User> {
   }
 
   /**
-   * Tells of this replica's user; `nowMs` is any clock's that goes on after a restart, so that the
-   * news after it wins over those before. Returns the message to send.
+   * Returns a message that announces the local user. `nowMs` must keep increasing across restarts,
+   * as a wall clock does, so that newer messages win.
    */
   announce(user: User, selection: Selection | undefined, nowMs: number): PresenceMessage<User> {
     if (selection !== undefined) argument('announce: the selection', selection, selectionKind);
@@ -99,13 +100,13 @@ export class Presence<User> {
     return { ...message, anchor, head: anchorAt(this.#text, selection.head) };
   }
 
-  /** Tells that this replica's user leaves. */
+  /** Returns a message that announces that the local user is leaving. */
   leave(nowMs: number): PresenceMessage<User> {
     this.#count = Math.max(this.#count + 1, Math.floor(argument('nowMs', nowMs, TIME)));
     return { replica: this.#text.replica, count: this.#count };
   }
 
-  /** Takes note of a message. False when it is older than what is known. */
+  /** Records a remote message. Returns false if it is stale or from this replica. */
   receive(message: PresenceMessage<User>, nowMs: number): boolean {
     const { replica, count } = argument('receive: the message', message, messageKind);
     argument('receive: nowMs', nowMs, TIME);
@@ -118,7 +119,7 @@ export class Presence<User> {
     return true;
   }
 
-  /** The others that were heard of lately. */
+  /** Returns the remote users that have neither left nor expired. */
   others(nowMs: number): Present<User>[] {
     argument('others: nowMs', nowMs, TIME);
     const present: Present<User>[] = [];

@@ -1,13 +1,12 @@
 /**
- * Makes a text forget the history that is needed only for edits that cannot come any more: the
- * operations before a stable event (stable-cut.ts), and the text that they deleted. A base
- * (base.ts) replaces them and is the beginning from then on.
+ * Garbage-collects a text's history. The operations up to a causally stable event
+ * (causal-stability.ts), and the text that they deleted, are replaced by a base snapshot
+ * (base-snapshot.ts), which becomes the root of the event graph.
  *
- * It is passed as an option, so a program whose texts do not forget does not contain this code.
+ * This module is passed as an option, so bundles that do not prune omit it.
  *
- * Invariant: a text that has forgotten and one that has not show the same after the same updates.
- * Cost: of pruning, O(n log n) for the events since the last time; of a base that arrives,
- * O(its length).
+ * Invariant: given the same updates, pruned and unpruned texts have the same content.
+ * Cost: O(n log n) in the events since the last prune; O(its size) to receive a snapshot.
  */
 import { PRUNED_REMEDY, prunedError } from '../errors.ts';
 import { exceeds } from '../sync/version-vector.ts';
@@ -23,14 +22,18 @@ import { Rope } from './rope.ts';
 import { VISIBLE } from './span-tree.ts';
 import type { CharacterRun, VersionVector } from './update.ts';
 
-/** The functions by which a text forgets, and works with others that do. Only texts call them. */
+/** The type of the `pruning` option. Its methods are for `Text` only. */
 export interface Pruning {
   /**
-   * The `history` of `replica` without what is stable by `reports`; itself when nothing is.
-   * Without `replica`, the edits that any replica may still undo are kept.
+   * Returns the history of `replica` without the events that `reports` show to be stable, or
+   * `history` itself if there are none. Without `replica`, retains the edits that any replica may
+   * still undo.
    */
   forget(history: History, reports: ReadonlyMap<number, VersionVector>, replica?: number): History;
-  /** `history` after `base` has arrived, itself when it has all of it, and what that changes. */
+  /**
+   * Applies a received snapshot. Returns the new history, or `history` if it covers the snapshot,
+   * and the text change.
+   */
   receive(
     history: History,
     base: BaseSnapshot,
@@ -55,11 +58,11 @@ export const pruning: Pruning = {
   readBase,
 };
 
-/** What is left of everything up to the event `cut`, which knows all before it. */
+/** Builds the snapshot of the history up to and including the critical event `cut`. */
 function snapshotAt(history: History, cut: number): BaseSnapshot {
   const { graph, log, base } = history;
   const tracker = new Tracker(graph, log, BEGINNING, base?.length ?? 0).catchUp(cut + 1);
-  // Where the last event is a promise, the tracker is still at the version of the one before.
+  // If the last event is an undo promise, the tracker is still at the previous version.
   tracker.moveTo([cut]);
   const { tree } = tracker;
   const characters: CharacterRun[] = [];
@@ -97,7 +100,7 @@ function replicasAt({ graph, log, base }: History, cut: number): PrunedReplica[]
   return [...replicas.values()];
 }
 
-/** What came after the event `cut`, on `base`. */
+/** Rebuilds the events after `cut` as a new history on top of `base`. */
 function restOf({ graph, log, rope }: History, cut: number, base: BaseSnapshot): History {
   const rest = new History(rope, base);
   const first = cut + 1;

@@ -1,10 +1,10 @@
 /**
- * Types text again under a new id, after the old id was found to be used by another copy. Each
- * character goes where it was, and text of others in between is left alone.
+ * Replays a replica's edits under a new id, after a replica id conflict. Each character keeps its
+ * position, and the text of other replicas is untouched.
  */
 import type { Text } from './text.ts';
 
-/** Makes `renewed`, which lacks the last edits of `old`, show what `old` shows. */
+/** Edits `replacement`, which lacks the last edits of `old`, until their contents are equal. */
 export function replayUnderNewId(old: Text, replacement: Text): void {
   let position = 0;
   let read = 0;
@@ -15,7 +15,7 @@ export function replayUnderNewId(old: Text, replacement: Text): void {
       const place = isKnown ? replacement.locate(name, count - done) : undefined;
       const length = place?.count ?? (isKnown ? 1 : count - done);
       if (place?.visible && place.position >= position) {
-        // What stands between, the old copy had deleted.
+        // The characters in between were deleted in `old`.
         replacement.delete(position, place.position - position);
       } else replacement.insert(position, old.slice(read, read + length));
       position += length;

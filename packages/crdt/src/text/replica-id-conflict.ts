@@ -1,11 +1,9 @@
 /**
- * Notices that two copies use the same replica id, as after duplicating a tab or restoring a
- * backup. Both then give the same names to different edits, which shows when one copy receives
- * edits of the other.
+ * Detects two writers that share a replica id, as after duplicating a tab or restoring a backup.
+ * They give equal ids to different edits, which shows when one receives the other's edits.
  *
- * Invariant: nothing is merged that follows on edits of one copy where those of another are known.
- * Cost: O(length) of an update that was known already; of one that is new O(1) for each event that
- * it follows on.
+ * Invariant: an edit that depends on one writer's edits is never merged on top of the other's.
+ * Cost: O(length) for an update that is already known; for a new one, O(1) per direct dependency.
  */
 import { crc32 } from '@ds/internal';
 import { ByteWriter } from '../bytes.ts';
@@ -15,10 +13,10 @@ import type { History } from './history.ts';
 import { BACKSPACE, DELETE, eventsOf, INSERT } from './operation-log.ts';
 import { type EventId, expectedAt, type Segment, sequenceAfter, writeText } from './update.ts';
 
-/** So many events, up to one, tell whose that is. */
+/** The number of an author's most recent events that a dependency checksum covers. */
 const CHECKSUM_EVENTS = 16;
 
-/** The events that one follows on: its author's last, and those that it names. */
+/** Returns the direct dependencies of a segment: the author's previous event and listed parents. */
 export function dependenciesOf({
   replica,
   sequence,
@@ -28,8 +26,8 @@ export function dependenciesOf({
 }
 
 /**
- * A sum of what the authors of known `events` did last, up to these. Two copies that use one id
- * have done different things there. Undefined when not all of that is remembered.
+ * Returns a checksum of each given event and its author's preceding operations. It differs between
+ * two writers with one id. Undefined if some of those operations are unknown or pruned.
  */
 export function dependencyChecksum(
   { graph, log }: History,
@@ -45,7 +43,7 @@ export function dependencyChecksum(
       for (let event = start; event < end; event += 1) {
         cursor.take(1);
         const { kind, position, count, contentStart } = cursor;
-        // To delete a single character is the same in either direction.
+        // Deleting one character forward or backward is the same operation.
         writer.integer(kind === BACKSPACE ? DELETE : kind);
         writer.integer(position);
         writer.integer(count);
@@ -56,22 +54,22 @@ export function dependencyChecksum(
   return crc32(writer.view());
 }
 
-/** Finds out from the segments of one update whether copies share an id. */
+/** Detects replica id conflicts among the segments of one update. */
 export class ReplicaIdConflictDetector {
-  /** Of which replicas to leave out what follows, and which id is used twice. */
+  /** The conflicts found, by the replica whose further segments must be skipped. */
   #conflicts: Map<number, IdConflict> | undefined;
-  /** Up to where the segments of each replica were the same here. */
+  /** The version up to which the update's segments match the local history. */
   readonly agreed: Map<number, number> = new Map();
 
   /**
-   * Whether `segment` is of another copy than the one known here, or follows on one; then so does
-   * all that comes after it. Whoever `hasEdited` under the id `own` knows all that was written
-   * under it, but for what another wrote.
+   * Whether `segment` is from a second writer with a known id, or depends on one. If so, all later
+   * segments of its replica conflict too. A replica that `hasEdited` knows all of its own events,
+   * so unknown events under the id `own` are a conflict.
    */
   conflicts(history: History, segment: Segment, own: number, hasEdited: boolean): boolean {
     const { replica, sequence, checksum } = segment;
     const isMine = hasEdited && replica === own;
-    // Nearly always the segment is new, and there is nothing to compare.
+    // Fast path: a new segment without a checksum has nothing to compare.
     if (
       this.#conflicts ||
       checksum !== undefined ||
@@ -88,7 +86,7 @@ export class ReplicaIdConflictDetector {
     return false;
   }
 
-  /** What to tell of: that somebody uses the id `own` matters most. */
+  /** Returns the conflict to report, preferring one on the local id `own`. */
   primaryConflict(own: number): IdConflict | undefined {
     const conflicts = this.#conflicts && [...this.#conflicts.values()];
     return conflicts?.find(({ replica }) => replica === own) ?? conflicts?.[0];
@@ -104,7 +102,7 @@ export class ReplicaIdConflictDetector {
     );
   }
 
-  /** What `segment` follows on, if that is of another copy and in the same update. */
+  /** Returns a conflict found earlier in this update that affects one of the segment's parents. */
   #inheritedConflict({ parents = [] }: Segment): IdConflict | undefined {
     for (const { replica, sequence } of parents) {
       const conflict = this.#conflicts?.get(replica);
@@ -122,7 +120,9 @@ export class ReplicaIdConflictDetector {
   }
 }
 
-/** An event that `segment` follows on and that is another here; this copy's own, if that may be. */
+/**
+ * Returns a conflict if the segment's dependency checksum differs. Blames the local id if it can.
+ */
 function conflictingDependency(
   history: History,
   segment: Segment,
@@ -137,7 +137,7 @@ function conflictingDependency(
   return { replica, sequence, isFirst: sequence === 0 };
 }
 
-/** The first event of `segment` that is known here as something else; undefined when none is. */
+/** Returns the sequence of the segment's first event that differs from the local one, if any. */
 function firstDifference(history: History, segment: Segment): number | undefined {
   const { graph, log } = history;
   const { replica, sequence, kind, offset, count, text } = segment;
@@ -149,9 +149,9 @@ function firstDifference(history: History, segment: Segment): number | undefined
   for (let done = 0; done < known; ) {
     const event = graph.eventOf(replica, sequence + done);
     const cursor = log.cursor(event);
-    // What somebody else typed on is in the same run of the log.
+    // A run of the log may continue with another author's typing, so stop at the graph's run.
     cursor.take(kind === INSERT ? Math.min(known - done, graph.contiguous(event)) : 1);
-    // To delete a single character is the same in either direction.
+    // Deleting one character forward or backward is the same operation.
     const here = cursor.kind === BACKSPACE ? DELETE : cursor.kind;
     const isSame =
       here === (kind === BACKSPACE ? DELETE : kind) &&

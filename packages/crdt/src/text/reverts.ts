@@ -1,19 +1,19 @@
 /**
- * Which events their authors have taken back, and how far back that reaches.
+ * Tracks which events their authors have reverted, and how far back the reverts reach.
  *
- * Source: the idea of an undo that switches edits off instead of making opposite ones: W. Yu,
- * L. André, C.-L. Ignat, "A CRDT Supporting Selective Undo for Collaborative Text Editing", 2015.
+ * Source of undo by toggling operations instead of inverting them: W. Yu, L. André, C.-L. Ignat, "A
+ * CRDT Supporting Selective Undo for Collaborative Text Editing", 2015.
  */
 import type { EventRange } from './event-graph.ts';
 import { Int32Vector } from './int32-vector.ts';
 
 const ACTIVE = 0;
 const REVERTED = 1;
-/** The event is itself one that took others back, or put them in force again. */
+/** The states of an event that is itself a revert: it reverted others, or restored them. */
 const REVERTS = 2;
 const RESTORES = 3;
 
-/** The state of each event from `first` on, in runs of one state. Cost: O(runs). */
+/** The run-length encoded revert state of each event from `first` on. Cost: O(runs). */
 export class RevertStates {
   readonly #starts: number[];
   readonly #states: number[] = [ACTIVE];
@@ -22,7 +22,7 @@ export class RevertStates {
     this.#starts = [first];
   }
 
-  /** Whether the events are all in force, or all taken back. */
+  /** Whether the events are all active or all reverted. */
   isUniform(ranges: readonly EventRange[]): boolean {
     const state = this.#stateOf((ranges[0] as EventRange).start);
     return (
@@ -39,8 +39,8 @@ export class RevertStates {
   }
 
   /**
-   * Notes that `event` reverts uniform `ranges`, or none. Returns 1 when it takes them back, and -1
-   * when it puts them in force again.
+   * Records that `event` toggles `ranges`, which must be uniform or empty. Returns 1 if it reverts
+   * them, and -1 if it restores them.
    */
   flip(event: number, ranges: readonly EventRange[]): number {
     const [oldest] = ranges;
@@ -50,7 +50,7 @@ export class RevertStates {
     return this.signOf(event);
   }
 
-  /** 1 for an event that took others back, -1 for one that put them in force again. */
+  /** Returns 1 for an event that reverted others, and -1 for one that restored them. */
   signOf(event: number): number {
     return this.#stateOf(event) === REVERTS ? 1 : -1;
   }
@@ -81,11 +81,11 @@ export class RevertStates {
 }
 
 /**
- * How far back reverts reach. To replay a revert one has to begin before the oldest event that it
- * reverts.
+ * Tracks the oldest event that each revert refers to. A replay that includes a revert must start
+ * before that event.
  */
 export class RevertReach {
-  /** Reverts that reach further back than all later ones; both lists ascend. */
+  /** The reverts that reach further back than all later ones. Both arrays ascend. */
   readonly #events: Int32Vector = new Int32Vector();
   readonly #oldest: Int32Vector = new Int32Vector();
 
@@ -98,7 +98,9 @@ export class RevertReach {
     this.#oldest.push(oldest);
   }
 
-  /** The oldest event that anything after `event` reverts; infinite when nothing does. */
+  /**
+   * Returns the oldest event that a revert after `event` refers to, or Infinity if there is none.
+   */
   oldestAfter(event: number): number {
     const at = this.#events.lastAtMost(event) + 1;
     return at < this.#events.length ? this.#oldest.at(at) : Number.POSITIVE_INFINITY;

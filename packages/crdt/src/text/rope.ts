@@ -1,24 +1,24 @@
 /**
- * The characters of a document: leaves of up to 512 UTF-16 code units under a counted tree.
+ * The rope that stores the current text: leaves of up to 512 UTF-16 code units in a counted tree.
  *
- * A large piece of text stays a string until it is edited. Then only the part around the edit
- * becomes a leaf. So a paste, its undo and opening a document cost almost nothing.
+ * A large insertion stays a string until it is edited, and then only the part around the edit
+ * becomes a mutable leaf. Pasting, undoing a paste and loading are therefore nearly free.
  *
- * A leaf is bytes as long as all of its units fit in one, else 16-bit units. The tree learns the
- * new length of a leaf only when another leaf is edited. So typing costs only a move within one
+ * A leaf is a byte array while all its code units fit, and a 16-bit array otherwise. Its length in
+ * the tree is updated lazily, when another leaf is edited, so typing only shifts data within one
  * leaf.
  *
- * Cost: O(log n) per edit; memory about 1.5 bytes per character of Latin text.
+ * Cost: O(log n) per edit; about 1.5 bytes per character of Latin text.
  * Source: H.-J. Boehm, R. Atkinson, M. Plass, "Ropes: an alternative to strings", 1995.
  */
 import { CountedTree } from './counted-tree.ts';
 
 const CAPACITY = 512;
-/** How much a leaf grows at a time. */
+/** The spare capacity that a leaf gets when it grows. */
 const GROWTH = 48;
 const NONE = -1;
 
-/** What comes in a piece of at least this length stays a string. */
+/** An insertion of at least this length is stored as a string. */
 const LARGE = 2048;
 
 type Units = Uint8Array | Uint16Array;
@@ -29,7 +29,7 @@ export class Rope {
   #sizes: number[] = [];
   #free: number[] = [];
   #length = 0;
-  /** The leaf at hand, where it starts, and by how much the tree's count of it is behind. */
+  /** The current leaf, its start position, and its length change that the tree has not seen yet. */
   #leaf: number = NONE;
   #start = 0;
   #pendingDelta = 0;
@@ -69,7 +69,8 @@ export class Rope {
     let rest = count;
     while (rest > 0) {
       this.#seek(position);
-      // Between two leaves the seek stays at the end of the earlier one.
+      // At a leaf boundary the seek stops at the end of the earlier leaf, so advance to the later
+      // one.
       if (position - this.#start === this.#size(this.#leaf)) this.#goTo(position, true);
       const at = position - this.#start;
       const size = this.#size(this.#leaf);
@@ -107,7 +108,7 @@ export class Rope {
     return this.#sizes[leaf] as number;
   }
 
-  /** Makes the leaf at hand the one that holds, or ends at, `position`. */
+  /** Makes the leaf that contains or ends at `position` the current leaf. */
   #seek(position: number): void {
     const at = position - this.#start;
     if (at >= 0 && at <= this.#size(this.#leaf)) return;
@@ -120,7 +121,7 @@ export class Rope {
     this.#start = position - this.#tree.remainder;
   }
 
-  /** Tells the tree what it has not been told yet. */
+  /** Writes the current leaf's pending length change to the tree. */
   #flushDelta(): void {
     if (this.#pendingDelta === 0) return;
     this.#tree.add(this.#leaf, 0, this.#pendingDelta);
@@ -133,7 +134,7 @@ export class Rope {
     this.#pendingDelta += delta;
   }
 
-  /** Puts `text` into a leaf of its own. */
+  /** Inserts `text` as a string leaf of its own. */
   #insertLarge(position: number, text: string): void {
     this.#seek(position);
     const at = position - this.#start;
@@ -148,7 +149,7 @@ export class Rope {
     this.#resize(text.length);
   }
 
-  /** Makes what is around `position` a leaf to be edited, when the leaf at hand is a string. */
+  /** If the current leaf is a string, converts the part around `position` into a mutable leaf. */
   #open(position: number): void {
     if (typeof this.#units[this.#leaf] !== 'string') return;
     const from = Math.max(0, position - this.#start - CAPACITY / 4);
@@ -162,7 +163,7 @@ export class Rope {
     this.#units[this.#leaf] = unitsOf(this.#units[this.#leaf] as string);
   }
 
-  /** Cuts the leaf at hand in two, and stays at the first. */
+  /** Splits the current leaf at `at`. The first part remains current. */
   #cut(at: number): void {
     this.#flushDelta();
     const leaf = this.#leaf;
@@ -202,7 +203,7 @@ export class Rope {
     return larger;
   }
 
-  /** Splits the full leaf at hand: where it is appended to, by a new empty leaf, else in halves. */
+  /** Splits the full current leaf in half, or adds an empty leaf if the edit is an append. */
   #splitLeaf(at: number): void {
     this.#flushDelta();
     const leaf = this.#leaf;
@@ -227,7 +228,7 @@ export class Rope {
     return leaf;
   }
 
-  /** Takes out the empty leaf at hand, unless it is the only one. */
+  /** Removes the empty current leaf, unless it is the only one. */
   #dropLeaf(): void {
     const leaf = this.#leaf;
     const next = this.#tree.next(leaf);
@@ -249,6 +250,6 @@ function unitsOf(text: string): Units {
 
 function textOf(units: Units | string, start: number, end: number): string {
   if (typeof units === 'string') return units.slice(start, end);
-  // The argument list of a call is bounded by the leaf's size.
+  // The leaf size keeps this call below the argument limit.
   return String.fromCharCode.apply(null, units.subarray(start, end) as unknown as number[]);
 }

@@ -1,4 +1,4 @@
-/** The parts of what is saved: sections under a checksum, made of columns that are compressed. */
+/** The building blocks of saved data: checksummed sections that contain compressed columns. */
 import { crc32 } from '@ds/internal';
 import { ByteReader, type ByteWriter, readWord, writeWord } from '../bytes.ts';
 import { malformed } from '../errors.ts';
@@ -33,7 +33,7 @@ export function writeColumn(
 }
 
 export function readColumn(reader: ByteReader, dictionary: Uint8Array = NOTHING): Uint8Array {
-  // Four bytes at most for each character there can be.
+  // Bound the allocation: a character takes at most four bytes.
   const length = reader.atMost(4 * MAX_EVENTS, 'a length');
   const packed = reader.bytes(reader.integer());
   return packed.length === length ? packed : decompress(packed, length, dictionary);

@@ -1,9 +1,8 @@
 /**
- * A document with its whole history as bytes (docs/format.md draws them).
+ * Saves and loads a text with its history. See docs/format.md for the layout.
  *
- * The text comes first, so that opening a document to read it costs no more than unpacking it; the
- * history is unpacked when something asks for it. Both are covered by checksums that are checked at
- * once: damage is reported when a document is opened, never later.
+ * The current text comes first, so opening it costs only its decompression. The history is decoded
+ * lazily. The checksums of both are verified on load, so corruption is reported then and not later.
  */
 import { ByteReader, ByteWriter } from '../bytes.ts';
 import { CrdtError, malformed } from '../errors.ts';
@@ -17,13 +16,13 @@ import { checkCount, MAX_EVENTS, MAX_REPLICA, readText, writeText } from './upda
 
 const MAGIC = [0x44, 0x53, 0x54, 0x58];
 const FORMAT = 5;
-/** As 5, with a base before the history. */
+/** Format 5 with a base snapshot before the history. */
 const FORMAT_WITH_BASE = 6;
 
-/** Packed history, and what is needed to unpack it. */
+/** A loaded text whose history is still compressed. */
 export interface Archive {
   readonly text: string;
-  /** Unpacks the history. */
+  /** Decodes the history. */
   open(): History;
 }
 
@@ -90,7 +89,7 @@ function openHistory(
   return history;
 }
 
-/** Replicas by number of appearance, then for each run its replica, length and parents. */
+/** Writes the replica ids in order of appearance, then each run's replica, length and parents. */
 function writeGraph(writer: ByteWriter, { graph }: History): void {
   const column = new ByteWriter();
   const replicas = [...graph.counts().keys()];
@@ -130,7 +129,7 @@ function readGraph(reader: ByteReader, { graph }: History): void {
   }
 }
 
-/** Kinds with counts, and positions counted from where the run before ended. */
+/** Writes two columns: kinds with counts, and positions relative to the end of the previous run. */
 function writeOperations(writer: ByteWriter, { log }: History): void {
   const kinds = new ByteWriter(1024);
   const positions = new ByteWriter(1024);
@@ -179,7 +178,7 @@ function readOperations(
 
 function encodeText(text: string): Uint8Array {
   const bytes = new TextEncoder().encode(text);
-  // As many bytes as units: all is ASCII. Else there may be half a character, which it changes.
+  // Equal lengths mean ASCII. Otherwise there may be a lone surrogate, which TextEncoder replaces.
   if (bytes.length === text.length) return bytes;
   const writer = new ByteWriter(text.length + 16);
   writeText(writer, text);

@@ -1,36 +1,36 @@
 /**
- * Characters by identity, in the order of the document, deleted ones and those of other branches
- * among them: spans under a counted tree.
+ * All characters by id in document order, including deleted ones and those of other branches, as
+ * spans in a counted tree.
  *
- * A span is characters with consecutive ids of which each was typed behind the one before it. It is
- * in one state for all of them: 0 while the version at hand does not know the insertion yet, 1 when
- * it stands there, 1 + n when n edits in force in that version hide it: deletions of it, and that
- * its insertion was taken back. How many edits hide it in the newest version is counted separately.
+ * A span is a run of characters with consecutive ids, each typed directly after the previous one.
+ * It has one state in the current version (Eg-walker's prepare version): 0 if not yet inserted, 1
+ * if visible, and 1 + n if hidden by n active deletions or reverts of its insertion. A separate
+ * count gives the edits that hide it in the newest version (Eg-walker's effect version).
  *
- * The characters that were there before the first event of the tree are ids from {@link BEFORE} on,
- * as many as could be: how many they are really does not matter to the order.
+ * The characters that predate the tree's first event are a placeholder span with ids from
+ * {@link BEFORE} on. It may be longer than the real text, which does not affect the order.
  *
- * Invariants: spans are not empty; every character of an insertion is in exactly one span, and
- * `home` tells its leaf; counts in the tree are those of the spans.
- * Cost: O(log n) per call; 24 bytes per span, at most 4 per event.
+ * Invariants: spans are not empty; every inserted character is in exactly one span, whose leaf is
+ * in `leaves`; the tree's counts match the spans.
+ * Cost: O(log n) per call; 24 bytes per span and at most 4 per event.
  * Source: J. Gentle and M. Kleppmann, "Collaborative Text Editing with Eg-walker", section 3.
  */
 import { CountedTree } from './counted-tree.ts';
 import { grown } from './int32-vector.ts';
 import { LeafIndex } from './leaf-index.ts';
 
-/** The first id of what was there before; also how many of them there can be. */
+/** The first id of the placeholder characters, and also their maximum number. */
 export const BEFORE: number = 2 ** 30;
-/** No character: the start of the document as a left, its end as a right neighbour. */
+/** No character: the start of the document as a left origin, and its end as a right origin. */
 export const NO_ID = -1;
 
-/** What is counted: what the version at hand shows, what the newest shows, and what is old. */
+/** The tree's metrics: visible in the current version, visible in the newest, and placeholder. */
 export const CURRENT = 0;
 export const NEWEST = 1;
 const OLD = 2;
 
 const SLOTS = 16;
-/** A span is six integers: id, length, left, right, state, and how many edits hide it by now. */
+/** A span is six integers: id, length, left origin, right origin, state and hide count. */
 const FIELDS = 6;
 const ROW = SLOTS * FIELDS;
 const LENGTH = 1;
@@ -38,10 +38,10 @@ const LEFT = 2;
 const RIGHT = 3;
 const STATE = 4;
 const HIDDEN = 5;
-/** The state of what the version at hand shows. */
+/** The state of a span that is visible in the current version. */
 export const VISIBLE = 1;
 
-/** A seek position, to come back to. */
+/** A saved cursor position. */
 export interface SpanCursor {
   readonly leaf: number;
   readonly slot: number;
@@ -53,23 +53,25 @@ export class SpanTree {
   #spans: Int32Array = new Int32Array(4 * ROW);
   #sizes: Int32Array = new Int32Array(4);
   #leaves = 1;
-  /** For each event from `first` on: the leaf of what it inserted. Others are the tracker's. */
+  /**
+   * The leaf of each inserted character from `first` on. The tracker uses other events' entries.
+   */
   protected readonly leaves: LeafIndex = new LeafIndex();
   protected readonly first: number;
 
-  /** Where the last seek ended: a span, and how many of its characters lie before. */
+  /** The cursor: a span, given by leaf and slot, and a character offset within it. */
   leaf = 0;
   slot = 0;
   offset = 0;
 
-  /** A tree for events from `first` on, with `before` characters already there. */
+  /** Creates a tree for the events from `first` on, with a placeholder of `before` characters. */
   constructor(first: number, before: number) {
     this.first = first;
     this.tree.insertAfter(-1, 0);
     if (before > 0) this.#put(BEFORE, before, NO_ID, NO_ID, VISIBLE, 0);
   }
 
-  /** The id at the seek position plus `ahead`. */
+  /** Returns the id at the cursor, plus `ahead`. */
   idHere(ahead = 0): number {
     return (this.#spans[this.#at()] as number) + this.offset + ahead;
   }
@@ -86,22 +88,22 @@ export class SpanTree {
     return this.#spans[this.#at() + RIGHT] as number;
   }
 
-  /** 0 not inserted, 1 there, more: deleted. */
+  /** The span's state in the current version: 0 not inserted, 1 visible, more than 1 hidden. */
   get stateHere(): number {
     return this.#spans[this.#at() + STATE] as number;
   }
 
-  /** How many edits hide it from the newest version. */
+  /** The number of edits that hide the span in the newest version. */
   get hiddenHere(): number {
     return this.#spans[this.#at() + HIDDEN] as number;
   }
 
-  /** Whether the newest version shows it. */
+  /** Whether the span is visible in the newest version. */
   get visibleHere(): boolean {
     return this.hiddenHere === 0;
   }
 
-  /** Seeks the character that the newest version shows at `position`. */
+  /** Seeks the character at `position` in the newest version. */
   seekNewest(position: number): void {
     this.seekIn(NEWEST, position);
   }
@@ -121,7 +123,7 @@ export class SpanTree {
     this.offset = id - (spans[at] as number);
   }
 
-  /** Moves to the start of the span behind this one. False at the end of the document. */
+  /** Moves to the start of the next span. Returns false at the end of the document. */
   nextSpan(): boolean {
     this.slot += 1;
     this.offset = 0;
@@ -134,12 +136,12 @@ export class SpanTree {
     return true;
   }
 
-  /** Whether there is a span here at all. */
+  /** Whether the cursor is at a span, and not past the last one. */
   get isHere(): boolean {
     return this.slot < (this.#sizes[this.leaf] as number);
   }
 
-  /** How many characters the newest version shows before the seek position. */
+  /** Counts the characters before the cursor that are visible in the newest version. */
   newestBefore(): number {
     let sum = this.tree.before(this.leaf, NEWEST);
     const base = this.leaf * ROW;
@@ -151,7 +153,7 @@ export class SpanTree {
     return this.isHere && this.visibleHere ? sum + this.offset : sum;
   }
 
-  /** The seek position, or `offset` characters into the span there. */
+  /** Returns the cursor position, optionally with another `offset` in the same span. */
   cursor(offset: number = this.offset): SpanCursor {
     return { leaf: this.leaf, slot: this.slot, offset };
   }
@@ -162,7 +164,7 @@ export class SpanTree {
     this.offset = offset;
   }
 
-  /** Whether the character `a` stands before `b`; nobody stands behind all. Seeks another place. */
+  /** Whether character `a` precedes `b`. {@link NO_ID} sorts last. Moves the cursor. */
   isBefore(a: number, b: number): boolean {
     if (a === b || a === NO_ID) return false;
     if (b === NO_ID) return true;
@@ -173,8 +175,8 @@ export class SpanTree {
   }
 
   /**
-   * Inserts `count` characters from `id` on at the seek position, and seeks the first of them.
-   * They join the span before them where they go on from it.
+   * Inserts `count` characters from `id` on at the cursor. They extend the preceding span if they
+   * continue it.
    */
   insert(id: number, count: number, left: number, right: number): void {
     if (this.isHere && this.offset > 0 && this.offset === this.lengthHere) {
@@ -200,7 +202,10 @@ export class SpanTree {
     this.#put(id, count, left, right, VISIBLE, 0);
   }
 
-  /** Makes the span at the seek position start there, and end after at most `count` characters. */
+  /**
+   * Splits spans so that one starts at the cursor and has at most `count` characters. Returns its
+   * length.
+   */
   isolate(count: number): number {
     if (this.offset > 0) this.#splitSpan();
     if (count >= this.lengthHere) return this.lengthHere;
@@ -211,8 +216,8 @@ export class SpanTree {
   }
 
   /**
-   * Adds `delta` to the state of the span here, and `hides` to how many edits hide it by now. It
-   * may join its neighbours.
+   * Adds `delta` to the state of the span at the cursor, and `hides` to its hide count. The span
+   * may merge with its neighbours.
    */
   changeState(delta: number, hides: number): void {
     const at = this.#at();
@@ -253,7 +258,9 @@ export class SpanTree {
     this.offset = rest;
   }
 
-  /** Counts `length` characters of the span at `at` in, or out. */
+  /**
+   * Adds (`sign` 1) or subtracts (-1) `length` characters of the span at `at` in the tree's counts.
+   */
   #count(leaf: number, at: number, length: number, sign: number): void {
     const count = sign * length;
     this.tree.addThree(
@@ -264,7 +271,7 @@ export class SpanTree {
     );
   }
 
-  /** Cuts the span here in two, and seeks the second. */
+  /** Splits the span at the cursor, and moves to the second part. */
   #splitSpan(): void {
     const at = this.#at();
     const { offset } = this;
@@ -279,7 +286,7 @@ export class SpanTree {
     this.#put(id + offset, length - offset, id + offset - 1, NO_ID, state, hidden);
   }
 
-  /** Puts a span before the one at the seek position. */
+  /** Inserts a span before the one at the cursor. */
   #put(
     id: number,
     length: number,
@@ -305,7 +312,7 @@ export class SpanTree {
     this.#count(leaf, at, length, 1);
   }
 
-  /** Tells the characters of the span at `at` that `leaf` is their home. */
+  /** Records `leaf` as the location of the characters of the span at `at`. */
   #indexSpan(leaf: number, at: number): void {
     const id = this.#spans[at] as number;
     if (id < BEFORE) this.#indexIds(id, this.#spans[at + LENGTH] as number, leaf);
@@ -316,14 +323,14 @@ export class SpanTree {
     this.leaves.fill(leaf, from, from + count);
   }
 
-  /** Moves spans of the full leaf here into a new one behind it, and stays at the same place. */
+  /** Splits the full leaf at the cursor. The cursor keeps its logical position. */
   #splitLeaf(): void {
     const { leaf } = this;
     const fresh = this.#leaves;
     this.#leaves += 1;
     if (this.#leaves > this.#sizes.length) this.#growLeaves();
     this.tree.insertAfter(leaf, fresh);
-    // Where the document is appended to, a full leaf stays behind.
+    // On an append, leave the old leaf nearly full.
     const keep = this.slot === SLOTS ? SLOTS - 1 : SLOTS / 2;
     const from = leaf * ROW + keep * FIELDS;
     const spans = this.#spans;
@@ -345,7 +352,7 @@ export class SpanTree {
     }
   }
 
-  /** Joins the span at `slot` of this leaf with the one behind it, where they make one. */
+  /** Merges the span at `slot` of the cursor's leaf with the next one, if they are compatible. */
   #join(slot: number): void {
     const { leaf } = this;
     const size = this.#sizes[leaf] as number;

@@ -1,15 +1,15 @@
 /**
- * A text that many people edit at once, each in a copy of their own.
+ * A collaborative text, based on Eg-walker.
  *
- * Every edit returns an update of a few bytes. Copies that apply the same updates, in any order and
- * any number of times, end with the same text. Text that one person types in one go is never mixed
- * with text that others type at the same place, in either direction of typing (FugueMax).
+ * Every edit returns an update of a few bytes. Replicas that apply the same updates converge,
+ * regardless of order and duplication. Runs typed concurrently at one position, forward or
+ * backward, do not interleave (FugueMax).
  *
- * It keeps the text, as a rope, and the operations, as their authors saw them. The identity of each
- * character is computed only while edits are concurrent (history.ts). History that every copy has
- * may be forgotten (pruning.ts).
+ * It stores the text as a rope, and the operations with their original positions. Character ids are
+ * computed only when needed, as for concurrent edits (history.ts). Causally stable history can be
+ * pruned (prune.ts).
  *
- * Positions and lengths count UTF-16 code units, as strings do.
+ * Positions and lengths count UTF-16 code units, as in strings.
  */
 import {
   argument,
@@ -24,7 +24,6 @@ import { prunedError, replicaTaken } from '../errors.ts';
 import { Listeners } from '../listeners.ts';
 import { exceeds } from '../sync/version-vector.ts';
 import { type CharacterPlace, charactersAt, checkRange, placeOf } from './characters.ts';
-import { pendingSegments } from './early-segments.ts';
 import { updateBetween } from './encode-update.ts';
 import { endBefore, missingFor, parentIds, parentsOf } from './event-ids.ts';
 import { changeOf, History, type TextChange } from './history.ts';
@@ -39,6 +38,7 @@ import {
   REVERT,
 } from './operation-log.ts';
 import { DEFAULT_MAX_PENDING_BYTES, FIELDS, type TextOptions } from './options.ts';
+import { pendingSegments } from './pending-updates.ts';
 import type { Pruning } from './prune.ts';
 import { replayUnderNewId } from './reassign-replica.ts';
 import { ReplicaIdConflictDetector } from './replica-id-conflict.ts';
@@ -60,7 +60,7 @@ import {
   writeSegment,
 } from './update.ts';
 
-/** Who made a change: this copy's user, or an update from elsewhere. */
+/** Whether a change was made on this replica or came from an update. */
 export type ChangeOrigin = 'local' | 'remote';
 
 export type ChangeListener = (change: TextChange, origin: ChangeOrigin) => void;
@@ -68,22 +68,24 @@ export type ChangeListener = (change: TextChange, origin: ChangeOrigin) => void;
 export class Text {
   readonly replica: number;
   #opened: History | undefined;
-  /** What was loaded, until its history is needed. */
+  /** The loaded data, until its history is first needed. */
   #archive: Archive | undefined;
   #archived: Uint8Array | undefined;
   readonly #pending: ReturnType<typeof pendingSegments>;
   readonly #pruning: Pruning | undefined;
   readonly #listeners: Listeners<Parameters<ChangeListener>> = new Listeners();
-  /** Told when all is done: a listener may throw, or edit. */
+  /** Change events, queued until the operation completes because a listener may throw or edit. */
   readonly #events: Parameters<ChangeListener>[] = [];
   readonly #writer: ByteWriter = new ByteWriter(256);
-  /** The first of our edits that each `Undo` may still revert. The next edit tells the others. */
+  /**
+   * The first local edit that each `Undo` may still revert. The next update announces the minimum.
+   */
   readonly #undoFloors: Map<object, number> = new Map();
   #promise: number | undefined;
   #hasEdited = false;
-  /** The first edit of this copy whose name another copy has given to a different edit. */
+  /** The sequence of the first local edit whose id another writer also used. */
   #conflictAt: number | undefined;
-  /** Where the last event of a replica ended, as soon as it has been asked for once. */
+  /** Caches each replica's cursor position after its last event. */
   readonly #ends: Map<number, number> = new Map();
 
   constructor(options: TextOptions) {
@@ -94,9 +96,9 @@ export class Text {
   }
 
   /**
-   * A document from {@link save}d bytes. Its history is unpacked when first needed.
-   * @throws {CrdtError} `CRDT_MALFORMED` for damaged bytes, `CRDT_FORMAT` for those of a version
-   * that this one does not know, or of a text that forgets when this one does not.
+   * Loads a text from the result of {@link save}. The history is decoded when first needed.
+   * @throws {CrdtError} `CRDT_MALFORMED` for corrupt data. `CRDT_FORMAT` for an unsupported format,
+   *   or for a pruned text if `pruning` is not given.
    */
   static load(bytes: Uint8Array, options: TextOptions): Text {
     const text = new Text(options);
@@ -106,7 +108,7 @@ export class Text {
     return text;
   }
 
-  /** The document with its whole history, as bytes for {@link Text.load}. */
+  /** Serializes the text and its history for {@link Text.load}. */
   save(): Uint8Array {
     return this.#archived?.slice() ?? writeArchive(this.#history);
   }
@@ -115,7 +117,7 @@ export class Text {
     return this.#archive?.text.length ?? this.#history.rope.length;
   }
 
-  /** The characters from `start` up to, not including, `end`. */
+  /** Returns the characters in [`start`, `end`). */
   slice(start = 0, end: number = this.length): string {
     checkRange(this.length, start, 0);
     checkRange(this.length, start, typeof end === 'number' ? end - start : end);
@@ -145,17 +147,17 @@ export class Text {
   }
 
   /**
-   * How many edits this copy has made: each character inserted is one, and so is each deletion,
-   * however much it deleted. It is the sequence of the next one, in the names that
-   * {@link charactersAt} and {@link revert} speak of.
+   * The number of events that this replica has created: one per inserted character, and one per
+   * deletion of any length. It is also the sequence of the next event, as used by
+   * {@link charactersAt} and {@link revert}.
    */
   get edits(): number {
     return this.#history.graph.count(this.replica);
   }
 
   /**
-   * For `Undo`: it may {@link revert} edits of this copy from the `first`th on. Others hear of it
-   * with the next edit, and will not forget them.
+   * For `Undo`: declares that `undo` may {@link revert} local edits from sequence `first` on. The
+   * next update announces this, so that other replicas do not prune them.
    */
   keep(undo: object, first: number): void {
     argument('keep: the first edit', first, integer(0, this.edits));
@@ -167,10 +169,10 @@ export class Text {
   }
 
   /**
-   * Takes back `count` of this copy's own edits, from the `first`th on, whatever happened since; or
-   * puts them in force again when they were taken back. They have to be all in force, or all not.
-   * `Undo` does it for people. Returns the update to send to others.
-   * @throws {CrdtError} `CRDT_FORGOTTEN` for edits whose history was forgotten here.
+   * Reverts `count` local edits from sequence `first` on, regardless of later edits, or restores
+   * them if they are reverted. They must be all active or all reverted. Applications normally use
+   * `Undo`. Returns the update to send to others.
+   * @throws {CrdtError} `CRDT_FORGOTTEN` if the edits were pruned.
    */
   revert(first: number, count: number): Uint8Array {
     const { edits } = this;
@@ -181,13 +183,13 @@ export class Text {
   }
 
   /**
-   * Applies what others did, and keeps what comes too early until the rest arrives. Returns up to
-   * which event of each replica it told.
-   * @throws {CrdtError} `CRDT_MALFORMED` for bytes that are no update of this document; what came
-   * before the fault is applied. `CRDT_LIMIT` when too much waits for something else.
-   * `CRDT_FORGOTTEN` when edits were made, here or there, without what the other side forgot.
-   * `CRDT_REPLICA_TAKEN` when two copies use one replica id; all else is applied.
-   * `CRDT_FORMAT` when the other side forgets and this one was made without `pruning`.
+   * Applies a remote update. Segments with missing dependencies are buffered until those arrive.
+   * Returns the version that the update covers.
+   * @throws {CrdtError} `CRDT_MALFORMED` for an invalid update, of which the valid prefix is
+   *   applied. `CRDT_LIMIT` if the buffer is full. `CRDT_FORGOTTEN` if either side has edits that
+   *   are concurrent with the other's pruned history. `CRDT_REPLICA_TAKEN` if two writers use one
+   *   replica id; the rest of the update is applied. `CRDT_FORMAT` for a snapshot if `pruning` was
+   *   not given.
    */
   apply(update: Uint8Array): VersionVector {
     const reader = new ByteReader(argument('apply: the update', update, bytesKind));
@@ -201,7 +203,7 @@ export class Text {
         else segments.push(readSegment(reader, head, segments.at(-1)));
       }
     } finally {
-      // What came before a fault is applied.
+      // Even after a decoding error, apply the valid prefix of the update.
       try {
         this.#receive(segments, detector);
       } finally {
@@ -212,9 +214,8 @@ export class Text {
   }
 
   /**
-   * This document under another id, after {@link apply} said that somebody else uses this one's.
-   * What was typed here since the two copies parted is typed again under the new id. Go on with
-   * what is returned, and leave this copy.
+   * Recovers from `CRDT_REPLICA_TAKEN`. Returns a new text in which the local edits since the
+   * divergence are replayed under the new id. Use it instead of this one.
    */
   withNewReplicaId(options: TextOptions): Text {
     const text = new Text(options);
@@ -226,23 +227,24 @@ export class Text {
     return text;
   }
 
-  /** How many segments wait for something that has not arrived. */
+  /** The number of buffered segments whose dependencies have not arrived. */
   get pending(): number {
     return this.#pending.size;
   }
 
   /**
-   * What is known here. With `after` it tells only of the replicas that made any but the first
-   * `after` events that became known here, and costs no more than these.
+   * Returns the version vector: the number of known events per replica. With `after`, lists only
+   * the replicas that have events beyond the first `after` known here, at a cost proportional to
+   * those.
    */
   version(after?: number): VersionVector {
     return this.#history.graph.counts(after);
   }
 
   /**
-   * Everything that is known here and that `known` lacks, as one update; empty when there is
-   * nothing. With `maxBytes` it ends soon after that many bytes, and the next call gives the rest.
-   * Pass `after` when `known` surely holds the first `after` events known here: it saves a search.
+   * Returns one update with the events that `known` lacks, or an empty one. With `maxBytes`, the
+   * update ends soon after that size; call again with the advanced version for the rest. If `known`
+   * includes the first `after` events known here, pass `after` to skip them.
    */
   updateSince(known: VersionVector = new Map(), maxBytes?: number, after?: number): Uint8Array {
     argument('updateSince: the version', known, versionVector);
@@ -251,11 +253,9 @@ export class Text {
   }
 
   /**
-   * The text as it was for somebody who knew what `known` counts: what {@link known} returned, here
-   * or elsewhere. Cost: O(history up to there).
-   * @throws {RangeError} when not all of that is known here, or it is not all that anybody knew at
-   * one time.
-   * @throws {CrdtError} `CRDT_FORGOTTEN` for a version before what was forgotten.
+   * Returns the text at an earlier {@link version} of any replica. Cost: O(history up to it).
+   * @throws {RangeError} if the version includes unknown events, or is not causally closed.
+   * @throws {CrdtError} `CRDT_FORGOTTEN` if the version was pruned.
    */
   at(known: VersionVector): string {
     argument('at: the version', known, versionVector);
@@ -270,17 +270,16 @@ export class Text {
   }
 
   /**
-   * Forgets the operations, and the deleted text, before what every copy has: all that is still to
-   * come will follow on that. What is kept is the text they led to and who typed which character:
-   * anchors hold, except those of characters deleted before; {@link at} reads no earlier version.
-   * Others need not forget the same. Returns how many events were forgotten.
+   * Replaces causally stable history, including deleted text, with a base snapshot of the text and
+   * its character ids. Returns the number of pruned events. Anchors stay valid unless their
+   * character was already deleted. {@link at} can no longer read earlier versions. Replicas may
+   * prune independently.
    *
-   * `reports` holds, by its replica id, for each other copy that may still edit or has edits on
-   * their way, what it said last that it knew: its own {@link known}. Nobody's may be missing: what
-   * a copy that was left out does without what is forgotten is refused with `CRDT_FORGOTTEN`. What
-   * an `Undo` of any of these copies can still take back is kept.
-   * Whoever joins later starts from a copy. Cost: O(n log n) for the events since the last time.
-   * @throws {TypeError} for a text that was made without `pruning`.
+   * `reports` maps the id of every other replica that may still edit, or has edits in flight, to
+   * its last reported {@link version}. Edits of an omitted replica that depend on pruned history
+   * fail with `CRDT_FORGOTTEN`. Edits that a listed replica's `Undo` can still revert are retained.
+   * A new replica must sync before it edits. Cost: O(n log n) in the events since the last prune.
+   * @throws {TypeError} if the text was created without `pruning`.
    */
   prune(reports: ReadonlyMap<number, VersionVector>): number {
     if (this.#pruning === undefined) {
@@ -294,8 +293,8 @@ export class Text {
   }
 
   /**
-   * Which characters stand from `position` on: runs with consecutive names, in their order.
-   * The first call works through the whole history; later ones cost O(log n) and what is new.
+   * Returns the ids of `count` characters from `position` on, as runs in text order. The first call
+   * replays the whole history. Later calls cost O(log n), plus the new events.
    */
   charactersAt(position: number, count: number): CharacterRun[] {
     checkRange(this.length, position, count);
@@ -303,9 +302,9 @@ export class Text {
   }
 
   /**
-   * Where a character stands, or stood before it was deleted, and how many of those named after it,
-   * at most `count`, follow directly in the same condition. Undefined when it is not known here, or
-   * its deletion was forgotten. Cost: as {@link charactersAt}.
+   * Returns the position of a character, even if it is deleted, and the length (at most `count`) of
+   * the adjacent run of consecutive ids with the same visibility. Undefined if the character is
+   * unknown, or was deleted and pruned. Cost: as for {@link charactersAt}.
    */
   locate(name: EventId, count = 1): CharacterPlace | undefined {
     argument('locate: the character id', name, eventId);
@@ -313,7 +312,7 @@ export class Text {
     return placeOf(this.#history, name, count);
   }
 
-  /** Calls `listener` after each change of the text, until the returned function is called. */
+  /** Calls `listener` after each local or remote change. Returns an unsubscribe function. */
   onChange(listener: ChangeListener): () => void {
     return this.#listeners.add(listener);
   }
@@ -376,8 +375,8 @@ export class Text {
   }
 
   #receive(segments: readonly Segment[], detector: ReplicaIdConflictDetector): void {
-    // First in the order in which they were sent, so that nothing is merged that follows on edits
-    // of another copy; then again, since what they follow on may have come with them.
+    // Check for id conflicts twice: first in wire order, to exclude dependents of conflicting
+    // edits, then before each merge, because a dependency may have arrived in this same update.
     const isOurs = (segment: Segment): boolean => !this.#conflicts(segment, detector);
     const ours = segments.length === 1 ? segments : segments.filter(isOurs);
     for (const segment of branchByBranch(this.#history, ours)) {
@@ -409,7 +408,7 @@ export class Text {
     this.#wake([...base.counts.keys()]);
   }
 
-  /** Merges what waited for the new events of the replicas `grown`. */
+  /** Merges the buffered segments that the new events of the replicas `grown` have unblocked. */
   #wake(grown: number[]): void {
     if (this.#pending.size === 0) return;
     for (let replica = grown.pop(); replica !== undefined; replica = grown.pop()) {
@@ -417,14 +416,16 @@ export class Text {
         const woken = this.#pending.take(replica, this.#history.graph.count(replica));
         if (woken === undefined) break;
         const { segment, detector } = woken;
-        // What it waited for may have come from another copy under its author's id.
+        // The awaited event may have come from a second writer with the same id.
         if (this.#conflicts(segment, detector)) continue;
         if (this.#mergeOrBuffer(segment, detector)) grown.push(segment.replica);
       }
     }
   }
 
-  /** Merges the new part of `segment`, or keeps it if it came too early. True if it was merged. */
+  /**
+   * Merges the new part of `segment`, or buffers it if a dependency is missing. True if it merged.
+   */
   #mergeOrBuffer(segment: Segment, detector: ReplicaIdConflictDetector): boolean {
     const known = this.#history.graph.count(segment.replica);
     if (sequenceAfter(segment) <= known) return false;
@@ -436,7 +437,7 @@ export class Text {
     return missing === undefined;
   }
 
-  /** Merges the next events of a replica. */
+  /** Merges a segment that starts at its replica's next sequence. */
   #merge(segment: Segment): void {
     const { replica, sequence, kind, count, text } = segment;
     this.#archived = undefined;
@@ -447,7 +448,7 @@ export class Text {
     this.#ends.set(replica, endOf(kind, position, count));
   }
 
-  /** Where the last event of `replica` ended, in its author's document. */
+  /** Returns the cursor position of `replica` after its last event, in that event's version. */
   #endOf(replica: number): number {
     const history = this.#history;
     const end = this.#ends.get(replica);
@@ -460,7 +461,10 @@ export class Text {
       : (change) => this.#events.push([change, origin]);
   }
 
-  /** The update to send. Listeners hear first: if one throws, the next update holds this one. */
+  /**
+   * Notifies the listeners, then returns the update. If one throws, the next update includes this
+   * one.
+   */
   #emitAndTakeUpdate(): Uint8Array {
     this.#listeners.emit(this.#events);
     return this.#writer.take();

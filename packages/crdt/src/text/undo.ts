@@ -1,23 +1,23 @@
 /**
- * Takes back the edits of one user, and only those, whatever others have done meanwhile.
+ * Selective undo: reverts one user's edits and preserves the edits of others.
  *
- * An undo does not make the opposite edit: it switches the edit off, and redo switches it on again
- * (reverts.ts). So deleted text comes back exactly where it was, and the words of others stay. Text
- * that somebody else has deleted as well stays deleted until they undo that, too.
+ * An undo deactivates the original edit instead of applying its inverse, and a redo reactivates it
+ * (reverts.ts). Deleted text therefore returns to its exact position. Text that another user also
+ * deleted stays deleted until that user undoes too.
  *
- * Cost: undo and redo O(log n) for each run of characters; memory a few numbers for each group.
+ * Cost: O(log n) per run of characters to undo or redo; a few numbers of memory per group.
  */
 import { argument, checkOptions, integer, object } from '@ds/internal';
 import type { Text } from './text.ts';
 
-/** Consecutive edits of this copy. */
+/** A run of consecutive local edits. */
 interface Edits {
   readonly first: number;
   readonly count: number;
 }
 
 export interface UndoOptions {
-  /** How many groups can be taken back; the oldest are forgotten. @default 1000 */
+  /** The maximum number of undo groups. The oldest are dropped. @default 1000 */
   readonly maxGroups?: number;
 }
 
@@ -45,7 +45,7 @@ export class Undo {
     return this.#undone.length > 0;
   }
 
-  /** As {@link Text.insert}, remembered. */
+  /** Calls {@link Text.insert} and records the edit for undo. */
   insert(position: number, text: string): Uint8Array {
     this.#keep();
     const update = this.#text.insert(position, text);
@@ -53,7 +53,7 @@ export class Undo {
     return update;
   }
 
-  /** As {@link Text.delete}, remembered. */
+  /** Calls {@link Text.delete} and records the edit for undo. */
   delete(position: number, count = 1): Uint8Array {
     this.#keep();
     const update = this.#text.delete(position, count);
@@ -61,29 +61,29 @@ export class Undo {
     return update;
   }
 
-  /** Later edits form a new group, which is undone separately. */
+  /** Ends the current undo group. Later edits are undone separately. */
   closeGroup(): void {
     this.#open = false;
   }
 
-  /** Takes back the last group of edits. Returns the updates to send; none if there is nothing. */
+  /** Undoes the last group. Returns the updates to send, or none if there is nothing to undo. */
   undo(): Uint8Array[] {
     return this.#revert(this.#done, this.#undone);
   }
 
-  /** Does again what was last taken back. */
+  /** Redoes the last undone group. Returns the updates to send. */
   redo(): Uint8Array[] {
     return this.#revert(this.#undone, this.#done);
   }
 
-  /** Makes sure that no copy forgets the edits that can still be undone. */
+  /** Announces the oldest undoable edit, so that no replica prunes it. */
   #keep(): void {
     if (this.#isKept) return;
     this.#text.keep(this, this.#done[0]?.[0]?.first ?? this.#text.edits);
     this.#isKept = true;
   }
 
-  /** Remembers the last `count` edits. */
+  /** Adds the last `count` local edits to the current group. */
   #remember(count: number): void {
     if (count === 0) return;
     const first = this.#text.edits - count;

@@ -1,10 +1,9 @@
 /**
- * Updates: what one replica tells another, segment after segment (docs/format.md draws them).
+ * The wire format of text updates: a sequence of segments (docs/format.md).
  *
- * A segment is a run of one replica's events, each following on the one before. It describes what
- * its author saw: a position in the author's document, and which other events the author knew.
- * Positions are relative to the end of the author's last edit. Most edits continue there and need
- * no position, so a typed ASCII character takes one byte and its name.
+ * A segment is a run of one replica's consecutive events, with their parents and a position in the
+ * author's version. Positions are relative to the end of the author's previous edit. Most edits
+ * continue there and omit the position, so a typed ASCII character takes one byte plus its id.
  */
 import { type Validator, validator } from '@ds/internal';
 import { type ByteReader, type ByteWriter, readWord, writeWord } from '../bytes.ts';
@@ -18,33 +17,35 @@ import {
   REVERT,
 } from './operation-log.ts';
 
-/** The name of an event: the `sequence`th that `replica` made, from 0 on. */
+/** The global id of an event: its author and that author's sequence number, starting at 0. */
 export interface EventId {
   readonly replica: number;
   readonly sequence: number;
 }
 
-/** Events, mostly characters, whose names follow on each other: `sequence`, `sequence + 1`, ... */
+/** A run of `count` events, usually characters, with consecutive sequence numbers. */
 export interface CharacterRun extends EventId {
   readonly count: number;
 }
 
-/** For each replica, how many of its events are known: everything that a replica knows. */
+/** A version vector: the number of known events of each replica. */
 export type VersionVector = ReadonlyMap<number, number>;
 
 export interface Segment extends EventId {
   readonly kind: OperationKind;
   /**
-   * How far from where its author's event before it ended; from 0 for the author's first. Of a
-   * revert: how far its first event is from its own name, less than 0.
+   * The position relative to the end of the author's previous event, or to 0 for its first. For a
+   * revert, the negative distance from its own sequence to the first reverted event.
    */
   readonly offset: number;
   readonly count: number;
-  /** What it inserts, `count` UTF-16 code units. */
+  /** The inserted text, of `count` UTF-16 code units. */
   readonly text: string;
-  /** What it follows on; undefined: on its author's event before it, alone. */
+  /** The parent events. Undefined if the only parent is the author's previous event. */
   readonly parents: readonly EventId[] | undefined;
-  /** A sum of what it follows on (impostor.ts), for a receiver that has this already. */
+  /**
+   * The checksum of the dependencies (replica-id-conflict.ts), if the receiver already has them.
+   */
   readonly checksum?: number | undefined;
 }
 
@@ -67,19 +68,21 @@ export const eventId: Validator<EventId> = /* @__PURE__ */ validator(
 );
 
 export const MAX_REPLICA: number = 2 ** 32 - 1;
-/** Events of one replica, and characters of one document. */
+/** The maximum number of events per replica, and of characters per document. */
 export const MAX_EVENTS: number = 2 ** 30 - 1;
 
-/** Stands before a base (base.ts) instead of a segment. */
+/** The tag byte of a base snapshot (base-snapshot.ts). */
 export const BASE = 0xc0;
-/** Stands before a segment, and then the sum of its past. */
+/** The tag byte of a dependency checksum, which precedes its segment. */
 const CHECKSUM = 0xc1;
 const FULL = 0x80;
 const KIND = 0x03;
 const HAS_PARENTS = 0x04;
 const HAS_OFFSET = 0x08;
 const HAS_COUNT = 0x10;
-/** Of the replica of the segment before, and following on its last event. */
+/**
+ * Flag: the segment directly continues the previous one by the same replica, so its id is omitted.
+ */
 const CONTINUES = 0x20;
 const NO_PREDECESSOR = 'event without predecessor';
 
@@ -125,8 +128,8 @@ export function writeSegment(writer: ByteWriter, segment: Segment, before?: Segm
 }
 
 /**
- * Reads the rest of a segment that starts with `head`, after `before`. Checks its form; whether its
- * positions exist shows when it is applied.
+ * Decodes a segment whose first byte was `first`, and which follows the segment `before`. Checks
+ * only the syntax. Positions are validated when the segment is applied.
  */
 export function readSegment(
   reader: ByteReader,
@@ -167,7 +170,7 @@ export function readSegment(
   return segmentOf(replica, sequence, kind, offset, count, text, parents, checksum);
 }
 
-/** Of a run of operations: how many characters, or events that it reverts. */
+/** Validates a run's count of characters or reverted events. */
 export function checkCount(kind: OperationKind, count: number): void {
   const most = kind === BACKSPACE ? MAX_BACKSPACES : MAX_EVENTS;
   // Updates have no version marker. A longer run of backspaces is the only sign of release 78e7923.
@@ -175,7 +178,7 @@ export function checkCount(kind: OperationKind, count: number): void {
   if (count === 0 && kind !== REVERT) throw malformed('invalid operation');
 }
 
-/** Made in one place, so that all segments have one shape. */
+/** The only constructor of decoded segments, so that all have the same hidden class. */
 export function segmentOf(
   replica: number,
   sequence: number,
@@ -194,7 +197,7 @@ function idAfter(before: Segment | undefined): EventId {
   return { replica: before.replica, sequence: sequenceAfter(before) };
 }
 
-/** The sequence of the event that follows on `segment`, of the same author. */
+/** Returns the sequence of the author's first event after `segment`. */
 export function sequenceAfter({ sequence, kind, count }: Segment): number {
   return sequence + eventsOf(kind, count);
 }
@@ -205,15 +208,14 @@ function readId(reader: ByteReader): EventId {
 }
 
 function readParents(reader: ByteReader): EventId[] {
-  // There may be as many as there were concurrent events. Only the length of the update limits
-  // them.
+  // Any number of events can be concurrent, so only the update's length bounds the parents.
   const count = reader.atMost(reader.remaining, 'the number of parents');
   const parents: EventId[] = [];
   for (let index = 0; index < count; index += 1) parents.push(readId(reader));
   return parents;
 }
 
-/** UTF-8, where a surrogate without its other half is three bytes as any unit (WTF-8). */
+/** Writes WTF-8: UTF-8 in which a lone surrogate takes three bytes like any other code unit. */
 export function writeText(writer: ByteWriter, text: string): void {
   for (let index = 0; index < text.length; index += 1) {
     const unit = text.charCodeAt(index);
@@ -239,7 +241,7 @@ export function readText(reader: ByteReader, units: number): string {
   let text = '';
   let count = 0;
   while (count < units) {
-    // In pieces: a string to which single characters are added takes 32 bytes for each.
+    // Build the string in batches: appending single characters costs 32 bytes each in V8.
     const points: number[] = [];
     while (count < units && points.length < 4096) {
       const point = readPoint(reader);
@@ -268,7 +270,7 @@ function readPoint(reader: ByteReader): number {
   return point;
 }
 
-/** The part of `segment` from its `skip`th event on, which goes on from the one before. */
+/** Returns `segment` without its first `skip` events. */
 export function withoutFirst(segment: Segment, skip: number): Segment {
   const { replica, sequence, kind, count, text } = segment;
   const rest = text.slice(skip);
@@ -276,8 +278,8 @@ export function withoutFirst(segment: Segment, skip: number): Segment {
 }
 
 /**
- * From where the offset of a segment counts, whose author's last event ended at `end`: from where
- * most edits go on, and in a revert, which has sequences for positions, from its own.
+ * Returns the origin of a segment's offset, given the `end` of its author's previous event: the
+ * position where most edits continue or, for a revert, its own sequence.
  */
 export function expectedAt(kind: OperationKind, end: number, sequence: number): number {
   if (kind === REVERT) return sequence;

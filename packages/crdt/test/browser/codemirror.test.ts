@@ -1,4 +1,4 @@
-/** Two people in one page, each with an editor, a copy of the document and a connection. */
+/** Two users in one page, each with an editor, a replica and a connection. */
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hasChromium, Pages } from './pages.ts';
@@ -62,7 +62,7 @@ describe.skipIf(!hasChromium)('an editor in Chromium', { timeout: 120_000 }, () 
   const type = async (name: string, keys: string, text: string): Promise<void> => {
     await page.locator(`#${name} .cm-content`).click();
     await page.keyboard.press(keys);
-    // All at once: what is undone together depends on the pauses.
+    // Insert the text in one event, because undo grouping depends on pauses.
     await page.keyboard.insertText(text);
   };
 
@@ -73,7 +73,7 @@ describe.skipIf(!hasChromium)('an editor in Chromium', { timeout: 120_000 }, () 
 
   afterAll(() => pages?.close());
 
-  it('shows what all write, and takes back what its own user did', async () => {
+  it('shows all edits, and undoes only those of its own user', async () => {
     await both('Hello');
     await type('alice', 'Control+End', ' Ben');
     await both('Hello Ben');
@@ -84,13 +84,13 @@ describe.skipIf(!hasChromium)('an editor in Chromium', { timeout: 120_000 }, () 
     await both('> Hello');
     await page.keyboard.press('Control+y');
     await both('> Hello Ben');
-    // The note moves: its editors go with it.
+    // Move the note. Its editors must follow.
     await page.evaluate(() => people[0].document.change(({ notes }) => notes.insert(0, {})));
     await type('ben', 'Control+End', '!');
     await both('> Hello Ben!');
   });
 
-  it('takes no words for what somebody has removed, until that is undone', async () => {
+  it('blocks edits of a removed item until the removal is undone', async () => {
     await page.evaluate(() => people[0].document.change(({ notes }) => notes.delete(1)));
     await page.waitForFunction(() => people[1].document.value.notes.length === 1);
     await type('ben', 'Control+End', ' lost?');
@@ -103,7 +103,7 @@ describe.skipIf(!hasChromium)('an editor in Chromium', { timeout: 120_000 }, () 
     await both('> Hello Ben!');
   });
 
-  it("shows others' cursors, until they close their editor", async () => {
+  it('shows remote cursors until their editor closes', async () => {
     await type('alice', 'Control+Home', '');
     await page.keyboard.press('Shift+End');
     const flag = page.locator('#ben .cm-otherName');

@@ -1,4 +1,4 @@
-/** Pages in Chromium that run a program over this package's sources. */
+/** Runs a program, bundled from this package's sources, in Chromium pages. */
 import { existsSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -12,7 +12,7 @@ const executablePath = CANDIDATES.find((path) => path !== undefined && existsSyn
 export const hasChromium: boolean = executablePath !== undefined;
 
 if (!hasChromium && process.env.CI === 'true') {
-  throw new Error('What runs in pages is tested in Chromium: install it, or set CHROMIUM_PATH.');
+  throw new Error('The browser tests need Chromium: install it, or set CHROMIUM_PATH.');
 }
 
 export class Pages {
@@ -27,7 +27,7 @@ export class Pages {
     this.#close = close;
   }
 
-  /** `program` may import from this package as its own files do. */
+  /** `program` resolves its imports relative to this package. */
   static async open(program: string): Promise<Pages> {
     const code = bundleOf(program, fileURLToPath(new URL('../..', import.meta.url)));
     const server = createServer((request, response) => {
@@ -45,7 +45,7 @@ export class Pages {
     return new Pages(browser, address, () => server.close());
   }
 
-  /** A browser of its own. */
+  /** Creates an isolated browser context. */
   context(): Promise<BrowserContext> {
     return this.#browser.newContext();
   }

@@ -1,4 +1,4 @@
-/** Two people in one page, each with ProseMirror, a copy of the document and a connection. */
+/** Two users in one page, each with ProseMirror, a replica and a connection. */
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hasChromium, Pages } from './pages.ts';
@@ -58,14 +58,14 @@ describe.skipIf(!hasChromium)('ProseMirror in Chromium', { timeout: 120_000 }, (
   const type = async (name: string, keys: 'Home' | 'End', text: string): Promise<void> => {
     await page.locator(`#${name} .ProseMirror`).click();
     const nth = name === 'alice' ? 0 : 1;
-    // For a moment after a change ProseMirror does not listen to where the browser's cursor goes.
+    // ProseMirror briefly ignores DOM selection changes after a transaction.
     for (let isThere = false; !isThere; ) {
       await page.keyboard.press(keys);
       const offset = await page.evaluate((which) => people[which]?.offset(), nth);
       isThere =
         offset === (keys === 'Home' ? 0 : await page.evaluate(() => people[0]?.shown().length));
     }
-    // All at once: what is undone together depends on the pauses.
+    // Insert the text in one event, because undo grouping depends on pauses.
     await page.keyboard.insertText(text);
   };
 
@@ -76,7 +76,7 @@ describe.skipIf(!hasChromium)('ProseMirror in Chromium', { timeout: 120_000 }, (
 
   afterAll(() => pages?.close());
 
-  it('shows what all write and where they are, and takes back what its own user did', async () => {
+  it('shows all edits and cursors, and undoes only the edits of its own user', async () => {
     await type('alice', 'End', 'Hello');
     await both('Hello');
     await type('ben', 'End', ' Alice');

@@ -1,4 +1,4 @@
-/** The storage of a browser in memory, for tabs in one process. Time passes when a test says so. */
+/** In-memory browser storage for several tabs in one process. */
 import type { Addition, TabStorage } from '../../src/browser.ts';
 
 export class SharedStorage {
@@ -6,10 +6,10 @@ export class SharedStorage {
   readonly left: Map<string, Uint8Array> = new Map();
   readonly #told: Set<() => void> = new Set();
   #next = 1;
-  /** What fails, until it is undefined again. */
+  /** While set, writes fail with this error. */
   failure: Error | undefined;
 
-  /** Opens it for a tab. `leaving` then says that the tab may end; after `end` it does nothing. */
+  /** Opens the storage for a tab. `leaving` simulates `pagehide`, and `end` an unloaded tab. */
   readonly tab = (): TabStorage & { leaving(): void; end(): void } => {
     let [told, leaving, isOpen] = [() => {}, () => {}, true];
     const tellMe = (): void => told();
@@ -21,7 +21,7 @@ export class SharedStorage {
     return {
       exchange: async (after, take) => {
         await undefined;
-        // A tab that has ended never hears of anything again.
+        // An unloaded tab never receives a response.
         if (!isOpen) return new Promise(() => {});
         if (this.failure) throw this.failure;
         const news = this.updates.filter(({ number }) => number > after);

@@ -1,4 +1,4 @@
-/** Documents in real tabs of a real browser. */
+/** Persisted documents in real Chromium tabs. */
 import type { BrowserContext, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hasChromium, Pages } from './pages.ts';
@@ -32,7 +32,7 @@ describe.skipIf(!hasChromium)('tabs in Chromium', { timeout: 120_000 }, () => {
     return page;
   };
   const shows = async (page: Page, titles: string): Promise<void> => {
-    // By a timer: a page in the background draws no frames.
+    // Poll on a timer, because background pages get no animation frames.
     await page.waitForFunction((wanted) => tab.titles() === wanted, titles, { polling: 20 });
   };
 
@@ -47,7 +47,7 @@ describe.skipIf(!hasChromium)('tabs in Chromium', { timeout: 120_000 }, () => {
     const [one, two] = [await visit(context), await visit(context)];
     await one.evaluate(() => tab.add('a'));
     await shows(two, 'a');
-    // The page is gone before the storage can have answered.
+    // Close the page before IndexedDB can complete the write.
     await two.evaluate(() => {
       tab.add('b');
       location.href = 'about:blank';
@@ -60,7 +60,7 @@ describe.skipIf(!hasChromium)('tabs in Chromium', { timeout: 120_000 }, () => {
     await context.close();
   });
 
-  it('forget a document when one of them deletes it', async () => {
+  it('lose a document when one of them deletes it', async () => {
     const context = await pages.context();
     const [one, two] = [await visit(context), await visit(context)];
     await one.evaluate(() => tab.add('a'));

@@ -1,4 +1,4 @@
-/** Several tabs of one browser that have a document open. */
+/** Several tabs of one browser with the same document open. */
 import { ManualClock } from '@ds/clock/memory';
 import { describe, expect, it } from 'vitest';
 import { openDocument, type PersistedDocument } from '../../src/browser.ts';
@@ -33,8 +33,8 @@ function titles({ document }: Kept): string[] {
   return document.value.todos.map(({ title }) => title);
 }
 
-describe('a document kept in a browser', () => {
-  it('is the same in all tabs, without a network, and there when it is opened again', async () => {
+describe('a persisted document', () => {
+  it('converges across tabs offline, and survives reopening', async () => {
     const browser = new Browser();
     const [one, two] = [await browser.open(), await browser.open()];
     add(one.kept, 'milk');
@@ -52,7 +52,7 @@ describe('a document kept in a browser', () => {
     expect(again.kept.status).toEqual({ isPersisted: true });
   });
 
-  it('goes on in all tabs when others have forgotten what it was', async () => {
+  it('keeps working in all tabs after receiving a base snapshot', async () => {
     const browser = new Browser();
     const [one, two] = [await browser.open(), await browser.open()];
     add(one.kept, 'milk');
@@ -77,7 +77,7 @@ describe('a document kept in a browser', () => {
     expect(server.value).toEqual(again.kept.document.value);
   });
 
-  it('has what was changed in the moment before its tab was closed', async () => {
+  it('keeps the changes made just before its tab closed', async () => {
     const browser = new Browser();
     const one = await browser.open();
     add(one.kept, 'milk');
@@ -91,7 +91,7 @@ describe('a document kept in a browser', () => {
     expect(browser.storage.updates).toHaveLength(1);
   });
 
-  it('never uses an id again, also where the whole browser was copied', async () => {
+  it('never reuses a replica id, even in a copied browser profile', async () => {
     const browser = new Browser();
     const one = await browser.open();
     add(one.kept, 'milk');
@@ -107,7 +107,7 @@ describe('a document kept in a browser', () => {
     expect(titles(here.kept)).toHaveLength(3);
   });
 
-  it('says when the browser has no room, and keeps all once it has', async () => {
+  it('reports full storage, and persists everything once there is space', async () => {
     const browser = new Browser();
     const { kept } = await browser.open();
     browser.storage.failure = new DOMException('full', 'QuotaExceededError');
@@ -121,7 +121,7 @@ describe('a document kept in a browser', () => {
     expect(titles((await browser.open()).kept)).toEqual(['milk', 'bread']);
   });
 
-  it('leaves one copy of what found no room, however often its tab is left', async () => {
+  it('keeps a single stash while storage is full, however often the tab is hidden', async () => {
     const browser = new Browser();
     const one = await browser.open();
     browser.storage.failure = new DOMException('full', 'QuotaExceededError');
@@ -138,7 +138,7 @@ describe('a document kept in a browser', () => {
     expect(browser.storage.left.size).toBe(0);
   });
 
-  it('opens where nothing can be kept, and says so', async () => {
+  it('opens without storage, and reports the problem', async () => {
     const storage = () => Promise.reject(new Error('cookies are off'));
     const kept = await openDocument({ name: 'a', schema, storage });
     add(kept, 'milk');

@@ -1,4 +1,4 @@
-/** A causal context is a set of dots, however they came in. */
+/** A causal context is a set of dots, regardless of insertion order. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ByteReader, ByteWriter } from '../../src/bytes.ts';
@@ -10,7 +10,7 @@ function contextOf(list: readonly (readonly [number, number])[]): CausalContext 
   return CausalContext.of(list.flat());
 }
 
-/** Every dot that it says it has, and the next of each replica. */
+/** Lists the dots in a context, and each replica's next counter. */
 function seen(context: CausalContext): { dots: string[]; next: number[] } {
   const all: string[] = [];
   for (let replica = 0; replica < 5; replica += 1) {
@@ -32,7 +32,7 @@ function expected(list: readonly (readonly [number, number])[]): ReturnType<type
 }
 
 describe('a causal context', () => {
-  it('has the dots that were added, one by one, together, or by another context', () => {
+  it('contains the dots added singly, in bulk or from another context', () => {
     fc.assert(
       fc.property(dots, dots, (left, right) => {
         const both = [...left, ...right];
@@ -47,7 +47,7 @@ describe('a causal context', () => {
     );
   });
 
-  it('comes back from its bytes, which leave out single dots that are shown', () => {
+  it('round-trips through an encoding that omits single dots of the store', () => {
     fc.assert(
       fc.property(dots, dots, fc.boolean(), (list, shown, mark) => {
         const context = contextOf([...list, ...shown]);

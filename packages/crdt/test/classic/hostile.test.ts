@@ -1,4 +1,4 @@
-/** Bytes from anybody become a state that joins, or are refused with a code. */
+/** Untrusted bytes either decode to a joinable state or are rejected with a code. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CrdtError, decode, encode } from '../../src/index.ts';
@@ -19,7 +19,7 @@ const change = fc.record({ at: fc.nat(1_000_000), value: fc.nat(255) });
 const draws = fc.infiniteStream(fc.double({ min: 0, max: 0.999, noNaN: true }));
 
 describe.each(subjects)('$name', ({ type, change: mutate }) => {
-  it('survives any bytes in place of a state, and in place of an update', () => {
+  it('survives arbitrary bytes as a state and as an update', () => {
     fc.assert(
       fc.property(draws, fc.array(change, { maxLength: 3 }), fc.nat(3), (chance, changes, cut) => {
         const random = (): number => chance.next().value as number;
@@ -45,7 +45,7 @@ describe.each(subjects)('$name', ({ type, change: mutate }) => {
     );
   });
 
-  it('bytes of another type or of a later format are told apart', () => {
+  it('bytes of another type or a later format are recognized', () => {
     const bytes = encode(type, type.initial());
     for (const head of [0, (bytes[0] as number) + 1, 255]) {
       const other = bytes.slice();
@@ -58,7 +58,7 @@ describe.each(subjects)('$name', ({ type, change: mutate }) => {
 });
 
 describe('messages', () => {
-  it('that are none are refused, field by field', () => {
+  it('are validated field by field', () => {
     const bytes = new Uint8Array(0);
     for (const plain of [
       null,

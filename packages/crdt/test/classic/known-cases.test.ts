@@ -1,4 +1,4 @@
-/** Cases that Riak's QuickCheck found in its sets and maps, one by one. */
+/** Regression cases that Riak's QuickCheck found in its sets and maps. */
 import { describe, expect, it } from 'vitest';
 import { orMap, orSet, resettableCounter } from '../../src/index.ts';
 
@@ -31,7 +31,7 @@ const elements = (...states: State[]): string[] =>
 
 const copy = (state: State): State => set.join(set.initial(), state);
 
-describe('sets, as Riak learned', () => {
+describe('the set cases from Riak', () => {
   it('1: disjoint states are joined element by element', () => {
     const a = new SetNode(1);
     const b = new SetNode(2);
@@ -42,7 +42,7 @@ describe('sets, as Riak learned', () => {
     expect(elements(a.state, c)).toEqual(['baz']);
   });
 
-  it('2: what is present on one side and removed on the other keeps only unseen dots', () => {
+  it('2: an element removed on one side keeps only its unobserved dots', () => {
     const a = new SetNode(1);
     const b = new SetNode(2);
     a.add('Z');
@@ -67,7 +67,7 @@ describe('sets, as Riak learned', () => {
     expect(elements(left, right, c)).toEqual([]);
   });
 
-  it('4: a removal holds as far as the context it was made in', () => {
+  it('4: a removal affects only the dots in its causal context', () => {
     const a = new SetNode(1);
     a.add('A');
     const b = new SetNode(2);
@@ -88,7 +88,7 @@ describe('sets, as Riak learned', () => {
   });
 });
 
-describe('maps, as Riak learned', () => {
+describe('the map cases from Riak', () => {
   const map = orMap<string, ReturnType<typeof set.storeType.empty>, ReadonlySet<string>>(set);
   type MapState = ReturnType<typeof map.initial>;
   const put = (state: MapState, replica: number, element: string): void =>
@@ -109,12 +109,12 @@ describe('maps, as Riak learned', () => {
     return [...(map.value(map.join(a, b)).get('F') ?? [])].sort();
   }
 
-  it('6: a key removed and used again holds what is new on either side', () => {
+  it('6: a removed and reused key holds the new elements of both sides', () => {
     expect(removedAtOneAddedAtTheOther(true)).toEqual(['Y', 'Z']);
     expect(removedAtOneAddedAtTheOther(false)).toEqual(['Y']);
   });
 
-  it('7: a counter reset beside an increment goes on from the total it had', () => {
+  it('7: an increment concurrent with a reset restores its previous total', () => {
     const counter = resettableCounter;
     const a = counter.initial();
     counter.absorb(a, counter.mutators.add(a, 1, 3));
@@ -125,7 +125,7 @@ describe('maps, as Riak learned', () => {
     expect(counter.value(counter.join(a, b))).toBe(5);
   });
 
-  it('8: a counter is the sum of the latest part of each replica', () => {
+  it('8: a counter is the sum of the latest total of each replica', () => {
     const counter = resettableCounter;
     const state = counter.initial();
     const changes = [

@@ -1,4 +1,4 @@
-/** Every type with a way to change it at random. */
+/** Every state-based type, with a random mutation. */
 import {
   disableWinsFlag,
   enableWinsFlag,
@@ -19,12 +19,12 @@ import {
 
 type Draw = () => number;
 
-/** A type whose states are passed through unseen. */
+/** A type under test, with opaque states. */
 export interface Subject<State = unknown> {
   readonly name: string;
   readonly type: Lattice<State>;
   change(state: State, replica: number, random: Draw): State;
-  /** Whether what `delta` says shows in the value of whoever made it. */
+  /** Whether the change in `delta` is visible in its author's value. */
   shows?(delta: State, value: unknown): boolean;
 }
 

@@ -1,7 +1,6 @@
 /**
- * Commits that no copy of ours would make, and that can be read all the same: they name characters
- * where items should be, move entries of maps, put items into themselves, take back what makes no
- * sense.
+ * Generates well-formed commits that no honest replica would create: they reference characters as
+ * items, move map entries, put items into themselves and revert arbitrary events.
  */
 import { Commits } from '../../src/document/commits.ts';
 import {
@@ -58,12 +57,12 @@ export class Stranger {
     return Math.floor(this.#random() * count);
   }
 
-  /** Any event; sometimes none. */
+  /** Returns a random event, or sometimes none. */
   #event(): number {
     return this.#below(this.#commits.graph.length + 1) - 1;
   }
 
-  /** @param own how many events this stranger had made before the commit */
+  /** @param own the number of events that this author created before the commit */
   #operation(own: number): Operation {
     const { graph } = this.#commits;
     let kind = this.#below(MARK + 1);

@@ -20,7 +20,7 @@ function pair() {
 }
 
 describe('an anchor in a text of a document', () => {
-  it('stays where it is while others write, at every copy', () => {
+  it('keeps its position across concurrent edits, on every replica', () => {
     const { one, two } = pair();
     const anchor = anchorAt(one, ['title'], 3);
     one.apply(two.change(({ title }) => title.insert(0, 'oh, ')));
@@ -31,7 +31,7 @@ describe('an anchor in a text of a document', () => {
     expect(positionOf(two, anchor)?.position).toBe(5);
   });
 
-  it('goes with its item, and is nowhere when that is gone', () => {
+  it('follows its item, and does not resolve once the item is removed', () => {
     const { one, two } = pair();
     const anchor = anchorAt(one, ['cards', 1, 'inner', 'remark'], 4, 'right');
     two.change(({ cards }) => cards.move(1, 0));
@@ -42,7 +42,7 @@ describe('an anchor in a text of a document', () => {
     expect(positionOf(two, anchor)?.position).toBe(4);
   });
 
-  it('may be in an entry of a map, and in a text without letters', () => {
+  it('works in a map entry and in an empty text', () => {
     const { one, two } = pair();
     const anchor = anchorAt(one, ['people', 'ben', 'about'], 2);
     expect(positionOf(two, anchor)).toEqual({ path: ['people', 'ben', 'about'], position: 2 });
@@ -51,7 +51,7 @@ describe('an anchor in a text of a document', () => {
     expect(positionOf(two, blank)?.position).toBe(0);
   });
 
-  it('is undefined for what has not arrived, and for what is none', () => {
+  it('does not resolve if it is invalid or its character has not arrived', () => {
     const { one, two } = pair();
     one.change(({ title }) => title.insert(5, ' you'));
     const anchor = anchorAt(one, ['title'], 8);
@@ -63,7 +63,7 @@ describe('an anchor in a text of a document', () => {
     }
   });
 
-  it('is refused where there is no text', () => {
+  it('cannot be created for a path that is not a text', () => {
     const { one } = pair();
     expect(() => anchorAt(one, ['cards', 7, 'note'], 0)).toThrow('there is no cards,7');
     expect(() => anchorAt(one, ['cards', 0], 0)).toThrow('is not a text field');

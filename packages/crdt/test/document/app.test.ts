@@ -1,4 +1,4 @@
-/** What happens to people who build an app: mistakes, listeners, updates sent by hand. */
+/** Application scenarios: mistakes, listeners and manually forwarded updates. */
 import { describe, expect, it } from 'vitest';
 import { counter, Document, list, map, multiValue, set, tree } from '../../src/document.ts';
 
@@ -24,7 +24,7 @@ function fail(document: Doc): void {
   ).toThrow('on second thought');
 }
 
-describe('updates sent by hand', () => {
+describe('manually forwarded updates', () => {
   it('reach others after a change that threw', () => {
     const [a, b] = [open(1), open(2)];
     fail(a);
@@ -48,7 +48,7 @@ describe('updates sent by hand', () => {
     expect(b.value).toEqual(a.value);
   });
 
-  it('are told to all listeners, also when one of them throws', () => {
+  it('reach all listeners, even if one throws', () => {
     const a = open(1);
     a.onChange(() => {
       throw new Error('a broken listener');
@@ -61,7 +61,7 @@ describe('updates sent by hand', () => {
     expect(titles).toEqual(['milk']);
   });
 
-  it('hold what was done again under a new id', () => {
+  it('include the changes replayed under a new id', () => {
     const [a, twin, b] = [open(1), open(1), open(2)];
     a.change(({ todos }) => todos.push({ title: 'milk' }));
     const update = twin.change(({ todos }) => todos.push({ title: 'tea' }));
@@ -76,7 +76,7 @@ describe('updates sent by hand', () => {
 });
 
 describe('listeners', () => {
-  it('are told where something changed, though one before them has changed more', () => {
+  it('receive correct paths even if an earlier listener edits the document', () => {
     const a = open(1);
     a.change(({ todos }) => todos.push({ title: 'milk' }));
     const told: unknown[] = [];
@@ -90,7 +90,7 @@ describe('listeners', () => {
     expect(told).toEqual([[['todos']], [['todos', 0, 'title']]]);
   });
 
-  it('stay when the same function is taken away elsewhere', () => {
+  it('stay subscribed when another subscription of the same function ends', () => {
     const a = open(1);
     let count = 0;
     const tell = (): void => {
@@ -105,7 +105,7 @@ describe('listeners', () => {
 });
 
 describe('an entry of a map', () => {
-  it('is one for two who make it, though one of them has made it and taken it back before', () => {
+  it('merges concurrent creations, even if one author created and undid it before', () => {
     const [a, b] = [open(1), open(2)];
     const add = (document: Doc, amount: number): Uint8Array =>
       document.change(({ cart }) => cart.getOrInsert('apples').quantity.add(amount));
@@ -118,7 +118,7 @@ describe('an entry of a map', () => {
   });
 });
 
-it('lists and sets can be set to more than a call takes as arguments', () => {
+it('lists and sets accept more elements than the argument limit', () => {
   const a = open(1);
   const all = Array.from({ length: 150_000 }, (_, nth) => `${nth}`);
   a.change((draft) => Object.assign(draft, { todos: all.map((title) => ({ title })), tags: all }));
@@ -126,7 +126,7 @@ it('lists and sets can be set to more than a call takes as arguments', () => {
 });
 
 describe('undo', () => {
-  it('takes back nothing from before it was cleared', () => {
+  it('does not reach back past clearUndo', () => {
     const a = open(1);
     const add = (title: string): void => void a.change(({ todos }) => todos.push({ title }));
     add('from the template');
@@ -145,7 +145,7 @@ describe('undo', () => {
     expect(() => a.clearUndo(-1)).toThrow('clearUndo: the edits');
   });
 
-  it('leaves entries and elements that others have added, too', () => {
+  it('keeps entries and elements that other replicas also added', () => {
     const [a, b] = [open(1), open(2)];
     const add = (document: Doc, amount: number): Uint8Array =>
       document.change(({ cart, tags }) => {
@@ -163,10 +163,10 @@ describe('undo', () => {
   });
 });
 
-describe('what was done before', () => {
+describe('an earlier operation', () => {
   type Edit = Parameters<Doc['change']>[0];
 
-  /** Two copies, and how to change one and tell the other; without an edit it undoes. */
+  /** Returns two replicas, and a function that edits one (or undoes) and syncs the other. */
   function pair(): readonly [Doc, Doc, (who: Doc, edit?: Edit) => void] {
     const [a, b] = [open(1), open(2)];
     return [
@@ -176,7 +176,7 @@ describe('what was done before', () => {
     ];
   }
 
-  it('is not in an entry that was made after the removal of another', () => {
+  it('does not leak into an entry that is recreated after a removal', () => {
     const a = open(1);
     a.change(({ cart }) => {
       cart.getOrInsert('apples').quantity.add(3);
@@ -186,7 +186,7 @@ describe('what was done before', () => {
     expect(a.value.cart).toEqual({ apples: { quantity: 0 } });
   });
 
-  it('counts for an item that comes back, though its move was undone while it was gone', () => {
+  it('positions a restored item whose move was undone while it was removed', () => {
     const [a, b, tell] = pair();
     tell(a, ({ todos }) => todos.push({ title: 'milk' }, { title: 'tea' }));
     tell(a, ({ todos }) => todos.move(0, 1));
@@ -196,7 +196,7 @@ describe('what was done before', () => {
     for (const { value } of [a, b]) expect(value.todos[0]).toEqual({ title: 'milk' });
   });
 
-  it('does not come back when what replaced it was replaced, and then undone', () => {
+  it('stays superseded when its successor was superseded and then undone', () => {
     const [a, b, tell] = pair();
     tell(a, ({ place }) => place.set('home'));
     tell(b, ({ place }) => place.set('office'));
@@ -205,7 +205,7 @@ describe('what was done before', () => {
     for (const { value } of [a, b]) expect(value.place).toEqual(['garden']);
   });
 
-  it('is where a node of a tree goes back to when its move gives way', () => {
+  it('positions a tree node whose later move is skipped', () => {
     const [a, b, tell] = pair();
     tell(a, ({ outline }) => outline.push({ title: 'p' }, { title: 'q' }, { title: 'r' }));
     tell(a, ({ outline }) => outline.at(2).children.move(a.value.outline[0] as never, 0));
@@ -226,7 +226,7 @@ describe('what was done before', () => {
 });
 
 describe('value', () => {
-  it('holds the same objects after a change that came to nothing', () => {
+  it('keeps object identity after a change without effect', () => {
     const a = open(1);
     a.change(({ todos, cart }) => {
       todos.push({ title: 'milk' });
@@ -239,10 +239,10 @@ describe('value', () => {
   });
 });
 
-describe('objects that list no fields', () => {
+describe('non-plain objects', () => {
   const strange = [new Date(0), new Map([['title', 'x']]), new Set(['x'])];
 
-  it.each(strange)('are refused in the place of fields: %o', (given) => {
+  it.each(strange)('are rejected as field groups: %o', (given) => {
     const a = open(1);
     a.change(({ cart }) => cart.getOrInsert('apples'));
     expect(() => a.change(({ todos }) => todos.push(given as object))).toThrow('an object');

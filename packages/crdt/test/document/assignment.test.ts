@@ -1,4 +1,4 @@
-/** Apps that hand over whole arrays and objects, as React apps and drag and drop libraries do. */
+/** Assignment of whole arrays and objects, as React apps and drag-and-drop libraries do it. */
 import { describe, expect, it } from 'vitest';
 import type { Schema } from '../../src/document/schema.ts';
 import { counter, Document, list, map, multiValue, set, text, tree } from '../../src/document.ts';
@@ -30,8 +30,8 @@ function threeTodos() {
   return { a, b, meet, titles };
 }
 
-describe('a whole array', () => {
-  it('moves what was dragged, once, when two people drag at once', () => {
+describe('assigning an array', () => {
+  it('moves a concurrently dragged item without duplicating it', () => {
     const { a, b, meet, titles } = threeTodos();
     const keys = a.value.todos.map((todo) => a.keyOf(todo)).sort();
     a.change((draft) => Object.assign(draft, { todos: dragged(a.value.todos, 2, 0) }));
@@ -41,7 +41,7 @@ describe('a whole array', () => {
     expect(a.value.todos.map((todo) => a.keyOf(todo)).sort()).toEqual(keys);
   });
 
-  it('adds what is new, when two people add at once', () => {
+  it('keeps concurrently added items', () => {
     const { a, b, meet, titles } = threeTodos();
     a.change((draft) => Object.assign(draft, { todos: [...a.value.todos, { title: 'a' }] }));
     b.change((draft) => Object.assign(draft, { todos: [{ title: 'b' }, ...b.value.todos] }));
@@ -49,7 +49,7 @@ describe('a whole array', () => {
     expect(titles()).toBe('b123a');
   });
 
-  it('changes in one item what is new in it, when others change the rest', () => {
+  it('writes only the changed fields of an item, and keeps concurrent edits', () => {
     const { a, b, meet } = threeTodos();
     for (const each of [a, b]) {
       const todos = each.value.todos.map((todo, nth) =>
@@ -65,7 +65,7 @@ describe('a whole array', () => {
     expect(a.value.todos[1]).toEqual(second);
   });
 
-  it('removes what is not in it, and leaves what others did to the rest', () => {
+  it('removes omitted items, and keeps concurrent edits of the others', () => {
     const { a, b, meet, titles } = threeTodos();
     a.change((draft) => Object.assign(draft, { todos: a.value.todos.slice(1) }));
     b.change(({ todos }) => Object.assign(todos.at(2), { title: 'three' }));
@@ -73,7 +73,7 @@ describe('a whole array', () => {
     expect(titles()).toBe('2three');
   });
 
-  it('keeps what others changed since an app has read its items', () => {
+  it('keeps remote edits made since the items were read', () => {
     const { a, b, meet, titles } = threeTodos();
     const seen = a.value.todos;
     b.change(({ todos }) => Object.assign(todos.at(0), { title: 'one' }));
@@ -82,7 +82,7 @@ describe('a whole array', () => {
     expect(titles()).toBe('23one');
   });
 
-  it('is what the list holds then, whatever it was before', () => {
+  it('makes the list equal to the array, from any previous state', () => {
     const names = ['', 'a', 'a', 'b', 'c', 'd', 'e'];
     let seed = 7;
     const below = (end: number): number => {
@@ -105,7 +105,7 @@ describe('a whole array', () => {
     expect(b.value).toEqual(a.value);
   });
 
-  it('takes trees, and lists in lists', () => {
+  it('supports trees and nested lists', () => {
     const { a, b, meet } = pair({ pages: tree({ title: '' }), rows: list(list(0)) });
     a.change(({ pages, rows }) => {
       pages.push({ title: 'a', children: [{ title: 'b' }, { title: 'c' }] });
@@ -124,8 +124,8 @@ describe('a whole array', () => {
   });
 });
 
-describe('a whole object', () => {
-  it('changes what is new in it, and leaves the rest to others', () => {
+describe('assigning an object', () => {
+  it('writes only the changed fields', () => {
     const font = { family: 'mono', size: 12 };
     const { a, b, meet } = pair({
       editor: { font, doesWrap: true },
@@ -142,7 +142,7 @@ describe('a whole object', () => {
     expect(a.value.cart).toEqual({ apples: { count: 3 }, pears: { count: 1 } });
   });
 
-  it('that is new keeps what it was given, even if an app begins with something else later', () => {
+  it('stores the given values of a new item, even if the schema defaults change later', () => {
     const { a } = pair({ todos: list({ size: 0, note: text() }) });
     a.change(({ todos }) => todos.push({ size: 0 }));
     const later = { todos: list({ size: 5, note: text() }) };

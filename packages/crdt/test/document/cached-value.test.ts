@@ -1,7 +1,6 @@
 /**
- * People who use all that a schema offers at once, fail, undo, and meet late. Whatever a copy shows
- * has to be what another reads from its history alone: so nothing that was kept from an earlier
- * reading is out of date.
+ * Replicas use every field type, fail, undo and sync late. Each one's value must equal that of a
+ * fresh replica with the same history, which shows that no cached value is stale.
  */
 import { seededRandom } from '@ds/sim';
 import { expect, it } from 'vitest';
@@ -9,7 +8,7 @@ import { type Doc, type Draft, open } from './schema.ts';
 
 const show = ({ value }: Doc): string => JSON.stringify(value);
 
-/** Changes something, or fails for an index that is not there. */
+/** Makes a random edit, which may throw for an index out of range. */
 function edit(draft: Draft, { value }: Doc, below: (count: number) => number): void {
   const { columns, outline, essay, cart } = draft;
   const name = `${below(100)}`;
@@ -70,10 +69,10 @@ function differenceIn(seed: number): string | undefined {
     if (show(person) !== read) return `step ${step}: ${show(person)} instead of ${read}`;
   }
   for (const a of people) for (const b of people) a.apply(b.updateSince(a.version()));
-  return new Set(people.map(show)).size > 1 ? `copies differ: ${people.map(show)}` : undefined;
+  return new Set(people.map(show)).size > 1 ? `replicas differ: ${people.map(show)}` : undefined;
 }
 
-it('a document shows what its history says, after whatever was done, undone or failed', () => {
+it('the cached value matches the history after edits, undos and failed changes', () => {
   for (let seed = 0; seed < 30; seed += 1) {
     expect(differenceIn(seed), `differenceIn(${seed})`).toBeUndefined();
   }

@@ -1,4 +1,4 @@
-/** Documents for the simulation: lists of todos that people edit, move, delete and take back. */
+/** The simulated document workload: todos that are edited, moved, deleted and undone. */
 import { counter, Document, list, map, pruning, text } from '../../src/document.ts';
 import type { VersionVector } from '../../src/sync.ts';
 import type { DocumentKind } from '../simulation/scenario.ts';
@@ -9,11 +9,11 @@ const schema = { title: '', todos: list(todo), done: list(todo), cart: map({ cou
 type Doc = Document<typeof schema>;
 
 export interface Habits {
-  /** Forgets now and then what all have, but not the last few steps of anybody. */
+  /** Periodically prunes stable history, except each replica's last few undo steps. */
   readonly forgets?: boolean;
-  /** Moves an item by removing it and inserting another like it. */
+  /** Moves an item by removing it and inserting a copy. */
   readonly movesByCopy?: boolean;
-  /** Runs whatever a copy does, with some decision replaced. */
+  /** Wraps every operation of a replica, to inject a planted bug. */
   readonly run?: <Result>(act: () => Result) => Result;
 }
 
@@ -86,11 +86,11 @@ export function documentKind({
     },
     judge([document]) {
       if (document?.fingerprint() !== print(all)) {
-        throw new Error(`what all hold is not what was made: ${print(all)}`);
+        throw new Error(`the replicas diverge from the reference: ${print(all)}`);
       }
       const { todos, done } = all.value;
       const shown = [...todos, ...done].map(({ name }) => name);
-      if (new Set(shown).size < shown.length) throw new Error(`an item is doubled: ${shown}`);
+      if (new Set(shown).size < shown.length) throw new Error(`an item is duplicated: ${shown}`);
     },
   };
 }

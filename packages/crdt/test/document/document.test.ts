@@ -30,7 +30,7 @@ function open(replica: number): Doc {
   return new Document({ replica, schema });
 }
 
-/** Two copies that know the same. */
+/** Returns two replicas at the same version. */
 function pair(): readonly [Doc, Doc] {
   const [a, b] = [open(1), open(2)];
   b.apply(
@@ -47,8 +47,8 @@ function meet(a: Doc, b: Doc): void {
 
 const titles = ({ value }: Doc): string[] => value.todos.map(({ title }) => title);
 
-describe('what two people do at once', () => {
-  it('moves an item to one place, and never doubles it', () => {
+describe('concurrent editing', () => {
+  it('moves an item to one position, and never duplicates it', () => {
     const [a, b] = pair();
     a.change(({ todos }) => todos.move(0, 2));
     b.change(({ todos }) => todos.move(0, 1));
@@ -68,7 +68,7 @@ describe('what two people do at once', () => {
     expect(a.value.cart).toEqual({ set: { quantity: 1 }, added: { quantity: 2 } });
   });
 
-  it('is kept side by side, or the highest, where the schema says so', () => {
+  it('keeps all values or the maximum, according to the schema', () => {
     const [a, b] = pair();
     a.change((draft) => {
       draft.place.set('work');
@@ -86,7 +86,7 @@ describe('what two people do at once', () => {
     expect(b.value.place).toEqual(['home']);
   });
 
-  it('removes an item that the other edits, and brings it back with that edit', () => {
+  it('removes an item despite an edit, and restores it with that edit on undo', () => {
     const [a, b] = pair();
     a.change(({ todos }) => todos.delete(1));
     b.change(({ todos }) => {
@@ -100,7 +100,7 @@ describe('what two people do at once', () => {
     expect(b.value.todos[0]).toEqual({ title: 'tea', done: false, note: 'green' });
   });
 
-  it('is not mixed where both insert several items, in either direction', () => {
+  it('does not interleave runs of items inserted in either direction', () => {
     const [a, b] = pair();
     for (const [document, name] of [
       [a, 'a'],
@@ -119,7 +119,7 @@ describe('what two people do at once', () => {
 });
 
 describe('a transaction', () => {
-  it('is one update, one event and one step of undo', () => {
+  it('is one update, one event and one undo step', () => {
     const [a, b] = pair();
     const told: string[] = [];
     b.onChange((_, origin) => told.push(origin));
@@ -138,7 +138,7 @@ describe('a transaction', () => {
     expect(b.value).toEqual(a.value);
   });
 
-  it('that throws changes nothing, here and elsewhere', () => {
+  it('that throws changes nothing on any replica', () => {
     const [a, b] = pair();
     const before = a.value;
     const fail = (): never => {
@@ -158,7 +158,7 @@ describe('a transaction', () => {
     expect(b.value.todos).toEqual([]);
   });
 
-  it('joins the one before, as the letters of a word do', () => {
+  it('merges into the previous undo step with mergeUndo', () => {
     const a = open(1);
     a.change(({ todos }) => todos.push({ title: 'first' }));
     a.change(({ todos }) => todos.at(0).note.insert(0, 'w'));
@@ -169,7 +169,7 @@ describe('a transaction', () => {
     expect(a.value.todos[0]?.note).toBe('wo');
   });
 
-  it('is over when its function returns, and cannot wait or hold another', async () => {
+  it('ends when its callback returns, and cannot be async or nested', async () => {
     const a = open(1);
     let kept: { push(...items: { title: string }[]): void } | undefined;
     a.change(({ todos }) => {
@@ -177,7 +177,7 @@ describe('a transaction', () => {
     });
     expect(() => kept?.push({ title: 'late' })).toThrow('call change() again');
     expect(() => a.change(async () => {})).toThrow('must not await');
-    // Nobody hears this one: an unheard rejection would end the process, and so this test.
+    // This rejection has no handler. If it were unhandled, it would fail the test.
     const late = async (): Promise<void> => {
       await Promise.resolve();
       throw new Error('too late');
@@ -189,7 +189,7 @@ describe('a transaction', () => {
 });
 
 describe('an undo', () => {
-  it('takes back what its user did, and leaves what others did since', () => {
+  it('reverts the local change and preserves later remote ones', () => {
     const [a, b] = pair();
     a.change(({ todos }) => {
       todos.at(0).title = 'oat milk';
@@ -209,7 +209,7 @@ describe('an undo', () => {
     expect(titles(a)).toEqual(['milk', 'tea', 'rice']);
   });
 
-  it('goes back as many steps as it may', () => {
+  it('is limited by maxUndoSteps', () => {
     const document = new Document({ replica: 1, schema, maxUndoSteps: 2 });
     for (const title of ['a', 'b', 'c']) document.change(({ todos }) => todos.push({ title }));
     for (let left = 3; left > 0; left -= 1) document.undo();
@@ -219,7 +219,7 @@ describe('an undo', () => {
 });
 
 describe('the value', () => {
-  it('keeps the objects of all parts in which nothing has changed', () => {
+  it('keeps the identity of unchanged parts', () => {
     const [a] = pair();
     const before = a.value;
     expect(a.value).toBe(before);
@@ -233,14 +233,14 @@ describe('the value', () => {
     for (const name of ['archive', 'settings', 'cart', 'tags', 'place'] as const) {
       expect(after[name]).toBe(before[name]);
     }
-    // Written again as it was.
+    // Write the same value again.
     a.change((draft) => {
       draft.settings.theme = 'light';
     });
     expect(a.value).toBe(after);
   });
 
-  it('tells items apart that look the same', () => {
+  it('distinguishes equal items', () => {
     const document = new Document({
       replica: 1,
       schema: { rows: list(list('')), sizes: list(lww({ width: 0 })) },
@@ -256,7 +256,7 @@ describe('the value', () => {
     expect(document.value.rows[0]).toBe(first);
   });
 
-  it('is a store, as React reads it', () => {
+  it('is available as a React external store', () => {
     const [a] = pair();
     const [subscribe, read] = a.store;
     let told = 0;
@@ -272,13 +272,13 @@ describe('the value', () => {
     expect(a.store).toBe(a.store);
   });
 
-  it('cannot be changed in place', () => {
+  it('is frozen', () => {
     const [a] = pair();
     expect(() => (a.value.todos as unknown[]).push({})).toThrow(TypeError);
     expect(() => Object.assign(a.value.todos[0] as object, { done: true })).toThrow(TypeError);
   });
 
-  it('names items for good, and finds them by what was shown', () => {
+  it('gives items stable keys, and finds them from earlier values', () => {
     const [a, b] = pair();
     const [milk] = a.value.todos;
     const key = a.keyOf(milk as object);
@@ -288,7 +288,7 @@ describe('the value', () => {
     });
     meet(a, b);
     expect(b.keyOf(b.value.todos[2] as object)).toBe(key);
-    // As a click on what was drawn before.
+    // Like a click on an item from a stale render.
     a.change(({ archive }) => archive.move(milk as NonNullable<typeof milk>, 0));
     expect(a.value.archive.map(({ title }) => title)).toEqual(['milk']);
     expect(titles(a)).toEqual(['tea', 'rice']);
@@ -296,7 +296,7 @@ describe('the value', () => {
     a.change(({ archive }) => expect(archive.indexOf(milk as NonNullable<typeof milk>)).toBe(-1));
   });
 
-  it('is the same for all, whatever strings and numbers are in it', () => {
+  it('is equal on all replicas for any strings and numbers', () => {
     const document = new Document({
       replica: 1,
       schema: { any: lww<unknown>(null), note: text() },
@@ -323,7 +323,7 @@ describe('the value', () => {
 });
 
 describe('listeners', () => {
-  it('are told the paths of what changed, and of nothing else', () => {
+  it('receive exactly the changed paths', () => {
     const [a, b] = pair();
     const told: (readonly Path[])[] = [];
     b.onChange((change) => told.push(change.paths));
@@ -346,7 +346,7 @@ describe('listeners', () => {
     ]);
   });
 
-  it('have to read them before the next change', () => {
+  it('must read the paths before the next change', () => {
     const [a] = pair();
     let kept: { readonly paths: readonly Path[] } | undefined;
     const stop = a.onChange((change) => {
@@ -377,7 +377,7 @@ describe('a document', () => {
     expect(() => Document.load(damaged, { replica: 3, schema })).toThrow('checksum');
   });
 
-  it('keeps and passes on what only newer versions of an app know', () => {
+  it('stores and forwards fields of a newer schema', () => {
     const newer = new Document({ replica: 1, schema: { ...schema, extra: list({ name: '' }) } });
     const older = open(2);
     older.apply(newer.change(({ extra }) => extra.push({ name: 'new' })));
@@ -387,7 +387,7 @@ describe('a document', () => {
     expect(another.value).toMatchObject({ extra: [{ name: 'new' }], tags: ['old'] });
   });
 
-  it('shows nothing that a field cannot hold', () => {
+  it('ignores values of the wrong type', () => {
     const odd = new Document({ replica: 1, schema: { owner: lww(0), settings: { size: '' } } });
     const right = open(2);
     right.change((draft) => {
@@ -402,7 +402,7 @@ describe('a document', () => {
     expect(right.value.settings.size).toBe(14);
   });
 
-  it('goes on under a new id when another copy uses its own', () => {
+  it('continues under a new id after a replica id conflict', () => {
     const origin = open(7);
     origin.change(({ todos }) => todos.push({ title: 'shared' }));
     const [a, b] = [0, 1].map(() => Document.load(origin.save(), { replica: 7, schema })) as [

@@ -6,25 +6,25 @@ import { EventGraph } from '../../src/text/event-graph.ts';
 interface Element {
   readonly replica: number;
   readonly sequence: number;
-  /** An element made earlier; -1 for the head. */
+  /** An earlier element, or -1 for the head. */
   readonly parent: number;
   readonly isBefore: boolean;
 }
 
-/** Elements beside any others, also where no honest copy would put them. */
+/** Generates a random tree, including shapes that no honest replica produces. */
 function drawTree(random: () => number, count: number): Element[] {
   const made = [0, 0, 0];
   return Array.from({ length: count }, (_, index) => {
     const replica = Math.floor(random() * made.length);
     const sequence = made[replica] as number;
     made[replica] = sequence + 1;
-    // Often beside the newest, so that there are runs.
+    // Often attach to the newest element, to produce runs.
     const parent = random() < 0.4 ? index - 1 : Math.floor(random() * (index + 1)) - 1;
     return { replica, sequence, parent, isBefore: parent >= 0 && random() < 0.5 };
   });
 }
 
-/** From left to right, by what a tree is. */
+/** The reference order: an in-order traversal of the tree. */
 function inOrder(elements: readonly Element[], parent = -1, isBefore = false): number[] {
   return elements
     .map((_, index) => index)
@@ -43,7 +43,7 @@ function inOrder(elements: readonly Element[], parent = -1, isBefore = false): n
     ]);
 }
 
-/** The order that a copy shows which hears of the elements in some order of its own. */
+/** Returns the order on a replica that receives the elements in a random causal order. */
 function heard(elements: readonly Element[], random: () => number): number[] {
   const graph = new EventGraph();
   const order = new Elements(graph);
@@ -74,7 +74,7 @@ function heard(elements: readonly Element[], random: () => number): number[] {
   return shown;
 }
 
-it('elements stand in the order of their tree, whoever hears of them in whatever order', () => {
+it('elements are in tree order, regardless of arrival order', () => {
   for (let seed = 0; seed < 400; seed += 1) {
     const random = seededRandom(seed, 'elements');
     const elements = drawTree(random, 2 + Math.floor(random() * 25));

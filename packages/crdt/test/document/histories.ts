@@ -1,6 +1,6 @@
 /**
- * Random histories of people who change one document, each in a copy of their own, and what the
- * naive document makes of the same. Updates arrive late, doubled and in any order.
+ * Generates random multi-replica histories, and compares each replica with the reference model.
+ * Updates are delayed, duplicated and reordered.
  */
 import { seededRandom } from '@ds/sim';
 import { pruning } from '../../src/document.ts';
@@ -11,11 +11,11 @@ import { unreportedChange } from './unreported-change.ts';
 
 type Random = () => number;
 
-/** What people change, if not everything; with a choice that stands for it. */
+/** Restricts a history to one kind of edit. */
 type Only = keyof typeof ONLY;
 const ONLY = { trees: 16, marks: 20 } as const;
 
-/** One person: a copy, and the same deeds for the naive document. */
+/** One replica, and the equivalent events for the reference model. */
 class Person {
   document: Doc;
   readonly #forgets: boolean;
@@ -24,7 +24,7 @@ class Person {
   readonly #only: Only | undefined;
   readonly #done: string[][] = [];
   readonly #undone: string[][] = [];
-  /** The paths that were told of since the last look. */
+  /** The paths reported since the last check. */
   readonly #told: Set<string> = new Set();
   #seen: unknown;
   #naive: NaiveDocument = new NaiveDocument([]);
@@ -38,7 +38,7 @@ class Person {
     this.#random = random;
   }
 
-  /** Opens what was saved, and can undo nothing of it. */
+  /** Saves and reloads the replica, which clears its undo stack. */
   reload(): void {
     this.document = this.#open(this.document.replica, this.document.save());
     this.#done.length = 0;
@@ -59,16 +59,16 @@ class Person {
     this.document.apply(document.updateSince(this.document.version()));
   }
 
-  /** What has changed since the last look, and nobody told. */
+  /** Describes a change since the last check that no listener event reported. */
   untold(): string | undefined {
     const { value } = this.document;
     const path = unreportedChange(this.#seen, value, this.#told);
     this.#seen = value;
     this.#told.clear();
-    return path && `nobody told that ${JSON.stringify(path)} has changed`;
+    return path && `the change at ${JSON.stringify(path)} was not reported`;
   }
 
-  /** The naive document of all that this copy knows. */
+  /** Returns the reference model of this replica's events. */
   naive(): NaiveDocument {
     const known = this.document.version();
     return new NaiveDocument(
@@ -76,7 +76,7 @@ class Person {
     );
   }
 
-  /** Makes a few random changes in one transaction, or takes some back. */
+  /** Makes a few random changes in one transaction, or undoes. */
   act(): Uint8Array {
     this.#naive = this.naive();
     this.#made = [];
@@ -96,7 +96,7 @@ class Person {
       this.#done.push([...before, ...this.#made]);
       if (this.#forgets && this.#done.length > MAX_STEPS) this.#done.shift();
     }
-    // Those who forget tell what they can still undo.
+    // A pruning replica also writes its undo floor.
     const { replica, edits } = this.document;
     const isTelling = this.#all.filter((deed) => deed.replica === replica).length < edits;
     if (isTelling) this.#do({ do: 'write', field: 'told', value: 0 });
@@ -108,7 +108,7 @@ class Person {
     const step = from.pop();
     if (step !== undefined) {
       to.push(step);
-      // One event for each run of neighbours.
+      // One event per run of adjacent characters.
       const runs: string[][] = [];
       for (const id of step) {
         const last = runs.at(-1);
@@ -178,7 +178,8 @@ class Person {
     const { replica, edits } = this.document;
     const result = act();
     const isDone = this.document.edits > edits;
-    // Who has forgotten whose entry it was may enter it once more or not: it stays in any case.
+    // After pruning, an entry's author is unknown, so it may be inserted again. It survives either
+    // way.
     const after = this.#naive.afterFor(field, key, this.#forgets ? NOBODY : replica);
     const isMade = after !== undefined && (isDone || !this.#forgets);
     if (isMade) this.#do({ do: 'enter', field, key, after });
@@ -237,7 +238,7 @@ class Person {
       const index = at < to ? to + 1 : to;
       if (at !== to) this.#do({ do: 'move', item, seat: this.#naive.seat(field, index) });
     } else if (choice === 13) {
-      // As it was shown before this transaction: an item made since then was not.
+      // Use the value from before this transaction, which lacks the items created since.
       const shown = this.#shown[name][at];
       if (shown === undefined || items.indexOf(shown) !== at) return;
       const index = this.#below(draft[other].length + 1);
@@ -246,7 +247,7 @@ class Person {
     } else this.#changeItem(items.at(at), item, value);
   }
 
-  /** Types, deletes and marks, mostly at the ends of marks. */
+  /** Types, deletes and marks, mostly at mark boundaries. */
   #changeEssay({ essay }: Draft): void {
     const field = '/essay';
     const at = this.#below(essay.length + 1);
@@ -282,7 +283,7 @@ class Person {
     });
   }
 
-  /** Inserts a node anywhere, or moves one to anywhere that is not in itself. */
+  /** Inserts a node anywhere, or moves one anywhere outside its subtree. */
   #changeTree({ outline }: Draft): void {
     const lists = [{ field: '/outline', draft: outline, shown: this.#shown.outline, in: '' }];
     for (const { field, draft, shown, in: above } of lists) {
@@ -295,7 +296,7 @@ class Person {
     const from = lists[this.#below(lists.length)] as (typeof lists)[number];
     const at = this.#below(from.shown.length);
     const moved = from.shown[at];
-    // Where there are few nodes, they are often moved into each other at once.
+    // With few nodes, concurrent moves often form cycles.
     const isFull = this.#only === 'trees' && lists.length > 5;
     if (moved === undefined || (!isFull && this.#below(3) === 0)) {
       if (isFull) return;
@@ -346,17 +347,17 @@ class Person {
 
 interface Habits {
   readonly only?: Only | undefined;
-  /** Now and then somebody forgets what all have, or opens anew what they have saved. */
+  /** Replicas occasionally prune stable history, or save and reload. */
   readonly forgets?: boolean;
-  /** Told how much was forgotten. */
+  /** Called with the number of pruned events. */
   readonly forgotten?: (events: number) => void;
 }
 
 const NOBODY = -1;
-/** How many steps those who forget can undo. */
+/** The undo depth of pruning replicas. */
 const MAX_STEPS = 2;
 
-/** What differs at the end of a history, or on the way there; undefined when nothing does. */
+/** Runs one history. Returns its first difference from the reference model, if any. */
 export function differenceIn(seed: number, steps = 30, habits: Habits = {}): string | undefined {
   const random = seededRandom(seed, 'documents');
   const all: NaiveEvent[] = [];
@@ -385,7 +386,7 @@ export function differenceIn(seed: number, steps = 30, habits: Habits = {}): str
       if (random() < 0.5) person.reload();
     }
     if (random() < 0.5) sent.push(person.act());
-    // Whatever was sent may arrive at any time, and again.
+    // Any sent update may arrive at any time, and more than once.
     else if (sent.length > 0) {
       for (let left = Math.floor(random() * 6); left > 0; left -= 1) {
         person.document.apply(sent[Math.floor(random() * sent.length)] as Uint8Array);
@@ -398,6 +399,6 @@ export function differenceIn(seed: number, steps = 30, habits: Habits = {}): str
     for (const other of people) document.apply(other.document.updateSince(document.version()));
   }
   const ends = people.map(({ document }) => JSON.stringify(document.value));
-  if (new Set(ends).size > 1) return `copies differ: ${ends.join(' | ')}`;
+  if (new Set(ends).size > 1) return `replicas differ: ${ends.join(' | ')}`;
   return judge(people[0] as Person);
 }

@@ -27,15 +27,15 @@ function open(replica: number): Document<typeof schema> {
   return new Document({ replica, schema });
 }
 
-/** More than a call takes as arguments. */
+/** Exceeds the argument limit of a function call. */
 const MANY = 200_000;
-/** A string without characters. */
+/** The tag byte of the empty string. */
 const EMPTY = 16;
 
 const repeated = (bytes: readonly number[]): number[] =>
   Array.from({ length: MANY * bytes.length }, (_, at) => bytes[at % bytes.length] as number);
 
-/** As integers are written. */
+/** Encodes a varint. */
 function lengthOf(value: number): number[] {
   return value < 128 ? [value] : [128 + (value % 128), ...lengthOf(Math.floor(value / 128))];
 }
@@ -44,7 +44,7 @@ function commitOf(bytes: readonly number[]): Uint8Array {
   return updateOf(Uint8Array.from(bytes));
 }
 
-/** Applies an update, which may be refused. Returns the code of the refusal. */
+/** Applies an update. Returns the error code if it is rejected. */
 function tell(document: Document<typeof schema>, update: Uint8Array): string | undefined {
   try {
     document.apply(update);
@@ -62,13 +62,13 @@ function shuffled<Of>(values: readonly Of[], random: () => number): Of[] {
     .map(([, value]) => value);
 }
 
-/** What a copy shows that hears of all in an order of its own, and which updates it refused. */
+/** Applies the updates in random order. Returns the value and the rejected updates. */
 function heard(updates: readonly Uint8Array[], random: () => number): string {
   const document = open(99);
   const refused = new Set<Uint8Array>();
   for (const update of shuffled([...updates, ...updates], random)) {
     if (tell(document, update) !== undefined) refused.add(update);
-    // Reading in between must not change what comes out.
+    // Intermediate reads must not affect the result.
     if (random() < 0.1) JSON.stringify(document.value);
   }
   const numbers = updates.flatMap((update, index) => (refused.has(update) ? [index] : []));
@@ -80,8 +80,8 @@ function heard(updates: readonly Uint8Array[], random: () => number): string {
   ]);
 }
 
-describe('whatever somebody sends', () => {
-  it('does the same in every copy, in whatever order it comes', () => {
+describe('an adversarial update', () => {
+  it('has the same effect on every replica, in any order', () => {
     const nothing = JSON.stringify(open(99).value);
     let shown = 0;
     for (let seed = 0; seed < 300; seed += 1) {
@@ -102,7 +102,7 @@ describe('whatever somebody sends', () => {
     expect(shown).toBeGreaterThan(200);
   });
 
-  it('is refused by every copy or by none when its bytes are damaged', () => {
+  it('is rejected by every replica or by none when it is corrupt', () => {
     const refusals = new Set<string>();
     for (let seed = 0; seed < 400; seed += 1) {
       const random = seededRandom(seed, 'damage');
@@ -120,7 +120,7 @@ describe('whatever somebody sends', () => {
         return update;
       });
       const damaged = updates[below(6)] as Uint8Array;
-      // Behind the length, so that it stays one commit, and behind its name.
+      // Corrupt only bytes after the length and the id, so that it remains one commit.
       damaged[4 + below(damaged.length - 4)] = below(256);
       const codes = [0, 1].map(() => {
         const document = open(9);
@@ -139,7 +139,7 @@ describe('whatever somebody sends', () => {
   it.each([
     ['fields', commitOf([1, 0, 1, ...lengthOf(MANY), ...repeated([EMPTY]), WRITE, 0, 0, 0])],
     ['ranges', commitOf([1, 0, 0, ERASE, ...lengthOf(MANY), ...repeated([5, 0, 1])])],
-  ])('may name more %s than a call takes as arguments', (_, update) => {
+  ])('may list more %s than the argument limit', (_, update) => {
     const options = { replica: 3, schema, pruning, maxUndoSteps: 1 };
     const document = new Document(options);
     document.apply(open(2).change(({ items }) => items.push({ title: 'milk' })));
@@ -149,7 +149,7 @@ describe('whatever somebody sends', () => {
     expect(Document.load(document.save(), options).value).toEqual(document.value);
   });
 
-  it('takes no more memory than it has bytes, or than it may', () => {
+  it('takes memory bounded by its size and by the limit', () => {
     const document = new Document({ replica: 1, schema, maxPendingBytes: 1000 });
     const other = open(2);
     other.change(({ note }) => note.insert(0, 'x'));

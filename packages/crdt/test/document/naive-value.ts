@@ -1,6 +1,6 @@
 import type { NaiveDocument } from '../naive/naive-document.ts';
 
-/** What `schema` makes of a naive document. */
+/** Reads the reference model through `schema`. */
 export function naiveValue(naive: NaiveDocument): unknown {
   const todos = (field: string): unknown[] =>
     naive.items(field).map((item) => ({

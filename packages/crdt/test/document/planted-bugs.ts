@@ -1,4 +1,4 @@
-/** Documents with one mistake each. */
+/** Document mutants, each with one planted bug. */
 import { Commits } from '../../src/document/commits.ts';
 import { latest } from '../../src/document/contents.ts';
 import { Elements } from '../../src/document/fugue-order.ts';
@@ -14,7 +14,7 @@ import { documentKind } from './document-kind.ts';
 import { differenceIn } from './histories.ts';
 import { undoBySnapshot, undoneWrongly } from './undo-histories.ts';
 
-/** What is wrong with people who forget; also when they refuse each other's edits. */
+/** Checks a pruning history. A rejected edit also counts as a failure. */
 function wrongIn(seed: number): string | undefined {
   try {
     return differenceIn(seed, 60, { forgets: true });
@@ -23,7 +23,7 @@ function wrongIn(seed: number): string | undefined {
   }
 }
 
-/** Runs anything while a method is replaced. */
+/** Returns a wrapper that runs its argument while a method is replaced. */
 function replacing<Owner extends object, Name extends keyof Owner>(
   owner: Owner,
   name: Name,
@@ -64,7 +64,7 @@ const upToTheNext = replacing(
   },
 );
 
-/** Runs anything while documents that forget do so with a mistake. */
+/** Returns a wrapper that injects a bug only during pruning. */
 function forgettingWith(mistake: <Result>(act: () => Result) => Result) {
   const { forget } = pruning;
   return replacing(pruning, 'forget', (...given) => mistake(() => forget(...given)));
@@ -89,35 +89,35 @@ export const documentBugs: readonly PlantedBug[] = [
     kind: () => documentKind({ movesByCopy: true }),
   },
   {
-    name: 'the last write that a document heard of wins',
+    name: 'the last write to arrive at a document wins',
     kind: () => documentKind({ run: heardLast }),
   },
   {
-    name: 'items at one place of a document stand in the order in which they arrived',
+    name: 'concurrent items of a document are ordered by arrival',
     kind: () => documentKind({ run: asTheyArrived }),
   },
   {
-    name: 'nodes of a tree that are moved into each other are gone',
+    name: 'tree nodes that are moved into each other disappear',
     kind: documentKind,
     judge: (seed) => intoEachOther(() => differenceIn(seed, 40, { only: 'trees' })),
   },
   {
-    name: 'a link grows with what is typed behind it',
+    name: 'a link expands over text typed after it',
     kind: documentKind,
     judge: (seed) => upToTheNext(() => differenceIn(seed, 40, { only: 'marks' })),
   },
   {
-    name: 'a document forgets the names of what others insert beside',
+    name: 'a document prunes the tombstones that insertions reference',
     kind: documentKind,
     judge: (seed) => withoutNames(() => wrongIn(seed)),
   },
   {
-    name: 'a document forgets what was taken back since',
+    name: 'a document prunes events that a later revert refers to',
     kind: documentKind,
     judge: (seed) => withoutUndo(() => wrongIn(seed)),
   },
   {
-    name: "undo puts a document back, and takes others' changes with it",
+    name: 'undo restores a document snapshot and loses remote changes',
     kind: documentKind,
     judge: (seed) => undoneWrongly(seed, undoBySnapshot),
   },

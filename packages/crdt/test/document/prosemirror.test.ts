@@ -1,4 +1,4 @@
-/** ProseMirror and a document, without a browser: two people, each with both. */
+/** The ProseMirror binding without a browser: two users, each with an editor and a replica. */
 import fc from 'fast-check';
 import { type Node, Schema } from 'prosemirror-model';
 import { type Command, EditorState, TextSelection, type Transaction } from 'prosemirror-state';
@@ -60,13 +60,13 @@ class Person {
     return command(this.state, this.dispatch, this.view);
   }
 
-  /** The note, a line for each block: what it is and what is in it. */
+  /** The note, with each block's type and text on one line. */
   get lines(): string[] {
     return this.state.doc.children.map((node) => `${node.type.name} ${node.textContent}`);
   }
 }
 
-/** A document with a note, in two copies with an editor each. */
+/** Returns two replicas of a note, each with an editor. */
 async function pair(): Promise<[Person, Person]> {
   const first = new Document({ replica: 3, schema });
   first.change(({ notes }) => notes.push({ name: 'a' }));
@@ -92,7 +92,7 @@ function write(person: Person, ...words: readonly string[]): void {
 }
 
 describe('an editor and its document', () => {
-  it('begin with what the schema asks for, and write it when somebody writes there', async () => {
+  it('start with the required blocks, and store them on the first edit', async () => {
     const [ada, ben] = await pair();
     expect(ada.lines).toEqual(['title ', 'paragraph ']);
     expect(ada.document.value.notes[0]?.body).toEqual([]);
@@ -104,7 +104,7 @@ describe('an editor and its document', () => {
     expect(ben.lines).toEqual(['title Dinner', 'paragraph Hello']);
   });
 
-  it('keep the words of both when two begin with a title', async () => {
+  it('keep the text of both users who create a title', async () => {
     const [ada, ben] = await pair();
     ada.dispatch(ada.state.tr.insertText('Dinner', 1));
     ben.dispatch(ben.state.tr.insertText('Lunch', 1));
@@ -112,7 +112,7 @@ describe('an editor and its document', () => {
     expect([...ada.lines].sort()).toEqual(['paragraph Lunch', 'title Dinner']);
   });
 
-  it('have one title when two begin an empty page at once, with the words of both', async () => {
+  it('merge the titles of two users who start an empty document concurrently', async () => {
     const schema = { page: { body: content(nodes) } };
     const people = [1, 2].map((replica) => {
       const document = new Document({ replica, schema });
@@ -132,7 +132,7 @@ describe('an editor and its document', () => {
     expect(ada.lines).toEqual(['title Lunch', 'paragraph ']);
   });
 
-  it('have a block once that two people drag, with what others write in it', async () => {
+  it('keep one copy of a concurrently moved block, with concurrent edits', async () => {
     const [ada, ben] = await pair();
     write(ada, 'bread', 'milk', 'tea', 'salt');
     meet(ada, ben);
@@ -153,7 +153,7 @@ describe('an editor and its document', () => {
     expect(ada.lines).toHaveLength(5);
   });
 
-  it('merge what two do to one paragraph: its words, its marks, each of its attributes', async () => {
+  it('merge concurrent edits of the text, marks and attributes of a paragraph', async () => {
     const [ada, ben] = await pair();
     write(ada, 'one two');
     meet(ada, ben);
@@ -169,7 +169,7 @@ describe('an editor and its document', () => {
     expect(paragraph?.toString()).toBe('paragraph(bold("one"), " ", link("two"), image)');
   });
 
-  it('take back what one did oneself, wherever the cursor is', async () => {
+  it('undo local changes, wherever the cursor is', async () => {
     const [ada, ben] = await pair();
     write(ada, 'one', 'two');
     meet(ada, ben);
@@ -184,7 +184,7 @@ describe('an editor and its document', () => {
     expect(ben.lines).toEqual(['title ', 'paragraph one!', 'paragraph two?']);
   });
 
-  it('take back a tick alone, also right after something was written', async () => {
+  it('undo an attribute change separately, even directly after typing', async () => {
     const [ada] = await pair();
     write(ada, 'tea');
     ada.dispatch(ada.state.tr.insertText('s', 6));
@@ -194,7 +194,7 @@ describe('an editor and its document', () => {
     expect(ada.lines).toEqual(['title ', 'paragraph teas']);
   });
 
-  it('keep the cursor where it is in its words, wherever they go', async () => {
+  it('keep the cursor attached to its text', async () => {
     const [ada, ben] = await pair();
     write(ada, 'one', 'two');
     meet(ada, ben);
@@ -209,7 +209,7 @@ describe('an editor and its document', () => {
     expect($head.parent.textContent.slice($head.parentOffset)).toBe('wo');
   });
 
-  it('take no words for a note that somebody has removed, until that is undone', async () => {
+  it('block edits of a removed note until the removal is undone', async () => {
     const [ada, ben] = await pair();
     write(ada, 'one');
     meet(ada, ben);
@@ -244,11 +244,11 @@ function act(person: Person, { what, from, to, text }: Action): void {
       made = make();
       made.doc.check();
     } catch {
-      // The schema does not allow it there, and so no command would do it.
+      // The schema forbids this step, so no command would produce it.
       return;
     }
     person.dispatch(made);
-    expect(person.state.doc.toString(), 'what was done is shown as it was').toBe(`${made.doc}`);
+    expect(person.state.doc.toString(), 'the local edit is rendered unchanged').toBe(`${made.doc}`);
     expect(person.state.selection.toJSON()).toEqual(made.selection.toJSON());
   };
   if (what === 'type') change(() => tr.insertText(text, start));
@@ -278,14 +278,14 @@ function act(person: Person, { what, from, to, text }: Action): void {
   if (what === 'undo') person.run(undo);
 }
 
-/** What an editor shows that sees the document for the first time. */
+/** Returns the content of a newly created editor for the document. */
 async function fresh({ document }: Person): Promise<Node> {
   const person = new Person(Document.load(document.save(), { replica: 9, schema }));
   await Promise.resolve();
   return person.state.doc;
 }
 
-it('an editor shows what its document has, whatever two people do, and both see the same', async () => {
+it('two editors mirror their documents and converge under random edits', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(action, { maxLength: 30 }), async (actions) => {
       const people = await pair();

@@ -1,4 +1,4 @@
-/** What a document that forgets keeps, what it refuses, and what becomes of who was away. */
+/** Document pruning: retained state, rejected edits and offline replicas. */
 import { seededRandom } from '@ds/sim';
 import { describe, expect, it } from 'vitest';
 import { runToCompletion } from '../../src/document/cooperative.ts';
@@ -54,7 +54,7 @@ function exchange(...documents: readonly Doc[]): void {
   }
 }
 
-/** A document that two have worked on for long, and how much was forgotten. */
+/** Returns two replicas with a long history, and the number of pruned events. */
 function aged(): { alice: Doc; bob: Doc; early: VersionVector; forgotten: number } {
   const [alice, bob] = [open(1), open(2)];
   alice.change(({ todos }) => todos.push({ title: 'Buy milk', note: 'two' }, { title: 'Rest' }));
@@ -78,8 +78,8 @@ function aged(): { alice: Doc; bob: Doc; early: VersionVector; forgotten: number
   return { alice, bob, early, forgotten };
 }
 
-describe('a document that forgets', () => {
-  it('is small, and shows the same, also to those who join later', () => {
+describe('a pruned document', () => {
+  it('is small and has the same value, also for later replicas', () => {
     const { alice, bob, forgotten } = aged();
     expect(forgotten).toBeGreaterThan(1500);
     expect(alice.value).toEqual(bob.value);
@@ -106,7 +106,7 @@ describe('a document that forgets', () => {
     );
   });
 
-  it('keeps what can be undone, here and by others', () => {
+  it('retains changes that any replica can undo', () => {
     const { alice, bob } = aged();
     const before = alice.value;
     alice.undo();
@@ -119,14 +119,14 @@ describe('a document that forgets', () => {
     expect([alice.value, bob.value]).toEqual([before, before]);
   });
 
-  it('reads no version from before that, and says so', () => {
+  it('throws when asked for a pruned version', () => {
     const { alice, bob, early } = aged();
     expect(codeOf(() => alice.at(early))).toBe('CRDT_FORGOTTEN');
     expect(bob.at(early).todos[0]?.title).toBe('Buy milk');
     expect(alice.at(alice.version())).toEqual(alice.value);
   });
 
-  it('forgets nothing that somebody has not said that they know', () => {
+  it('retains events that a replica has not reported', () => {
     const { alice, bob } = aged();
     const all = alice.version();
     const carol = open(3, bob.save());
@@ -140,7 +140,7 @@ describe('a document that forgets', () => {
     expect(alice.value).toEqual(carol.value);
   });
 
-  it('refuses edits of a copy that was left out, and both keep what they had', () => {
+  it('rejects edits of an omitted replica, and leaves both unchanged', () => {
     const { alice, bob, early } = aged();
     const [away, late] = [open(5), open(6)];
     away.apply(bob.updateSince());
@@ -153,40 +153,45 @@ describe('a document that forgets', () => {
     expect(codeOf(() => based.apply(old.updateSince(early)))).toBe('CRDT_FORGOTTEN');
     expect(codeOf(() => old.apply(based.updateSince(old.version())))).toBe('CRDT_FORGOTTEN');
     expect([based.value, old.value]).toEqual([here, there]);
-    // Who has typed before they had heard of anything was left out, too.
+    // A replica that edited before its first sync is also omitted.
     late.change(({ votes }) => votes.add(1));
     expect(codeOf(() => based.apply(late.updateSince()))).toBe('CRDT_FORGOTTEN');
     expect(() => based.apply(late.updateSince())).toThrow('on an up-to-date replica');
   });
 
-  it.each([1, 2])('takes the same as a copy that was loaded from it, and no more: %i', (undone) => {
-    const [alice, bob] = [open(1), open(2)];
-    const away = new Document({ replica: 5, schema, pruning });
-    away.change(({ todos }) => todos.push({ title: 'mine', note: 'to be kept' }, { title: 'x' }));
-    away.change(({ todos }) => todos.delete(1));
-    exchange(alice, bob, away);
-    const late = open(6, away.save());
-    for (let step = 0; step < 9; step += 1) alice.change(({ votes }) => votes.add(1));
-    exchange(alice, bob, away);
-    // Both were left out: one takes back what was forgotten, the other has not heard of it.
-    expect(alice.prune(new Map([[2, bob.version()]]))).toBeGreaterThan(10);
-    const loaded = open(7, alice.save());
-    late.change(({ todos }) => todos.push({ title: 'late' }));
-    for (let step = 0; step < undone; step += 1) away.undo();
-    for (const each of [alice, loaded]) {
-      const { value } = each;
-      for (const other of [away, late]) {
-        expect(codeOf(() => each.apply(other.updateSince(each.version())))).toBe('CRDT_FORGOTTEN');
+  it.each([1, 2])(
+    'accepts exactly the updates that a replica loaded from it accepts: %i',
+    (undone) => {
+      const [alice, bob] = [open(1), open(2)];
+      const away = new Document({ replica: 5, schema, pruning });
+      away.change(({ todos }) => todos.push({ title: 'mine', note: 'to be kept' }, { title: 'x' }));
+      away.change(({ todos }) => todos.delete(1));
+      exchange(alice, bob, away);
+      const late = open(6, away.save());
+      for (let step = 0; step < 9; step += 1) alice.change(({ votes }) => votes.add(1));
+      exchange(alice, bob, away);
+      // Both were omitted: one undoes pruned history, and the other never received it.
+      expect(alice.prune(new Map([[2, bob.version()]]))).toBeGreaterThan(10);
+      const loaded = open(7, alice.save());
+      late.change(({ todos }) => todos.push({ title: 'late' }));
+      for (let step = 0; step < undone; step += 1) away.undo();
+      for (const each of [alice, loaded]) {
+        const { value } = each;
+        for (const other of [away, late]) {
+          expect(codeOf(() => each.apply(other.updateSince(each.version())))).toBe(
+            'CRDT_FORGOTTEN',
+          );
+        }
+        expect(each.value).toBe(value);
+        each.change(({ votes }) => votes.add(1));
       }
-      expect(each.value).toBe(value);
-      each.change(({ votes }) => votes.add(1));
-    }
-    exchange(alice, bob, loaded);
-    expect(open(8, alice.save()).value).toEqual(bob.value);
-    expect(open(8, loaded.save()).value).toEqual(bob.value);
-  });
+      exchange(alice, bob, loaded);
+      expect(open(8, alice.save()).value).toEqual(bob.value);
+      expect(open(8, loaded.save()).value).toEqual(bob.value);
+    },
+  );
 
-  it('brings those up to date who were away and have changed nothing since', () => {
+  it('catches up offline replicas that have no local changes', () => {
     const { alice, bob } = aged();
     const old = open(5);
     old.apply(bob.updateSince(new Map(), 1));
@@ -209,7 +214,7 @@ describe('a document that forgets', () => {
     expect(bob.value).toEqual(old.value);
   });
 
-  it('comes to nothing when somebody takes some of it back meanwhile', () => {
+  it('aborts pruning when a concurrent undo reaches the pruned history', () => {
     const [alice, bob] = [open(1), open(2)];
     bob.change(({ todos }) => {
       for (let nth = 0; nth < 1000; nth += 1) todos.push({ title: `${nth}` });
@@ -228,7 +233,7 @@ describe('a document that forgets', () => {
     expect(open(4, alice.save()).value).toEqual(alice.value);
   });
 
-  it('forgets also when people have moved two nodes of a tree into each other', () => {
+  it('prunes after concurrent moves that would form a cycle', () => {
     const schema = { nodes: tree({ name: '' }) };
     const [alice, bob] = [1, 2].map(
       (replica) => new Document({ replica, schema, pruning, maxUndoSteps: 1 }),
@@ -253,7 +258,7 @@ describe('a document that forgets', () => {
       }
     }
     expect(alice.prune(new Map([[2, bob.version()]]))).toBeGreaterThan(5);
-    // What had given way stays where it is when the other one leaves, for all alike.
+    // On all replicas, the skipped move stays skipped when the other node moves away.
     const late = Document.load(alice.save(), { replica: 3, schema, pruning });
     const [inner] = late.value.nodes[0]?.children ?? [];
     late.change(({ nodes }) => nodes.move(inner as never, 0));
@@ -264,7 +269,7 @@ describe('a document that forgets', () => {
     }
   });
 
-  it('keeps places in texts that are still there', () => {
+  it('preserves anchors of visible characters', () => {
     const [alice, bob] = [open(1), open(2)];
     alice.change(({ todos }) => todos.push({ title: 'x', note: 'one two three' }));
     alice.change(({ todos }) => todos.at(0).note.delete(4, 4));
@@ -281,7 +286,7 @@ describe('a document that forgets', () => {
     expect(positionOf(alice, anchor)?.position).toBe(6);
   });
 
-  it('goes on under a new id when another copy uses its own, with all in its place', () => {
+  it('continues under a new id after a replica id conflict, with all content in place', () => {
     const { alice } = aged();
     const [one, two] = [open(5, alice.save()), open(5, alice.save())];
     one.change(({ todos }) => todos.push({ title: 'from one' }));
@@ -298,7 +303,7 @@ describe('a document that forgets', () => {
     expect(titles.slice(-2).sort()).toEqual(['from one', 'from two']);
   });
 
-  it('is refused with a sentence by a copy that was made without `pruning`', () => {
+  it('is rejected with an error by a replica without `pruning`', () => {
     const { alice, bob } = aged();
     const plain = new Document({ replica: 9, schema });
     expect(codeOf(() => plain.apply(alice.updateSince()))).toBe('CRDT_FORMAT');
@@ -308,7 +313,7 @@ describe('a document that forgets', () => {
     expect(plain.value).toEqual(alice.value);
   });
 
-  it('forgets again what came since, and stays as small as what it shows', () => {
+  it('prunes repeatedly, and stays proportional to its value', () => {
     let alice = open(1);
     const sizes: number[] = [];
     for (let year = 0; year < 4; year += 1) {
@@ -329,7 +334,7 @@ describe('a document that forgets', () => {
   });
 });
 
-describe('whatever somebody has written', () => {
+describe('an adversarial history', () => {
   const inner = {
     title: '',
     count: counter(),
@@ -338,7 +343,7 @@ describe('whatever somebody has written', () => {
   };
   const strange = { ...inner, set: set(), map: map(inner), items: list(inner), tree: tree(inner) };
 
-  it('is the same after it was forgotten how it came about', () => {
+  it('has the same value after pruning', () => {
     let forgotten = 0;
     let taken = 0;
     for (let seed = 0; seed < 100; seed += 1) {
@@ -357,7 +362,7 @@ describe('whatever somebody has written', () => {
       forgotten += document.prune(new Map());
       const again = Document.load(document.save(), { replica: 5, schema: strange, pruning });
       expect(again.value, `seed ${seed}`).toEqual(document.value);
-      // What is written from now on is taken by both, or by none.
+      // Both replicas must accept or reject each later update alike.
       for (let replica = 10; replica < 20; replica += 1) {
         const stranger = new Stranger(replica, random);
         if (random() < 0.9) stranger.apply(all);
@@ -375,7 +380,7 @@ describe('whatever somebody has written', () => {
     expect(taken).toBeLessThan(500);
   });
 
-  it('is refused when it is a damaged base, and harms nothing', () => {
+  it('is rejected without harm if its snapshot is corrupt', () => {
     const { alice } = aged();
     const whole = alice.updateSince();
     const codes = new Map<string, number>();
@@ -388,7 +393,7 @@ describe('whatever somebody has written', () => {
       const document = open(9);
       const code = codeOf(() => document.apply(bytes)) ?? 'taken';
       codes.set(code, (codes.get(code) ?? 0) + 1);
-      // Whatever it has come to can be read, changed and saved.
+      // The resulting document must be readable, editable and savable.
       JSON.stringify(document.value);
       document.change(({ todos }) => todos.push({ title: 'mine' }));
       expect(open(8, document.save()).value).toEqual(document.value);

@@ -1,4 +1,4 @@
-/** Two copies of a document that change it under one id, in touch through a server. */
+/** Two writers edit a document under one replica id, connected through a server. */
 import { ManualClock } from '@ds/clock/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it } from 'vitest';
@@ -14,7 +14,7 @@ interface Page {
   renewals: number;
 }
 
-/** A server, and pages that go on under another id when theirs is taken. */
+/** Starts a server, and clients that switch to a new id on a conflict. */
 function start() {
   const clock = new ManualClock();
   const network = new MemoryNetwork({ clock });
@@ -60,14 +60,14 @@ function add(document: Doc, name: string, count: number): void {
 
 const titles = ({ value }: Doc): string[] => value.todos.map(({ title }) => title);
 
-describe('one id in two copies of a document', () => {
+describe('two document writers with one replica id', () => {
   it.each([
     ['as much at both', 1, 1],
     ['more at the first', 3, 1],
     ['more at the second', 1, 3],
     ['nothing at the second', 2, 0],
     ['much at both', 20, 30],
-  ])('is found out, and nothing is lost or doubled: %s', (_, first, second) => {
+  ])('are detected, and nothing is lost or duplicated: %s', (_, first, second) => {
     const { server, connect, pass } = start();
     const origin = new Document({ replica: 7, schema });
     add(origin, 'shared', 3);
@@ -78,7 +78,7 @@ describe('one id in two copies of a document', () => {
     pass();
     pages.push(connect(copy));
     pass();
-    // Both are connected by now, and go on.
+    // Both are connected now, and keep editing.
     pages.forEach(({ document }, index) => {
       add(document, `late${index}-`, 2);
     });

@@ -5,7 +5,7 @@ const schema = { note: richText({ bold: 'expand', link: 'none' }) };
 
 type Doc = Document<typeof schema>;
 
-/** Two copies with one text. */
+/** Returns two replicas of one text. */
 function pair(text: string): readonly [Doc, Doc] {
   const [a, b] = [1, 2].map((replica) => new Document({ replica, schema })) as [Doc, Doc];
   b.apply(a.change(({ note }) => note.insert(0, text)));
@@ -18,7 +18,7 @@ function meet(a: Doc, b: Doc): void {
   expect(a.value).toEqual(b.value);
 }
 
-/** Bold text in stars, links in brackets. */
+/** Renders bold text in asterisks and links in brackets. */
 function show({ value }: Doc): string {
   return value.note
     .map(({ text, marks }) => {
@@ -29,7 +29,7 @@ function show({ value }: Doc): string {
 }
 
 describe('a mark', () => {
-  it('holds what others type in it, and at its end when it grows', () => {
+  it('covers text inserted inside it, and at its end if it expands', () => {
     const [a, b] = pair('one two three');
     a.change(({ note }) => note.mark(4, 3, 'bold'));
     b.change(({ note }) => note.insert(5, 'hree and t'));
@@ -41,7 +41,7 @@ describe('a mark', () => {
     expect(show(a)).toBe('one (*three and two!* three');
   });
 
-  it('ends where it ended when it stays, as a link does', () => {
+  it('does not cover text at its end if it does not expand', () => {
     const [a] = pair('see here now');
     a.change(({ note }) => note.mark(4, 4, 'link', 'https://example.org'));
     a.change(({ note }) => {
@@ -52,7 +52,7 @@ describe('a mark', () => {
     expect(a.value.note[1]?.marks).toEqual({ link: 'https://example.org' });
   });
 
-  it('is there for all that two people marked at once', () => {
+  it('covers the union of concurrently marked ranges', () => {
     const [a, b] = pair('one two three');
     a.change(({ note }) => note.mark(0, 7, 'bold'));
     b.change(({ note }) => note.mark(4, 9, 'bold'));
@@ -63,7 +63,7 @@ describe('a mark', () => {
     expect(show(a)).toBe('*one two* three');
   });
 
-  it('is taken away from a part, and comes back with an undo', () => {
+  it('can be removed from a subrange, and restored by undo', () => {
     const [a, b] = pair('one two three');
     a.change(({ note }) => note.mark(0, 13, 'bold'));
     meet(a, b);
@@ -76,7 +76,7 @@ describe('a mark', () => {
     expect(show(a)).toBe('*one two three*');
   });
 
-  it('is refused where it makes no sense', () => {
+  it('is rejected for invalid arguments', () => {
     const [a] = pair('one');
     const change = (edit: (note: { mark(...all: unknown[]): void }) => void) => () =>
       a.change(({ note }) => edit(note as never));
@@ -84,11 +84,11 @@ describe('a mark', () => {
     expect(change((note) => note.mark(0, 3, 'italic'))).toThrow('"bold" or "link"');
     expect(change((note) => note.mark(0, 3, 'link', () => {}))).toThrow('plain data');
     expect(change((note) => note.mark(0, 3, 'link', undefined))).toThrow('got undefined');
-    expect(() => richText({ bold: true as never })).toThrow('"grows" or "stays"');
+    expect(() => richText({ bold: true as never })).toThrow('"expand" or "none"');
   });
 });
 
-it('a rich text shows pieces that have not changed as the same objects', () => {
+it('a rich text keeps the identity of unchanged spans', () => {
   const [a] = pair('one two three');
   a.change(({ note }) => note.mark(4, 3, 'bold'));
   const before = a.value;
@@ -102,7 +102,7 @@ it('a rich text shows pieces that have not changed as the same objects', () => {
   expect(a.value).toBe(now);
 });
 
-it('a rich text can be set to what another one shows, and its words stay', () => {
+it('a rich text can be assigned spans, and keeps its unchanged characters', () => {
   const [a, b] = pair('one two three');
   a.change(({ note }) => {
     note.mark(0, 7, 'bold');

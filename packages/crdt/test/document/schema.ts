@@ -1,4 +1,4 @@
-/** One document with all kinds of fields, for the tests that need them all. */
+/** A schema with every field type. */
 import {
   counter,
   Document,

@@ -4,12 +4,12 @@ import { Document, text } from '../../src/document.ts';
 const schema = { mood: text() };
 
 describe('a text that is set', () => {
-  // The first begin with the same half of a character, the last end with the same one.
+  // The first cases share a high surrogate, and the last ones a low surrogate.
   it.each([
     ['😀', '😁', '😂'],
     ['so 😀!', 'so 😁!', 'so 😂!'],
     ['\u{1f600}', '\u{1fa00}', '\u{1fe00}'],
-  ])('by two at once from %s to %s and %s holds whole characters', (before, one, other) => {
+  ])('concurrently from %s to %s and %s keeps surrogate pairs intact', (before, one, other) => {
     const [a, b] = [1, 2].map((replica) => new Document({ replica, schema })) as [Doc, Doc];
     b.apply(a.change((draft) => draft.mood.set(before)));
     const [fromA, fromB] = [a, b].map((each, nth) =>

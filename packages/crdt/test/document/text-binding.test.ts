@@ -15,7 +15,7 @@ function applied(before: string, edits: readonly TextEdit[]): string {
   return after + before.slice(at);
 }
 
-it('an editor that makes the edits it is told of shows the text, whoever writes and undoes', () => {
+it('an editor that applies the reported edits mirrors the text through edits and undos', () => {
   for (let seed = 1; seed <= 20; seed += 1) {
     const random = seededRandom(seed, 'editor');
     const below = (count: number): number => Math.floor(random() * count);
@@ -52,7 +52,7 @@ it('an editor that makes the edits it is told of shows the text, whoever writes 
   }
 });
 
-it('tells no more than what has changed', () => {
+it('reports only the changed ranges', () => {
   const document = new Document({ replica: 1, schema });
   document.change(({ notes }) => notes.push({ note: 'one two three' }));
   const bound = new TextBinding(document, ['notes', 0, 'note']);

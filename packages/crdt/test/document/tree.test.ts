@@ -16,7 +16,7 @@ function show(nodes: Nodes): string {
 }
 
 describe('a tree', () => {
-  it('is made, and moved about, with all that is in it', () => {
+  it('creates and moves nodes with their subtrees', () => {
     const document = open(1);
     document.change(({ outline }) =>
       outline.push(
@@ -32,7 +32,7 @@ describe('a tree', () => {
     expect(show(document.value.outline)).toBe('a(a1 a2(deep)) b');
   });
 
-  it('keeps both nodes that two people move into each other, and neither goes into itself', () => {
+  it('keeps both nodes, without a cycle, when they are moved into each other', () => {
     const [one, other] = [open(1), open(2)];
     other.apply(one.change(({ outline }) => outline.push({ title: 'a' }, { title: 'b' })));
     const updates = [one, other].map((document, index) => {
@@ -42,9 +42,9 @@ describe('a tree', () => {
     });
     expect([one, other].map(({ value }) => show(value.outline))).toEqual(['a(b)', 'b(a)']);
     for (const document of [one, other]) for (const update of updates) document.apply(update);
-    // The moves are equally high, and the second replica is the later by name.
+    // The moves have equal height, so the second replica's is later by id.
     expect([one, other].map(({ value }) => show(value.outline))).toEqual(['a(b)', 'a(b)']);
-    // The move that gave way is in force as soon as nothing is against it.
+    // The skipped move takes effect once it no longer forms a cycle.
     other.apply(one.undo());
     expect([one, other].map(({ value }) => show(value.outline))).toEqual(['b(a)', 'b(a)']);
     const [b] = one.value.outline as [Nodes[0]];
@@ -53,7 +53,7 @@ describe('a tree', () => {
     expect(intoItself).toThrow('cannot be in itself');
   });
 
-  it('leaves a node whose move has given way where it is, whatever becomes of the other', () => {
+  it('leaves a node with a skipped move in place when the other node moves', () => {
     const [one, other] = [open(1), open(2)];
     other.apply(
       one.change(({ outline }) => outline.push({ title: 'a' }, { title: 'b' }, { title: 'c' })),
@@ -65,7 +65,7 @@ describe('a tree', () => {
     one.apply(inB);
     other.apply(inA);
     expect([one, other].map(({ value }) => show(value.outline))).toEqual(['a(b) c', 'a(b) c']);
-    // It must not follow b into c, and be gone with it.
+    // It must not follow b into c and be removed with it.
     other.apply(
       one.change(({ outline }) =>
         outline.at(c).children.move(one.value.outline[0]?.children[0] as Nodes[0], 0),
@@ -74,7 +74,7 @@ describe('a tree', () => {
     expect([one, other].map(({ value }) => show(value.outline))).toEqual(['a c(b)', 'a c(b)']);
   });
 
-  it('can be read and moved however deep it is', () => {
+  it('can be read and moved at any depth', () => {
     const document = open(1);
     const depth = 20_000;
     document.change(({ outline }) => {

@@ -1,6 +1,6 @@
 /**
- * People who set a few fields in turn and take back what they did, judged by what a person would
- * expect: a field holds what was set last, of all that nobody has taken back.
+ * Replicas take turns setting fields and undoing. The oracle: a field holds its last write that was
+ * not undone.
  */
 import { seededRandom } from '@ds/sim';
 import { Document, type DocumentSchema, lww } from '../../src/document.ts';
@@ -22,7 +22,7 @@ export type UndoOf = (document: Document<DocumentSchema>) => {
 
 const ownUndo: UndoOf = (document) => ({ note: () => {}, undo: () => document.undo() });
 
-/** Puts the whole document back to what it was before. */
+/** A faulty undo that restores a snapshot of the whole document. */
 export const undoBySnapshot: UndoOf = (document) => {
   const before: (typeof document.value)[] = [];
   return {
@@ -34,7 +34,7 @@ export const undoBySnapshot: UndoOf = (document) => {
   };
 };
 
-/** What is wrong with a history; undefined when nothing is. */
+/** Runs one history. Returns a description of its first violation, if any. */
 export function undoneWrongly(seed: number, undoOf: UndoOf = ownUndo): string | undefined {
   const random = seededRandom(seed, 'undo in turn');
   const below = (count: number): number => Math.floor(random() * count);

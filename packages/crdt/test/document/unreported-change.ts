@@ -1,6 +1,6 @@
 import type { Path } from '../../src/document.ts';
 
-/** Where two values differ, and none of the paths that were told says so. */
+/** Returns a path at which two values differ and that no reported path covers. */
 export function unreportedChange(
   before: unknown,
   after: unknown,

@@ -14,14 +14,14 @@ function open(): Document<typeof schema> {
 }
 
 const wrong: readonly (readonly [string, (draft: never) => unknown, string])[] = [
-  ['a field that is not there', (draft: { todo: unknown }) => draft.todo, 'no field "todo"'],
+  ['an unknown field', (draft: { todo: unknown }) => draft.todo, 'no field "todo"'],
   [
     'a wrong type',
     (draft: { settings: object }) => Object.assign(draft.settings, { size: 'x' }),
     'settings/size must be',
   ],
   [
-    'an index that is not there',
+    'an index out of range',
     (draft: { todos: { at(i: number): void } }) => draft.todos.at(3),
     'at: the index',
   ],
@@ -81,7 +81,7 @@ const wrong: readonly (readonly [string, (draft: never) => unknown, string])[] =
   ],
   [
     'a length that is set',
-    // As in a program without strict mode, where nobody hears of it.
+    // As in sloppy mode, where a failed assignment is silent.
     (draft: { todos: object }) => Reflect.set(draft.todos, 'length', 0),
     '"length" cannot be used here',
   ],
@@ -109,19 +109,19 @@ const wrong: readonly (readonly [string, (draft: never) => unknown, string])[] =
   ],
 ] as never;
 
-describe('wrong input is refused by a sentence', () => {
+describe('invalid input is rejected with a clear message', () => {
   it.each(wrong)('%s', (_, edit, sentence) => {
     const document = open();
     expect(() => document.change(edit as () => unknown)).toThrow(sentence);
     expect(document.value).toEqual(open().value);
   });
 
-  it('saved bytes in the place of an update', () => {
+  it('a saved document passed as an update', () => {
     const document = open();
     expect(() => document.apply(open().save())).toThrow('Document.load');
   });
 
-  it('a schema that makes no sense', () => {
+  it('an invalid schema', () => {
     expect(() => new Document({ replica: 1, schema: { 'a/b': '' } })).toThrow('invalid field name');
     expect(() => new Document({ replica: 1, schema: { a: null as never } })).toThrow(
       'the schema of a',

@@ -1,9 +1,7 @@
 /**
- * Bytes that a released version has written are read for ever: the files here are what format 1
- * made of some state of every type, format 5 of a text, format 6 of one that has forgotten some of
- * its history, and format 1 of a document, also of one that has forgotten some, beside what they
- * say. After the release a file is never
- * written again.
+ * Data written by a release must stay readable. The golden files hold format 1 of every state-based
+ * type, formats 5 and 6 (pruned) of a text, and format 1 of an unpruned and a pruned document, each
+ * with its expected value. They are never rewritten after a release.
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
@@ -15,7 +13,7 @@ import { open } from '../document/schema.ts';
 import { plainOf } from './plain-value.ts';
 
 interface Golden {
-  /** By type: a state, a delta, and what a replica of deltas has saved; in base 64. */
+  /** For each type, in base64: a state, a delta and a saved `DeltaReplica`. */
   readonly states: Readonly<
     Record<string, { state: string; delta: string; replica: string; value: unknown }>
   >;
@@ -24,7 +22,7 @@ interface Golden {
 interface GoldenDocument {
   readonly archive: string;
   readonly update: string;
-  /** What sets the title to `List`. */
+  /** The update that sets the title to `List`. */
   readonly change: string;
   readonly value: object;
 }
@@ -51,14 +49,14 @@ describe('bytes of format 1', () => {
     expect(Object.keys(golden.states)).toEqual(subjects.map(({ name }) => name));
   });
 
-  it.each(subjects)('of $name are read, and written again as they were', ({ name, type }) => {
+  it.each(subjects)('of $name decode and re-encode identically', ({ name, type }) => {
     const { state, delta, replica, value } = golden.states[name] as Golden['states'][string];
     const read = decode(type, bytesOf(state));
     expect(plainOf(type.value(read))).toEqual(value);
     for (const bytes of [state, delta].map(bytesOf)) {
       expect(encode(type, decode(type, bytes))).toEqual(bytes);
     }
-    // The state has the delta in it.
+    // The state already includes the delta.
     expect(encode(type, type.join(read, decode(type, bytesOf(delta))))).toEqual(bytesOf(state));
     const saved = DeltaReplica.load(bytesOf(replica), { type, replica: 3 });
     expect(plainOf(saved.value)).toEqual(value);
@@ -70,7 +68,7 @@ describe('bytes of a text', () => {
   it.each([
     [5, {}],
     [6, { pruning }],
-  ] as const)('of format %s are read, and written again as they were', (format, options) => {
+  ] as const)('of format %s decode and re-encode identically', (format, options) => {
     const { archive, update, keystroke, text } = read<GoldenText>(`text-${format}`);
     expect(bytesOf(archive)[4]).toBe(format);
     const loaded = Text.load(bytesOf(archive), { replica: 9, ...options });
@@ -83,7 +81,7 @@ describe('bytes of a text', () => {
     expect(applied.toString()).toBe(`${text}!`);
   });
 
-  it('of a format before the first release are refused', () => {
+  it('of an older format are rejected', () => {
     const bytes = bytesOf(read<GoldenText>('text-5').archive);
     bytes[4] = 1;
     expect(() => Text.load(bytes, { replica: 9 })).toThrow('documents of format 1');
@@ -93,10 +91,10 @@ describe('bytes of a text', () => {
 it.each([
   ['document-1', {}],
   ['document-1-forgotten', { pruning: documentForgetting }],
-])('bytes of %s are read, and written again as they were', (name, options) => {
+])('bytes of %s decode and re-encode identically', (name, options) => {
   const { archive, update, change, value } = read<GoldenDocument>(name);
   const loaded = open(9, bytesOf(archive), options);
-  // Fields that have come since then are empty.
+  // Fields added to the schema since then are empty.
   expect(loaded.value).toMatchObject(value);
   expect(loaded.updateSince()).toEqual(bytesOf(update));
   const applied = open(9, undefined, options);

@@ -1,4 +1,4 @@
-/** What a state says, as JSON has it: sets and maps in order. */
+/** Converts a value to JSON data, with sets and maps sorted. */
 export function plainOf(value: unknown): unknown {
   if (value instanceof Set) return [...value].sort();
   if (value instanceof Map) {

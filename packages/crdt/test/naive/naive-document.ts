@@ -1,6 +1,6 @@
 /**
- * A document once more, as plainly as can be: a bag of deeds, from which everything is worked out
- * anew at every question. No spans, no numbers of events, nothing kept.
+ * The reference model of a document: a set of events from which every query is recomputed. It has
+ * no spans, event numbers or caches.
  */
 import type { Plain } from '../../src/index.ts';
 
@@ -8,12 +8,12 @@ export interface NaiveEvent {
   readonly id: string;
   readonly replica: number;
   readonly sequence: number;
-  /** One more than that of the highest deed that its author knew. */
+  /** One more than the greatest height that its author had seen. */
   readonly height: number;
   readonly what: What;
 }
 
-/** Fields are called by their item and name, items by the deed that made them. */
+/** An operation. Fields are identified by item and name, and items by their creating event. */
 export type What =
   | { readonly do: 'write' | 'add'; readonly field: string; readonly value: Plain }
   | {
@@ -42,14 +42,14 @@ export type What =
   | { readonly do: 'remove'; readonly ids: readonly string[] }
   | { readonly do: 'revert'; readonly ids: readonly string[] };
 
-/** On one side of a parent: another element, or the field itself. */
+/** A Fugue position: a side of a parent element, or of the field's head. */
 export interface Seat {
   readonly field: string;
   readonly parent: string;
   readonly side: 'left' | 'right';
 }
 
-/** Before or behind a character; without one, that end of the text. */
+/** A boundary before or after a character. Without one, the start or end of the text. */
 export interface Gap {
   readonly id: string;
   readonly side: 'before' | 'behind';
@@ -70,7 +70,7 @@ export class NaiveDocument {
     this.deeds = [...deeds].sort(compare);
   }
 
-  /** A deed by one who knows all of this. */
+  /** Creates an event that follows all known events. */
   make(replica: number, sequence: number, what: What): NaiveEvent {
     const height = 1 + Math.max(-1, ...this.deeds.map((deed) => deed.height));
     const deed = { id: `${replica}.${sequence}`, replica, sequence, height, what };
@@ -83,7 +83,7 @@ export class NaiveDocument {
     return reverts.length % 2 === 0;
   }
 
-  /** What was written to a field and is in force, in order. */
+  /** Returns the active writes of a field, in order. */
   writes(field: string): NaiveEvent[] {
     return this.#inField(field).filter(({ id }) => this.isInForce(id));
   }
@@ -106,7 +106,7 @@ export class NaiveDocument {
     return total;
   }
 
-  /** The writes of which no other that is in force knew, even through others. */
+  /** Returns the writes that no other active write has observed, even transitively. */
   concurrentWrites(field: string): NaiveEvent[] {
     const inForce = this.writes(field);
     const knew = (later: NaiveEvent, earlier: NaiveEvent): boolean =>
@@ -122,7 +122,7 @@ export class NaiveDocument {
     return values.length === 0 ? [initial] : values;
   }
 
-  /** Of each key that is there, the item under it. */
+  /** Returns each present key with its item. */
   entries(field: string): [key: string, item: string][] {
     const keys = new Set(this.#inField(field).map(({ what }) => (what as { key: string }).key));
     return [...keys].sort().flatMap((key): [string, string][] => {
@@ -133,8 +133,8 @@ export class NaiveDocument {
   }
 
   /**
-   * What an entry comes after that `replica` makes now; undefined when it makes none, since one of
-   * its own is there.
+   * Returns the removal that a new entry by `replica` would follow, or undefined if its own entry
+   * is present.
    */
   afterFor(field: string, key: string, replica: number): string | undefined {
     const done = this.writes(field).filter(({ what }) => 'key' in what && what.key === key);
@@ -149,7 +149,7 @@ export class NaiveDocument {
     return isThere ? undefined : after;
   }
 
-  /** All that ever stood in a list or text, from left to right. */
+  /** Returns all elements of a list or text in order, including deleted ones. */
   elements(field: string): NaiveEvent[] {
     const beside = (parent: string, side: 'left' | 'right'): NaiveEvent[] =>
       this.deeds
@@ -163,7 +163,7 @@ export class NaiveDocument {
     return beside(field, 'right');
   }
 
-  /** Those of them that are there. */
+  /** Returns the visible elements. */
   visible(field: string): NaiveEvent[] {
     const seats = this.seats();
     return this.elements(field).filter((element) =>
@@ -173,7 +173,7 @@ export class NaiveDocument {
     );
   }
 
-  /** Where each item was put last; moves that would have put one inside of itself do not count. */
+  /** Returns each item's last placement, skipping moves that would create a cycle. */
   seats(): Map<string, NaiveEvent> {
     const seats = new Map<string, NaiveEvent>();
     const isInside = (deed: NaiveEvent): boolean => {
@@ -204,7 +204,7 @@ export class NaiveDocument {
       .join('');
   }
 
-  /** Each character with its marks, by their names. */
+  /** Returns each character with its marks. */
   marked(field: string): [character: string, marks: Readonly<Record<string, Plain>>][] {
     const all = this.elements(field).map(({ id }) => id);
     const place = ({ id, side }: Gap, none: number): number =>
@@ -219,7 +219,7 @@ export class NaiveDocument {
     });
   }
 
-  /** Where to put what is to stand at `index`. */
+  /** Returns the Fugue position for an insertion at `index`. */
   seat(field: string, index: number): Seat {
     const left = index === 0 ? field : (this.visible(field)[index - 1] as NaiveEvent).id;
     const all = this.elements(field);

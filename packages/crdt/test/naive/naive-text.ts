@@ -1,17 +1,17 @@
 /**
- * The order of FugueMax once more, as plainly as can be: one record per character, a set of known
- * events per edit, positions found by counting. No runs, no trees, nothing kept between edits.
+ * The reference model of FugueMax: one record per character, a set of known events per edit, and
+ * positions found by counting. It has no runs, trees or caches.
  */
 export interface NaiveEvent {
   readonly id: string;
   readonly replica: number;
   readonly sequence: number;
-  /** Everything its author knew, by id. */
+  /** The ids of all events that the author had seen. */
   readonly known: ReadonlySet<string>;
   readonly position: number;
-  /** The character inserted; a deletion when there is none. */
+  /** The inserted character. Undefined for a deletion. */
   readonly character: string | undefined;
-  /** The events, by id, that it takes back or puts in force again: then it does nothing else. */
+  /** For a revert, the ids of the events that it reverts or restores. */
   readonly reverts?: readonly string[];
 }
 
@@ -28,7 +28,7 @@ export class NaiveText {
   /** For each event the events that ever reverted it. */
   readonly #reverted: Map<string, string[]> = new Map();
 
-  /** Applies an event whose known events have all been applied. Does nothing the second time. */
+  /** Applies an event whose dependencies have all been applied. Idempotent. */
   apply(event: NaiveEvent): void {
     if (this.#applied.has(event.id)) return;
     this.#applied.add(event.id);
@@ -90,7 +90,7 @@ export class NaiveText {
     return place;
   }
 
-  /** For somebody who knows `known`: its insertion is in force, and no deletion of it is. */
+  /** Whether, at version `known`, an item's insertion is active and none of its deletions is. */
   #isVisible({ event, deletedBy }: Item, known: ReadonlySet<string>): boolean {
     const isInForce = (id: string): boolean => {
       const reverts = (this.#reverted.get(id) ?? []).filter((revert) => known.has(revert));

@@ -1,4 +1,4 @@
-/** What a server keeps of documents that are edited for years, and by whoever wants to fill it. */
+/** Server memory and storage for long-lived documents and malicious clients. */
 import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it, vi } from 'vitest';
 import { OperationReader } from '../../src/document/operation.ts';
@@ -7,11 +7,11 @@ import { Rooms } from '../../src/rooms.ts';
 import { encodeVersion } from '../../src/sync.ts';
 import { schema, TestServer } from './test-server.ts';
 
-describe('a room that forgets', () => {
+describe('a pruning room', () => {
   const AGE_MS = 60_000;
   const open = (replica: number) => new Document({ replica, schema, pruning, maxUndoSteps: 1 });
 
-  it('stays small, and brings those up to date who were away and have changed nothing', async () => {
+  it('stays small, and catches up offline clients without local changes', async () => {
     const town = new TestServer({ pruneAfterMs: AGE_MS });
     const [alice, carol] = [town.page('a', open(1)), town.page('a', open(2))];
     alice.add('first');
@@ -48,7 +48,7 @@ describe('a room that forgets', () => {
     expect(document.value).toEqual(alice.document.value);
   });
 
-  it('forgets the past of many items in slices, while people go on writing', async () => {
+  it('prunes many items cooperatively while clients keep editing', async () => {
     const town = new TestServer({ pruneAfterMs: AGE_MS });
     const [alice, ben] = [town.page('a', open(1)), town.page('a', open(2))];
     await town.pass(100);
@@ -62,7 +62,7 @@ describe('a room that forgets', () => {
       await town.pass(100);
       town.clock.advance(AGE_MS);
     }
-    // It is written down what was settled when all of it is forgotten.
+    // The watermark is written once pruning has finished.
     const mark = (): string => `${[...town.store.range()].at(-1)?.value}`;
     const before = mark();
     let turns = 0;
@@ -84,7 +84,7 @@ describe('a room that forgets', () => {
     await town.rooms.close();
   });
 
-  it('tells who comes back too late with changes of their own, and goes on for the others', async () => {
+  it('reports a problem to a client with changes older than the limit, and serves the others', async () => {
     const town = new TestServer({ pruneAfterMs: AGE_MS });
     const [alice, dave] = [town.page('a', open(1)), town.page('a', open(2))];
     alice.add('first');
@@ -104,7 +104,7 @@ describe('a room that forgets', () => {
     await town.pass(300);
     expect(alice.room.status).toMatchObject({ isSaved: true, problem: undefined });
     expect(alice.titles()).toHaveLength(22);
-    // A page that was made without `pruning` is told, too.
+    // A client without `pruning` gets the same problem.
     const plain = town.page('a', new Document({ replica: 5, schema }));
     await town.pass(300);
     expect(plain.room.status.problem?.reason).toBe('forgotten');
@@ -112,14 +112,14 @@ describe('a room that forgets', () => {
   });
 });
 
-describe('the past of a document', () => {
-  it('is not replaced by what a page says that it was', async () => {
+describe('the history of a document', () => {
+  it('cannot be replaced by a snapshot from a client', async () => {
     const town = new TestServer();
     const alice = town.page('a');
     alice.add('milk');
     await town.pass(100);
     const early = alice.document.version();
-    // Eve has all that Alice has, and lets nothing of it be left.
+    // Eve has all of Alice's events, and prunes them all.
     const options = { replica: 66, schema, pruning, maxUndoSteps: 1 };
     const eve = Document.load(alice.document.save(), options);
     eve.change(({ todos }) => todos.delete(0));
@@ -134,7 +134,7 @@ describe('the past of a document', () => {
     await town.rooms.close();
   });
 
-  it('is taken from a page by a server that has lost its disk', async () => {
+  it('is restored from a client after the server lost its disk', async () => {
     const town = new TestServer();
     const options = { replica: 5, schema, pruning, maxUndoSteps: 1 };
     const alice = town.page('a', new Document(options));
@@ -155,7 +155,7 @@ describe('the past of a document', () => {
 });
 
 describe('the memory of a server', () => {
-  it('is measured while an update is applied, which is read only once', async () => {
+  it('is metered while an update is applied, without decoding it twice', async () => {
     const town = new TestServer();
     const alice = town.page('a');
     alice.add('first');
@@ -172,7 +172,7 @@ describe('the memory of a server', () => {
     await town.rooms.close();
   });
 
-  it('is not taken by a document that packs into nothing', async () => {
+  it('cannot be exhausted by a highly compressible document', async () => {
     const town = new TestServer({ maxDocumentBytes: 10_000_000 });
     const eve = town.page('a');
     for (let nth = 0; nth < 10; nth += 1) {
@@ -185,7 +185,7 @@ describe('the memory of a server', () => {
     await town.rooms.close();
   });
 
-  it('is not taken by what waits for a slow disk', async () => {
+  it('cannot be exhausted by messages that wait for a slow disk', async () => {
     const town = new TestServer();
     await town.rooms.close();
     const { store } = town;
@@ -236,7 +236,7 @@ describe('the memory of a server', () => {
     } as never);
     await town.pass(50);
     channel.send('server', { room: 'a', kind: 'update', bytes: document.updateSince() } as never);
-    // She asks for all of it, again and again.
+    // She repeatedly requests the whole document.
     for (let nth = 0; nth < 200; nth += 1) {
       channel.send('server', {
         room: 'a',

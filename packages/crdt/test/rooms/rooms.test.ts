@@ -4,7 +4,7 @@ import { type Access, joinRoom, Rooms } from '../../src/rooms.ts';
 import { schema, TestServer } from './test-server.ts';
 
 describe('a room', () => {
-  it('that cannot be opened is told of, and the server goes on', async () => {
+  it('that fails to open is reported, and the server stays available', async () => {
     const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
     const access = (name: string): Access => {
       if (name === 'odd') throw new TypeError('not a name of ours');
@@ -19,7 +19,7 @@ describe('a room', () => {
     warn.mockRestore();
   });
 
-  it.each([true, undefined, 'admin'])('says on the server that %j is no access', async (answer) => {
+  it.each([true, undefined, 'admin'])('reports %j as an invalid access level', async (answer) => {
     const failures: unknown[] = [];
     const access = () => answer as Access;
     const town = new TestServer({ access, onFailure: (error) => failures.push(error) });
@@ -29,7 +29,7 @@ describe('a room', () => {
     expect(String(failures[0])).toContain('must be "write" or "read" or "none", got');
   });
 
-  it('keeps the copies of its members in step, and no others', async () => {
+  it('syncs its members and no other clients', async () => {
     const town = new TestServer();
     const [alice, ben, eve] = [town.page('a'), town.page('a'), town.page('b')];
     await town.pass(50);
@@ -40,7 +40,7 @@ describe('a room', () => {
     expect(alice.room.status).toMatchObject({ isConnected: true, isSaved: true, access: 'write' });
   });
 
-  it('brings together what was changed apart, and what was there before anybody met', async () => {
+  it('merges offline changes, including those from before the first join', async () => {
     const town = new TestServer();
     const [alice, ben] = [town.page('a'), town.page('a')];
     alice.add('before');
@@ -57,7 +57,7 @@ describe('a room', () => {
     expect(ben.room.status).toMatchObject({ isConnected: true, isSaved: true });
   });
 
-  it('is told apart from a later one of its name by whoever leaves as soon as all is saved', async () => {
+  it('gives its identity to a client that leaves as soon as it is saved', async () => {
     const town = new TestServer();
     const alice = town.page('a');
     alice.add('milk');
@@ -74,7 +74,7 @@ describe('a room', () => {
     expect(titles()).toEqual(['milk']);
   });
 
-  it('is there again after a restart of the server', async () => {
+  it('survives a server restart', async () => {
     const town = new TestServer();
     const alice = town.page('a');
     alice.add('milk');
@@ -97,7 +97,7 @@ describe('a room', () => {
     await rooms.close();
   });
 
-  it('lets readers in again whose server has lost its disk, once a writer has come back', async () => {
+  it('readmits readers after a disk loss, once a writer has returned', async () => {
     const may: Record<string, Access> = { 'page-1': 'write', 'page-2': 'read' };
     const access = (_room: string, peer: string): Access => may[peer] ?? 'none';
     const town = new TestServer({ access });
@@ -113,7 +113,7 @@ describe('a room', () => {
     expect(back.room.status).toMatchObject({ isConnected: true, isSaved: true, access: 'read' });
   });
 
-  it('takes nothing from those who may only read, and tells nothing to the others', async () => {
+  it('rejects updates from readers, and sends nothing to clients without access', async () => {
     const may: Record<string, Access> = { 'page-1': 'write', 'page-2': 'read', 'page-3': 'none' };
     const town = new TestServer({ access: (_room, peer) => may[peer] ?? 'none' });
     const [alice, ben, eve] = [town.page('a'), town.page('a'), town.page('a')];
@@ -125,7 +125,7 @@ describe('a room', () => {
     expect([...ben.titles()].sort()).toEqual(['bread', 'milk']);
     expect(eve.titles()).toEqual([]);
     expect(eve.room.status).toMatchObject({ access: 'none', problem: { reason: 'no-access' } });
-    // Who may only read is told so once there is something that is not taken, for as long.
+    // A reader sees the problem only while it has unsaved changes.
     const told: unknown[] = [];
     ben.room.onStatus(() => told.push(ben.room.status.problem?.reason));
     await town.pass(20_000);
@@ -140,7 +140,7 @@ describe('a room', () => {
 });
 
 describe('a server', () => {
-  it('takes a right back, and gives another, while somebody is there', async () => {
+  it('revokes and grants access of connected clients', async () => {
     let access: Access = 'write';
     const town = new TestServer({ access: () => access });
     const alice = town.page('a');
@@ -155,7 +155,7 @@ describe('a server', () => {
     expect(alice.room.status).toMatchObject({ access: 'none', isConnected: false });
   });
 
-  it('lets nobody in by an answer from before their right was taken back', async () => {
+  it('ignores an access result from before a revocation', async () => {
     const answers: ((access: Access) => void)[] = [];
     const town = new TestServer({ access: () => new Promise((answer) => answers.push(answer)) });
     const alice = town.page('a');
@@ -185,7 +185,7 @@ describe('a server', () => {
     expect(alice.titles()).toEqual(['milk']);
   });
 
-  it('tells a page whose id another one uses, and goes on telling', async () => {
+  it('keeps reporting a replica id conflict to its client', async () => {
     const town = new TestServer();
     const open = (self: string) => {
       const transport = town.network.join(self);
@@ -226,7 +226,7 @@ describe('a server', () => {
     expect(room.status).toMatchObject({ isSaved: false, problem: { reason: 'another-document' } });
   });
 
-  it('refuses a page that makes up where its copy is from, and tells nobody of a failure', async () => {
+  it('rejects a forged document identity without reporting a failure', async () => {
     const failures: unknown[] = [];
     const town = new TestServer({ onFailure: (error) => failures.push(error) });
     const transport = town.network.join('eve');
@@ -244,7 +244,7 @@ describe('a server', () => {
     expect(failures).toEqual([]);
   });
 
-  it('refuses too much by a sentence, and goes on for the others', async () => {
+  it('rejects a client over a limit with a message, and serves the others', async () => {
     const town = new TestServer({
       maxDocumentBytes: 60_000,
       maxRoomsPerPeer: 1,
@@ -272,13 +272,13 @@ describe('a server', () => {
   });
 });
 
-describe('a hostile page', () => {
+describe('a malicious client', () => {
   const eveOf = (town: TestServer) => {
     const channel = town.network.join('eve').channel('rooms', (plain) => plain);
     return (message: object): void => void channel.send('server', message);
   };
 
-  it('cannot fill the memory with rooms that it leaves again', async () => {
+  it('cannot exhaust memory by joining and leaving rooms', async () => {
     const town = new TestServer();
     const say = eveOf(town);
     for (let first = 0; first < 1000; first += 100) {
@@ -291,7 +291,7 @@ describe('a hostile page', () => {
     expect(Object.keys(town.rooms.status().rooms).length).toBeLessThanOrEqual(400);
   });
 
-  it('pays for what it says of where its copy is from', async () => {
+  it('is charged for an oversized document identity', async () => {
     const town = new TestServer({ maxBytesPerSecond: 1000 });
     const say = eveOf(town);
     const origin = new Uint8Array(100_000);
@@ -301,7 +301,7 @@ describe('a hostile page', () => {
   });
 });
 
-describe('people in a room', () => {
+describe('users in a room', () => {
   it('see each other, until they leave or their connection is lost', async () => {
     const town = new TestServer();
     const [alice, ben, eve] = [town.page('a'), town.page('a'), town.page('b')];
@@ -325,7 +325,7 @@ describe('people in a room', () => {
     expect(alice.room.status.others).toEqual([]);
   });
 
-  it('are told of nothing that the server would refuse', async () => {
+  it('cannot set a presence that the server would reject', async () => {
     const town = new TestServer();
     const [alice, ben] = [town.page('a'), town.page('a')];
     alice.room.setPresence({ name: 'Alice' });
@@ -335,7 +335,7 @@ describe('people in a room', () => {
     expect(ben.room.status.others).toMatchObject([{ name: 'Alice' }]);
   });
 
-  it('leave nothing running, also when an editor closes after its room was left', async () => {
+  it('leave no timer running, even if an editor closes after leave()', async () => {
     const town = new TestServer();
     const alice = town.page('a');
     await town.pass(100);

@@ -1,4 +1,4 @@
-/** A server with rooms, and pages that come and go. */
+/** A room server with clients that connect and disconnect. */
 import { ManualClock } from '@ds/clock/memory';
 import { MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
@@ -27,7 +27,7 @@ export interface Page {
   titles(): string[];
 }
 
-/** Time passes for all at once, and the store gets its turn in between. */
+/** Advances one shared clock, and lets the store's writes complete in between. */
 export class TestServer {
   readonly clock: ManualClock = new ManualClock();
   readonly network: MemoryNetwork = new MemoryNetwork({ clock: this.clock });
@@ -49,7 +49,7 @@ export class TestServer {
   async pass(ms: number): Promise<void> {
     for (let passed = 0; passed < ms; passed += 10) {
       this.clock.advance(10);
-      // A write of the store takes a few turns of the microtask queue.
+      // A store write takes a few microtasks.
       for (let turn = 0; turn < 10; turn += 1) await undefined;
     }
   }

@@ -1,11 +1,11 @@
-/** What pages can undo when the server forgets. */
+/** Client undo while the server prunes. */
 import { describe, expect, it } from 'vitest';
 import { Document, pruning } from '../../src/document.ts';
 import { schema, TestServer } from './test-server.ts';
 
 const AGE_MS = 60_000;
 
-it('an undo never reaches back to what the server has forgotten, also after a break', async () => {
+it('an undo never reaches pruned history, even after a disconnection', async () => {
   const town = new TestServer({ pruneAfterMs: AGE_MS });
   const open = (replica: number) => new Document({ replica, schema, pruning });
   const pages = [1, 2, 3].map((replica) => town.page('a', open(replica)));
@@ -38,8 +38,8 @@ it('an undo never reaches back to what the server has forgotten, also after a br
   await town.rooms.close();
 });
 
-describe.each([1, 2, 3, 4, 5])('what is undone when the server forgets, on day %i', (day) => {
-  it.each(['on its way', 'without a network'])('is heard, or comes to nothing: %s', async (how) => {
+describe.each([1, 2, 3, 4, 5])('an undo concurrent with pruning on day %i', (day) => {
+  it.each(['on its way', 'without a network'])('is applied or has no effect: %s', async (how) => {
     const town = new TestServer({ pruneAfterMs: AGE_MS });
     const open = (replica: number) => new Document({ replica, schema, pruning });
     const [alice, ben] = [town.page('a', open(1)), town.page('a', open(2))];
@@ -55,7 +55,7 @@ describe.each([1, 2, 3, 4, 5])('what is undone when the server forgets, on day %
       await town.pass(100);
     }
     if (how !== 'on its way') town.network.cut('server', alice.self);
-    // The server forgets when it hears of Ben's words, and of this a moment later.
+    // The server prunes on receiving Ben's edit, and receives this undo just afterwards.
     nextDay();
     alice.document.undo();
     alice.add('last');

@@ -20,7 +20,7 @@ const kinds = [
 
 for (const kind of kinds) {
   simulation(
-    `${kind.name}: replicas that can reach each other come to the join of all changes`,
+    `${kind.name}: connected replicas converge to the join of all changes`,
     {
       seeds: /^(text|document)/.test(kind.name) ? 40 : 8,
       evidence: (runs: readonly ConvergenceRun[]) => metEnough(kind, runs),
@@ -29,7 +29,7 @@ for (const kind of kinds) {
   );
 }
 
-/** Runs without changes and faults prove nothing. */
+/** Asserts that the runs had enough changes and faults to be meaningful. */
 function metEnough(kind: DocumentKind, runs: readonly ConvergenceRun[]): void {
   const sum = (count: (run: ConvergenceRun) => number): number =>
     runs.reduce((total, run) => total + count(run), 0);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { hunt, plantedBugs } from '../planted.ts';
 
-describe('the simulation notices that', () => {
+describe('the simulation catches the planted bug:', () => {
   it.each(plantedBugs)(
     '$name',
     async (bug) => {

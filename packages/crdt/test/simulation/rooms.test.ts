@@ -3,7 +3,7 @@ import { expect } from 'vitest';
 import { type RoomsRun, runRooms } from './rooms.ts';
 
 simulation(
-  'a room: what a page was told is saved stays, whoever crashes, and all come to hold the same',
+  'a room keeps acknowledged changes across crashes, and its clients converge',
   {
     seeds: 12,
     evidence: (runs: readonly RoomsRun[]) => {

@@ -1,10 +1,11 @@
 /**
- * One seeded life of a server with a room and of pages that come and go, over a network that loses,
- * doubles and reorders. A page that dies takes its copy along; the server finds what was synced.
+ * One seeded run of a room server and its clients, over a network that loses, duplicates and
+ * reorders messages. A crashed client loses its replica. A crashed server recovers its synced
+ * writes.
  *
- * When the faults are over, all that are left hold the same. In it is everything of which any page,
- * also one that is gone, was ever told that it is saved. And everybody sees everybody. Then days go
- * by, in which the server forgets what is old while people write and undo.
+ * After the faults end, the remaining clients must converge, hold every change that was
+ * acknowledged to any client, and see each other's presence. Several days then pass, in which the
+ * server prunes while clients edit and undo.
  */
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, World } from '@ds/sim';
 import { MemoryStore } from '@ds/storage/memory';
@@ -16,20 +17,20 @@ export interface RoomsRun {
   readonly hash: string;
   readonly events: number;
   readonly crashes: number;
-  /** Of how many items a page was told that they are saved, and how many there were in the end. */
+  /** The number of acknowledged items, and the final number of items. */
   readonly promised: number;
   readonly kept: number;
-  /** Whether the server has forgotten how it began. */
+  /** Whether the server pruned its earliest history. */
   readonly hasForgotten: boolean;
 }
 
-/** A decision that a planted bug replaces. */
+/** Creates the store. A planted bug replaces it. */
 export type Store = (disk: Disk) => RoomStore;
 
 const PAGES = ['p1', 'p2', 'p3', 'p4'] as const;
 const SERVER = 'server';
 const CHAOS_MS = 2_000;
-/** Faults strike so many times as often: short runs in great number find more than long ones. */
+/** Multiplies the fault rate: many short runs find more bugs than a few long ones. */
 const HASTE = 5;
 const SETTLE_MS = 120_000;
 const EXCHANGE_MS = 1_000;
@@ -114,7 +115,7 @@ export async function runRooms(seed: number, store: Store = (disk) => disk): Pro
       for (const { document } of pages.values()) {
         document.change(({ items }) => items.push({ name: `day ${day}` }));
         for (let steps = 4 * random(); steps > 1; steps -= 1) document.undo();
-        // Nothing can be forgotten for as long as somebody always writes at the same time.
+        // Pruning needs a critical event, so leave pauses without concurrent edits.
         if (random() < 0.7) await world.runFor(DAY_MS * random());
       }
       await world.runFor(DAY_MS / 2);
@@ -133,7 +134,7 @@ export async function runRooms(seed: number, store: Store = (disk) => disk): Pro
   }
 }
 
-/** What is not as it should be when all is calm; empty when nothing is. */
+/** Describes a violation in the quiescent state, or returns ''. */
 function wrongIn(pages: readonly Page[], promised: ReadonlySet<string>): string {
   const values = pages.map(({ document }) => JSON.stringify(document.value));
   if (new Set(values).size > 1) return `the pages differ: ${values.join(' | ').slice(0, 300)}`;
@@ -147,7 +148,7 @@ function wrongIn(pages: readonly Page[], promised: ReadonlySet<string>): string 
   return '';
 }
 
-/** Pages are connected with the server alone. */
+/** Restricts a client's peers to the server. */
 function near(transport: NodeEnvironment['transport']): RoomTransport {
   return {
     self: transport.self,
@@ -157,7 +158,7 @@ function near(transport: NodeEnvironment['transport']): RoomTransport {
   };
 }
 
-/** A store whose writes are seen at once, and outlive a crash only when they are synced. */
+/** A store whose writes are visible immediately, and survive a crash only once synced. */
 export class Disk implements RoomStore {
   readonly #synced: MemoryStore;
   readonly #seen: MemoryStore = new MemoryStore();

@@ -1,9 +1,9 @@
 /**
- * One seeded run of a few replicas of one type over a network that loses, doubles, reorders and
- * comes apart, with nodes that crash and come back with what they had saved. Connections are those
- * of a topology: everybody with everybody, a star, a ring, or a line. In every other run many
- * others have written before, and not all of it is everywhere. When the faults are over all must
- * come to hold the same, and that must be the join of all changes ever made, as seen from outside.
+ * One seeded run of a few replicas of one type. The network loses, duplicates and reorders messages
+ * and partitions, and nodes crash and restart from their saved state. The topology is a mesh, star,
+ * ring or line. Every other run starts with many earlier writers, whose changes are unevenly
+ * distributed. After the faults end, all replicas must converge to the join of all changes, checked
+ * as a black box.
  */
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, World } from '@ds/sim';
 import { encode, pruning, Text, Undo } from '../../src/index.ts';
@@ -26,11 +26,11 @@ export interface ConvergenceRun {
   readonly crashes: number;
   readonly partitions: number;
   readonly lost: number;
-  /** Events of texts that were forgotten. */
+  /** The number of pruned events. */
   readonly forgotten: number;
 }
 
-/** A run that went wrong, and how far it had come. */
+/** A failed run, with its progress. */
 export class RunFailed extends Error {
   readonly events: number;
 
@@ -40,12 +40,12 @@ export class RunFailed extends Error {
   }
 }
 
-/** A kind of document, as the simulation uses it. */
+/** A document type under simulation. */
 export interface DocumentKind {
   readonly name: string;
-  /** A document of `replica`, from what it saved. */
+  /** Opens the document of `replica` from its saved state. */
   open(replica: number, saved: Uint8Array | undefined): Document;
-  /** The text or bytes that all must come to, from what was changed where and in which order. */
+  /** Throws unless the documents equal the result expected from all recorded changes. */
   judge(documents: readonly Document[]): void;
 }
 
@@ -53,27 +53,29 @@ export interface Document extends Replicable {
   /** Makes a random change. */
   change(random: () => number): void;
   save(): Uint8Array;
-  /** Forgets what is stable by what the other replicas said that they know. Returns how much. */
+  /**
+   * Prunes the history that the other replicas' reports show to be stable. Returns the event count.
+   */
   prune?(reports: ReadonlyMap<number, VersionVector>): number;
-  /** Everything a user sees, and all that matters to later joins. */
+  /** Returns the visible value and all state that affects later joins. */
   fingerprint(): string;
 }
 
 const NODES = ['n0', 'n1', 'n2', 'n3', 'n4'] as const;
 const CHAOS_MS = 400;
-/** Short runs in great number find more than long ones: faults strike so many times as often. */
+/** Multiplies the fault rate: many short runs find more bugs than a few long ones. */
 const HASTE = 5;
 const SETTLE_MS = 60_000;
 const EXCHANGE_MS = 200;
 const REPORT_MS = 50;
-/** Two exchanges long. */
+/** Two anti-entropy rounds. */
 const QUIET_MS = 400;
-/** More than are told one by one when nodes compare what they know. */
+/** More replicas than reconciliation lists individually. */
 const EARLIER_WRITERS = 100;
 
-/** Decisions that a planted bug replaces. */
+/** Hooks that a planted bug replaces. */
 export interface Decisions {
-  /** What a node finds on its disk when it comes back. */
+  /** Returns the data that a restarted node finds on its disk. */
   readonly saved?: (bytes: Uint8Array) => Uint8Array | undefined;
   readonly wrap?: (document: Document, replica: number) => Replicable;
   readonly channel?: (channel: SyncChannel) => SyncChannel;
@@ -100,7 +102,7 @@ export async function runConvergence(
     const number = ids.indexOf(self as (typeof NODES)[number]);
     const near = (peer: string): boolean =>
       links(number, ids.indexOf(peer as (typeof NODES)[number]));
-    // Whatever a node does is on its disk before anybody hears of it: what it had is what it finds.
+    // Nodes persist each change before sending it, so a restart recovers the full state.
     const disk = documents.get(self)?.save();
     const document = kind.open(number + 1, disk && (decisions.saved ?? same)(disk));
     documents.set(self, document);
@@ -140,7 +142,7 @@ export async function runConvergence(
       clock.setTimer(1 + 80 * chance(), edit);
     };
     if (document.prune !== undefined) tellAll(document, reports, number + 1, transport, clock);
-    // Somebody may type before anything has arrived.
+    // A node may edit before its first sync.
     if (chance() < 0.5) edit();
     else clock.setTimer(1 + 80 * chance(), edit);
     return replicator;
@@ -181,7 +183,7 @@ export async function runConvergence(
   }
 }
 
-/** What `count` replicas have changed that are gone, one after the other. */
+/** Returns the updates of `count` departed replicas that edited sequentially. */
 function written(kind: DocumentKind, count: number, random: () => number): Uint8Array[] {
   const updates: Uint8Array[] = [];
   for (let writer = 0; writer < count; writer += 1) {
@@ -194,7 +196,7 @@ function written(kind: DocumentKind, count: number, random: () => number): Uint8
   return updates;
 }
 
-/** Tells everybody, neighbour or not, now and then what is known here, and hears the same. */
+/** Periodically exchanges version reports with all nodes, not only neighbours. */
 function tellAll(
   document: Document,
   reports: Map<number, VersionVector>,
@@ -215,7 +217,7 @@ function tellAll(
   tell();
 }
 
-/** Lets time pass until all hold the same, and has done so for a while; or too much has passed. */
+/** Runs until all replicas have been equal for a while, or until a deadline. */
 function settle(world: World, look: () => string[]): string[] {
   let before = '';
   for (let passedMs = 0; passedMs < SETTLE_MS; passedMs += QUIET_MS) {
@@ -232,7 +234,7 @@ function same(bytes: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** Which nodes talk to each other. */
+/** Returns a predicate for which nodes are connected. */
 function topology(count: number, random: () => number): (a: number, b: number) => boolean {
   const kind = Math.floor(random() * 4);
   if (kind === 0) return () => true;
@@ -241,7 +243,7 @@ function topology(count: number, random: () => number): (a: number, b: number) =
   return (a, b) => Math.abs(a - b) === 1;
 }
 
-/** A state-based type: the end must be the join of every delta anybody made. */
+/** A state-based type, whose final state must be the join of all deltas. */
 export function stateKind(subject: Subject, judged: Subject = subject): DocumentKind {
   const { type } = subject;
   let all = judged.type.initial();
@@ -275,16 +277,16 @@ export function stateKind(subject: Subject, judged: Subject = subject): Document
     judge([document]) {
       const bytes = Buffer.from(encode(judged.type, all)).toString('hex');
       if (document?.fingerprint().split(' ')[0] !== bytes) {
-        throw new Error('what all hold is not the join of all changes');
+        throw new Error('the final state is not the join of all changes');
       }
     },
   };
 }
 
 /**
- * Text: all have what a copy has that heard of every edit at once and never forgot anything. With
- * `forgets` they forget what is stable, now and then. What can be undone is kept: without `undoes`
- * there is more to forget.
+ * A text, which must equal an unpruned replica that received every edit immediately. With
+ * `forgets`, replicas periodically prune. Undoable edits are retained, so more is pruned without
+ * `undoes`.
  */
 export function textKind({
   forgets = false,
@@ -332,7 +334,7 @@ export function textKind({
     },
     judge([document]) {
       if (document?.fingerprint() !== print(all)) {
-        throw new Error(`what all hold is not what was written: ${print(all)}`);
+        throw new Error(`the replicas diverge from the reference: ${print(all)}`);
       }
     },
   };

@@ -1,4 +1,4 @@
-/** One id in several copies, in every order of edits and cuts that a seed can choose. */
+/** Several writers with one replica id, under random orders of edits and partitions. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ByteReader, ByteWriter } from '../../src/bytes.ts';
@@ -27,7 +27,7 @@ function faultOf({ copies, latencyMs, steps }: History, wrap?: (text: Text) => R
   return twins.settle();
 }
 
-/** Histories that once failed: who does what, by turns; a number lets so many milliseconds pass. */
+/** Regression histories: a sequence of actions, in which a number advances time by milliseconds. */
 const known: readonly (readonly [latencyMs: number, steps: string])[] = [
   [0, 'a cut, a type, b type, a type, 11, c type, b type, 11, a type, a type, a type'],
   [10, 'b type, a cut, c type, 71, a type, a type, a type, a type, c delete, a type'],
@@ -43,7 +43,7 @@ function written(latencyMs: number, steps: string): History {
   return { copies: 3, latencyMs, steps: steps.split(', ').map(read) };
 }
 
-/** Planted: an update does not tell which past of its author it follows on. */
+/** Planted bug: updates carry no dependency checksum. */
 function withoutPast(text: Text): Replicable {
   return {
     replica: text.replica,
@@ -67,8 +67,8 @@ function withoutPast(text: Text): Replicable {
   };
 }
 
-describe('copies that write under one id while connections come and go', () => {
-  it('end with one text, in which every word stands once', () => {
+describe('writers that share an id across partitions', () => {
+  it('converge to a text with every character exactly once', () => {
     fc.assert(
       fc.property(history, (each) => {
         expect(faultOf(each)).toBeUndefined();
@@ -81,7 +81,7 @@ describe('copies that write under one id while connections come and go', () => {
     expect(faultOf(written(latencyMs, steps))).toBeUndefined();
   });
 
-  it('would not if updates did not tell what they follow on', () => {
+  it('would diverge without dependency checksums', () => {
     const found = fc.check(
       fc.property(history, (each) => faultOf(each, withoutPast) === undefined),
       { numRuns: 300, endOnFailure: true },

@@ -1,6 +1,6 @@
 /**
- * Copies that write under one id, each in touch with a server now and then. Whoever hears that its
- * id is taken goes on under another, as a page does.
+ * Writers that share one replica id and are intermittently connected to a server. Each switches to
+ * a new id when it detects the conflict, as a client would.
  */
 import { ManualClock } from '@ds/clock/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
@@ -33,13 +33,13 @@ export class Twins {
   readonly #clock: ManualClock = new ManualClock();
   readonly #network: MemoryNetwork;
   readonly #wrap: (text: Text) => Replicable;
-  /** Each letter is typed once only, so that one that stands twice shows. */
+  /** Every typed character is unique, so that duplicates are detectable. */
   #letter = 0x4e00;
   readonly #typed: Set<string> = new Set();
   readonly #deleted: Set<string> = new Set();
   #pages = 0;
 
-  /** @param wrap spoils what the copies tell, for a planted bug */
+  /** @param wrap injects a planted bug into the writers' updates */
   constructor(count: number, latencyMs: number, wrap: (text: Text) => Replicable = (text) => text) {
     this.#wrap = wrap;
     this.#network = new MemoryNetwork({ clock: this.#clock, latencyMs });
@@ -73,7 +73,7 @@ export class Twins {
     else if (what === 'heal') this.#network.heal(page, SERVER);
   }
 
-  /** Connects everybody for long enough. Returns what is wrong then; undefined when nothing is. */
+  /** Heals all partitions and waits for convergence. Returns the violation, if any. */
   settle(): string | undefined {
     for (const { page } of this.copies) this.#network.heal(page, SERVER);
     this.#pass(30_000);
@@ -90,7 +90,7 @@ export class Twins {
     for (let passed = 0; passed < ms; passed += 10) this.#clock.advance(10);
   }
 
-  /** As a page that is loaded: with a connection of its own to the server, and to nobody else. */
+  /** Connects a writer to the server only, like a freshly loaded client. */
   #open(copy: Copy): void {
     this.#pages += 1;
     copy.page = `page-${this.#pages}`;

@@ -1,7 +1,7 @@
 /**
- * Updates that no copy of ours would send, though each is well formed: events that follow on any
- * others, at any position, from anybody. What one copy takes, every copy has to take, in whatever
- * order it comes, and all can go on writing.
+ * Generates well-formed updates that no honest replica would send, with arbitrary authors, parents
+ * and positions. If one replica accepts an update, all must accept it in any order, and remain
+ * editable.
  */
 import { seededRandom } from '@ds/sim';
 import { ByteWriter } from '../../src/bytes.ts';
@@ -9,10 +9,7 @@ import { CrdtError, Text } from '../../src/index.ts';
 import type { OperationKind } from '../../src/text/operation-log.ts';
 import { type EventId, writeSegment } from '../../src/text/update.ts';
 
-/**
- * What is wrong with the copies that a seed leads to; undefined when nothing is. `judging` runs
- * what the first copy does with an update.
- */
+/** Runs one seed and returns its violation, if any. `judging` wraps the first replica's `apply`. */
 export function isTakenEverywhere(
   seed: number,
   judging: (apply: () => void) => void = (apply) => apply(),
@@ -46,7 +43,7 @@ export function isTakenEverywhere(
     } catch (error) {
       if (!(error instanceof CrdtError)) throw error;
       if (`${first}` !== before || first.version().get(replica) !== (sequence || undefined)) {
-        return `refused, and yet something changed: ${error.message}`;
+        return `a rejected update changed the text: ${error.message}`;
       }
       continue;
     }
@@ -70,7 +67,7 @@ function compare(
   const copies = [first, shuffled, joined, Text.load(first.save(), { replica: 103 })];
   for (let round = 0; round < 2; round += 1) {
     const texts = copies.map((copy) => `${copy} ${[...copy.version()].sort()} ${copy.pending}`);
-    if (new Set(texts).size > 1) return `copies differ: ${texts.join(' | ')}`;
+    if (new Set(texts).size > 1) return `replicas differ: ${texts.join(' | ')}`;
     const updates = copies.map((copy) => copy.insert(below(copy.length + 1), '!'));
     for (const copy of copies) for (const update of updates) copy.apply(update);
   }

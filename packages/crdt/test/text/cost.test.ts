@@ -1,6 +1,6 @@
 /**
- * Few bytes make little work, whoever sends them: counted in steps through the tree of characters,
- * not in time. Each update here is one that no copy of ours would send.
+ * A small update must cause little work, even from a malicious sender. Work is counted in span tree
+ * steps, not in time. No honest replica would send these updates.
  */
 import { seededRandom } from '@ds/sim';
 import { afterEach, describe, expect, it, vi } from 'vitest';
@@ -12,7 +12,7 @@ import { type EventId, writeSegment } from '../../src/text/update.ts';
 
 const EDITS = 2000;
 
-/** A text whose history has many pieces. */
+/** Returns a text with a fragmented history. */
 function worn(): Text {
   const random = seededRandom(1, 'worn');
   const text = new Text({ replica: 0 });
@@ -32,7 +32,7 @@ class Hostile {
     this.below = (count) => Math.floor(random() * count);
   }
 
-  /** Something of one event, made by `replica` when it knew `parents`. */
+  /** Appends a one-event segment by `replica` with the given `parents`. */
   add(
     replica: number,
     sequence: number,
@@ -50,24 +50,24 @@ type Attack = (hostile: Hostile, nth: number, text: Text, count: number) => void
 const first = (sequence: number): EventId[] => [{ replica: 0, sequence }];
 
 const attacks: Readonly<Record<string, Attack>> = {
-  'that knew ever less': (hostile, nth, { edits }, count) =>
+  'with ever older parents': (hostile, nth, { edits }, count) =>
     hostile.add(10 + nth, 0, INSERT, first(edits - 1 - Math.floor((nth * edits) / count))),
-  'that knew this and that': (hostile, nth, { edits }) =>
+  'with arbitrary parents': (hostile, nth, { edits }) =>
     hostile.add(10 + nth, 0, INSERT, first(hostile.below(edits))),
-  'of two who do not know of each other, by turns': (hostile, nth, { edits, length }) => {
+  'that alternate between two concurrent branches': (hostile, nth, { edits, length }) => {
     for (const replica of [10, 11]) {
       const parents = nth === 0 ? first(edits - 1) : undefined;
       const offset = nth === 0 ? length >> 1 : nth % 2 === 0 ? nth : -nth;
       hostile.add(replica, nth, INSERT, parents, { offset });
     }
   },
-  'beside promises made long ago': (hostile, nth, { edits }) => {
+  'next to old undo promises': (hostile, nth, { edits }) => {
     hostile.add(10 + 2 * nth, 0, REVERT, first(0), { count: 0 });
     hostile.add(11 + 2 * nth, 0, INSERT, first(edits >> 1));
   },
 };
 
-/** How often a piece of the text was looked at while `text` took what `attack` makes. */
+/** Counts the span visits while a text applies the update of `attack`. */
 function stepsOf(attack: Attack, count: number): number {
   const text = worn();
   const hostile = new Hostile();
@@ -83,11 +83,11 @@ describe('the work for an update', () => {
     vi.restoreAllMocks();
   });
 
-  it.each(Object.entries(attacks))('grows no faster than it does: edits %s', (_, attack) => {
+  it.each(Object.entries(attacks))('grows linearly with its size: edits %s', (_, attack) => {
     const few = stepsOf(attack, 100);
     vi.restoreAllMocks();
     const many = stepsOf(attack, 1000);
-    // A few times through all there is, and a few steps for each edit.
+    // Allow a few passes over the history, plus a few steps per edit.
     expect(few).toBeLessThan(10 * EDITS);
     expect(many).toBeLessThan(few + 10 * 1000);
   });
@@ -103,7 +103,7 @@ describe('the work for an update', () => {
     const steps = vi.spyOn(SpanTree.prototype, 'isolate');
     text.apply(hostile.writer.take());
     expect(steps.mock.calls.length).toBeLessThan(3 * 1200);
-    // More than 2^30 characters were deleted, one by one counted: nothing runs over.
+    // More than 2^30 characters were deleted in total, and no counter overflows.
     const loaded = Text.load(text.save(), { replica: 5000 });
     const joined = new Text({ replica: 5001 });
     joined.apply(loaded.updateSince());
@@ -111,7 +111,7 @@ describe('the work for an update', () => {
     expect(`${joined}`).toBe('still writing');
   });
 
-  it('of a large paste is not a string for each character', () => {
+  it('of a large paste does not allocate a string per character', () => {
     const [alice, bob] = [new Text({ replica: 0 }), new Text({ replica: 1 })];
     const pasted = 'a paste 👷 '.repeat(100_000);
     const update = alice.insert(0, pasted);

@@ -1,4 +1,7 @@
-/** The document against the naive one: random edits on random branches, merged in random orders. */
+/**
+ * Compares `Text` with the reference model: random edits on random branches, merged in random
+ * order.
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { anchorAt, positionOf, Text, Undo } from '../../src/index.ts';
@@ -27,10 +30,10 @@ const step = fc.record({
 interface Author {
   text: Text;
   undo: Undo;
-  /** The ids of events in each group that can be taken back, and done again. */
+  /** The event ids of each group that can be undone or redone. */
   done: string[][];
   undone: string[][];
-  /** Whether the next edit goes on with the last group. */
+  /** Whether the next edit continues the last group. */
   isOpen: boolean;
   readonly naive: NaiveText;
   readonly known: Set<string>;
@@ -87,7 +90,7 @@ class Group {
   merge(author: Author, other: Author, split: number): void {
     const update = other.text.updateSince(author.text.version());
     author.text.apply(update);
-    // Once more, in two halves of single edits: nothing may change.
+    // Applying the update again must change nothing.
     if (split % 3 === 0) author.text.apply(update);
     for (const event of this.log) {
       if (!other.known.has(event.id)) continue;
@@ -108,7 +111,7 @@ function perform(group: Group, { who, action, at, size, from }: StepOf): void {
       action === 'undo' ? [author.done, author.undone] : [author.undone, author.done];
     const reverted = source.pop();
     expect(author.undo[action]()).toHaveLength(reverted === undefined ? 0 : 1);
-    // Also when there was nothing to take back: what is typed next is a group of its own.
+    // Even an undo without effect closes the group.
     author.isOpen = false;
     if (reverted === undefined) return;
     target.push(reverted);
@@ -144,7 +147,7 @@ function perform(group: Group, { who, action, at, size, from }: StepOf): void {
   }
 }
 
-/** Notes what was done in a group of its own, or in the last one. */
+/** Records events in a new undo group, or in the open one. */
 function remember(author: Author, ids: string[], at: number): void {
   const last = author.isOpen ? author.done.at(-1) : undefined;
   if (last === undefined) author.done.push(ids);
@@ -156,8 +159,8 @@ function remember(author: Author, ids: string[], at: number): void {
 
 type StepOf = typeof step extends fc.Arbitrary<infer Step> ? Step : never;
 
-describe('text and its naive double', () => {
-  it('agree after every edit and every merge, whoever is called what', () => {
+describe('a text and its reference model', () => {
+  it('agree after every edit and merge, for any replica ids', () => {
     const replicas = fc.shuffledSubarray([0, 1, 77, 2 ** 32 - 1], { minLength: 4 });
     fc.assert(
       fc.property(replicas, fc.array(step, { maxLength: 60 }), (names, steps) => {
@@ -177,7 +180,7 @@ describe('text and its naive double', () => {
     );
   });
 
-  it('changes told to a listener turn the old text into the new one', () => {
+  it('reported changes turn the old text into the new one', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 50 }), (steps) => {
         const group = new Group([3, 1, 2, 4]);

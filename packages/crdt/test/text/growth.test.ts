@@ -1,4 +1,4 @@
-/** Growth in work, counted and not timed: what is kept follows what is there. */
+/** Cost grows with the live content. Work is counted, not timed. */
 import { describe, expect, it } from 'vitest';
 import { Text } from '../../src/index.ts';
 import { CountedTree } from '../../src/text/counted-tree.ts';
@@ -21,7 +21,7 @@ describe('growth', () => {
     expect(author.toString()).toBe('still very here');
   });
 
-  it('a tree of counts agrees with a list under insertions, removals and changes', () => {
+  it('a counted tree agrees with an array under insertions, removals and changes', () => {
     const tree = new CountedTree(2);
     const list: { leaf: number; counts: [number, number] }[] = [];
     let state = 7;

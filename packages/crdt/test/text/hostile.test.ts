@@ -1,4 +1,4 @@
-/** Bytes from anybody: an update or an archive is applied, or refused with a code; nothing else. */
+/** An untrusted update or saved text is either applied or rejected with a code. */
 
 import { simulation } from '@ds/sim/vitest';
 import fc from 'fast-check';
@@ -20,7 +20,7 @@ function document(): Text {
   return a;
 }
 
-/** One that has forgotten where a part of it comes from. */
+/** Returns a text with partly pruned history. */
 function forgetful(): Text {
   const [a, b] = [7, 300].map((replica) => new Text({ replica, pruning })) as [Text, Text];
   a.apply(document().updateSince());
@@ -37,11 +37,11 @@ function forgetful(): Text {
 }
 
 const kinds = [
-  ['a text that keeps all', document],
-  ['a text that has forgotten', forgetful],
+  ['an unpruned text', document],
+  ['a pruned text', forgetful],
 ] as const;
 
-/** Runs `act`; true when it was refused as it should be. */
+/** Runs `act`. Returns true if it was rejected with a proper error. */
 function refused(act: () => unknown): boolean {
   try {
     act();
@@ -52,7 +52,7 @@ function refused(act: () => unknown): boolean {
   }
 }
 
-/** A document that works: it can be edited, anchored, saved and followed. */
+/** Asserts that a text can still be edited, anchored, saved and synced. */
 function isSound(text: Text): void {
   text.insert(text.length, '!');
   if (text.length > 1) text.delete(0);
@@ -63,9 +63,9 @@ function isSound(text: Text): void {
   expect(text.charactersAt(0, length).reduce((sum, { count }) => sum + count, 0)).toBe(length);
 }
 
-describe('what one copy has taken', () => {
+describe('an update that one replica accepts', () => {
   simulation(
-    'every copy takes, in any order, and can go on writing, saving and loading',
+    'is accepted by all in any order, and they can still edit, save and load',
     { seeds: 1500 },
     async (seed) => {
       const verdict = isTakenEverywhere(seed);
@@ -73,7 +73,7 @@ describe('what one copy has taken', () => {
     },
   );
 
-  it('may come from thousands who did not know of each other, in one message', () => {
+  it('may contain thousands of concurrent writers', () => {
     const writers = Array.from({ length: 2000 }, (_, index) => new Text({ replica: 1000 + index }));
     const message = Buffer.concat(writers.map((writer) => writer.insert(0, '.')));
     const [alice, bob] = [new Text({ replica: 1 }), new Text({ replica: 2 })];
@@ -82,7 +82,7 @@ describe('what one copy has taken', () => {
     bob.apply(alice.insert(0, 'Alice writes on. '));
     alice.apply(bob.insert(0, 'Bob writes on. '));
     expect(`${alice}`).toBe(`Bob writes on. Alice writes on. ${'.'.repeat(2000)}`);
-    // Only the edit that joins them all has to name them.
+    // Only the first edit after the merge lists them all as parents.
     expect(alice.insert(0, '!').length).toBeLessThan(10);
     bob.apply(alice.updateSince(bob.version()));
     const later = Text.load(bob.save(), { replica: 3 });
@@ -94,30 +94,27 @@ describe('what one copy has taken', () => {
 });
 
 describe('hostile bytes', () => {
-  it.each(kinds)(
-    'an update of %s with any bytes changed is applied or refused, and harms nothing',
-    (_, make) => {
-      const update = make().updateSince();
-      const change = fc.record({ at: fc.nat(update.length - 1), value: fc.nat(255) });
-      fc.assert(
-        fc.property(fc.array(change, { minLength: 1, maxLength: 4 }), fc.nat(9), (changes, cut) => {
-          const bytes = update.slice(0, update.length - cut);
-          for (const { at, value } of changes) bytes[at] = value;
-          const text = new Text({ replica: 9, pruning });
-          refused(() => text.apply(bytes));
-          isSound(text);
-        }),
-        { numRuns: 2000 },
-      );
-    },
-  );
+  it.each(kinds)('a corrupted update of %s is applied or rejected without harm', (_, make) => {
+    const update = make().updateSince();
+    const change = fc.record({ at: fc.nat(update.length - 1), value: fc.nat(255) });
+    fc.assert(
+      fc.property(fc.array(change, { minLength: 1, maxLength: 4 }), fc.nat(9), (changes, cut) => {
+        const bytes = update.slice(0, update.length - cut);
+        for (const { at, value } of changes) bytes[at] = value;
+        const text = new Text({ replica: 9, pruning });
+        refused(() => text.apply(bytes));
+        isSound(text);
+      }),
+      { numRuns: 2000 },
+    );
+  });
 
-  it('random bytes are no update and no archive that breaks anything', () => {
+  it('random bytes cause no harm as an update or as a saved text', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         const text = new Text({ replica: 9, pruning });
         refused(() => text.apply(bytes));
-        // As what somebody else has forgotten the source of.
+        // Also as the payload of a base snapshot.
         refused(() => text.apply(Uint8Array.of(0xc0, bytes.length, ...bytes)));
         isSound(text);
         refused(() => Text.load(bytes, { replica: 1 }));
@@ -126,19 +123,16 @@ describe('hostile bytes', () => {
     );
   });
 
-  it.each(kinds)(
-    'one flipped bit anywhere in the archive of %s is told when it is loaded',
-    (_, make) => {
-      const archive = make().save();
-      for (let bit = 0; bit < archive.length * 8; bit += 1) {
-        const damaged = archive.slice();
-        damaged[bit >> 3] = (damaged[bit >> 3] as number) ^ (1 << (bit & 7));
-        expect(refused(() => Text.load(damaged, { replica: 1, pruning }))).toBe(true);
-      }
-    },
-  );
+  it.each(kinds)('any flipped bit in the saved form of %s is detected on load', (_, make) => {
+    const archive = make().save();
+    for (let bit = 0; bit < archive.length * 8; bit += 1) {
+      const damaged = archive.slice();
+      damaged[bit >> 3] = (damaged[bit >> 3] as number) ^ (1 << (bit & 7));
+      expect(refused(() => Text.load(damaged, { replica: 1, pruning }))).toBe(true);
+    }
+  });
 
-  it.each(kinds)('the archive of %s, cut short anywhere, is told when it is loaded', (_, make) => {
+  it.each(kinds)('any truncation of the saved form of %s is detected on load', (_, make) => {
     const archive = make().save();
     for (let length = 0; length < archive.length; length += 1) {
       expect(refused(() => Text.load(archive.subarray(0, length), { replica: 1, pruning }))).toBe(
@@ -147,7 +141,7 @@ describe('hostile bytes', () => {
     }
   });
 
-  it('what claims to stand for forgotten events, and cannot, is refused whole', () => {
+  it('an invalid base snapshot is rejected atomically', () => {
     const replicas = [
       { replica: 1, count: 3, end: 3 },
       { replica: 2, count: 2, end: 0 },
@@ -177,7 +171,7 @@ describe('hostile bytes', () => {
       expect(refused(() => new BaseSnapshot({ ...right, ...change }))).toBe(true);
   });
 
-  it('what comes too early is kept up to a bound, and told beyond it', () => {
+  it('early updates are buffered up to the limit, and rejected beyond it', () => {
     const author = new Text({ replica: 1 });
     const updates = Array.from({ length: 200 }, (_, index) => author.insert(index, 'x'));
     const reader = new Text({ replica: 2, maxPendingBytes: 1000 });
@@ -190,7 +184,7 @@ describe('hostile bytes', () => {
     expect(reader.pending).toBe(0);
   });
 
-  it('there is room again once what was waited for has come', () => {
+  it('the buffer is freed once the dependencies arrive', () => {
     const author = new Text({ replica: 1 });
     const reader = new Text({ replica: 2, maxPendingBytes: 200 });
     for (let round = 0; round < 20; round += 1) {

@@ -1,4 +1,4 @@
-/** No run typed by one person is split by what another types at the same place. */
+/** A run typed by one user is never interleaved with concurrent typing at the same position. */
 import { describe, expect, it } from 'vitest';
 import { Text } from '../../src/index.ts';
 
@@ -17,7 +17,7 @@ function typedBackward(text: Text, position: number, word: string): void {
   for (const character of [...word].toReversed()) text.insert(position, character);
 }
 
-/** Everybody learns everything; returns the text they agree on. */
+/** Syncs all replicas and returns their common text. */
 function exchange(...texts: Text[]): string {
   for (const text of texts)
     for (const other of texts) text.apply(other.updateSince(text.version()));
@@ -27,7 +27,7 @@ function exchange(...texts: Text[]): string {
 }
 
 describe.each(assignments)('for replicas %i, %i and %i', (first, second, third) => {
-  it('words typed forward at one place stay whole', () => {
+  it('words typed forward at one position do not interleave', () => {
     const a = new Text({ replica: first });
     const b = new Text({ replica: second });
     typed(a, 0, 'Hello');
@@ -35,7 +35,7 @@ describe.each(assignments)('for replicas %i, %i and %i', (first, second, third) 
     expect(['Helloreader', 'readerHello']).toContain(exchange(a, b));
   });
 
-  it('words typed backward at one place stay whole', () => {
+  it('words typed backward at one position do not interleave', () => {
     const a = new Text({ replica: first });
     const b = new Text({ replica: second });
     typedBackward(a, 0, 'Hello');
@@ -43,7 +43,7 @@ describe.each(assignments)('for replicas %i, %i and %i', (first, second, third) 
     expect(['Helloreader', 'readerHello']).toContain(exchange(a, b));
   });
 
-  it('what one puts before what it sees is not parted from it by a third', () => {
+  it('a third writer does not separate an insertion from its right origin', () => {
     const a = new Text({ replica: first });
     const b = new Text({ replica: second });
     const c = new Text({ replica: third });
@@ -54,7 +54,7 @@ describe.each(assignments)('for replicas %i, %i and %i', (first, second, third) 
     expect(['abx', 'xab']).toContain(exchange(a, b, c));
   });
 
-  it('a phrase written with the cursor going back stays whole', () => {
+  it('a phrase typed with backward cursor moves stays contiguous', () => {
     const a = new Text({ replica: first });
     const b = new Text({ replica: second });
     a.insert(0, 'Hello!');

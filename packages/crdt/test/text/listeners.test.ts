@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Text, type TextChange } from '../../src/index.ts';
 
-/** What Bob has not heard of: Alice deletes all, and types. He has typed into it twice. */
+/** Alice deletes everything and types, while Bob concurrently inserts twice. */
 function apart(): { alice: Text; bob: Text; updates: Uint8Array[] } {
   const [alice, bob] = [new Text({ replica: 1 }), new Text({ replica: 2 })];
   bob.apply(alice.insert(0, 'abcdefghij'));
@@ -17,7 +17,7 @@ function sync(alice: Text, bob: Text): void {
   bob.apply(alice.updateSince(bob.version()));
 }
 
-/** An editor, which does what it is told. */
+/** Simulates an editor that applies the reported changes. */
 function follow(text: Text): () => string {
   let shown = text.toString();
   text.onChange(({ position, deleted, inserted }: TextChange) => {
@@ -27,7 +27,7 @@ function follow(text: Text): () => string {
 }
 
 describe('a listener of a text', () => {
-  it('that throws keeps neither the update nor the others from hearing of it', () => {
+  it('that throws does not block the update or the other listeners', () => {
     const { alice, bob, updates } = apart();
     const stop = bob.onChange(() => {
       throw new Error('a broken listener');
@@ -41,7 +41,7 @@ describe('a listener of a text', () => {
     expect(bob.toString()).toBe('newxMID');
   });
 
-  it('that throws does not lose an edit made here: the next update holds it', () => {
+  it('that throws does not lose a local edit: the next update includes it', () => {
     const [alice, bob] = [new Text({ replica: 1 }), new Text({ replica: 2 })];
     const stop = alice.onChange(() => {
       throw new Error('a broken listener');
@@ -52,7 +52,7 @@ describe('a listener of a text', () => {
     expect(bob.toString()).toBe('milk and tea');
   });
 
-  it('may edit the text, and all hear of everything in its order', () => {
+  it('may edit the text, and all listeners see every change in order', () => {
     const { alice, bob, updates } = apart();
     bob.onChange((_, origin) => {
       if (origin === 'remote') bob.insert(0, '!');

@@ -1,15 +1,15 @@
-/** A text that many replicas have written, one after the other, each a single character. */
+/** Builds a text to which many replicas have sequentially added one character each. */
 import { ByteWriter } from '../../src/bytes.ts';
 import { Text } from '../../src/index.ts';
 import { INSERT } from '../../src/text/operation-log.ts';
 import { writeSegment } from '../../src/text/update.ts';
 
-/** Ids as pages draw them: 32 random bits. */
+/** Returns a pseudo-random 32-bit id, like those of browser tabs. */
 export function drawnId(nth: number): number {
   return Math.imul(nth + 1, 0x9e3779b1) >>> 0;
 }
 
-/** What `count` writers have sent, as one update. */
+/** Returns the edits of `count` writers as one update. */
 export function writtenBy(count: number): Uint8Array {
   const writer = new ByteWriter();
   for (let nth = 0; nth < count; nth += 1) {

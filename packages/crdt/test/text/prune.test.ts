@@ -1,4 +1,4 @@
-/** A text that forgets what is stable shows what one that keeps everything shows. */
+/** A pruned text must behave like an unpruned one. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
@@ -26,7 +26,7 @@ const step = fc.record({
   from: fc.nat(COPIES - 1),
 });
 
-/** Runs `act`; the code with which it was refused. */
+/** Runs `act` and returns the code of the error that it throws, if any. */
 function codeOf(act: () => unknown): string | undefined {
   try {
     act();
@@ -37,7 +37,7 @@ function codeOf(act: () => unknown): string | undefined {
   }
 }
 
-/** A copy that forgets, one that does not, and what the first has heard of the other copies. */
+/** A pruning replica, its unpruned twin, and the reports that the first has received. */
 class Pair {
   readonly replica: number;
   forgets: Text;
@@ -89,7 +89,7 @@ class Pair {
     }
   }
 
-  /** Versions this copy had read as they did, or are refused as forgotten. */
+  /** Checks that each earlier version reads as it did, or is rejected as pruned. */
   checkVersions(): void {
     for (const { known, text } of this.#versions) {
       if (codeOf(() => this.forgets.at(known)) === undefined) {
@@ -132,7 +132,7 @@ function perform(pairs: readonly Pair[], { who, action, at, from }: StepOf): voi
 
 type StepOf = typeof step extends fc.Arbitrary<infer Step> ? Step : never;
 
-/** Alice and Bob, who have the same text, of which Alice has forgotten how it came about. */
+/** Returns two replicas with equal text, of which Alice has pruned the history. */
 function forgetful(): { alice: Text; bob: Text; early: VersionVector } {
   const alice = new Text({ replica: 1, pruning });
   const bob = new Text({ replica: 2, pruning });
@@ -149,8 +149,8 @@ function forgetful(): { alice: Text; bob: Text; early: VersionVector } {
   return { alice, bob, early };
 }
 
-describe('a text that forgets', () => {
-  it('shows the same characters under the same names as one that keeps all, whoever forgets when', () => {
+describe('a pruned text', () => {
+  it('has the same characters and ids as an unpruned one, under any pruning schedule', () => {
     let forgotten = 0;
     const replicas = fc.shuffledSubarray([0, 1, 77, 2 ** 32 - 1], {
       minLength: COPIES,
@@ -174,11 +174,11 @@ describe('a text that forgets', () => {
       }),
       { numRuns: 150 },
     );
-    // Nothing is shown by texts that had nothing to forget.
+    // The test is vacuous unless enough events were pruned.
     expect(forgotten).toBeGreaterThan(200);
   });
 
-  it('goes on with what everybody typed, also after it was saved and loaded', () => {
+  it('accepts further edits, also after saving and loading', () => {
     const { alice, bob } = forgetful();
     const loaded = Text.load(alice.save(), { replica: 1, pruning });
     expect(loaded.toString()).toBe('> Hello world!');
@@ -191,7 +191,7 @@ describe('a text that forgets', () => {
     expect(loaded.save()).toEqual(Text.load(loaded.save(), { replica: 3, pruning }).save());
   });
 
-  it('keeps as much as its text needs, however much was written and deleted', () => {
+  it('has a size proportional to its content, not to its history', () => {
     const text = new Text({ replica: 1, pruning });
     for (let round = 0; round < 200; round += 1) {
       text.insert(0, `${round} lorem ipsum `.repeat(20));
@@ -205,7 +205,7 @@ describe('a text that forgets', () => {
     expect(text.prune(new Map())).toBe(0);
   });
 
-  it('forgets nothing that a copy has not said it knows', () => {
+  it('retains events that a replica has not reported', () => {
     const { alice, bob } = forgetful();
     const heard = bob.version();
     alice.insert(0, 'more ');
@@ -214,18 +214,18 @@ describe('a text that forgets', () => {
     expect(alice.prune(new Map([[2, bob.version()]]))).toBe(5);
   });
 
-  it('forgets nothing while edits are on their way that were made before a report', () => {
+  it('is not pruned while edits from before a report are in flight', () => {
     const { alice, bob } = forgetful();
     const late = bob.insert(0, 'late ');
     const fromAlice = alice.insert(alice.length, ' more');
     bob.apply(fromAlice);
-    // Bob has all that Alice has; what she lacks of his she cannot place without what is older.
+    // Bob has all of Alice's events, but she needs older history to merge his missing edit.
     expect(alice.prune(new Map([[2, bob.version()]]))).toBe(0);
     alice.apply(late);
     expect(alice.toString()).toBe(bob.toString());
   });
 
-  it('brings those who lack what was forgotten to the text, and tells them what changed', () => {
+  it('catches up replicas that lack pruned events, and reports the change to their listeners', () => {
     const { alice } = forgetful();
     const late = new Text({ replica: 9, pruning });
     late.apply(new Text({ replica: 1 }).insert(0, 'Hello wide'));
@@ -244,7 +244,7 @@ describe('a text that forgets', () => {
     expect([late.toString(), late.pending]).toEqual([alice.toString(), 0]);
   });
 
-  it('wakes what waited for what was forgotten', () => {
+  it('unblocks buffered updates that waited for pruned events', () => {
     const { alice } = forgetful();
     const late = new Text({ replica: 9, pruning });
     late.apply(alice.insert(0, 'new '));
@@ -253,7 +253,7 @@ describe('a text that forgets', () => {
     expect([late.toString(), late.pending]).toEqual([alice.toString(), 0]);
   });
 
-  it('and a copy that nobody counted on tell each other apart, and both keep what they had', () => {
+  it('and an omitted replica reject each other, and both stay unchanged', () => {
     const { alice } = forgetful();
     const stranger = new Text({ replica: 9, pruning });
     const edit = stranger.insert(0, 'on my own');
@@ -268,7 +268,7 @@ describe('a text that forgets', () => {
     expect(follower.toString()).toBe(alice.toString());
   });
 
-  it('reads the versions it has, and refuses those before', () => {
+  it('reads retained versions, and rejects pruned ones', () => {
     const { alice, bob, early } = forgetful();
     const kept = alice.version();
     alice.apply(bob.insert(0, 'later '));
@@ -279,7 +279,7 @@ describe('a text that forgets', () => {
     expect(() => alice.at(new Map([...kept, [7, 1]]))).toThrow(RangeError);
   });
 
-  it('keeps the anchors of characters that stood, and of those deleted since', () => {
+  it('keeps the anchors of characters that were visible when it was pruned', () => {
     const alice = new Text({ replica: 1, pruning });
     alice.insert(0, 'abcdef');
     const anchors = [1, 3, 5].map((at) => anchorAt(alice, at, 'right')) as [Anchor, Anchor, Anchor];
@@ -292,7 +292,7 @@ describe('a text that forgets', () => {
     expect(anchorAt(alice, 3, 'right')).toEqual(anchors[0]);
   });
 
-  it('keeps what somebody can still take back, whoever forgets', () => {
+  it('retains edits that any replica can still undo', () => {
     const alice = new Text({ replica: 1, pruning });
     const bob = new Text({ replica: 2, pruning });
     const meet = (): void => {
@@ -316,7 +316,7 @@ describe('a text that forgets', () => {
     expect(`${bob}`).toBe('one two before');
     for (const update of undo.redo()) bob.apply(update);
     meet();
-    // Two later groups, and the first two cannot be taken back any more.
+    // Two later groups push the first two off the undo stack.
     edit(() => undo.insert(0, 'three '));
     edit(() => undo.insert(0, 'four '));
     edit(() => undo.insert(0, 'five '));
@@ -327,7 +327,7 @@ describe('a text that forgets', () => {
     expect(`${bob}`).toBe('three two before');
   });
 
-  it('is understood by those alone that were made with `pruning`', () => {
+  it('can be read only by replicas with `pruning`', () => {
     const { alice } = forgetful();
     const plain = new Text({ replica: 9 });
     expect(codeOf(() => plain.apply(alice.updateSince()))).toBe('CRDT_FORMAT');
@@ -337,12 +337,12 @@ describe('a text that forgets', () => {
 });
 
 describe('the stable cut', () => {
-  /** Whether `a` came before `b`, or is it, by walking back. */
+  /** Whether `a` is `b` or an ancestor of it, by walking the graph. */
   function isBefore(graph: EventGraph, a: number, b: number): boolean {
     return a === b || graph.parents(b).some((parent) => isBefore(graph, a, parent));
   }
 
-  it('is the newest event that everybody reported and that every other event comes before or after', () => {
+  it('is the newest critical event that every replica has reported', () => {
     const made = fc.record({ who: fc.nat(2), merges: fc.boolean(), from: fc.nat(2) });
     fc.assert(
       fc.property(fc.array(made, { maxLength: 24 }), fc.nat(25), (steps, reportedAt) => {
@@ -388,7 +388,7 @@ describe('the stable cut', () => {
   }
 });
 
-it('a text forgets nothing on which an edit may follow that somebody else has from who is gone', () => {
+it('a text is not pruned while another replica holds a concurrent edit of a departed one', () => {
   const [a, b, gone] = [1, 2, 3].map((replica) => new Text({ replica, pruning })) as [
     Text,
     Text,
@@ -406,14 +406,14 @@ it('a text forgets nothing on which an edit may follow that somebody else has fr
   expect(b.prune(reports)).toBe(3);
 });
 
-it('a text that forgets up to a promise keeps what came together there', () => {
+it('a text pruned up to an undo promise keeps the edits merged there', () => {
   const [a, b] = [1, 2].map((replica) => new Text({ replica, pruning })) as [Text, Text];
   a.insert(0, 'tea');
   b.insert(0, 'milk');
   a.apply(b.updateSince());
   const undo = new Undo(a, { maxGroups: 1 });
   const promise = a.edits;
-  // The second promise lets go of what the first one kept.
+  // The second promise releases the edits that the first retained.
   for (const word of [' and', ' sugar', ' please']) {
     undo.insert(a.length, word);
     undo.closeGroup();

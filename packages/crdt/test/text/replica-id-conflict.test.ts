@@ -12,8 +12,8 @@ function takenBy(act: () => void): number | undefined {
   return undefined;
 }
 
-describe('one replica id in two copies', () => {
-  it('is told to both, and nothing is lost when one takes a new id', () => {
+describe('a replica id conflict', () => {
+  it('is reported to both writers, and nothing is lost when one takes a new id', () => {
     const first = new Text({ replica: 7 });
     const server = new Text({ replica: 1 });
     server.apply(first.insert(0, 'one two'));
@@ -30,7 +30,7 @@ describe('one replica id in two copies', () => {
     expect(() => second.withNewReplicaId({ replica: 7 })).toThrow(RangeError);
   });
 
-  it('is not suspected of one who says the same twice, in whatever pieces', () => {
+  it('is not reported for duplicated updates, however they are split', () => {
     const author = new Text({ replica: 7 });
     const undo = new Undo(author);
     const reader = new Text({ replica: 8 });

@@ -1,4 +1,4 @@
-/** Every version that anybody had can be read again. */
+/** Every version of any replica can be read again. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Text, type VersionVector } from '../../src/index.ts';
@@ -11,7 +11,7 @@ const step = fc.record({
 });
 
 describe('an earlier version', () => {
-  it('reads as it did for whoever had it, at every replica that knows it, also after a reload', () => {
+  it('reads identically on every replica that has its events, also after a reload', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const texts = [1, 2, 3].map((replica) => new Text({ replica })) as [Text, Text, Text];
@@ -37,7 +37,7 @@ describe('an earlier version', () => {
     );
   });
 
-  it('that nobody had, or that is not known here, is refused', () => {
+  it('is rejected if it is unknown or not causally closed', () => {
     const [alice, bob] = [new Text({ replica: 1 }), new Text({ replica: 2 })];
     alice.insert(0, 'one');
     bob.apply(alice.updateSince());

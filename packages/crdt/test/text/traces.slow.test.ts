@@ -43,7 +43,7 @@ describe.skipIf(!present)('recorded editing sessions', { timeout: 300_000 }, () 
   );
 
   it.each(['automerge-paper', 'sveltecomponent', 'friendsforever_flat'])(
-    '%s: 40 edits are taken back and done again, at its beginning, on its way and at its end',
+    '%s: 40 edits are undone and redone at the start, middle and end',
     (name) => {
       const edits = readTrace<Sequential>(name).txns.flatMap(({ patches }) => patches);
       const text = new Text({ replica: 1 });
@@ -77,7 +77,7 @@ describe.skipIf(!present)('recorded editing sessions', { timeout: 300_000 }, () 
     },
   );
 
-  it('friendsforever: 40 edits of each writer are taken back and done again in its midst', () => {
+  it('friendsforever: 40 edits of each writer are undone and redone midway', () => {
     const trace = readTrace<Concurrent>('friendsforever');
     const txns = trace.txns.slice(0, 13_000);
     const { writers } = replayConcurrent({ ...trace, txns });
@@ -139,7 +139,7 @@ describe.skipIf(!present)('recorded editing sessions', { timeout: 300_000 }, () 
   });
 });
 
-/** Two writers, each of whom has applied exactly what its transactions name as their past. */
+/** Replays two writers, each of which applies exactly the parents that its transactions list. */
 function replayConcurrent({ txns }: Concurrent): { updates: Uint8Array[][]; writers: Text[] } {
   const writers = [new Text({ replica: 1 }), new Text({ replica: 2 })];
   const applied = writers.map(() => new Set<number>());
@@ -164,8 +164,8 @@ function replayConcurrent({ txns }: Concurrent): { updates: Uint8Array[][]; writ
 }
 
 /**
- * An agent of these histories works on several branches at once, which a replica does not. So each
- * transaction has a replica of its own, in the order of agents.
+ * An agent in these traces edits several branches concurrently, which a replica cannot do. Each
+ * transaction therefore gets its own replica id, ordered by agent.
  */
 function replayConformance({ txns }: Conformance): { ours: string; naive: string } {
   const agents = [...new Set(txns.map(({ agent }) => agent))].sort();

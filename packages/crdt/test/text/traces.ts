@@ -1,4 +1,4 @@
-/** Recorded editing sessions with known ends, and histories with known orders. */
+/** Loads recorded editing traces with known results, and histories with known orders. */
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
@@ -6,7 +6,7 @@ import { gunzipSync } from 'node:zlib';
 const root = fileURLToPath(new URL('../../../../', import.meta.url));
 const folder = `${process.env.DS_DATA ?? `${root}../shared/data`}/editing-traces`;
 
-/** Where they are absent these tests are left out, and fail in continuous integration. */
+/** Without the traces these tests are skipped, and fail in CI. */
 export const present: boolean = existsSync(folder) || process.env.CI === 'true';
 
 export type Patch = readonly [position: number, deleted: number, inserted: string];

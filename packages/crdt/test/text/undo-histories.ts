@@ -1,11 +1,11 @@
 /**
- * Random histories of people who edit and change their minds, judged by what a person would expect
- * and not by how the text works: no positions, no trees, no ids of events.
+ * Random histories of edits, undos and redos. The oracle models user expectations, without
+ * positions, trees or event ids.
  */
 import { seededRandom } from '@ds/sim';
 import { Text, Undo } from '../../src/index.ts';
 
-/** What is wrong with a history; undefined when nothing is. */
+/** A description of the violation in a history, if any. */
 export type Verdict = string | undefined;
 
 export interface Undoable {
@@ -20,7 +20,7 @@ type Open = (text: Text) => Undoable;
 
 const openUndo: Open = (text) => new Undo(text);
 
-/** Letters that are all different. */
+/** Generates unique letters. */
 class Letters {
   #next = 0x4e00;
 
@@ -31,7 +31,7 @@ class Letters {
   }
 }
 
-/** One person alone: each undo gives the text of before, and each redo that of after. */
+/** With one user, each undo restores the previous text and each redo the next. */
 export function undoAlone(seed: number, open: Open = openUndo): Verdict {
   const random = seededRandom(seed, 'alone');
   const below = (count: number): number => Math.floor(random() * count);
@@ -69,7 +69,7 @@ interface Deed {
   isInForce: boolean;
 }
 
-/** Somebody at a copy of their own, and what they have done, in groups. */
+/** A replica and its undo groups. */
 class Person {
   readonly text: Text;
   readonly undo: Undoable;
@@ -111,9 +111,8 @@ class Person {
 }
 
 /**
- * Several people, who hear of each other now and then. A letter is there when whoever typed it has
- * not taken that back, and nobody has deleted it and not taken that back; and of two letters the
- * one that was ever seen first stays first, for everybody.
+ * With several users who sync occasionally, a letter is visible exactly if its insertion is not
+ * undone and all its deletions are. The relative order of two letters never changes on any replica.
  */
 export function undoAmongOthers(seed: number, open: Open = openUndo): Verdict {
   const random = seededRandom(seed, 'others');

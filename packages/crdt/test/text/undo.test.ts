@@ -19,7 +19,7 @@ async function judge(verdict: string | undefined): Promise<void> {
 }
 
 describe('undo', () => {
-  it("takes back one's own insertion around what somebody else typed into it", () => {
+  it('undoes a local insertion around text that another user typed into it', () => {
     const { alice, bob, sync } = pair();
     const undo = new Undo(alice);
     undo.insert(0, 'hello world');
@@ -34,7 +34,7 @@ describe('undo', () => {
     expect(bob.toString()).toBe('hello big world');
   });
 
-  it('puts back what one deleted on both sides of what somebody else typed between', () => {
+  it('restores deleted text on both sides of a concurrent insertion', () => {
     const { alice, bob, sync } = pair();
     alice.insert(0, 'abcdef');
     sync();
@@ -54,7 +54,7 @@ describe('undo', () => {
     expect(bob.toString()).toBe('abcXdef');
   });
 
-  it('goes back through an edit of what was deleted and put back', () => {
+  it('undoes through edits of text that was deleted and restored', () => {
     const { alice, sync } = pair();
     const undo = new Undo(alice);
     const seen: string[] = [''];
@@ -84,7 +84,7 @@ describe('undo', () => {
     sync();
   });
 
-  it('what two delete stays deleted until both have taken it back', () => {
+  it('text deleted by two users stays deleted until both undo', () => {
     const { alice, bob, sync } = pair();
     alice.insert(0, 'one two');
     sync();
@@ -104,7 +104,7 @@ describe('undo', () => {
     expect(`${bob}`).toBe('two');
   });
 
-  it('what is taken back does not come back when somebody takes back its deletion', () => {
+  it('an undone insertion stays hidden when another user undoes its deletion', () => {
     const { alice, bob, sync } = pair();
     const [hers, his] = [new Undo(alice), new Undo(bob)];
     hers.insert(0, 'abc');
@@ -123,7 +123,7 @@ describe('undo', () => {
     expect(hers.redo()).toEqual([]);
   });
 
-  it('a cursor and a remark are back where they were with what they hold on to', () => {
+  it('anchors return to their positions with the restored characters', () => {
     const { alice, bob, sync } = pair();
     alice.insert(0, 'one two three');
     sync();
@@ -137,7 +137,7 @@ describe('undo', () => {
     expect(positionOf(bob, remark)).toBe(4);
   });
 
-  it('a large paste is taken back and done again in a few bytes', () => {
+  it('undoing and redoing a large paste takes a few bytes', () => {
     const { alice, bob, sync } = pair();
     const undo = new Undo(alice);
     undo.insert(0, 'lorem ipsum '.repeat(10_000));
@@ -155,18 +155,18 @@ describe('undo', () => {
   });
 
   simulation(
-    'whoever undoes all has the text of before, and by redoing all that of after',
+    'undoing everything restores the initial text, and redoing everything the final one',
     { seeds: 1500 },
     (seed) => judge(undoAlone(seed)),
   );
 
   simulation(
-    'among others a letter is there as those who touched it want it, and never changes its place',
+    'with several users, visibility follows their undos and a letter never changes position',
     { seeds: 1500 },
     (seed) => judge(undoAmongOthers(seed)),
   );
 
-  it('forgets the oldest groups beyond its bound', () => {
+  it('drops the oldest groups beyond maxGroups', () => {
     const { alice } = pair();
     const undo = new Undo(alice, { maxGroups: 2 });
     for (const letter of 'abc') {
@@ -180,7 +180,7 @@ describe('undo', () => {
 });
 
 describe('presence', () => {
-  it("shows others' cursors where they are after later edits, until they leave", () => {
+  it('tracks remote cursors across edits until their users leave', () => {
     const { alice, bob, sync } = pair();
     alice.insert(0, 'hello');
     sync();
@@ -198,7 +198,7 @@ describe('presence', () => {
     expect(here.others(12)).toEqual([]);
   });
 
-  it('forgets whoever is silent, and never keeps more than its bound', () => {
+  it('expires silent replicas, and never exceeds maxReplicas', () => {
     const { alice, bob } = pair();
     const here = new Presence<string>(alice, { maxAgeMs: 10, maxReplicas: 1 });
     here.receive(new Presence<string>(bob).announce('Bob', undefined, 1), 0);

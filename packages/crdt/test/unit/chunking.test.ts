@@ -1,4 +1,4 @@
-/** What is larger than any message of the transport arrives all the same. */
+/** Updates larger than the transport's message limit arrive in chunks. */
 import { ManualClock } from '@ds/clock/memory';
 import { seededRandom } from '@ds/sim';
 import { MemoryNetwork } from '@ds/transport/memory';
@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { orSet, Text } from '../../src/index.ts';
 import { DeltaReplica, type Replicable, replicate, type SyncTransport } from '../../src/sync.ts';
 
-/** Connects two copies by messages of at most 1,000 bytes, of which `lost` are lost. */
+/** Connects two replicas with a message limit of 1,000 bytes and a loss rate of `lost`. */
 function connect(copies: readonly Replicable[], lost = 0) {
   const clock = new ManualClock();
   const network = new MemoryNetwork({ clock, maxMessageBytes: 1000 });
@@ -43,11 +43,11 @@ function setOf(count: number, replica: number): DeltaReplica<ReturnType<typeof t
 }
 
 describe('an update larger than a message', () => {
-  it.each([0, 0.1, 0.3])('arrives in parts, also when %s of them are lost', (lost) => {
+  it.each([0, 0.1, 0.3])('arrives in chunks at a loss rate of %s', (lost) => {
     const [first, second] = [setOf(2000, 1), setOf(300, 2)];
     const { pass, replicators } = connect([first, second], lost);
     pass(5);
-    // While it is on its way, both go on.
+    // Both keep editing during the transfer.
     first.change((state, self) => type.mutators.add(state, self, 'late'));
     second.change((state, self) => type.mutators.add(state, self, 'later'));
     pass(600);
@@ -55,7 +55,7 @@ describe('an update larger than a message', () => {
     expect(replicators.map((one) => one.status().rejected)).toEqual([0, 0]);
   });
 
-  it('may be a paste in letters of three bytes each', () => {
+  it('may be a paste of three-byte characters', () => {
     const [first, second] = [new Text({ replica: 1 }), new Text({ replica: 2 })];
     first.insert(0, '中'.repeat(5000));
     const { pass } = connect([first, second]);

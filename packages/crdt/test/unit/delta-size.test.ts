@@ -1,4 +1,4 @@
-/** What a change costs on the wire, encoded alone. */
+/** The encoded size of a single change. */
 import { describe, expect, it } from 'vitest';
 import { encode, gCounter, orSet, pnCounter, Text } from '../../src/index.ts';
 

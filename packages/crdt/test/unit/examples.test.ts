@@ -8,7 +8,7 @@ async function printed(example: () => Promise<unknown>): Promise<unknown[][]> {
   return lines;
 }
 
-describe('the examples print what they say', () => {
+describe('the examples print their expected output', () => {
   it('two writers', async () => {
     expect(await printed(() => import('../../examples/two-writers.ts'))).toEqual([
       ['The quick brown fox jumps over the lazy dog.', true],

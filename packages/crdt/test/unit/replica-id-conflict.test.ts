@@ -1,4 +1,4 @@
-/** Two copies that write under one id, in touch through a third: a server, say. */
+/** Two writers with one replica id, connected through a server. */
 
 import { ManualClock } from '@ds/clock/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
@@ -11,7 +11,7 @@ interface Copy {
   isTaken: boolean;
 }
 
-/** A server, to which copies connect one after the other. */
+/** Starts a server to which the writers connect in turn. */
 function start() {
   const clock = new ManualClock();
   const network = new MemoryNetwork({ clock });
@@ -40,7 +40,7 @@ function start() {
   return { server, connect, pass };
 }
 
-/** What was typed at each of two copies that were one until then, before they connect again. */
+/** The text that each writer types after the divergence and before reconnecting. */
 const apart = [
   ['as much at both', 'one', 'two'],
   ['more at the first', 'first!', 'two'],
@@ -49,8 +49,8 @@ const apart = [
   ['much at both', 'by the first, '.repeat(20), 'by the second, '.repeat(30)],
 ] as const;
 
-describe('one id in two copies that a server connects', () => {
-  it.each(apart)('is found out by who came later: %s', (_, first, second) => {
+describe('a replica id conflict through a server', () => {
+  it.each(apart)('is detected by the later writer: %s', (_, first, second) => {
     const { server, connect, pass } = start();
     const origin = new Text({ replica: 7 });
     origin.insert(0, 'shared ');
@@ -62,14 +62,14 @@ describe('one id in two copies that a server connects', () => {
     const late = connect(copies[1]);
     pass();
     expect(late.isTaken).toBe(second !== '');
-    // The other goes on under a new id, and nobody loses a word.
+    // The later writer continues under a new id, and no text is lost.
     const other = late.isTaken ? connect(late.text.withNewReplicaId({ replica: 8 })) : late;
     pass();
     expect(`${server}`).toBe(`${second}shared ${first}`);
     expect(`${other.text}`).toBe(`${server}`);
   });
 
-  it('is found out while both are connected and type at once', () => {
+  it('is detected while both are connected and type concurrently', () => {
     const { connect, pass } = start();
     const text = new Text({ replica: 7 });
     text.insert(0, 'shared ');

@@ -11,7 +11,7 @@ import {
   type SyncMessage,
 } from '../../src/sync.ts';
 
-/** Two ends that deliver at once when told to. */
+/** Returns two channel ends that deliver synchronously on demand. */
 function wire(): { ends: SyncChannel[]; deliver(): number; sent: SyncMessage[] } {
   const handlers: ((from: string, message: SyncMessage) => void)[] = [];
   const queue: { to: number; message: SyncMessage }[] = [];
@@ -33,7 +33,7 @@ function wire(): { ends: SyncChannel[]; deliver(): number; sent: SyncMessage[] }
     for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
       handlers[next.to]?.(`${1 - next.to}`, next.message);
       count += 1;
-      if (count > 1000) throw new Error('they talk for ever');
+      if (count > 1000) throw new Error('the message exchange does not terminate');
     }
     return count;
   };
@@ -57,7 +57,7 @@ function connect(replicated: readonly Replicable[], options = {}) {
 }
 
 describe('a replicator', () => {
-  it('sends what is lacking and nothing else, all changes of a batch in one update', () => {
+  it('sends only missing changes, with one update per batch', () => {
     const [a, b] = [new Text({ replica: 1 }), new Text({ replica: 2 })];
     const { clock, deliver, sent, replicators } = connect([a, b]);
     deliver();
@@ -77,7 +77,7 @@ describe('a replicator', () => {
     for (const replicator of replicators) replicator.close();
   });
 
-  it('sends a large document in parts, each soon after the one before', () => {
+  it('sends a large document as several updates in quick succession', () => {
     const [a, b] = [new Text({ replica: 1 }), new Text({ replica: 2 })];
     for (let line = 0; line < 200; line += 1) a.insert(0, `line ${line}\n`);
     const { deliver, sent } = connect([a, b], { maxUpdateBytes: 100 });
@@ -89,7 +89,7 @@ describe('a replicator', () => {
     expect(Math.max(...sizes)).toBeLessThan(300);
   });
 
-  it('a copy that lacks more than is remembered gets the whole state', () => {
+  it('a replica that is behind the delta buffer gets the full state', () => {
     const options = { type: gCounter, maxDeltas: 3 };
     const [a, b] = [
       new DeltaReplica({ ...options, replica: 1 }),
@@ -107,7 +107,7 @@ describe('a replicator', () => {
     expect(loaded.version()).toEqual(a.version());
   });
 
-  it('two who cannot help each other do not talk for ever', () => {
+  it("two nodes that cannot fill each other's gaps stop exchanging messages", () => {
     const silent = (text: Text): Replicable => ({
       version: () => text.version(),
       updateSince: () => new Uint8Array(0),
@@ -119,7 +119,7 @@ describe('a replicator', () => {
     expect(deliver()).toBeLessThan(20);
   });
 
-  it('what a peer reports is enough for a text to forget what both have', () => {
+  it('a peer report suffices to prune the shared history', () => {
     const texts = [1, 2].map((replica) => new Text({ replica, pruning })) as [Text, Text];
     const [first, second] = texts;
     const reports = new Map<number, VersionVector>();
@@ -142,7 +142,7 @@ describe('a replicator', () => {
     expect(first.prune(new Map([[2, reports.get(2) ?? new Map()]]))).toBe(10);
   });
 
-  it('counts what cannot be applied, and goes on', () => {
+  it('counts rejected messages and continues', () => {
     const text = new Text({ replica: 1 });
     const { ends, deliver } = wire();
     const rejected: string[] = [];
@@ -166,7 +166,7 @@ describe('a replicator', () => {
     );
   });
 
-  it('ends with its transport, also where a change waits to be sent', async () => {
+  it('stops with its transport, even with a change pending', async () => {
     const clock = new ManualClock();
     const network = new MemoryNetwork({ clock });
     const texts = [1, 2].map((replica) => new Text({ replica }));
@@ -182,7 +182,7 @@ describe('a replicator', () => {
     expect(clock.nextDeadline).toBe(Number.POSITIVE_INFINITY);
   });
 
-  it('settings without a bound are refused', () => {
+  it('rejects unbounded settings', () => {
     expect(() => connect([new Text({ replica: 1 })], { exchangeMs: 0 })).toThrow(RangeError);
     expect(() => new Text({ replica: -1 })).toThrow(RangeError);
     expect(() => new Text({ replica: 1, maxPendingBytes: Number.POSITIVE_INFINITY })).toThrow(

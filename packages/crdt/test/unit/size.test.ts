@@ -1,4 +1,4 @@
-/** What a browser has to load for one import, minified and packed. */
+/** The minified and gzipped bundle size of each import. */
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
@@ -16,7 +16,7 @@ describe('size', () => {
     ...['gCounter', 'pnCounter', 'gSet', 'twoPhaseSet', 'orSet', 'lwwElementSet', 'lwwRegister'],
     ...['mvRegister', 'enableWinsFlag', 'disableWinsFlag', 'orMap', 'lwwMap', 'orderedList'],
     'resettableCounter',
-  ])('%s is at most 3.5 kB, and 4.1 kB with what puts it into bytes', (name) => {
+  ])('%s is at most 3.5 kB, and 4.1 kB with encode and decode', (name) => {
     const bytes = bytesOf(name);
     expect(bytes).toBeGreaterThan(400);
     expect(bytes).toBeLessThanOrEqual(3.5 * 1024);

@@ -1,4 +1,4 @@
-/** What two copies tell each other, in bytes, when very many replicas have written before them. */
+/** Sync traffic between two replicas, in bytes, after very many earlier writers. */
 import { ManualClock } from '@ds/clock/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it } from 'vitest';
@@ -7,10 +7,10 @@ import { decodeSyncMessage, Replicator, type SyncChannel } from '../../src/sync.
 import { drawnId, textBy } from '../text/many-writers.ts';
 
 interface Traffic {
-  /** In 100 s in which nothing happens. */
+  /** During 100 s without edits. */
   readonly idle: number;
   readonly keystroke: number;
-  /** To find and mend what one lost, without a new connection. */
+  /** To detect and repair one lost update, without reconnecting. */
   readonly repair: number;
 }
 
@@ -65,11 +65,11 @@ it('traffic does not depend on how many replicas ever wrote', () => {
   expect(many.idle).toBeLessThan(1.2 * few.idle);
   expect(few.keystroke).toBeLessThan(16);
   expect(many.keystroke).toBeLessThan(few.keystroke + 4);
-  // Finding it takes more the more there are, but far less than to tell all of them: 70 kB.
+  // Repair traffic grows with the writers, but stays far below the full vector's 70 kB.
   expect(many.repair).toBeLessThan(5000);
 });
 
-it('a copy that comes back after a few others wrote hears of these alone', () => {
+it('a reconnecting replica exchanges only the entries of recent writers', () => {
   const clock = new ManualClock();
   const network = new MemoryNetwork({ clock });
   const texts = [textBy(10_000, 1), textBy(9_990, 2)] as const;

@@ -16,7 +16,7 @@ const update = written().updateSince();
 const saved = written().save();
 
 sweepValidation(documents, {
-  CrdtError: 'says what whoever throws it has to say',
+  CrdtError: 'constructed only by this package',
   anchorAt: { args: () => [written(), ['note'], 0, 'left'] },
   positionOf: { args: () => [written(), '<  note'] },
   list: { args: () => [{ title: '' }], anyKey: ['0'] },

@@ -13,7 +13,7 @@ sweepValidation(prosemirror, {
     args: () => [new Document({ replica: 1, schema }), ['body'], {}],
     anyKey: ['0'],
   },
-  blockAt: 'takes what ProseMirror hands out',
+  blockAt: 'takes objects supplied by ProseMirror',
   undo: 'a command, which ProseMirror calls',
   redo: 'a command, which ProseMirror calls',
 });

@@ -11,7 +11,7 @@ const none = { args: () => [] };
 const transport = () => new MemoryNetwork({ clock: new ManualClock() }).join('a');
 
 sweepValidation(rooms, {
-  CrdtError: 'says what whoever throws it has to say',
+  CrdtError: 'constructed only by this package',
   Rooms: {
     args: () => [
       {
@@ -55,7 +55,7 @@ sweepValidation(rooms, {
 });
 
 sweepValidation(browser, {
-  CrdtError: 'says what whoever throws it has to say',
+  CrdtError: 'constructed only by this package',
   openDocument: {
     args: () => {
       const storage = async () => new SharedStorage().tab();

@@ -7,7 +7,7 @@ import * as sync from '../../src/sync.ts';
 
 const version = () => new Map([[7, 3]]);
 const options = () => ({ type: gCounter, replica: 7, maxDeltas: 10 });
-/** A type is somebody else's to make, with what else they like. */
+/** A custom type may have additional properties. */
 const typeIsOpen = (path: string): string[] => [`${path}.type`, `${path}.type.mutators`];
 
 function counted(): Uint8Array {
@@ -35,7 +35,7 @@ sweepValidation(sync, {
         },
       ];
     },
-    // A channel may be anybody's.
+    // A custom channel may have additional properties.
     anyKey: ['0.channel'],
     close: (replicator: sync.Replicator) => replicator.close(),
     methods: { changed: { args: () => [] }, status: { args: () => [] }, close: { args: () => [] } },
@@ -66,7 +66,7 @@ sweepValidation(sync, {
   decodeKnown: 'deprecated alias of decodeVersion',
   decodeSyncMessage: {
     args: () => [{ kind: 'update', bytes: new Uint8Array(0) }],
-    // What a newer version adds is left out.
+    // Fields added by a newer version are ignored.
     anyKey: ['0'],
   },
 });
@@ -82,7 +82,7 @@ sweepValidation(
   },
 );
 
-it('DeltaReplica.change refuses a function that waits: its delta would come later', () => {
+it('DeltaReplica.change rejects an async callback', () => {
   const counter = new sync.DeltaReplica(options());
   const wait = async () => gCounter.initial();
   expect(() => counter.change(wait as never)).toThrow('got a promise: await it');

@@ -18,13 +18,13 @@ function undoing(): crdt.Text {
 
 const quiet = { toEqual: () => {} };
 const runner = { describe: () => {}, it: () => {}, expect: () => quiet };
-/** A type may be anybody's, with what else they like. */
+/** A custom type may have additional properties. */
 const anyKey = ['0', '0.mutators', '0.storeType'];
 const none = { args: () => [] };
 
 sweepValidation(crdt, {
-  CausalContext: 'states hold one, and the types alone change it',
-  CrdtError: 'says what whoever throws it has to say',
+  CausalContext: 'part of a state, and modified only by its type',
+  CrdtError: 'constructed only by this package',
   encode: { args: () => [gCounter, [7, 3]], anyKey },
   decode: { args: () => [gCounter, crdt.encode(gCounter, [7, 3])], anyKey },
   gSet: none,
