@@ -188,12 +188,12 @@ export function readBase(bytes: Uint8Array): BaseSnapshot {
   const expected = replicas.map(() => 0);
   for (let rest = reader.atMost(reader.remaining, 'the number of runs'); rest > 0; rest -= 1) {
     const author = reader.integer();
-    const forgotten = replicas[author];
-    if (forgotten === undefined) throw malformed('unknown author');
+    const pruned = replicas[author];
+    if (pruned === undefined) throw malformed('unknown author');
     const sequence = (expected[author] as number) + reader.signed();
     const count = reader.atMost(MAX_EVENTS, 'the length of a run');
     if (sequence < 0 || count === 0) throw malformed('invalid character run');
-    characters.push({ replica: forgotten.replica, sequence, count });
+    characters.push({ replica: pruned.replica, sequence, count });
     expected[author] = sequence + count;
   }
   const text = readText(reader, reader.atMost(MAX_EVENTS, 'the length of the text'));
