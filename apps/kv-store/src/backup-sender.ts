@@ -11,14 +11,14 @@ import { KvError } from './errors.ts';
 import type { KvNode } from './kv-node.ts';
 
 /** Each keeps some megabytes in memory, and old entries on disk. */
-const MAX_AT_ONE_TIME = 4;
+const MAX_CONCURRENT = 4;
 /** A client that takes nothing for so long is gone. */
-const SILENT_MS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 
 export class BackupSender {
   readonly #node: KvNode;
   readonly #clock: Clock;
-  #underWay = 0;
+  #inFlight = 0;
 
   constructor(node: KvNode, clock: Clock) {
     this.#node = node;
@@ -27,23 +27,23 @@ export class BackupSender {
 
   /** Resolves when the client has it all. */
   async send(response: ServerResponse): Promise<void> {
-    if (this.#underWay >= MAX_AT_ONE_TIME) {
-      const text = `${MAX_AT_ONE_TIME} backups are under way already`;
+    if (this.#inFlight >= MAX_CONCURRENT) {
+      const text = `${MAX_CONCURRENT} backups are under way already`;
       throw new KvError('KV_OVERLOADED', text, { retryAfterMs: 1_000 });
     }
-    this.#underWay += 1;
+    this.#inFlight += 1;
     try {
       const snapshot = await this.#node.snapshot();
       try {
         const lines = writeBackup(snapshot, () => sleep(this.#clock, 0));
-        response.setTimeout(SILENT_MS, () => response.destroy());
+        response.setTimeout(IDLE_TIMEOUT_MS, () => response.destroy());
         response.writeHead(200, { 'Content-Type': 'application/x-ndjson' });
         await pipeline(Readable.from(lines, { objectMode: false }), response);
       } finally {
         snapshot.release();
       }
     } finally {
-      this.#underWay -= 1;
+      this.#inFlight -= 1;
     }
   }
 }

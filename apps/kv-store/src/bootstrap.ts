@@ -11,13 +11,13 @@ import { existsSync, readdirSync } from 'node:fs';
 import { LOG_DIRECTORY } from './open-kv-node.ts';
 import { type ServerOptions, UsageError } from './server-options.ts';
 
-type Founding = Pick<ServerOptions, 'id' | 'data' | 'join' | 'begin' | 'listen' | 'peers'>;
+type BootstrapOptions = Pick<ServerOptions, 'id' | 'data' | 'join' | 'begin' | 'listen' | 'peers'>;
 
 /**
  * All who begin together, this node included; nobody when it is to be taken in.
  * @throws {UsageError} when a person has to say what is meant. Nothing was made then.
  */
-export function foundersOf({ id, data, join, begin, listen, peers }: Founding): readonly string[] {
+export function initialMembersOf({ id, data, join, begin, listen, peers }: BootstrapOptions): readonly string[] {
   const directory = `${data}/${LOG_DIRECTORY}`;
   const isEmpty = !existsSync(directory) || readdirSync(directory).length === 0;
   if (begin && !isEmpty) {

@@ -47,7 +47,7 @@ export class Certificate {
     } catch (cause) {
       throw new UsageError((cause as Error).message, { cause });
     }
-    this.#unwatch = watchFiles(Object.values(files), () => this.#renew(files));
+    this.#unwatch = watchFiles(Object.values(files), () => this.#reload(files));
   }
 
   /** What to show and to trust now. */
@@ -82,7 +82,7 @@ export class Certificate {
     this.#unwatch();
   }
 
-  #renew(files: CertificateFiles): void {
+  #reload(files: CertificateFiles): void {
     try {
       const pem = readPem(files, this.#clock.now());
       // One certificate is several files, each of which is noticed.
@@ -105,7 +105,7 @@ export class Certificate {
 }
 
 function readPem({ cert, key, ca }: CertificateFiles, nowMs: number): Pem {
-  const pem = { cert: readWhole(cert), key: readWhole(key), ca: readWhole(ca) };
+  const pem = { cert: readCompletePem(cert), key: readCompletePem(key), ca: readCompletePem(ca) };
   try {
     createSecureContext(pem);
   } catch (cause) {
@@ -125,7 +125,7 @@ function readPem({ cert, key, ca }: CertificateFiles, nowMs: number): Pem {
  * A file that somebody is writing may be empty yet, or end in the middle. TLS takes some of these:
  * without a certificate nobody can connect, and without an authority it trusts all public ones.
  */
-function readWhole(file: string): string {
+function readCompletePem(file: string): string {
   const text = readFileSync(file, 'utf8');
   const begun = text.match(/-----B/g)?.length ?? 0;
   const ended = text.match(/-----END [^-]+-----/g)?.length ?? 0;

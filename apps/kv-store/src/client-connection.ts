@@ -20,7 +20,7 @@ export interface ClientRequest {
   readonly body?: Uint8Array | undefined;
   readonly signal?: AbortSignal | undefined;
   /** How long the server may stay silent, where that is not what it is for other requests. */
-  readonly silentMs?: number | undefined;
+  readonly idleTimeoutMs?: number | undefined;
 }
 
 export interface ClientResponse {
@@ -88,7 +88,7 @@ export class Connections {
     const { protocol, hostname, port } = server;
     const { method, path, headers, body, signal } = asked;
     const { timeoutMs, token } = this.#options;
-    const silentMs = asked.silentMs ?? timeoutMs;
+    const idleTimeoutMs = asked.idleTimeoutMs ?? timeoutMs;
     const isSecure = protocol === 'https:';
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();
@@ -104,8 +104,8 @@ export class Connections {
         },
         resolve,
       );
-      outgoing.setTimeout(silentMs, () => {
-        outgoing.destroy(new Error(`silent for ${silentMs} ms`));
+      outgoing.setTimeout(idleTimeoutMs, () => {
+        outgoing.destroy(new Error(`silent for ${idleTimeoutMs} ms`));
       });
       // Nothing is sent before the server has shown a certificate that counts.
       let isTrusted = !isSecure;

@@ -66,17 +66,17 @@ export class ClientRetries {
     if (plan.signal !== undefined) setMaxListeners(0, plan.signal);
     let backoff: Backoff | undefined;
     let maybeDone = false;
-    let told: KvError | undefined;
+    let reported: KvError | undefined;
     for (;;) {
       plan.signal?.throwIfAborted();
       const at = this.#current % nodes();
       const failure = await attempt(at);
       if (!(failure instanceof KvError)) return failure;
-      if (maybeDone && plan.reads !== true && UNSEEN.has(failure.code)) throw uncertain(failure);
+      if (maybeDone && plan.reads !== true && REJECTED_BEFORE_DEDUPLICATION.has(failure.code)) throw uncertain(failure);
       if (!isRetryable(failure, plan.repeatable)) throw failure;
-      maybeDone ||= !NOTHING_DONE.has(failure.code);
+      maybeDone ||= !NO_EFFECT.has(failure.code);
       // What a node says about its cluster tells more than that another node is down.
-      if (failure.code !== 'KV_UNREACHABLE' || told === undefined) told = failure;
+      if (failure.code !== 'KV_UNREACHABLE' || reported === undefined) reported = failure;
       this.#retries += 1;
       if (this.#current % nodes() === at) this.#current = (at + 1) % nodes();
       backoff ??= new Backoff(waits);
@@ -84,7 +84,7 @@ export class ClientRetries {
         failure.code === 'KV_OVERLOADED' ? Math.min(failure.retryAfterMs ?? 0, 1_000) : 0;
       const delayMs = Math.max(backoff.nextMs(), hint);
       if (clock.monotonic() + delayMs >= endsMs) {
-        throw maybeDone && plan.reads !== true ? uncertain(told) : told;
+        throw maybeDone && plan.reads !== true ? uncertain(reported) : reported;
       }
       await sleep(clock, delayMs, plan.signal);
     }
@@ -134,7 +134,7 @@ export class ClientRetries {
 }
 
 /** What certainly had no effect, so that even a write without a session may be sent again. */
-const NOTHING_DONE: ReadonlySet<string> = new Set([
+const NO_EFFECT: ReadonlySet<string> = new Set([
   'KV_UNREACHABLE',
   'KV_NO_LEADER',
   'KV_NOT_LEADER',
@@ -144,21 +144,21 @@ const NOTHING_DONE: ReadonlySet<string> = new Set([
 ]);
 
 /** Refusals by who does not look whether an earlier try took effect. */
-const UNSEEN: ReadonlySet<string> = new Set([
+const REJECTED_BEFORE_DEDUPLICATION: ReadonlySet<string> = new Set([
   'KV_SESSION_EXPIRED',
   'KV_UNAUTHORIZED',
   'KV_QUOTA',
   'KV_PROTOCOL',
 ]);
 
-const WORTH_REPEATING: ReadonlySet<string> = new Set([
-  ...NOTHING_DONE,
+const RETRYABLE: ReadonlySet<string> = new Set([
+  ...NO_EFFECT,
   'KV_UNCERTAIN',
   'KV_FAILED',
 ]);
 
 function isRetryable({ code }: KvError, repeatable: boolean): boolean {
-  return repeatable ? WORTH_REPEATING.has(code) : NOTHING_DONE.has(code);
+  return repeatable ? RETRYABLE.has(code) : NO_EFFECT.has(code);
 }
 
 function uncertain(cause: KvError): KvError {

@@ -15,12 +15,12 @@ const MAX_CLIENTS = 1_000;
 export interface TokenOwner {
   readonly id: string;
   /** Aborted when the secret is taken away: what it has opened ends then. */
-  readonly until: AbortSignal;
+  readonly revoked: AbortSignal;
 }
 
 interface Client {
   readonly digest: Buffer;
-  readonly leaving: AbortController;
+  readonly revocation: AbortController;
 }
 
 export class ClientTokens {
@@ -53,7 +53,7 @@ export class ClientTokens {
       const former = this.#clients.get(name);
       const known = digest(secret);
       const stays = former !== undefined && timingSafeEqual(former.digest, known);
-      clients.set(name, stays ? former : { digest: known, leaving: leavingOf() });
+      clients.set(name, stays ? former : { digest: known, revocation: newRevocation() });
     }
     const { size } = clients;
     if (size < 1 || size > MAX_CLIENTS) {
@@ -61,15 +61,15 @@ export class ClientTokens {
     }
     const former = this.#clients;
     this.#clients = clients;
-    for (const [name, client] of former) if (clients.get(name) !== client) client.leaving.abort();
+    for (const [name, client] of former) if (clients.get(name) !== client) client.revocation.abort();
   }
 
   /** Whose secret this is; `undefined` for nobody's. */
   ownerOf(secret: string): TokenOwner | undefined {
     const asked = digest(secret);
     let owner: TokenOwner | undefined;
-    for (const [id, { digest, leaving }] of this.#clients) {
-      if (timingSafeEqual(digest, asked)) owner = { id, until: leaving.signal };
+    for (const [id, { digest, revocation: leaving }] of this.#clients) {
+      if (timingSafeEqual(digest, asked)) owner = { id, revoked: leaving.signal };
     }
     return owner;
   }
@@ -80,8 +80,8 @@ function digest(secret: string): Buffer {
 }
 
 /** A client may have any number of watches: that is no leak. */
-function leavingOf(): AbortController {
-  const leaving = new AbortController();
-  setMaxListeners(0, leaving.signal);
-  return leaving;
+function newRevocation(): AbortController {
+  const revocation = new AbortController();
+  setMaxListeners(0, revocation.signal);
+  return revocation;
 }

@@ -88,9 +88,9 @@ export interface ClientCounters {
 
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 /** A new node is first sent the data; the server answers within half a minute all the same. */
-const MEMBER_CHANGE_SILENT_MS = 40_000;
+const MEMBER_CHANGE_IDLE_TIMEOUT_MS = 40_000;
 /** As when the disk to which a backup goes is slow. */
-const BACKUP_SILENT_MS = 60_000;
+const BACKUP_IDLE_TIMEOUT_MS = 60_000;
 
 export class KvClient implements AsyncDisposable {
   #endpoints: readonly URL[];
@@ -214,7 +214,7 @@ export class KvClient implements AsyncDisposable {
    * which says whether it is whole.
    */
   backup({ signal }: CallOptions = {}): Promise<Readable> {
-    const request = { method: 'GET', path: '/backup', signal, silentMs: BACKUP_SILENT_MS };
+    const request = { method: 'GET', path: '/backup', signal, silentMs: BACKUP_IDLE_TIMEOUT_MS };
     return this.#calls.call((node) => this.#open(node, request), {
       repeatable: true,
       reads: true,
@@ -233,7 +233,7 @@ export class KvClient implements AsyncDisposable {
     { signal }: CallOptions = {},
   ): Promise<{ members: string[]; voters: string[] }> {
     const path = `/members/${percentEncode(toBytes(id))}`;
-    const common = { signal, silentMs: MEMBER_CHANGE_SILENT_MS };
+    const common = { signal, silentMs: MEMBER_CHANGE_IDLE_TIMEOUT_MS };
     const request =
       as === 'removed'
         ? { ...common, method: 'DELETE', path }

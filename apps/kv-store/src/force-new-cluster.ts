@@ -17,7 +17,7 @@ import { type ServerOptions, UsageError } from './server-options.ts';
  * what is known to be kept, and to be lost.
  * @throws {UsageError} when there is nothing to go on with.
  */
-export async function goOnAlone({
+export async function runForceNewCluster({
   id,
   data,
   cluster,

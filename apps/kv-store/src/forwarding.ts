@@ -30,7 +30,7 @@ export const NOT_LEADER = 1;
 export const FAILED = 2;
 
 /** The outcome's bytes, or the session's number; or why not. */
-export type ForwardAnswer =
+export type ForwardResponse =
   | readonly [kind: typeof DONE, result: Uint8Array | number]
   | readonly [kind: typeof NOT_LEADER]
   | ForwardFailure;
@@ -81,24 +81,24 @@ export function decodeRequest(plain: unknown): ForwardRequest {
   if (kind !== WRITE || !(command instanceof Uint8Array)) throw new TypeError('not a request');
   if (plain.length === 2) return [WRITE, command];
   if (plain.length !== 5) throw new TypeError('not a request');
-  return [WRITE, command, whole(session), whole(sequence), whole(acknowledged)];
+  return [WRITE, command, integer(session), integer(sequence), integer(acknowledged)];
 }
 
 /** @throws {TypeError} for what is not an answer. */
-export function decodeAnswer(plain: unknown): ForwardAnswer {
+export function decodeResponse(plain: unknown): ForwardResponse {
   if (!Array.isArray(plain)) throw new TypeError('not an answer');
   const [kind, second, third] = plain;
   if (kind === DONE && plain.length === 2) {
-    return [DONE, second instanceof Uint8Array ? second : whole(second)];
+    return [DONE, second instanceof Uint8Array ? second : integer(second)];
   }
   if (kind === NOT_LEADER && plain.length === 1) return [NOT_LEADER];
   if (kind === FAILED && plain.length === 3 && isKvErrorCode(second)) {
-    return [FAILED, second, third === null ? null : whole(third)];
+    return [FAILED, second, third === null ? null : integer(third)];
   }
   throw new TypeError('not an answer');
 }
 
-function whole(value: unknown): number {
+function integer(value: unknown): number {
   if (!Number.isSafeInteger(value) || (value as number) < 0)
     throw new TypeError('not a whole number');
   return value as number;

@@ -6,7 +6,7 @@
  */
 const MAX_WAITING = 256;
 
-export class Observations {
+export class HistogramBuffer {
   readonly #observe: (seconds: number) => void;
   readonly #waiting = new Float64Array(MAX_WAITING);
   #count = 0;
@@ -18,11 +18,11 @@ export class Observations {
   add(seconds: number): void {
     this.#waiting[this.#count] = seconds;
     this.#count += 1;
-    if (this.#count === MAX_WAITING) this.pass();
+    if (this.#count === MAX_WAITING) this.flush();
   }
 
   /** Hands over what waits. */
-  pass(): void {
+  flush(): void {
     for (let i = 0; i < this.#count; i += 1) this.#observe(this.#waiting[i]!);
     this.#count = 0;
   }

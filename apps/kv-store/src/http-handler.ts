@@ -10,7 +10,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '@ds/clock';
 import { BackupSender } from './backup-sender.ts';
-import { ClientMemory } from './memory-budget.ts';
+import { MemoryBudget } from './memory-budget.ts';
 import { ConnectionQueue } from './connection-queue.ts';
 import { httpStatusOf, KvError } from './errors.ts';
 import { batchFromJson, entryToJson, foundToJson } from './json-codec.ts';
@@ -21,10 +21,10 @@ import { parseQuery, percentDecode } from './percent-encoding.ts';
 import { sendProblem } from './problem.ts';
 import { whyNotReady } from './readiness.ts';
 import { readBody } from './request-body.ts';
-import { readWriteOptions, refuseConditions, tokenOf, wantsValue } from './request-headers.ts';
+import { readWriteOptions, rejectConditions, tokenOf, wantsValue } from './request-headers.ts';
 import { nextPage, readConsistency, readMemberChange, readScan } from './request-query.ts';
 import { pageBytes } from './scan.ts';
-import { refuseWatch, WatchSender } from './watch-sender.ts';
+import { revokeWatch, WatchSender } from './watch-sender.ts';
 
 export interface HttpHandlerOptions {
   readonly node: KvNode;
@@ -47,13 +47,13 @@ const KEY_PATH = '/kv/';
 const MEMBER_PATH = '/members/';
 const LEASE_PATH = '/leases/';
 /** Answers that may last longer than the token is good, and how they end then. */
-const LASTING: ReadonlyMap<string, (response: ServerResponse) => void> = new Map([
-  ['/watch', refuseWatch],
+const STREAMING_ROUTES: ReadonlyMap<string, (response: ServerResponse) => void> = new Map([
+  ['/watch', revokeWatch],
   // Half a backup is known by the digest that it lacks.
   ['/backup', (response) => void response.destroy()],
 ]);
 /** Shorter answers are not worth being counted: the system has room for them at once. */
-const LONG_ANSWER_BYTES = 16 * 1024;
+const LARGE_RESPONSE_BYTES = 16 * 1024;
 
 export class HttpHandler {
   readonly #node: KvNode;
@@ -62,8 +62,8 @@ export class HttpHandler {
   readonly #facts: () => Readonly<Record<string, unknown>>;
   readonly #maxInFlight: number;
   readonly #maxBodyBytes: number;
-  readonly #bodies: ClientMemory;
-  readonly #answers: ClientMemory;
+  readonly #bodies: MemoryBudget;
+  readonly #responses: MemoryBudget;
   readonly #queue = new ConnectionQueue();
   readonly #metrics: Metrics;
   readonly #backups: BackupSender;
@@ -84,8 +84,8 @@ export class HttpHandler {
     this.#facts = facts;
     this.#maxInFlight = maxInFlight;
     this.#maxBodyBytes = maxBodyBytes;
-    this.#bodies = new ClientMemory(clock, maxBufferedBytes);
-    this.#answers = new ClientMemory(clock, maxUnreadBytes);
+    this.#bodies = new MemoryBudget(clock, maxBufferedBytes);
+    this.#responses = new MemoryBudget(clock, maxUnreadBytes);
     this.#metrics = new Metrics(node);
     this.#backups = new BackupSender(node, clock);
     this.#watches = new WatchSender(node, clock);
@@ -132,7 +132,7 @@ export class HttpHandler {
     if (this.#authenticate !== undefined && !path.startsWith('/health/')) {
       const until = this.#authenticate(tokenOf(request.headers));
       if (until === undefined) return unauthorized(response);
-      const end = LASTING.get(path);
+      const end = STREAMING_ROUTES.get(path);
       if (end !== undefined) endWithToken(until, response, end);
     }
     if (path.startsWith(KEY_PATH) && path.length > KEY_PATH.length) {
@@ -223,7 +223,7 @@ export class HttpHandler {
       response.end();
       return 'read';
     }
-    this.#keep(request, response, found.value.length);
+    this.#reserve(request, response, found.value.length);
     response.writeHead(200, [
       'ETag',
       etag,
@@ -269,13 +269,13 @@ export class HttpHandler {
   }
 
   /** Counts an answer until the client has taken it. */
-  #keep({ socket }: IncomingMessage, response: ServerResponse, bytes: number): void {
-    if (bytes < LONG_ANSWER_BYTES) return;
-    if (!this.#answers.take(socket, bytes)) {
+  #reserve({ socket }: IncomingMessage, response: ServerResponse, bytes: number): void {
+    if (bytes < LARGE_RESPONSE_BYTES) return;
+    if (!this.#responses.reserve(socket, bytes)) {
       const text = 'too many answers wait to be read; try again later';
       throw new KvError('KV_OVERLOADED', text, { retryAfterMs: 1_000 });
     }
-    response.once('close', () => this.#answers.giveBack(socket));
+    response.once('close', () => this.#responses.release(socket));
   }
 
   async #scan(
@@ -286,7 +286,7 @@ export class HttpHandler {
     const parameters = parseQuery(query, ['prefix', 'limit', 'after', 'consistency']);
     const scan = readScan(parameters);
     const page = await this.#node.scan(scan, readConsistency(parameters));
-    this.#keep(request, response, pageBytes(page));
+    this.#reserve(request, response, pageBytes(page));
     sendJson(response, 200, {
       entries: page.entries.map(entryToJson),
       next: page.more ? nextPage(parameters, page) : null,
@@ -300,7 +300,7 @@ export class HttpHandler {
     response: ServerResponse,
   ): Promise<RequestKind> {
     parseQuery(query, []);
-    refuseConditions(request.headers, 'those of a batch stand in its operations');
+    rejectConditions(request.headers, 'those of a batch stand in its operations');
     const { tag, lease } = readWriteOptions(request.headers, this.#node);
     // No form of a web page can send this type, so no page can write here behind a user's back.
     if (!/^application\/json\b/i.test(request.headers['content-type'] ?? '')) {

@@ -23,7 +23,7 @@ export class IsolatingTransport implements RaftTransport, AsyncDisposable {
     this.#inner = inner;
     for (const peer of inner.peers()) this.#incarnations.set(peer, ++this.#incarnation);
     this.#unsubscribe = inner.onPeer(({ kind, peer }) => {
-      if (!this.#isolated) this.#tell(kind, peer);
+      if (!this.#isolated) this.#emit(kind, peer);
     });
   }
 
@@ -43,14 +43,14 @@ export class IsolatingTransport implements RaftTransport, AsyncDisposable {
   isolate(): void {
     if (this.#isolated) return;
     this.#isolated = true;
-    for (const peer of [...this.#incarnations.keys()]) this.#tell('down', peer);
+    for (const peer of [...this.#incarnations.keys()]) this.#emit('down', peer);
   }
 
   /** Undoes {@link isolate}. */
   rejoin(): void {
     if (!this.#isolated) return;
     this.#isolated = false;
-    for (const peer of this.#inner.peers()) this.#tell('up', peer);
+    for (const peer of this.#inner.peers()) this.#emit('up', peer);
   }
 
   channel<M>(name: string, decode: (plain: unknown) => M): Channel<M> {
@@ -105,7 +105,7 @@ export class IsolatingTransport implements RaftTransport, AsyncDisposable {
     return this.close();
   }
 
-  #tell(kind: 'up' | 'down', peer: NodeId): void {
+  #emit(kind: 'up' | 'down', peer: NodeId): void {
     const known = this.#incarnations.get(peer);
     if (kind === 'down' && known === undefined) return;
     const incarnation = known ?? ++this.#incarnation;

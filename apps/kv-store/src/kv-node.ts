@@ -21,7 +21,7 @@ import type { CoordinationSnapshot } from '@ds/raft/coordination';
 import { type NodeId, Requests } from '@ds/transport';
 import { checkKvKey, encodeBatch, type KvOperation } from './commands.ts';
 import { Deadlines, type Operation } from './deadlines.ts';
-import { Departure } from './removal-detector.ts';
+import { RemovalDetector } from './removal-detector.ts';
 import {
   expired,
   isLeaderLost,
@@ -33,10 +33,10 @@ import { KvError } from './errors.ts';
 import {
   checkTag,
   DONE,
-  decodeAnswer,
+  decodeResponse,
   decodeRequest,
   FAILED,
-  type ForwardAnswer,
+  type ForwardResponse,
   type ForwardRequest,
   failure,
   failureOf,
@@ -59,9 +59,9 @@ import { LatencyWindow } from './latency-window.ts';
 import { LeaderWait } from './leader-wait.ts';
 import { MemberChanges } from './member-changes.ts';
 import { describeNode, type KvStatus } from './node-status.ts';
-import { ReadPace, settleWith } from './read-throttle.ts';
+import { ReadThrottle, settleWith } from './read-throttle.ts';
 import { pageBytes, readPage, type ScanPage, type ScanRequest, type Versioned } from './scan.ts';
-import { TurnBatch } from './tick-batcher.ts';
+import { TickBatcher } from './tick-batcher.ts';
 import { isDone, readAnswer, type WriteResult } from './write-result.ts';
 
 // What the other fields of the messages that carry a command may take.
@@ -73,13 +73,13 @@ export class KvNode implements AsyncDisposable {
   /** What it is made of, for what is built beside it. */
   readonly parts: KvNodeOptions;
   readonly #raft: RaftNode;
-  readonly #requests: Requests<ForwardRequest, ForwardAnswer>;
+  readonly #requests: Requests<ForwardRequest, ForwardResponse>;
   readonly #deadlines: Deadlines;
-  readonly #turn: TurnBatch;
-  readonly #pace: ReadPace;
+  readonly #batcher: TickBatcher;
+  readonly #throttle: ReadThrottle;
   readonly #leaderWait: LeaderWait;
   readonly #memberChanges: MemberChanges;
-  readonly #departure: Departure;
+  readonly #removalDetector: RemovalDetector;
   readonly #maxInFlight: number;
   readonly #maxInFlightBytes: number;
   #commandBytes = 0;
@@ -107,24 +107,24 @@ export class KvNode implements AsyncDisposable {
     this.#writeLatency = new LatencyWindow(clock);
     this.#readLatency = new LatencyWindow(clock);
     this.#deadlines = new Deadlines({ clock, timeoutMs }, (operation) =>
-      expired(operation, timeoutMs, this.#leaderWait.leader, this.#trouble()),
+      expired(operation, timeoutMs, this.#leaderWait.leader, this.#connectivityProblem()),
     );
-    this.#turn = new TurnBatch(clock);
-    this.#pace = new ReadPace(clock);
+    this.#batcher = new TickBatcher(clock);
+    this.#throttle = new ReadThrottle(clock);
     this.#leaderWait = new LeaderWait(raft, clock);
     this.#memberChanges = new MemberChanges({ raft, transport, clock });
-    this.#departure = new Departure({ raft, transport, clock, random });
-    this.#requests = new Requests<ForwardRequest, ForwardAnswer>({
+    this.#removalDetector = new RemovalDetector({ raft, transport, clock, random });
+    this.#requests = new Requests<ForwardRequest, ForwardResponse>({
       transport,
       clock,
       name: 'kv',
       decodeRequest,
-      decodeResponse: decodeAnswer,
+      decodeResponse: decodeResponse,
       maxPending: maxInFlight,
       maxServing: maxInFlight,
       ...(random === undefined ? {} : { random }),
     });
-    this.#requests.serve((_from, request) => this.#answer(request));
+    this.#requests.serve((_from, request) => this.#serveForwarded(request));
   }
 
   /** The key's value and version, or `undefined`. */
@@ -192,7 +192,7 @@ export class KvNode implements AsyncDisposable {
     this.#commandBytes += command.length;
     const here = (): Promise<Uint8Array> => this.#propose(command, tag);
     const start = (): void => this.#atLeader(operation, writeRequest(command, tag), isBytes, here);
-    this.#turn.add(start, this.#deadlines.size === 1);
+    this.#batcher.add(start, this.#deadlines.size === 1);
     try {
       const answer = await operation.promise;
       if (isDone(answer)) this.#counters.writes += 1;
@@ -248,8 +248,8 @@ export class KvNode implements AsyncDisposable {
   }
 
   /** Whether this node was removed from its cluster: it may end. */
-  get hasLeft(): boolean {
-    return this.#departure.hasLeft;
+  get wasRemoved(): boolean {
+    return this.#removalDetector.wasRemoved;
   }
 
   /** Why this node no longer takes part, when its disk has failed: it must be restarted. */
@@ -293,12 +293,12 @@ export class KvNode implements AsyncDisposable {
   async #close(transfer: boolean): Promise<void> {
     this.#leaderWait.close();
     this.#memberChanges.close();
-    this.#departure.close();
+    this.#removalDetector.close();
     this.parts.quota?.close();
     await this.#raft.close({ transfer });
     this.#requests.close();
-    this.#turn.close();
-    this.#pace.close();
+    this.#batcher.close();
+    this.#throttle.close();
     this.#deadlines.close(shuttingDown);
     await this.parts.store.close();
   }
@@ -326,9 +326,9 @@ export class KvNode implements AsyncDisposable {
     bytesOf: (result: T) => number,
   ): Promise<T> {
     const operation = this.#begin<T>(signal);
-    const settle = (): void => this.#pace.add(() => settleWith(operation, look, bytesOf));
+    const settle = (): void => this.#throttle.add(() => settleWith(operation, look, bytesOf));
     if (consistency === 'stale') settle();
-    else this.#turn.add(() => this.#readIndex(operation, settle), this.#deadlines.size === 1);
+    else this.#batcher.add(() => this.#readIndex(operation, settle), this.#deadlines.size === 1);
     try {
       const result = await operation.promise;
       this.#counters.reads += 1;
@@ -371,7 +371,7 @@ export class KvNode implements AsyncDisposable {
   }
 
   #propose(command: Uint8Array, tag: SessionTag | undefined): Promise<Uint8Array> {
-    const refusal = this.parts.quota?.refusal(command);
+    const refusal = this.parts.quota?.rejection(command);
     if (refusal !== undefined) return Promise.reject(refusal);
     return tag === undefined ? this.#raft.propose(command) : this.#raft.propose(command, { tag });
   }
@@ -408,7 +408,7 @@ export class KvNode implements AsyncDisposable {
   }
 
   /** Answers a peer that takes this node for the leader. Never passes anything on a second time. */
-  async #answer(request: ForwardRequest): Promise<ForwardAnswer> {
+  async #serveForwarded(request: ForwardRequest): Promise<ForwardResponse> {
     if (this.#leaderWait.leader !== this.self) return [NOT_LEADER];
     try {
       if (request[0] === REGISTER) return [DONE, await this.#raft.registerSession()];
@@ -422,7 +422,7 @@ export class KvNode implements AsyncDisposable {
   }
 
   /** What keeps this node from the others, if that is known. */
-  #trouble(): string | undefined {
+  #connectivityProblem(): string | undefined {
     const { members, problem } = this.raftStatus();
     const missing = members.map((id) => this.parts.transport.problemWith?.(id));
     return problem ?? missing.find((why) => why !== undefined)?.message;

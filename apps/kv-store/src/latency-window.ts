@@ -31,14 +31,14 @@ export class LatencyWindow {
 
   /** Adds one sample that ended now. */
   record(elapsedMs: number): void {
-    this.#turn();
+    this.#rotate();
     const octaves = Math.log2(Math.max(elapsedMs * 1_000, 1));
     const bucket = Math.min(BUCKETS - 1, Math.ceil(octaves * BUCKETS_PER_OCTAVE));
     this.#slots[this.#second % SLOTS]![bucket]! += 1;
   }
 
   percentiles(): Percentiles {
-    this.#turn();
+    this.#rotate();
     const sums = new Float64Array(BUCKETS);
     let total = 0;
     for (const slot of this.#slots) {
@@ -49,7 +49,7 @@ export class LatencyWindow {
   }
 
   /** Empties the slots of the seconds that have passed since the last call. */
-  #turn(): void {
+  #rotate(): void {
     const second = Math.floor(this.#clock.monotonic() / SLOT_MS);
     if (second === this.#second) return;
     const passed = Math.min(second - this.#second, SLOTS);

@@ -22,17 +22,17 @@ export interface MemberChangesOptions {
   /** How long one request waits for the change to be complete. @default 30_000 */
   readonly timeoutMs?: number | undefined;
   /** How long it waits for a node that is not connected. @default 10_000 */
-  readonly arrivalMs?: number | undefined;
+  readonly connectTimeoutMs?: number | undefined;
 }
 
-interface UnderWay {
+interface PendingChange {
   readonly changes: readonly MemberChange[];
   readonly ended: AbortController;
 }
 
 export class MemberChanges {
   readonly #options: MemberChangesOptions;
-  readonly #underWay = new Set<UnderWay>();
+  readonly #pending = new Set<PendingChange>();
 
   constructor(options: MemberChangesOptions) {
     this.#options = options;
@@ -50,21 +50,21 @@ export class MemberChanges {
     for (const { id } of changes) checkMemberId(id);
     this.#supersede(changes);
     const ended = new AbortController();
-    const underWay = { changes, ended };
-    this.#underWay.add(underWay);
+    const pending = { changes, ended };
+    this.#pending.add(pending);
     const timer = clock.setTimer(timeoutMs, () => {
       const text = `the change was not complete within ${timeoutMs} ms; ask for it again`;
       ended.abort(new KvError('KV_UNCERTAIN', text));
     });
     const signals = AbortSignal.any([ended.signal, ...(signal ? [signal] : [])]);
     try {
-      for (const { type, id } of changes) if (type !== 'remove') await this.#arrival(id, signals);
+      for (const { type, id } of changes) if (type !== 'remove') await this.#awaitConnection(id, signals);
       return await raft.changeMembers(changes, { signal: signals });
     } catch (error) {
       throw translateChange(error);
     } finally {
       timer.cancel();
-      this.#underWay.delete(underWay);
+      this.#pending.delete(pending);
     }
   }
 
@@ -85,12 +85,12 @@ export class MemberChanges {
 
   close(): void {
     const closed = new KvError('KV_CLOSED', 'this node is shutting down');
-    for (const { ended } of this.#underWay) ended.abort(closed);
+    for (const { ended } of this.#pending) ended.abort(closed);
   }
 
   /** Ends earlier requests that want something else of the same nodes. */
   #supersede(changes: readonly MemberChange[]): void {
-    for (const { changes: earlier, ended } of this.#underWay) {
+    for (const { changes: earlier, ended } of this.#pending) {
       for (const { id, type } of changes) {
         if (!earlier.some((other) => other.id === id && other.type !== type)) continue;
         const wanted = type === 'remove' ? 'removed' : `made a ${type}`;
@@ -101,8 +101,8 @@ export class MemberChanges {
   }
 
   /** Waits until a node that is no member is connected. */
-  async #arrival(id: NodeId, signal: AbortSignal): Promise<void> {
-    const { raft, transport, clock, arrivalMs = 10_000 } = this.#options;
+  async #awaitConnection(id: NodeId, signal: AbortSignal): Promise<void> {
+    const { raft, transport, clock, connectTimeoutMs: arrivalMs = 10_000 } = this.#options;
     const { role, members } = raft.status();
     const isThere = (): boolean => id === transport.self || [...transport.peers()].includes(id);
     if (role !== 'leader' || members.includes(id) || isThere()) return;

@@ -22,7 +22,7 @@ interface Held {
   readonly sinceMs: number;
 }
 
-export class ClientMemory {
+export class MemoryBudget {
   readonly #clock: Clock;
   readonly #maxBytes: number;
   /** The slowest first. */
@@ -39,8 +39,8 @@ export class ClientMemory {
   }
 
   /** Counts `bytes` more for `holder`; `false`, and nothing is counted, when there is no room. */
-  take(holder: Holder, bytes: number): boolean {
-    if (this.#bytes + bytes > this.#maxBytes) this.#cutSlow(holder, bytes);
+  reserve(holder: Holder, bytes: number): boolean {
+    if (this.#bytes + bytes > this.#maxBytes) this.#evictSlow(holder, bytes);
     if (this.#bytes + bytes > this.#maxBytes) return false;
     const held = this.#held.get(holder);
     if (held === undefined) this.#held.set(holder, { bytes, sinceMs: this.#clock.monotonic() });
@@ -50,17 +50,17 @@ export class ClientMemory {
   }
 
   /** `holder` has all that was kept for it, or is gone. */
-  giveBack(holder: Holder): void {
+  release(holder: Holder): void {
     this.#bytes -= this.#held.get(holder)?.bytes ?? 0;
     this.#held.delete(holder);
   }
 
-  #cutSlow(newcomer: Holder, bytes: number): void {
+  #evictSlow(newcomer: Holder, bytes: number): void {
     const slowMs = this.#clock.monotonic() - SLOW_MS;
     for (const [holder, { sinceMs }] of this.#held) {
       if (sinceMs > slowMs || this.#bytes + bytes <= this.#maxBytes) return;
       if (holder === newcomer) continue;
-      this.giveBack(holder);
+      this.release(holder);
       holder.destroy();
     }
   }

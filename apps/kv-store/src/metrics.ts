@@ -6,7 +6,7 @@
  */
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 import type { KvNode } from './kv-node.ts';
-import { Observations } from './histogram-buffer.ts';
+import { HistogramBuffer } from './histogram-buffer.ts';
 import { addRaftMetrics } from './raft-metrics.ts';
 
 const BUCKETS_SECONDS = [
@@ -18,7 +18,7 @@ export type RequestKind = 'read' | 'write' | 'scan' | 'other';
 export class Metrics {
   readonly contentType: string;
   readonly #registry = new Registry();
-  readonly #seconds: Readonly<Record<RequestKind, Observations>>;
+  readonly #seconds: Readonly<Record<RequestKind, HistogramBuffer>>;
   readonly #responses: Counter<'status'>;
   readonly #endRaft: () => void;
   #watchesProcess = false;
@@ -32,12 +32,12 @@ export class Metrics {
       buckets: BUCKETS_SECONDS,
       registers: [this.#registry],
       collect: () => {
-        for (const times of Object.values(this.#seconds)) times.pass();
+        for (const times of Object.values(this.#seconds)) times.flush();
       },
     });
-    const observe = (kind: RequestKind): Observations => {
+    const observe = (kind: RequestKind): HistogramBuffer => {
       const child = histogram.labels(kind);
-      return new Observations((seconds) => child.observe(seconds));
+      return new HistogramBuffer((seconds) => child.observe(seconds));
     };
     this.#seconds = {
       read: observe('read'),

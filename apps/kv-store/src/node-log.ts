@@ -48,8 +48,8 @@ export class NodeLog {
   /** Says what happens to the cluster, until the result is called. */
   follow(transport: Pick<Transport, 'onPeer' | 'problemWith'>): Unsubscribe {
     const ends = [
-      this.#hear('change', this.#leaderChanges()),
-      this.#hear('members', ({ configuration: { voters, learners } }) => {
+      this.#subscribe('change', this.#leaderChanges()),
+      this.#subscribe('members', ({ configuration: { voters, learners } }) => {
         const learning = learners.length > 0 ? `; without a vote: ${learners.join(', ')}` : '';
         if (voters.length > 0) this.say('members', `members: ${voters.join(', ')}${learning}`);
       }),
@@ -75,14 +75,14 @@ export class NodeLog {
     };
   }
 
-  #hear<E extends 'change' | 'members'>(
+  #subscribe<E extends 'change' | 'members'>(
     event: E,
-    tell: (message: RaftDiagnostics[E]) => void,
+    handle: (message: RaftDiagnostics[E]) => void,
   ): Unsubscribe {
     const name = `ds:raft:${event}`;
     const listener = (message: unknown): void => {
       const told = message as RaftDiagnostics[E];
-      if (told.node === this.#options.id) tell(told);
+      if (told.node === this.#options.id) handle(told);
     };
     subscribe(name, listener);
     return () => void unsubscribe(name, listener);

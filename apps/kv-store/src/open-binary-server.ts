@@ -1,7 +1,7 @@
 /** The door for binary clients, on this operating system. */
 import { systemClock } from '@ds/clock';
 import { openClientDoor } from '@ds/transport-ws';
-import { openBinaryDoor } from './binary/server.ts';
+import { serveBinaryClients } from './binary/server.ts';
 import type { Certificate } from './certificate.ts';
 import { listen } from './http.ts';
 import type { KvNode } from './kv-node.ts';
@@ -9,7 +9,7 @@ import { shownAddress } from './node-connections.ts';
 import type { NodeLog } from './node-log.ts';
 import type { ServerOptions } from './server-options.ts';
 
-export interface OpenDoor {
+export interface BinaryServer {
   readonly url: string;
   close(): Promise<void>;
 }
@@ -19,7 +19,7 @@ const MAX_CLIENTS = 4_096;
 /** And may open them all at once, after a node's restart. */
 const MAX_HANDSHAKES = 1_024;
 
-export async function openClients(
+export async function openBinaryServer(
   { id, binary, tokens }: ServerOptions,
   {
     node,
@@ -30,11 +30,11 @@ export async function openClients(
     readonly log: NodeLog;
     readonly certificate: Certificate | undefined;
   },
-): Promise<OpenDoor | undefined> {
+): Promise<BinaryServer | undefined> {
   if (binary === undefined) return undefined;
   const server = certificate?.createServer();
   if (server !== undefined) await listen(server, binary.port, binary.host);
-  const door = await openClientDoor({
+  const listener = await openClientDoor({
     self: id,
     listen: server === undefined ? binary : { server },
     authenticate: (token) => tokens?.known.ownerOf(token),
@@ -43,11 +43,11 @@ export async function openClients(
     maxPerIdentity: MAX_CLIENTS,
     maxHandshakes: MAX_HANDSHAKES,
   });
-  openBinaryDoor({ node, transport: door, clock: systemClock });
+  serveBinaryClients({ node, transport: listener, clock: systemClock });
   return {
-    url: `${server ? 'wss' : 'ws'}://${shownAddress(binary, door.port)}`,
+    url: `${server ? 'wss' : 'ws'}://${shownAddress(binary, listener.port)}`,
     close: async () => {
-      await door.close();
+      await listener.close();
       server?.close();
     },
   };

@@ -21,16 +21,16 @@ const LOG_BUFFER_BYTES = 64 * 1024;
 
 /** @throws {StorageError} `STORAGE_FORMAT` for a directory that belongs to the other engine */
 export async function openEngine(
-  place: { readonly fileSystem: FileSystem; readonly directory: string },
+  location: { readonly fileSystem: FileSystem; readonly directory: string },
   options: EngineOptions = {},
 ): Promise<KeyValueStore> {
   try {
-    return await openStore(place, options);
+    return await openStore(location, options);
   } catch (error) {
     const { engine = 'lsm' } = options;
     const other: EngineName = engine === 'lsm' ? 'btree' : 'lsm';
     if (!(error instanceof StorageError && error.code === 'STORAGE_FORMAT')) throw error;
-    const { fileSystem, directory } = place;
+    const { fileSystem, directory } = location;
     if (!fileSystem.list(directory).includes(MARKS[other])) throw error;
     const text = `it was made with --engine ${other}: start the node with that, not ${engine}`;
     throw new StorageError('STORAGE_FORMAT', text, { path: directory, cause: error });
@@ -38,13 +38,13 @@ export async function openEngine(
 }
 
 function openStore(
-  place: { readonly fileSystem: FileSystem; readonly directory: string },
+  location: { readonly fileSystem: FileSystem; readonly directory: string },
   options: EngineOptions,
 ): Promise<KeyValueStore> {
   if (options.engine === 'btree') {
     const { engine: _, ...sizes } = options;
-    return openBtreeStore({ logBufferBytes: LOG_BUFFER_BYTES, ...sizes, ...place });
+    return openBtreeStore({ logBufferBytes: LOG_BUFFER_BYTES, ...sizes, ...location });
   }
   const { engine: _, ...sizes } = options;
-  return openLsmStore({ logBufferBytes: LOG_BUFFER_BYTES, ...sizes, ...place });
+  return openLsmStore({ logBufferBytes: LOG_BUFFER_BYTES, ...sizes, ...location });
 }

@@ -12,9 +12,9 @@ import { type Clock, sleep } from '@ds/clock';
 import { type CoordinationMachine, decodeCommand } from '@ds/raft/coordination';
 import { KvError } from './errors.ts';
 
-const ENTRIES_PER_TURN = 1_000;
+const ENTRIES_PER_TICK = 1_000;
 /** Below this part of it the store has room again, so that one at its edge is no news each time. */
-const ROOMY = 0.9;
+const REARM_RATIO = 0.9;
 
 export class Quota {
   readonly maxBytes: number;
@@ -24,7 +24,7 @@ export class Quota {
   readonly #onProblem: (problem: string) => void;
   #usedBytes = 0;
   #counts = 0;
-  #isTold = false;
+  #isReported = false;
 
   /**
    * `machine` was opened with `countsBytes`. `onProblem` is told once when the store is full, and
@@ -61,7 +61,7 @@ export class Quota {
       for (const [key, { value }] of snapshot.entries('', { views: true })) {
         this.#usedBytes += key.length + value.length;
         entries += 1;
-        if (entries % ENTRIES_PER_TURN === 0) await sleep(this.#clock, 0);
+        if (entries % ENTRIES_PER_TICK === 0) await sleep(this.#clock, 0);
         // Another snapshot has replaced what is being counted, or the node has closed.
         if (count !== this.#counts) return;
       }
@@ -73,10 +73,10 @@ export class Quota {
 
   #grow(bytes: number): void {
     this.#usedBytes += bytes;
-    if (this.#usedBytes < this.maxBytes * ROOMY) this.#isTold = false;
+    if (this.#usedBytes < this.maxBytes * REARM_RATIO) this.#isReported = false;
     const { problem } = this;
-    if (problem === undefined || this.#isTold) return;
-    this.#isTold = true;
+    if (problem === undefined || this.#isReported) return;
+    this.#isReported = true;
     this.#onProblem(problem);
   }
 
@@ -88,7 +88,7 @@ export class Quota {
   }
 
   /** Why a command is not taken now, if so. */
-  refusal(command: Uint8Array): KvError | undefined {
+  rejection(command: Uint8Array): KvError | undefined {
     const { problem } = this;
     if (problem === undefined) return undefined;
     const decoded = decodeCommand(command);

@@ -8,7 +8,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { RaftDiagnostics } from '@ds/raft';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import type { KvNode } from './kv-node.ts';
-import { Observations } from './histogram-buffer.ts';
+import { HistogramBuffer } from './histogram-buffer.ts';
 
 const SYNC_BUCKETS_SECONDS = [0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5];
 
@@ -86,9 +86,9 @@ function observe(registers: Registry[], self: string): () => void {
     help: 'How long the disk took to sync the log.',
     buckets: SYNC_BUCKETS_SECONDS,
     registers,
-    collect: () => times.pass(),
+    collect: () => times.flush(),
   });
-  const times = new Observations((seconds) => syncs.observe(seconds));
+  const times = new HistogramBuffer((seconds) => syncs.observe(seconds));
   let known: string | undefined;
   const changed = (message: unknown): void => {
     const { node, leader } = message as RaftDiagnostics['change'];

@@ -11,9 +11,9 @@ import type { Operation } from './deadlines.ts';
 import { translate } from './error-translation.ts';
 
 /** Takes a few milliseconds to read. */
-const BYTES_PER_TURN = 4 * 1024 * 1024;
+const BYTES_PER_TICK = 4 * 1024 * 1024;
 
-export class ReadPace {
+export class ReadThrottle {
   readonly #clock: Clock;
   #bytesRead = 0;
   #waiting: (() => number)[] = [];
@@ -37,7 +37,7 @@ export class ReadPace {
 
   #read(read: () => number): void {
     this.#bytesRead += read();
-    if (this.#bytesRead < BYTES_PER_TURN) return;
+    if (this.#bytesRead < BYTES_PER_TICK) return;
     this.#timer = this.#clock.setTimer(0, () => {
       this.#timer = undefined;
       this.#bytesRead = 0;

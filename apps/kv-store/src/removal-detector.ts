@@ -18,22 +18,22 @@ const EVERY_MS = 1_000;
 /** Who takes part, by the latest change that is committed. */
 type Members = readonly [configurationIndex: number, ...members: NodeId[]];
 
-export interface DepartureOptions {
+export interface RemovalDetectorOptions {
   readonly raft: Pick<RaftNode, 'self' | 'status' | 'readIndex'>;
   readonly transport: Transport;
   readonly clock: Clock;
   readonly random?: (() => number) | undefined;
 }
 
-export class Departure {
-  readonly #options: DepartureOptions;
+export class RemovalDetector {
+  readonly #options: RemovalDetectorOptions;
   readonly #requests: Requests<null, Members | null>;
   #timer: Timer | undefined;
   /** As far as this process has seen: a node that is to join has not. */
   #wasMember = false;
-  #hasLeft = false;
+  #wasRemoved = false;
 
-  constructor(options: DepartureOptions) {
+  constructor(options: RemovalDetectorOptions) {
     const { transport, clock, random } = options;
     this.#options = options;
     this.#requests = new Requests<null, Members | null>({
@@ -44,13 +44,13 @@ export class Departure {
       decodeResponse: decodeMembers,
       ...(random === undefined ? {} : { random }),
     });
-    this.#requests.serve((_from, _request, { signal }) => this.#known(signal));
+    this.#requests.serve((_from, _request, { signal }) => this.#committedMembers(signal));
     this.#wait();
   }
 
   /** Whether this node was a member, and is none any more. */
-  get hasLeft(): boolean {
-    return this.#hasLeft;
+  get wasRemoved(): boolean {
+    return this.#wasRemoved;
   }
 
   close(): void {
@@ -70,22 +70,22 @@ export class Departure {
   #ask(): void {
     for (const peer of this.#options.transport.peers()) {
       this.#requests.request(peer, null, { timeoutMs: EVERY_MS }).then(
-        (members) => this.#judge(members),
+        (members) => this.#onMembers(members),
         // Asked again a second later.
         () => {},
       );
     }
   }
 
-  #judge(told: Members | null): void {
-    if (told === null) return;
-    const [index, ...members] = told;
+  #onMembers(reported: Members | null): void {
+    if (reported === null) return;
+    const [index, ...members] = reported;
     const { self, configurationIndex } = this.#options.raft.status();
-    if (index >= configurationIndex && !members.includes(self)) this.#hasLeft = true;
+    if (index >= configurationIndex && !members.includes(self)) this.#wasRemoved = true;
   }
 
   /** What a node that lags knows is not enough: the other one may have been taken in again since. */
-  async #known(signal: AbortSignal): Promise<Members | null> {
+  async #committedMembers(signal: AbortSignal): Promise<Members | null> {
     const { raft } = this.#options;
     await raft.readIndex({ signal });
     const { configurationIndex, commitIndex, members } = raft.status();

@@ -4,13 +4,13 @@
  * Cost: a body that came in one piece is not copied.
  */
 import type { IncomingMessage } from 'node:http';
-import type { ClientMemory } from './memory-budget.ts';
+import type { MemoryBudget } from './memory-budget.ts';
 import { KvError } from './errors.ts';
 
 export interface BodyLimits {
   readonly maxBodyBytes: number;
   /** Where bodies are kept until they are whole. */
-  readonly memory: ClientMemory;
+  readonly memory: MemoryBudget;
 }
 
 /** @throws {KvError} `KV_TOO_LARGE`, `KV_OVERLOADED`, or `KV_BAD_REQUEST` for a broken one. */
@@ -28,14 +28,14 @@ export function readBody(
     const settle = (how: () => void): void => {
       if (settled) return;
       settled = true;
-      memory.giveBack(socket);
+      memory.release(socket);
       how();
     };
     request.on('data', (chunk: Buffer) => {
       if (settled) return;
       bytes += chunk.length;
       if (bytes > maxBodyBytes) settle(() => reject(tooLarge(maxBodyBytes)));
-      else if (!memory.take(socket, chunk.length)) settle(() => reject(overloaded()));
+      else if (!memory.reserve(socket, chunk.length)) settle(() => reject(overloaded()));
       else chunks.push(chunk);
     });
     request.on('end', () =>

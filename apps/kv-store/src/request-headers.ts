@@ -73,7 +73,7 @@ export function tokenOf({ authorization = '' }: IncomingHttpHeaders): string {
 }
 
 /** What has no version of its own takes no conditions. */
-export function refuseConditions(headers: IncomingHttpHeaders, instead: string): void {
+export function rejectConditions(headers: IncomingHttpHeaders, instead: string): void {
   if (headers['if-match'] === undefined && headers['if-none-match'] === undefined) return;
   throw new KvError('KV_BAD_REQUEST', `If-Match and If-None-Match are for one key: ${instead}`);
 }
@@ -93,9 +93,9 @@ export function readSessionTag(headers: IncomingHttpHeaders): SessionTag | undef
   if (session === undefined && sequence === undefined) return undefined;
   const acknowledged = headers['ds-acknowledged'] ?? '0';
   const tag = {
-    session: readWhole('DS-Session', session),
-    sequence: readWhole('DS-Sequence', sequence),
-    acknowledged: readWhole('DS-Acknowledged', acknowledged),
+    session: readInteger('DS-Session', session),
+    sequence: readInteger('DS-Sequence', sequence),
+    acknowledged: readInteger('DS-Acknowledged', acknowledged),
   };
   if (tag.session < 1 || tag.sequence < 1 || tag.acknowledged >= tag.sequence) {
     throw new KvError('KV_BAD_REQUEST', 'DS-Acknowledged is below DS-Sequence, which starts at 1');
@@ -103,7 +103,7 @@ export function readSessionTag(headers: IncomingHttpHeaders): SessionTag | undef
   return tag;
 }
 
-function readWhole(name: string, text: string | string[] | undefined): number {
+function readInteger(name: string, text: string | string[] | undefined): number {
   const number = typeof text === 'string' && /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
   if (Number.isSafeInteger(number)) return number;
   throw new KvError('KV_BAD_REQUEST', `${name} is a whole number`);

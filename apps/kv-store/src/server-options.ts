@@ -132,7 +132,7 @@ export function parseServerOptions(args: readonly string[]): ServerOptions | und
     id,
     data: resolve(text('data', flags.data ?? file.data)),
     http: address('http', flags.http ?? file.http),
-    ...readDoor(listen, flags.address ?? file.address),
+    ...readListen(listen, flags.address ?? file.address),
     peers,
     key: keyFile === undefined ? undefined : readKey(text('keyFile', keyFile)),
     binary: binary === undefined ? undefined : address('binary', binary),
@@ -259,18 +259,18 @@ function readKey(file: string): ServerOptions['key'] {
 }
 
 /** Where this node listens to others, and where they find it. */
-function readDoor(listen: unknown, url: unknown): Pick<ServerOptions, 'listen' | 'address'> {
+function readListen(listen: unknown, url: unknown): Pick<ServerOptions, 'listen' | 'address'> {
   if (url !== undefined) checkNodeUrl('--address', text('address', url));
   if (listen === undefined) return { listen: undefined, address: undefined };
-  const door = address('listen', listen);
-  if (url === undefined && EVERYWHERE.has(door.host)) {
+  const parsed = address('listen', listen);
+  if (url === undefined && WILDCARD_HOSTS.has(parsed.host)) {
     const text = `--listen ${listen} listens everywhere, which is no address to give to others`;
     throw new UsageError(`${text}: say where they reach this node, as --address ws://HOST:PORT`);
   }
-  return { listen: door, address: url as string | undefined };
+  return { listen: parsed, address: url as string | undefined };
 }
 
-const EVERYWHERE: ReadonlySet<string> = new Set(['0.0.0.0', '::', '0', '::0']);
+const WILDCARD_HOSTS: ReadonlySet<string> = new Set(['0.0.0.0', '::', '0', '::0']);
 
 function readPeers(flags: readonly string[] | undefined, file: unknown): Record<string, string> {
   const peers: Record<string, string> = {};

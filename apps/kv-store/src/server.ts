@@ -4,7 +4,7 @@
  * everything that can go wrong at the start one sentence and an exit code of its own.
  */
 import { systemClock } from '@ds/clock';
-import { goOnAlone } from './force-new-cluster.ts';
+import { runForceNewCluster } from './force-new-cluster.ts';
 import { explainFailure } from './server-failure.ts';
 import { parseServerOptions, SERVER_USAGE, UsageError } from './server-options.ts';
 import { type RunningServer, startServer } from './start-server.ts';
@@ -23,7 +23,7 @@ async function main(): Promise<void> {
   process.umask(0o077);
   const { id, data, supervised } = options;
   if (options.continueAlone) {
-    const { keptIndex, lostEntries: lost } = await goOnAlone(options);
+    const { keptIndex, lostEntries: lost } = await runForceNewCluster(options);
     if (lost > 0) {
       console.log(`${lost} acknowledged writes or more are not here: another node may have them`);
     }
@@ -33,16 +33,16 @@ async function main(): Promise<void> {
     return;
   }
   const server = await startServer(options);
-  const doors = [server.url, ...(server.binaryUrl === undefined ? [] : [server.binaryUrl])];
-  const clients = `clients at ${doors.join(' and ')}`;
+  const urls = [server.url, ...(server.binaryUrl === undefined ? [] : [server.binaryUrl])];
+  const clients = `clients at ${urls.join(' and ')}`;
   console.log(`${id} is ready: ${clients}, ${server.peerAddress}data in ${data}`);
   if (options.join && !server.isMember) {
     console.log(`${id} has no data yet: 'dskv add-node ${id}' lets it in`);
   }
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => stop(server, 0));
-  if (supervised) obeyStandardInput(server);
+  if (supervised) readCommands(server);
   if (process.send !== undefined) {
-    process.on('message', (message) => obey(server, (message as { type?: unknown } | null)?.type));
+    process.on('message', (message) => runCommand(server, (message as { type?: unknown } | null)?.type));
     process.once('disconnect', () => stop(server, 0));
   }
   watchFailure(server);
@@ -65,18 +65,18 @@ function stop(server: RunningServer, exitCode: number): void {
     });
 }
 
-function obey(server: RunningServer, command: unknown): void {
+function runCommand(server: RunningServer, command: unknown): void {
   if (command === 'isolate') server.isolate();
   else if (command === 'rejoin') server.rejoin();
   else console.error(`no such command: ${String(command)}`);
 }
 
-function obeyStandardInput(server: RunningServer): void {
+function readCommands(server: RunningServer): void {
   let rest = '';
   process.stdin.setEncoding('utf8').on('data', (text: string) => {
     const lines = (rest + text).split('\n');
     rest = lines.pop()!.slice(-1_000);
-    for (const line of lines) if (line.trim() !== '') obey(server, line.trim());
+    for (const line of lines) if (line.trim() !== '') runCommand(server, line.trim());
   });
   process.stdin.on('end', () => stop(server, 0));
 }
@@ -84,7 +84,7 @@ function obeyStandardInput(server: RunningServer): void {
 /** A node that takes no more part, as when its disk has failed or it was removed, says so and ends. */
 function watchFailure(server: RunningServer): void {
   systemClock.setTimer(FAILURE_CHECK_MS, () => {
-    const { failure, hasLeft } = server;
+    const { failure, wasRemoved: hasLeft } = server;
     if (hasLeft) {
       console.log('This node was removed from its cluster: it stops');
       return stop(server, 0);

@@ -8,13 +8,13 @@ import type { Lock } from '@ds/storage';
 import { nodeFileSystem } from '@ds/storage/node';
 import { Certificate } from './certificate.ts';
 import { watchFiles } from './file-watch.ts';
-import { foundersOf } from './bootstrap.ts';
+import { initialMembersOf } from './bootstrap.ts';
 import { type HttpServer, openHttpServer } from './http.ts';
 import { IsolatingTransport } from './isolating-transport.ts';
 import type { KvNode } from './kv-node.ts';
 import { openNodeConnections, shownAddress } from './node-connections.ts';
 import { NodeLog } from './node-log.ts';
-import { type OpenDoor, openClients } from './open-binary-server.ts';
+import { type BinaryServer, openBinaryServer } from './open-binary-server.ts';
 import { openKvNode } from './open-kv-node.ts';
 import { type ServerOptions, UsageError } from './server-options.ts';
 
@@ -29,7 +29,7 @@ export interface RunningServer {
   /** Why this node no longer takes part, if so. */
   readonly failure: string | undefined;
   /** Whether this node was removed from its cluster. */
-  readonly hasLeft: boolean;
+  readonly wasRemoved: boolean;
   /** Drops all messages from and to other nodes. */
   isolate(): void;
   rejoin(): void;
@@ -38,14 +38,14 @@ export interface RunningServer {
 }
 
 export async function startServer(options: ServerOptions): Promise<RunningServer> {
-  const founders = foundersOf(options);
+  const initialMembers = initialMembersOf(options);
   const { tokens } = options;
   const fileSystem = nodeFileSystem();
   const log = new NodeLog({ id: options.id, clock: systemClock, format: options.log });
   fileSystem.mkdir(options.data);
   const lock: Lock = fileSystem.lock(`${options.data}/lock`);
   const opened: (() => Promise<void> | void)[] = [() => lock.release()];
-  const giveBack = async (): Promise<void> => {
+  const releaseAll = async (): Promise<void> => {
     for (const close of opened.reverse()) await close();
   };
   try {
@@ -60,7 +60,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     opened.push(unfollow);
     node = await openKvNode({
       self: options.id,
-      members: founders,
+      members: initialMembers,
       address: connections.address,
       clusterId: options.cluster,
       transport,
@@ -79,30 +79,30 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       },
     });
     opened.push(() => node.close());
-    checkDoor(options, node.raftStatus().members);
-    const clients = await openClients(options, { node, log, certificate });
+    checkListener(options, node.raftStatus().members);
+    const clients = await openBinaryServer(options, { node, log, certificate });
     if (clients !== undefined) opened.push(() => clients.close());
     const http = await openHttpServer({
       node,
       clock: systemClock,
       ...options.http,
       certificate,
-      authenticate: tokens && ((token) => tokens.known.ownerOf(token)?.until),
+      authenticate: tokens && ((token) => tokens.known.ownerOf(token)?.revoked),
       facts: () => ({
         isolated: transport.isolated,
         pid: process.pid,
         problems: [...connections.problems(), ...problemOf(node)],
       }),
     });
-    return running(options, { unfollow, transport, node, clients, http, giveBack });
+    return running(options, { unfollow, transport, node, clients, http, releaseAll });
   } catch (error) {
-    await giveBack();
+    await releaseAll();
     throw error;
   }
 }
 
 /** A member that no other can reach would wait for a leader for ever. */
-function checkDoor({ id, data, listen }: ServerOptions, members: readonly string[]): void {
+function checkListener({ id, data, listen }: ServerOptions, members: readonly string[]): void {
   const others = members.filter((member) => member !== id);
   if (listen !== undefined || others.length === 0) return;
   const text = `${data} belongs to a cluster with ${others.join(', ')}`;
@@ -114,14 +114,14 @@ interface Parts {
   readonly unfollow: () => void;
   readonly transport: IsolatingTransport;
   readonly node: KvNode;
-  readonly clients: OpenDoor | undefined;
+  readonly clients: BinaryServer | undefined;
   readonly http: HttpServer;
   /** Closes what is still open, and gives the lock back. */
-  readonly giveBack: () => Promise<void>;
+  readonly releaseAll: () => Promise<void>;
 }
 
 function running({ listen }: ServerOptions, parts: Parts): RunningServer {
-  const { unfollow, transport, node, clients, http, giveBack } = parts;
+  const { unfollow, transport, node, clients, http, releaseAll: giveBack } = parts;
   let closing: Promise<void> | undefined;
   const close = async (transfer: boolean): Promise<void> => {
     // New connections are refused first; what is under way is answered while leadership moves.
@@ -138,8 +138,8 @@ function running({ listen }: ServerOptions, parts: Parts): RunningServer {
     get isMember() {
       return node.raftStatus().members.length > 0;
     },
-    get hasLeft() {
-      return node.hasLeft;
+    get wasRemoved() {
+      return node.wasRemoved;
     },
     get failure() {
       return node.failure;

@@ -10,7 +10,7 @@
  */
 import type { Clock, Timer } from '@ds/clock';
 
-export class TurnBatch {
+export class TickBatcher {
   readonly #clock: Clock;
   #waiting: (() => void)[] = [];
   #timer: Timer | undefined;

@@ -23,9 +23,9 @@ const MAX_ALL_UNREAD_BYTES = 64 * 1024 * 1024;
 /** Changes that wait until a client has what was there before. Clients share them in memory. */
 const MAX_EARLY_BYTES = 64 * 1024 * 1024;
 /** A client that takes nothing for so long is gone. */
-const SILENT_MS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 /** Proxies close connections on which nothing is said, often after a minute. */
-const SIGN_OF_LIFE_MS = 15_000;
+const HEARTBEAT_INTERVAL_MS = 15_000;
 const ANY_KEY = Uint8Array.of(0);
 
 /** A key that was written; without a value when it was deleted. */
@@ -65,7 +65,7 @@ export class WatchSender {
       const change: MapChange = event.type === 'put' ? { key, ...event.record } : event;
       if (isUpToDate) {
         // A snapshot may show a change a moment before it is told.
-        if (change.version > sent) this.#tell(response, change);
+        if (change.version > sent) this.#sendChange(response, change);
       } else {
         // What is kept must not hold on to the batch that it is a part of.
         early.push({ ...change, key: copy(key), value: change.value && copy(change.value) });
@@ -73,29 +73,29 @@ export class WatchSender {
         if (earlyBytes > MAX_EARLY_BYTES) response.destroy();
       }
     }, prefix);
-    let signs: Timer | undefined;
-    const giveSign = async (): Promise<void> => {
+    let heartbeat: Timer | undefined;
+    const sendHeartbeat = async (): Promise<void> => {
       // A node that is cut off hears of no change, and its silence would look like none.
-      if (!(await this.#isInTouch())) return hangUp(response);
+      if (!(await this.#reachesQuorum())) return hangUp(response);
       if (!isOpen(response)) return;
       send(response, ':\n\n');
-      signs = this.#clock.setTimer(SIGN_OF_LIFE_MS, giveSign);
+      heartbeat = this.#clock.setTimer(HEARTBEAT_INTERVAL_MS, sendHeartbeat);
     };
     try {
-      response.setTimeout(SILENT_MS, () => response.destroy());
+      response.setTimeout(IDLE_TIMEOUT_MS, () => response.destroy());
       sent = await this.#sendAll(response, prefix);
       while (early.length > 0) {
         earlyBytes = 0;
         for (const change of early.splice(0)) {
-          if (change.version > sent) this.#tell(response, change);
+          if (change.version > sent) this.#sendChange(response, change);
           await drained(response);
         }
       }
       isUpToDate = true;
-      signs = this.#clock.setTimer(SIGN_OF_LIFE_MS, giveSign);
+      heartbeat = this.#clock.setTimer(HEARTBEAT_INTERVAL_MS, sendHeartbeat);
       await closed;
     } finally {
-      signs?.cancel();
+      heartbeat?.cancel();
       unwatch();
       this.#forget(response);
     }
@@ -107,7 +107,7 @@ export class WatchSender {
   }
 
   /** Whether this node has all that was acknowledged by now, as a read finds out. */
-  async #isInTouch(): Promise<boolean> {
+  async #reachesQuorum(): Promise<boolean> {
     try {
       await this.#node.get(ANY_KEY);
       return true;
@@ -117,7 +117,7 @@ export class WatchSender {
     }
   }
 
-  #tell(response: ServerResponse, change: MapChange): void {
+  #sendChange(response: ServerResponse, change: MapChange): void {
     write(response, change);
     this.#count(response);
     if (response.writableLength > MAX_UNREAD_BYTES) response.destroy();
@@ -171,7 +171,7 @@ export class WatchSender {
 }
 
 /** Ends the watch of a client whose token was taken away, and says so. */
-export function refuseWatch(response: ServerResponse): void {
+export function revokeWatch(response: ServerResponse): void {
   const detail = 'the token was taken out of the token file, or replaced there';
   if (response.headersSent) {
     send(response, eventOf('problem', { code: 'KV_UNAUTHORIZED', detail }));

@@ -1,40 +1,40 @@
 /**
- * Certificates of members, given as text or as files. Files are looked at again when somebody
- * connects, so a certificate is replaced by replacing its files. Connections that are up stay.
+ * TLS certificates of a member, given as PEM text or files. Files are reread when a connection is
+ * opened, so replacing them rotates the certificate. Established connections are unaffected.
  *
- * A certificate proves to whoever dials that nobody is between the two; who dials proves by the key
- * of the members, or by a token, that it may come in.
+ * The certificate authenticates the listening side. The dialing side authenticates with the cluster
+ * key or a client token.
  *
- * Invariant: what is shown is whole and fits together. While files are being replaced, or hold
- * something that cannot work, the former ones stay in use.
+ * Invariant: the certificate in use is complete and matches its key. While the files are partly
+ * written or invalid, the previous ones stay in use.
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { Clock } from '@ds/clock';
 import type { FileSystem } from '@ds/storage';
 
-/** Each is a file in PEM, or its text. */
+/** Each field is the path of a PEM file, or PEM text. */
 export interface ClusterTls {
-  /** This member's certificate; it has to name the host of this member's address. */
+  /** This member's certificate. It must name the host of this member's address. */
   readonly cert: string;
-  /** The private key that belongs to it. */
+  /** The certificate's private key. */
   readonly key: string;
-  /** Who has signed the certificates of the members. @default whom Node trusts */
+  /** The CA that signed the members' certificates. @default Node's trust store */
   readonly ca?: string | undefined;
 }
 
-/** The text of each. */
+/** PEM text of each part. */
 export type Pem = { readonly cert: string; readonly key: string; readonly ca?: string };
 
 export interface CertificatesOptions {
   readonly tls: ClusterTls;
   readonly fileSystem: FileSystem;
   readonly clock: Clock;
-  /** Where this member is reached. */
+  /** This member's advertised address. */
   readonly address: string;
   readonly onProblem: (problem: string) => void;
 }
 
-/** For so long files are not looked at again. */
+/** Minimum interval between reads of the files. */
 const FRESH_MS = 1_000;
 
 export class Certificates {
@@ -43,14 +43,14 @@ export class Certificates {
   #lookedMs: number;
   #problem = '';
 
-  /** @throws {TypeError} for what cannot work */
+  /** @throws {TypeError} if the certificate, key or CA is unusable */
   constructor(options: CertificatesOptions) {
     this.#options = options;
     this.#pem = this.#read();
     this.#lookedMs = options.clock.monotonic();
   }
 
-  /** What to show and to trust now. */
+  /** The current certificate, key and CA. */
   get pem(): Pem {
     const { clock, onProblem } = this.#options;
     if (clock.monotonic() - this.#lookedMs < FRESH_MS) return this.#pem;
@@ -60,8 +60,8 @@ export class Certificates {
       this.#problem = '';
     } catch (error) {
       const { message } = error as Error;
-      // Once, not at each connection.
-      if (message !== this.#problem) onProblem(`${message}; until then the former one is shown`);
+      // Report each distinct failure once, not on every connection.
+      if (message !== this.#problem) onProblem(`${message}; the previous certificate stays in use`);
       this.#problem = message;
     }
     return this.#pem;
@@ -78,17 +78,17 @@ export class Certificates {
   }
 }
 
-/** @throws {TypeError} for a file that is not there, or is not PEM */
+/** @throws {TypeError} if the file is missing or is not PEM */
 export function readPem(fileSystem: FileSystem, name: keyof ClusterTls, given: string): string {
   const isText = given.includes('-----BEGIN');
   const text = isText ? given : readFile(fileSystem, name, given);
-  // A file that somebody is writing may end in the middle.
+  // A file that is being written may be truncated.
   const begun = text.match(/-----BEGIN /g)?.length ?? 0;
   const ended = text.match(/-----END [^-]+-----/g)?.length ?? 0;
   const kind = name === 'key' ? 'PRIVATE KEY' : 'CERTIFICATE';
   if (text.includes(`${kind}-----`) && begun === ended) return text;
-  const what = isText ? 'its text' : `the file ${given}`;
-  throw new TypeError(`tls.${name}: ${what} is not PEM, with a line BEGIN ${kind} and one END`);
+  const what = isText ? 'the text' : `the file ${given}`;
+  throw new TypeError(`tls.${name}: ${what} is not PEM: it must have a BEGIN ${kind} line and an END line`);
 }
 
 function readFile(fileSystem: FileSystem, name: string, path: string): string {
@@ -97,15 +97,15 @@ function readFile(fileSystem: FileSystem, name: string, path: string): string {
     try {
       const bytes = new Uint8Array(file.size());
       file.read(0, bytes);
-      // Editors begin a file with a byte order mark, which is no part of the text.
+      // Strip the byte order mark that some editors add.
       return new TextDecoder('utf-8', { ignoreBOM: false }).decode(bytes);
     } finally {
       file.close();
     }
   } catch (cause) {
-    const wanted = `tls.${name} is a file in PEM, or its text`;
-    // What was taken for the name of a file may be the key itself, and errors end up in logs.
-    if (name === 'key') throw new TypeError(`${wanted}: there is no such file to read`);
+    const wanted = `tls.${name} must be a PEM file or PEM text`;
+    // The supposed path may be the private key itself, so keep it out of errors and logs.
+    if (name === 'key') throw new TypeError(`${wanted}: the file cannot be read`);
     throw new TypeError(`${wanted}: ${(cause as Error).message}`, { cause });
   }
 }
@@ -118,26 +118,26 @@ function checkCertificate(
   const [own, ...signers] = certificatesIn('cert', cert) as [X509Certificate, ...X509Certificate[]];
   if (!own.checkPrivateKey(privateKeyIn(key))) {
     throw new TypeError(
-      'tls.key is not the key that tls.cert was made with: give the two of a pair',
+      'tls.key does not match tls.cert: pass a matching pair',
     );
   }
   if (Date.parse(own.validTo) <= nowMs) {
-    throw new TypeError(`tls.cert has expired on ${own.validTo}: make a new one`);
+    throw new TypeError(`tls.cert expired on ${own.validTo}: issue a new one`);
   }
   if (Date.parse(own.validFrom) > nowMs) {
-    const when = `tls.cert is valid from ${own.validFrom} on`;
-    throw new TypeError(`${when}: wait until then, or set the clock of this machine right`);
+    const when = `tls.cert is not valid before ${own.validFrom}`;
+    throw new TypeError(`${when}: wait until then, or correct the system clock`);
   }
   const isIp = /^[\d.]+$|:/.test(host);
   if ((isIp ? own.checkIP(host) : own.checkHost(host)) === undefined) {
     const wanted = `subjectAltName=${isIp ? 'IP' : 'DNS'}:${host}`;
-    const names = `tls.cert does not name ${host}, where the others reach this member`;
-    throw new TypeError(`${names}: make one with ${wanted}`);
+    const names = `tls.cert does not name ${host}, the host of this member's address`;
+    throw new TypeError(`${names}: issue one with ${wanted}`);
   }
   if (ca === undefined) return;
   const known = [...signers, ...certificatesIn('ca', ca)];
   if (!known.some((one) => own.checkIssued(one) && own.verify(one.publicKey))) {
-    throw new TypeError('tls.ca has not signed tls.cert: the others would not trust it');
+    throw new TypeError('tls.cert is not signed by tls.ca: other members would reject it');
   }
 }
 
@@ -146,16 +146,16 @@ function certificatesIn(name: string, pem: string): X509Certificate[] {
   try {
     if (texts.length > 0) return texts.map((text) => new X509Certificate(text));
   } catch {
-    // Said below.
+    // Reported below.
   }
-  throw new TypeError(`tls.${name} holds no certificate that can be read: make a new one`);
+  throw new TypeError(`tls.${name} contains no readable certificate: issue a new one`);
 }
 
 function privateKeyIn(pem: string): ReturnType<typeof createPrivateKey> {
   try {
     return createPrivateKey(pem);
   } catch (cause) {
-    const text = 'tls.key holds no private key that can be read: give one without a passphrase';
+    const text = 'tls.key contains no readable private key: pass one without a passphrase';
     throw new TypeError(text, { cause });
   }
 }

@@ -1,18 +1,18 @@
 /**
- * Where clients come in: on the port of the member, by a path and with a secret of their own. Who
- * holds the token may read and write as a member may, and can neither pass for one nor listen to
- * what members say to each other.
+ * The listener for clients. It shares the member's port, under its own path and with its own
+ * secret. A client with a token can read and write like a member, but can neither impersonate one
+ * nor see traffic between members.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { type ClientDoor, openClientDoor, type WebSocketTransport } from '@ds/transport-ws';
 
-/** What all clients are called; each adds something of its own. */
+/** The identity shared by all clients; each appends a random suffix. */
 export const CLIENT = 'client';
 
 const PATH = '/clients';
 const MAX_CLIENTS = 1_000;
 
-export function openDoor(
+export function listenForClients(
   transport: WebSocketTransport,
   tokens: readonly string[],
   options: { readonly onProblem?: (problem: Error) => void } | undefined,
@@ -31,12 +31,12 @@ export function openDoor(
   });
 }
 
-/** The client's way in to a member that others reach at `address`. */
-export function doorAt(address: string): string {
+/** The client URL of the member at `address`. */
+export function clientUrl(address: string): string {
   return new URL(PATH, address).href;
 }
 
-/** Hashes have one length, as comparing in constant time needs. */
+/** Constant-time comparison needs inputs of equal length. */
 function hashOf(token: string): Uint8Array {
   return createHash('sha256').update(token).digest();
 }

@@ -1,11 +1,11 @@
 /**
- * What one process does with a cluster, be it a member or a client: it writes, leads and locks.
+ * The API shared by members and clients: writes, leader election and locks.
  *
- * Commands go through a client of the group, which finds the leader and has each applied once. How
- * to read is left to the two kinds: a member looks at its own data, a client asks a member.
+ * Commands go through a Raft client, which finds the leader and applies each exactly once.
+ * Subclasses implement reads: a member reads its local state, a client queries a member.
  *
- * Invariants: all locks of a process hang on one lease, which is asked for when it is first needed;
- * work under a lock has ended before this process asks for the same lock again.
+ * Invariants: all locks of a process are attached to one lease, acquired on first use. A critical
+ * section has ended before this process requests the same lock again.
  */
 
 import { type Clock, deadline, sleep } from '@ds/clock';
@@ -14,6 +14,7 @@ import {
   callable,
   checkConditions,
   checkOptions,
+  renameOptions,
   eitherSignal,
   type Fields,
   object,
@@ -40,25 +41,28 @@ import type {
   ClusterJournal,
   Entry,
   FenceOptions,
-  Held,
+  LockHandle,
   WaitOptions,
   WriteOptions,
 } from './cluster.ts';
 import { ClusterError, warn } from './errors.ts';
 import { keyOf, lockOf, valueToPut } from './values.ts';
 import { closable } from './watcher.ts';
-import { doWork, isUnder } from './critical-section.ts';
+import { runLocked, holdsLock } from './critical-section.ts';
 
-export interface SessionParts {
+export interface ClusterApiParts {
   readonly self: string;
   readonly client: RaftClient;
   readonly clock: Clock;
   readonly random: () => number;
-  /** How long others wait for what a dead process held, or a second or two longer. @default 5000 */
+  /**
+   * Lease TTL. A dead process's locks are released after this time, plus up to two seconds.
+   * @default 5000
+   */
   readonly leaseMs?: number | undefined;
-  /** A member's own: it tells at once when a lock is free. */
+  /** A member's local state machine, which signals a released lock without polling. */
   readonly machine?: CoordinationMachine | undefined;
-  /** Told what a person has to mend. @default a line on the console */
+  /** Receives operator alerts. @default console.warn */
   readonly onProblem?: ((problem: string) => void) | undefined;
 }
 
@@ -68,57 +72,61 @@ const signal = validator<AbortSignal>('an AbortSignal', (value) => {
   return typeof (value as AbortSignal | undefined)?.throwIfAborted === 'function';
 });
 const version = validator<number>(
-  'a whole number of at least 0',
+  'an integer of at least 0',
   (value) => Number.isSafeInteger(value) && (value as number) >= 0,
   'number',
 );
 export const WAIT: Fields<WaitOptions> = { signal };
-export const FENCE: Fields<FenceOptions> = {
-  ifHeld: object<Held>('what the work under a lock was given'),
+/** The current name of each deprecated option. */
+export const RENAMED_OPTIONS = { ifHeld: 'fence' } as const;
+/** Both names of the fencing condition. */
+export const FENCE_NAMES = ['fence', 'ifHeld'] as const;
+export const FENCE: Fields<Omit<FenceOptions, 'ifHeld'>> = {
+  fence: object<LockHandle>('the handle passed to the callback of lock() or lead()'),
 };
-const WRITE: Fields<WriteOptions> = { ...FENCE, signal, ifVersion: version };
+const WRITE: Fields<Omit<WriteOptions, 'ifHeld'>> = { ...FENCE, signal, ifVersion: version };
 
-export abstract class ClusterSession implements ClusterClient {
+export abstract class ClusterApi implements ClusterClient {
   readonly self: string;
-  readonly #parts: SessionParts;
+  readonly #parts: ClusterApiParts;
   readonly #closing = new AbortController();
-  /** Aborts when closing waits no longer for what was under way. */
-  readonly #cut = new AbortController();
-  /** Work under locks, and writes: closing waits for them. */
-  readonly #working = new Set<Promise<unknown>>();
+  /** Aborts when `close` stops waiting for in-flight operations. */
+  readonly #abandon = new AbortController();
+  /** Critical sections and writes that `close` waits for. */
+  readonly #inFlight = new Set<Promise<unknown>>();
   #lease: Promise<Lease> | undefined;
   #journal: ClusterJournal | undefined;
   #closed: Promise<void> | undefined;
 
-  constructor(parts: SessionParts) {
+  constructor(parts: ClusterApiParts) {
     this.self = parts.self;
     this.#parts = parts;
   }
 
-  /** `entry`, `entries` and `watch` with arguments that are checked. */
+  /** `entry`, `entries` and `watch`, called with validated arguments. */
   protected abstract find(key: string, signal: AbortSignal): Promise<Entry | undefined>;
   protected abstract findAll(prefix: string, signal: AbortSignal): Promise<readonly Entry[]>;
-  protected abstract follow(prefix: string, signal: AbortSignal): AsyncGenerator<Change>;
+  protected abstract watchPrefix(prefix: string, signal: AbortSignal): AsyncGenerator<Change>;
   protected abstract openJournal(clock: Clock): ClusterJournal;
-  /** Closes what lies below, when nothing is held any more. */
-  protected abstract closeRest(): Promise<void>;
+  /** Closes the underlying resources, after all locks are released. */
+  protected abstract closeResources(): Promise<void>;
 
   async lead(
     task: string,
-    work: (held: Held) => unknown,
+    work: (held: LockHandle) => unknown,
     options: WaitOptions = {},
   ): Promise<void> {
     argument('lead: the name', task, NAME);
     argument('lead: the work', work, callable);
     const { signal: given } = checkOptions('lead', options, WAIT);
-    this.ended(given);
+    this.callSignal(given);
     for (;;) {
       try {
         await this.lock(task, work, { signal: given });
         return;
       } catch (error) {
         if (this.#closing.signal.aborted) return;
-        // Somebody else leads now; this process is a candidate again.
+        // Leadership was lost: campaign again.
         if (!(error instanceof ClusterError && error.code === 'CLUSTER_LOCK_LOST')) throw error;
       }
     }
@@ -126,39 +134,39 @@ export abstract class ClusterSession implements ClusterClient {
 
   async lock<T>(
     lock: string,
-    work: (held: Held) => T | PromiseLike<T>,
+    work: (held: LockHandle) => T | PromiseLike<T>,
     options: WaitOptions = {},
   ): Promise<T> {
     argument('lock: the name', lock, NAME);
     argument('lock: the work', work, callable);
-    const ended = this.ended(checkOptions('lock', options, WAIT).signal);
-    if (isUnder(this, lock)) {
-      const message = `the work under the lock '${lock}' asks for the same lock: it has it already`;
+    const callSignal = this.callSignal(checkOptions('lock', options, WAIT).signal);
+    if (holdsLock(this, lock)) {
+      const message = `lock '${lock}' was requested inside its own critical section: locks are not reentrant`;
       throw new ClusterError('CLUSTER_REENTRANT', message);
     }
-    const held = await this.#acquire(lock, ended);
-    const { clock, leaseMs: patienceMs = LEASE_MS, onProblem = warn } = this.#parts;
-    const stop = AbortSignal.any([held.lost, ended]);
-    const given: Held = {
+    const held = await this.#acquire(lock, callSignal);
+    const { clock, leaseMs: stopTimeoutMs = LEASE_MS, onProblem = warn } = this.#parts;
+    const stop = AbortSignal.any([held.lost, callSignal]);
+    const given: LockHandle = {
       name: lock,
       token: held.token,
       get signal() {
-        // It looks at the clock: in a machine that was suspended, work may go on before any timer.
+        // `lost` checks the clock: after a suspend, the callback may resume before any timer fires.
         return held.lost.aborted ? held.lost : stop;
       },
     };
-    const how = { session: this, lock, held, stop, abandoned: this.#cut.signal };
-    const working = doWork({ ...how, clock, patienceMs, onProblem }, () => work(given));
+    const how = { session: this, lock, held, stop, abandoned: this.#abandon.signal };
+    const working = runLocked({ ...how, clock, stopTimeoutMs, onProblem }, () => work(given));
     try {
-      const result = await this.#awaited(working);
-      // Read first: it looks at the clock, since no timer fires while a machine is suspended.
+      const result = await this.#track(working);
+      // Reading `lost` checks the clock, because no timer fires while the host is suspended.
       if (!held.lost.aborted) return result;
-      const message = `the lock '${lock}' was lost before the work under it was done`;
+      const message = `lock '${lock}' was lost before its critical section finished`;
       throw new ClusterError('CLUSTER_LOCK_LOST', message);
     } catch (error) {
-      // Work that was told to stop may well throw: that it was told is the reason.
+      // An aborted callback often throws. Report the lost lock as the reason.
       if (!held.lost.aborted || error instanceof ClusterError) throw error;
-      const message = `the lock '${lock}' was lost, and the work under it stopped`;
+      const message = `lock '${lock}' was lost, and its critical section was aborted`;
       throw new ClusterError('CLUSTER_LOCK_LOST', message, { cause: error });
     } finally {
       await held.release();
@@ -171,18 +179,18 @@ export abstract class ClusterSession implements ClusterClient {
 
   async entry(key: string, options: WaitOptions = {}): Promise<Entry | undefined> {
     argument('get: the key', key, NAME);
-    return this.find(key, this.ended(checkOptions('get', options, WAIT).signal));
+    return this.find(key, this.callSignal(checkOptions('get', options, WAIT).signal));
   }
 
   async entries(prefix: string, options: WaitOptions = {}): Promise<readonly Entry[]> {
     argument('entries: the prefix', prefix, PREFIX);
-    return this.findAll(prefix, this.ended(checkOptions('entries', options, WAIT).signal));
+    return this.findAll(prefix, this.callSignal(checkOptions('entries', options, WAIT).signal));
   }
 
   async put(key: string, value: unknown, options: WriteOptions = {}): Promise<number> {
     argument('put: the key', key, NAME);
-    const { ifVersion, ifHeld, signal } = writeOptions('put', options);
-    const onlyIf = fenceOf(ifHeld);
+    const { ifVersion, fence, signal } = writeOptions('put', options);
+    const onlyIf = fenceOf(fence);
     const put = {
       kind: 'put',
       key: keyOf(key),
@@ -195,8 +203,8 @@ export abstract class ClusterSession implements ClusterClient {
 
   async delete(key: string, options: WriteOptions = {}): Promise<void> {
     argument('delete: the key', key, NAME);
-    const { ifVersion, ifHeld, signal } = writeOptions('delete', options);
-    const onlyIf = fenceOf(ifHeld);
+    const { ifVersion, fence, signal } = writeOptions('delete', options);
+    const onlyIf = fenceOf(fence);
     await this.#write(key, { kind: 'delete', key: keyOf(key), ifVersion, onlyIf }, signal);
   }
 
@@ -206,11 +214,11 @@ export abstract class ClusterSession implements ClusterClient {
     return closable((end) => this.#watch(prefix, signal ? AbortSignal.any([signal, end]) : end));
   }
 
-  /** Who has closed it gets a new one: the journal of the members goes on. */
+  /** Reopens the handle if the caller closed it; the replicated journal itself is unaffected. */
   get journal(): ClusterJournal {
     if (this.#journal === undefined || (this.#journal.isClosed && !this.isClosed)) {
       this.#journal = this.openJournal(this.#parts.clock);
-      // It says so itself, with the code that every journal has.
+      // A closed handle rejects calls with the journal's own error code.
       if (this.isClosed) void this.#journal.close();
     }
     return this.#journal;
@@ -227,73 +235,73 @@ export abstract class ClusterSession implements ClusterClient {
 
   async #close(): Promise<void> {
     const { client, clock, leaseMs = LEASE_MS } = this.#parts;
-    // First, so that who follows it hears of it in the words of every journal.
+    // Close the journal first, so that its consumers get the journal's own error.
     const journal = this.#journal?.close();
-    this.#closing.abort(new ClusterError('CLUSTER_CLOSED', 'the cluster was closed here'));
-    // Work that does not stop cannot keep the process from closing: others may go on without it.
-    // Nor can writes, when no majority is up.
-    const patience = deadline(clock, leaseMs);
-    await orAborted(Promise.allSettled(this.#working), patience.signal).catch(() => {});
-    patience[Symbol.dispose]();
-    const message = `the cluster was closed here, and this was not done ${leaseMs / 1_000} s later`;
-    this.#cut.abort(new ClusterError('CLUSTER_CLOSED', message));
+    this.#closing.abort(new ClusterError('CLUSTER_CLOSED', 'the cluster was closed in this process'));
+    // Bound the wait: neither a callback that ignores its signal nor a write without a quorum may
+    // block shutdown.
+    const timeout = deadline(clock, leaseMs);
+    await orAborted(Promise.allSettled(this.#inFlight), timeout.signal).catch(() => {});
+    timeout[Symbol.dispose]();
+    const message = `the cluster was closed in this process, and the operation was still pending after ${leaseMs / 1_000} s`;
+    this.#abandon.abort(new ClusterError('CLUSTER_CLOSED', message));
     await this.#lease?.then((lease) => lease.release()).catch(() => {});
     client.close();
     await journal;
-    await this.closeRest();
+    await this.closeResources();
   }
 
-  /** Whether this process may hold locks: what it holds ends a lease after this has become false. */
-  protected get takesPart(): boolean {
+  /** Whether this process may hold locks. Its locks expire one lease TTL after this turns false. */
+  protected get isParticipating(): boolean {
     return true;
   }
 
-  /** True from the beginning of `close` on. */
+  /** True as soon as `close` is called. */
   protected get isClosed(): boolean {
     return this.#closing.signal.aborted;
   }
 
-  /** A signal for what ends with the session, or with its caller's patience. */
-  protected ended(signal: AbortSignal | undefined): AbortSignal {
-    const ended = eitherSignal(signal, this.#closing.signal);
-    ended.throwIfAborted();
-    return ended;
+  /** A signal that aborts with the caller's signal or on `close`. */
+  protected callSignal(signal: AbortSignal | undefined): AbortSignal {
+    const callSignal = eitherSignal(signal, this.#closing.signal);
+    callSignal.throwIfAborted();
+    return callSignal;
   }
 
   async *#watch(prefix: string, signal: AbortSignal): AsyncGenerator<Change> {
-    yield* this.follow(prefix, this.ended(signal));
+    yield* this.watchPrefix(prefix, this.callSignal(signal));
   }
 
-  /** What closing waits for. */
-  async #awaited<T>(working: Promise<T>): Promise<T> {
-    this.#working.add(working);
+  /** Registers an operation for `close` to wait for. */
+  async #track<T>(working: Promise<T>): Promise<T> {
+    this.#inFlight.add(working);
     try {
       return await working;
     } finally {
-      this.#working.delete(working);
+      this.#inFlight.delete(working);
     }
   }
 
-  /** Waits for a lock, for as many leases as that takes: one ends while the process is cut off. */
-  async #acquire(lock: string, ended: AbortSignal): Promise<HeldLock> {
+  /** Waits for a lock, with a new lease whenever the current one expires, as in a partition. */
+  async #acquire(lock: string, callSignal: AbortSignal): Promise<HeldLock> {
     const { client, clock, machine, random } = this.#parts;
     const execute = client.propose;
     const options = { key: lockOf(lock), owner: this.self, execute, clock, machine, random };
     for (;;) {
-      const lease = await orAborted(this.#heldLease(), ended);
+      const lease = await orAborted(this.#heldLease(), callSignal);
       try {
-        return await acquireLock({ ...options, lease }, { signal: ended });
+        return await acquireLock({ ...options, lease }, { signal: callSignal });
       } catch (error) {
-        if (ended.aborted || !lease.lost.aborted) throw error;
+        if (callSignal.aborted || !lease.lost.aborted) throw error;
       }
     }
   }
 
-  /** The process's one lease; a new one when the last is lost. */
+  /** The process's single lease, replaced if it was lost. */
   #heldLease(): Promise<Lease> {
     const last = this.#lease;
     const lease = this.#renewed(last);
-    // At once, so that who asks meanwhile waits for the same one.
+    // Set synchronously, so that concurrent callers share one lease.
     this.#lease = lease;
     return lease;
   }
@@ -302,9 +310,9 @@ export abstract class ClusterSession implements ClusterClient {
     const known = await last?.catch(() => undefined);
     if (known && !known.lost.aborted) return known;
     const { client, clock, leaseMs: ttlMs = LEASE_MS } = this.#parts;
-    const execute: SessionParts['client']['propose'] = async (command, options) => {
-      // Who closes gives all back, wherever it belongs.
-      while (!this.takesPart && !this.isClosed) await sleep(clock, ttlMs / 50, options?.signal);
+    const execute: ClusterApiParts['client']['propose'] = async (command, options) => {
+      // While closing, release the lease even if this process no longer participates.
+      while (!this.isParticipating && !this.isClosed) await sleep(clock, ttlMs / 50, options?.signal);
       return client.propose(command, options);
     };
     return openLease({ execute, clock, ttlMs }, { signal: this.#closing.signal });
@@ -315,58 +323,58 @@ export abstract class ClusterSession implements ClusterClient {
     command: CoordinationCommand,
     signal: AbortSignal | undefined,
   ): Promise<number> {
-    const { status, number } = await this.#ask(command, signal);
+    const { status, number } = await this.#propose(command, signal);
     if (status === 'ok') return number;
-    const now = number === 0 ? 'there is no such key' : `it has version ${number}`;
-    const message = `'${key}' has not the version of ifVersion: ${now}`;
+    const now = number === 0 ? 'the key does not exist' : `its version is ${number}`;
+    const message = `version conflict: '${key}' does not match ifVersion: ${now}`;
     throw new ClusterError('CLUSTER_CONFLICT', message, { version: number });
   }
 
-  /** Has the members do `command` by what they keep beside the keys. */
+  /** Proposes `command` to the journal, which shares the state machine with the keys. */
   protected async apply(
     command: Uint8Array,
-    { signal, ifHeld }: WaitOptions & FenceOptions,
+    { signal, fence }: WaitOptions & FenceOptions,
   ): Promise<Uint8Array> {
-    const onlyIf = fenceOf(ifHeld);
-    const { result } = await this.#ask({ kind: 'apply', command, onlyIf }, signal);
+    const onlyIf = fenceOf(fence);
+    const { result } = await this.#propose({ kind: 'apply', command, onlyIf }, signal);
     return result!;
   }
 
-  async #ask(
+  async #propose(
     command: CoordinationCommand,
     signal: AbortSignal | undefined,
   ): Promise<CoordinationAnswer> {
     const { client } = this.#parts;
-    this.ended(signal);
-    const until = eitherSignal(signal, this.#cut.signal);
+    this.callSignal(signal);
+    const until = eitherSignal(signal, this.#abandon.signal);
     const proposing = client.propose(encodeCommand(command), { signal: until });
-    const bytes = await this.#awaited(proposing);
+    const bytes = await this.#track(proposing);
     const answer = decodeAnswer(bytes);
     const isFenced = 'onlyIf' in command && command.onlyIf !== undefined;
     if (!(isFenced && answer.status === 'conflict' && answer.operation === 0)) return answer;
-    throw new ClusterError('CLUSTER_LOCK_LOST', 'the lock of ifHeld is held no more');
+    throw new ClusterError('CLUSTER_LOCK_LOST', 'write rejected: the lock passed as fence is no longer held');
   }
 }
 
-/** Of a key, and of a lock. All members and clients refuse the same ones, before anything is sent. */
+/** Validates keys and lock names, identically on members and clients, before anything is sent. */
 const NAME = word(1_000);
 const PREFIX = validator<string>(
-  'a string with which keys can begin: of up to 1000 bytes, and of whole characters',
+  'a well-formed string of up to 1000 bytes',
   (value) => value === '' || NAME.accepts(value),
   'string',
 );
 
 function writeOptions(who: string, options: WriteOptions): WriteOptions {
-  const given = checkOptions(who, options, WRITE);
-  checkConditions(who, options, ['ifHeld']);
-  checkConditions(who, options, ['ifVersion'], ', or give 0 for a key that is not there');
+  const given = checkOptions(who, renameOptions(who, options, RENAMED_OPTIONS), WRITE);
+  checkConditions(who, options, FENCE_NAMES);
+  checkConditions(who, options, ['ifVersion'], ', or pass 0 to require that the key is absent');
   return given;
 }
 
-function fenceOf(held: Held | undefined): Fence | undefined {
+function fenceOf(held: LockHandle | undefined): Fence | undefined {
   if (held === undefined) return undefined;
   return {
-    key: lockOf(argument('ifHeld: its name', held.name, NAME)),
-    version: argument('ifHeld: its token', held.token, version),
+    key: lockOf(argument('fence.name', held.name, NAME)),
+    version: argument('fence.token', held.token, version),
   };
 }

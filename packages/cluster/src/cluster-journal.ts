@@ -1,5 +1,5 @@
-/** The journal of a cluster, for members and clients, with the errors that every journal has. */
-import { checkOptions } from '@ds/internal';
+/** Opens the replicated journal for members and clients, and maps Raft errors to journal errors. */
+import { checkOptions, renameOptions } from '@ds/internal';
 import { JournalError } from '@ds/journal';
 import {
   type ConnectReplicatedJournalOptions,
@@ -9,7 +9,7 @@ import {
 } from '@ds/journal/machine';
 import { RaftError } from '@ds/raft';
 import type { ClusterJournal, FenceOptions } from './cluster.ts';
-import { FENCE } from './cluster-api.ts';
+import { FENCE, FENCE_NAMES, RENAMED_OPTIONS } from './cluster-api.ts';
 import { MAX_BYTES } from './values.ts';
 
 type Propose = ReplicatedJournalOptions<FenceOptions>['propose'];
@@ -19,7 +19,7 @@ type ClientParts = Omit<ConnectReplicatedJournalOptions<FenceOptions>, 'conditio
 export function openMemberJournal({ propose, readIndex, ...parts }: MemberParts): ClusterJournal {
   return openReplicatedJournal<FenceOptions>({
     ...parts,
-    conditions: ['ifHeld'],
+    conditions: FENCE_NAMES,
     propose: checked(propose),
     readIndex: (options) => readIndex(options).catch(explain),
   });
@@ -28,7 +28,7 @@ export function openMemberJournal({ propose, readIndex, ...parts }: MemberParts)
 export function openClientJournal({ propose, query, ...parts }: ClientParts): ClusterJournal {
   return connectReplicatedJournal<FenceOptions>({
     ...parts,
-    conditions: ['ifHeld'],
+    conditions: FENCE_NAMES,
     propose: checked(propose),
     query: (question, options) => query(question, options).catch(explain),
   });
@@ -36,21 +36,21 @@ export function openClientJournal({ propose, query, ...parts }: ClientParts): Cl
 
 function checked(propose: Propose): Propose {
   return async (command, { signal, ...fence }) => {
-    const given = checkOptions('append', fence, FENCE);
+    const given = checkOptions('append', renameOptions('append', fence, RENAMED_OPTIONS), FENCE);
     if (command.length > MAX_BYTES) {
-      const size = `${command.length} bytes, and at most ${MAX_BYTES} fit`;
-      throw new RangeError(`append: too much at once: ${size}; append less at once`);
+      const size = `${command.length} bytes exceed the limit of ${MAX_BYTES}`;
+      throw new RangeError(`append: the batch is too large: ${size}; split it into several appends`);
     }
     return propose(command, { signal, ...given }).catch(explain);
   };
 }
 
-/** What is built on a journal, such as a saga, knows when to try again. */
+/** Translates Raft errors, so that journal users such as sagas know when to retry. */
 function explain(cause: unknown): never {
   if (!(cause instanceof RaftError)) throw cause;
   const { code, message: why } = cause;
-  const outcome = code === 'RAFT_REFUSED' ? 'nothing has changed' : 'read whether it was done';
-  throw new JournalError('JOURNAL_FAILED', `the members did not do it: ${why}; ${outcome}`, {
+  const outcome = code === 'RAFT_REFUSED' ? 'nothing was changed' : 'the outcome is unknown: read before retrying';
+  throw new JournalError('JOURNAL_FAILED', `replication failed: ${why}; ${outcome}`, {
     cause,
   });
 }

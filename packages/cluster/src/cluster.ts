@@ -1,28 +1,29 @@
-/** What members of a cluster and its clients can do, on whichever of them it is called. */
+/** The public interfaces of cluster members and clients. */
 import type { HashRing } from '@ds/hashring';
 import type { ReplicatedJournal } from '@ds/journal/machine';
 import type { Transport } from '@ds/transport';
 
-/** A lock while it is held. */
-export interface Held {
+/** A held lock. */
+export interface LockHandle {
   readonly name: string;
   /**
-   * Aborts as soon as somebody else may have the lock: stop working then. Ask for `held.signal`
-   * anew where you look at `aborted`: after a suspension it knows before any event can say so.
+   * Aborts as soon as another process may hold the lock; the callback must then stop. Read
+   * `held.signal` again for each check of `aborted`: the getter detects expiry after a suspend
+   * before any event fires.
    */
   readonly signal: AbortSignal;
-  /** Higher than that of every earlier holder, for things outside the cluster that can compare. */
+  /** Fencing token for external systems: greater than that of every earlier holder. */
   readonly token: number;
 }
 
 export interface Entry {
   readonly key: string;
   readonly value: unknown;
-  /** Grows with each change of any key. */
+  /** Increases with every write to any key. */
   readonly version: number;
 }
 
-/** A key as it is now; a `value` of `undefined` says that it is gone. */
+/** The current state of a key. `value` is `undefined` if the key was deleted. */
 export interface Change {
   readonly key: string;
   readonly value: unknown;
@@ -30,100 +31,101 @@ export interface Change {
 }
 
 export interface WaitOptions {
-  /** Ends the waiting: without a majority of members, calls wait. */
+  /** Cancels the call. Without a quorum, calls wait indefinitely. */
   readonly signal?: AbortSignal | undefined;
 }
 
 export interface FenceOptions {
   /**
-   * Only if this lock is still held: so nobody who has lost it can overwrite the next holder.
-   * Refused if it is there and `undefined`.
+   * Writes only if this lock is still held, so that a former holder cannot overwrite its
+   * successor's data. An explicit `undefined` throws a `TypeError`.
    */
-  readonly ifHeld?: Held;
+  readonly fence?: LockHandle;
+  /** @deprecated Use `fence`. */
+  readonly ifHeld?: LockHandle;
 }
 
 export interface WriteOptions extends WaitOptions, FenceOptions {
   /**
-   * Only if the key has this version; 0: only if there is no such key. Refused if it is there and
-   * `undefined`, as `entry?.version` may be.
+   * Writes only if the key has this version; 0 requires that the key is absent. An explicit
+   * `undefined`, as from `entry?.version`, throws a `TypeError`.
    */
   readonly ifVersion?: number;
 }
 
 /**
- * What happened, in one order: a journal of `@ds/journal` that all members keep, the same for each
- * and for every client.
- * `append` and `moveCheckpoint` also take `ifHeld`.
+ * A totally ordered `@ds/journal` journal, replicated on all members and shared with clients.
+ * `append` and `moveCheckpoint` also accept `fence`.
  */
 export type ClusterJournal = ReplicatedJournal<FenceOptions>;
 
 export interface Members {
-  /** Grows with each change of members. */
+  /** Increases with every membership change. */
   readonly epoch: number;
   readonly nodes: readonly string[];
 }
 
-/** What a cluster does for whoever uses it, be it a member or not. */
+/** Operations available on both members and clients. */
 export interface ClusterClient extends AsyncDisposable {
   readonly self: string;
 
   /**
-   * Does `work` in one process at a time: in this one as soon as no other does. When that process
-   * dies, or is cut off, another one begins. Call it in each process that may do the work.
+   * Leader election: runs `work` in one process at a time. If that process dies or is partitioned,
+   * the job fails over to another one. Call it in every candidate process.
    *
-   * Resolves when `work` has returned, or with the cluster's end; rejects with what `work` throws.
+   * Resolves when `work` returns or the cluster is closed. Rejects if `work` throws.
    */
-  lead(name: string, work: (held: Held) => unknown, options?: WaitOptions): Promise<void>;
+  lead(name: string, work: (held: LockHandle) => unknown, options?: WaitOptions): Promise<void>;
   /**
-   * Does `work` while nobody else in the cluster holds the lock, and resolves with its result.
-   * @throws {ClusterError} `CLUSTER_LOCK_LOST` when the lock was lost before the work was done
+   * Runs `work` while holding the cluster-wide lock `name`, and resolves with its result.
+   * @throws {ClusterError} `CLUSTER_LOCK_LOST` if the lock was lost before `work` finished
    */
   lock<T>(
     name: string,
-    work: (held: Held) => T | PromiseLike<T>,
+    work: (held: LockHandle) => T | PromiseLike<T>,
     options?: WaitOptions,
   ): Promise<T>;
 
-  /** The newest value: everything that was written before is seen. */
+  /** Linearizable read of a value. */
   get(key: string, options?: WaitOptions): Promise<unknown>;
-  /** The newest value with its version. */
+  /** Linearizable read of a value and its version. */
   entry(key: string, options?: WaitOptions): Promise<Entry | undefined>;
-  /** All keys that begin with `prefix`, in order, as they were at one moment. */
+  /** A consistent snapshot of all keys that start with `prefix`, in key order. */
   entries(prefix: string, options?: WaitOptions): Promise<readonly Entry[]>;
   /**
-   * Resolves with the new version when a majority has it on disk.
-   * @param value what JSON can hold, or a Uint8Array
+   * Resolves with the new version once the write is durable on a majority.
+   * @param value a JSON value or a Uint8Array
    * @throws {ClusterError} `CLUSTER_CONFLICT`, `CLUSTER_LOCK_LOST`: nothing was written
    */
   put(key: string, value: unknown, options?: WriteOptions): Promise<number>;
   delete(key: string, options?: WriteOptions): Promise<void>;
   /**
-   * First all keys that begin with `prefix`, then each that changes. Who is slow misses only
-   * values that were replaced meanwhile. Leave the loop by `break`. Memory: the names of the keys.
+   * Yields all keys that start with `prefix`, then every change. A slow consumer skips only values
+   * that were overwritten meanwhile. Use `break` to stop. Memory: the watched key names.
    */
   watch(prefix: string, options?: WaitOptions): AsyncIterable<Change>;
 
-  /** It closes with the cluster. */
+  /** Closed together with the cluster. */
   readonly journal: ClusterJournal;
 
-  /** Lets go of all that is held here; the others go on. Idempotent. */
+  /** Releases this process's locks and resources; other members continue. Idempotent. */
   close(): Promise<void>;
 }
 
-/** A member of a cluster, whether it leads the others or not. */
+/** A cluster member, leader or follower. */
 export interface Cluster extends ClusterClient {
-  /** For other packages that talk between the same nodes. It closes with the cluster. */
+  /** The transport between members, for use by other packages. Closed together with the cluster. */
   readonly transport: Transport;
-  /** Who takes part, as far as this member knows. */
+  /** The voting members, according to this member's log. */
   members(): Members;
   /**
-   * Which member owns which key, for what members share over `transport`: `ring()?.ownerOf(key)`.
-   * Undefined while this member cannot know, as when it is cut off or has just begun to ask. What
-   * it tells is at most a second old, and the same on every member that tells anything. A member
-   * that has been silent for 3 seconds owns nothing until it is back.
+   * Maps keys to owning members, for state partitioned over `transport`: `ring()?.ownerOf(key)`.
+   * Undefined while this member cannot confirm the ring, as in a partition or just after the first
+   * call. The ring is at most one second stale, and is the same on every member that returns one. A
+   * member that has been silent for 3 seconds owns no keys until it returns.
    */
   ring(): HashRing | undefined;
-  /** Lets a new node in, or a known one out. */
+  /** Adds a voting member; `remove` removes one. */
   add(node: string, options?: WaitOptions): Promise<void>;
   remove(node: string, options?: WaitOptions): Promise<void>;
 }

@@ -1,4 +1,4 @@
-/** One call for who uses a cluster and is no member of it. */
+/** Connects a client: a process that uses a cluster without being a member. */
 
 import { type Clock, deadline, systemClock } from '@ds/clock';
 import {
@@ -15,50 +15,50 @@ import { nodeFileSystem } from '@ds/storage/node';
 import { type ClientTransport, openClientTransport } from '@ds/transport-ws';
 import { type ClusterTls, readPem } from './certificates.ts';
 import type { ClusterClient } from './cluster.ts';
-import { CLIENT, doorAt } from './client-listener.ts';
+import { CLIENT, clientUrl } from './client-listener.ts';
 import { ClusterError, warn } from './errors.ts';
 import { checkAddresses, isTls, TOKEN } from './open-cluster.ts';
 import { RemoteClient } from './remote-client.ts';
 
 export interface ConnectClusterOptions {
-  /** Members with their addresses, as they were given to `openCluster`; one is enough. */
+  /** Member names and addresses, as passed to `openCluster`. One member is enough. */
   readonly members: Readonly<Record<string, string>>;
-  /** What the members were opened with as `token`. Never the key. */
+  /** The `token` that the members were opened with. Never their `key`. */
   readonly token: string;
   /**
-   * Who has signed the certificates of the members, where their addresses begin with `wss://`: a
-   * file in PEM, or its text. @default whom Node trusts
+   * The CA of the members' certificates, for `wss://` addresses: a PEM file or PEM text.
+   * @default Node's trust store
    */
   readonly tls?: Pick<ClusterTls, 'ca'> | undefined;
-  /** Gives up connecting. */
+  /** Cancels connecting. */
   readonly signal?: AbortSignal | undefined;
-  /** Told what a person has to mend. @default a line on the console */
+  /** Receives operator alerts. @default console.warn */
   readonly onProblem?: ((problem: string) => void) | undefined;
 }
 
 const FIELDS: Fields<ConnectClusterOptions> = {
   members: required(recordOf(name)),
   token: required(TOKEN),
-  tls: validator('{ ca }, a string: a file in PEM, or its text', (value) => isTls(value, ['ca'])),
+  tls: validator('{ ca }, a string: a PEM file or PEM text', (value) => isTls(value, ['ca'])),
   signal: signalKind,
   onProblem: callable,
 };
 
-/** Longer than a member takes to start again. */
-const PATIENCE_MS = 10_000;
+/** Longer than a member takes to restart. */
+const CONNECT_TIMEOUT_MS = 10_000;
 
 /**
- * Resolves when a member has let this client in. Connections that are lost later are made again by
- * themselves; calls wait for that.
- * @throws {ClusterError} `CLUSTER_NOT_CONNECTED` when no member does so within 10 seconds; at once
- * when all refuse
+ * Resolves when one member has authenticated this client. Lost connections are reestablished
+ * automatically, and calls wait meanwhile.
+ * @throws {ClusterError} `CLUSTER_NOT_CONNECTED` if no member accepts within 10 seconds, or as soon
+ *   as all have rejected the client
  */
 export function connectCluster(options: ConnectClusterOptions): Promise<ClusterClient> {
-  return connectBy(systemClock, options);
+  return connectWithClock(systemClock, options);
 }
 
-/** The same by any clock: for tests that do not wait. */
-export async function connectBy(
+/** `connectCluster` with an injected clock, for tests. */
+export async function connectWithClock(
   clock: Clock,
   options: ConnectClusterOptions,
   random: () => number = Math.random,
@@ -67,13 +67,13 @@ export async function connectBy(
   const { members, token, tls, signal } = given;
   const { onProblem = warn } = given;
   const names = Object.keys(members);
-  if (names.length === 0) throw new RangeError('connectCluster: name at least one member');
+  if (names.length === 0) throw new RangeError('connectCluster: members must name at least one member');
   checkAddresses('connectCluster', members);
   const ca = tls?.ca && readPem(nodeFileSystem(), 'ca', tls.ca);
   if (ca && !Object.values(members).every((address) => /^wss:/i.test(address))) {
-    throw new TypeError('connectCluster: with tls all addresses in members begin with wss://');
+    throw new TypeError('connectCluster: with tls, all addresses in members must begin with wss://');
   }
-  // Clients that start with the same list do not all ask the same member.
+  // Spread clients that have the same list over the members.
   const first = Math.floor(random() * names.length);
   const refused = new Set<string | undefined>();
   const problems: string[] = [];
@@ -81,14 +81,14 @@ export async function connectBy(
   let isConnected = false;
   const transport = openClientTransport({
     self: `${CLIENT}/${Math.floor(random() * 2 ** 52).toString(36)}`,
-    nodes: Object.fromEntries(names.map((member) => [member, doorAt(members[member]!)])),
+    nodes: Object.fromEntries(names.map((member) => [member, clientUrl(members[member]!)])),
     token,
     clock,
     ...(ca && { ca }),
     onProblem: (problem) => {
       if (isConnected) onProblem(problem.message);
       else problems.push(problem.message);
-      // Otherwise nobody has answered, which may pass.
+      // Other problems mean that the member did not respond, which may be transient.
       const isUntrusted = problem.code === 'WS_TRANSPORT_UNTRUSTED';
       if (isUntrusted || problem.reason !== undefined) refused.add(problem.peer);
       if (refused.size === names.length) gaveUp.abort();
@@ -107,8 +107,7 @@ export async function connectBy(
     await transport.close();
     signal?.throwIfAborted();
     const message =
-      `no member lets this client in: ${why}. Members have to be up, and opened with the same ` +
-      'token; where they speak TLS, their addresses begin with wss://';
+      `no member accepted this client: ${why}. Members must be running and opened with the same token; with TLS, their addresses must begin with wss://`;
     throw new ClusterError('CLUSTER_NOT_CONNECTED', message, { cause });
   }
   const servers = [...names.slice(first), ...names.slice(0, first)];
@@ -120,14 +119,14 @@ async function connected(
   transport: ClientTransport,
   signal: AbortSignal,
 ): Promise<void> {
-  const patience = deadline(clock, PATIENCE_MS, signal);
+  const timeout = deadline(clock, CONNECT_TIMEOUT_MS, signal);
   try {
     await new Promise<void>((resolve, reject) => {
       transport.onPeer(({ kind }) => kind === 'up' && resolve());
-      patience.signal.addEventListener('abort', () => reject(patience.signal.reason));
-      if (patience.signal.aborted) reject(patience.signal.reason);
+      timeout.signal.addEventListener('abort', () => reject(timeout.signal.reason));
+      if (timeout.signal.aborted) reject(timeout.signal.reason);
     });
   } finally {
-    patience[Symbol.dispose]();
+    timeout[Symbol.dispose]();
   }
 }

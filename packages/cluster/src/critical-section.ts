@@ -1,62 +1,63 @@
 /**
- * Work under a lock: told when it would wait for itself, and reported when it does not stop.
+ * Runs the callback of a lock, detects reentrant acquisition, and reports a callback that ignores
+ * its abort signal.
  *
- * Node passes on to all that the work starts which locks it works under, also to what the work does
- * not await. Cost: a step for each lock around whoever asks for another one; and before Node 24
- * each promise of the process takes about 0.25 us more, from the first lock on.
+ * `AsyncLocalStorage` propagates the held locks to every task that the callback starts, awaited or
+ * not. Cost: O(nesting depth) per acquisition. Before Node 24, every promise in the process also
+ * takes about 0.25 us longer from the first lock on.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Clock, Timer } from '@ds/clock';
 import { invokeSafely, offAbort, onAbort, orAborted } from '@ds/internal';
 import type { HeldLock } from '@ds/raft/coordination';
 
-export interface WorkOptions {
-  /** Whose lock it is: a process may use several clusters. */
-  readonly session: object;
+export interface CriticalSectionOptions {
+  /** The cluster handle that holds the lock: a process may use several clusters. */
+  readonly owner: object;
   readonly lock: string;
   readonly held: HeldLock;
-  /** Tells the work to stop. */
+  /** Asks the callback to stop. */
   readonly stop: AbortSignal;
-  /** From then on nobody waits for the work any more. */
+  /** Aborts when the caller stops waiting for the callback. */
   readonly abandoned: AbortSignal;
   readonly clock: Clock;
-  /** How long the work may take to stop before that is a problem. */
-  readonly patienceMs: number;
+  /** How long the callback may run after `stop` before an alert is raised. */
+  readonly stopTimeoutMs: number;
   readonly onProblem: (problem: string) => void;
 }
 
-interface Around extends Pick<WorkOptions, 'session' | 'lock' | 'held'> {
-  readonly outer: Around | undefined;
+interface LockScope extends Pick<CriticalSectionOptions, 'session' | 'lock' | 'held'> {
+  readonly outer: LockScope | undefined;
 }
 
-const around = new AsyncLocalStorage<Around>();
+const lockScope = new AsyncLocalStorage<LockScope>();
 
-/** Whether the caller is work under this very lock, which is still held. */
-export function isUnder(session: object, lock: string): boolean {
-  for (let one = around.getStore(); one !== undefined; one = one.outer) {
-    if (one.session === session && one.lock === lock && !one.held.lost.aborted) return true;
+/** Whether the caller runs inside the critical section of this lock, and it is still held. */
+export function holdsLock(owner: object, lock: string): boolean {
+  for (let one = lockScope.getStore(); one !== undefined; one = one.outer) {
+    if (one.owner === owner && one.lock === lock && !one.held.lost.aborted) return true;
   }
   return false;
 }
 
-export async function doWork<T>(options: WorkOptions, work: () => T | PromiseLike<T>): Promise<T> {
-  const { session, lock, held, stop, abandoned, clock, patienceMs, onProblem } = options;
+export async function runLocked<T>(options: CriticalSectionOptions, work: () => T | PromiseLike<T>): Promise<T> {
+  const { owner: session, lock, held, stop, abandoned, clock, stopTimeoutMs: patienceMs, onProblem } = options;
   let timer: Timer | undefined;
-  const told = (): void => {
+  const onStop = (): void => {
     timer = clock.setTimer(patienceMs, () => {
-      const late = `goes on ${patienceMs / 1_000} s after it was told to stop`;
-      const what = `the work under the lock '${lock}' ${late}: have it end when held.signal aborts`;
+      const late = `is still running ${stopTimeoutMs / 1_000} s after it was aborted`;
+      const what = `the callback of lock '${lock}' ${late}: it must return when held.signal aborts`;
       invokeSafely('cluster', onProblem, what);
     });
   };
-  if (stop.aborted) told();
-  else onAbort(stop, told);
+  if (stop.aborted) onStop();
+  else onAbort(stop, onStop);
   const doing = async (): Promise<T> => work();
   try {
-    const done = around.run({ session, lock, held, outer: around.getStore() }, doing);
+    const done = lockScope.run({ owner: session, lock, held, outer: lockScope.getStore() }, doing);
     return await orAborted(done, abandoned);
   } finally {
-    offAbort(stop, told);
+    offAbort(stop, onStop);
     timer?.cancel();
   }
 }

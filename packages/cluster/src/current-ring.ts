@@ -1,25 +1,24 @@
 /**
- * Who owns which key, for caches and limits that are shared between members.
+ * The consistent-hash ring of live members, for caches and rate limits partitioned across them.
  *
- * Two members that take each other for the owner would both hand out what only one may. So a ring
- * is shown only while it is known to be the newest, or to have been so a second ago: each read that
- * the group confirms shows what members were agreed on by then. A change that is not committed does
- * not count: it may be taken back.
+ * Members that disagree about a key's owner could both grant a resource that only one may. So the
+ * ring is exposed only if a linearizable read confirmed it within the last second. Uncommitted
+ * membership changes are ignored, because they may be rolled back.
  *
- * A member that is down owns nothing: what it owned could not be deleted, nor decided, until it is
- * back. Whoever leads writes down who has been silent, as a value of the group's own, so that all
- * agree on that, too. To be wrong about it does no harm: a member that is left out knows it, or has
- * no ring.
+ * A member that is down owns no keys; otherwise its keys could be neither invalidated nor decided
+ * until it returned. The leader writes the list of silent members to the replicated state, so that
+ * all members agree on it. A false suspicion is safe: the excluded member either sees its exclusion
+ * or has no ring.
  *
- * Invariant: a ring follows from the log up to the entry that its epoch names.
+ * Invariant: a ring is a function of the log up to the index that is its epoch.
  *
- * Cost: from the first use on, a read every `REFRESH_MS`, and a write when a member goes or comes.
+ * Cost: from first use, one read every `REFRESH_MS`, and one write when a member fails or returns.
  */
 import { type Clock, sleep } from '@ds/clock';
 import { HashRing } from '@ds/hashring';
 import type { RaftNode } from '@ds/raft';
 import { type CoordinationMachine, encodeCommand } from '@ds/raft/coordination';
-import { AWAY, decodeValue, encodeValue } from './values.ts';
+import { DOWN_MEMBERS_KEY, decodeValue, encodeValue } from './values.ts';
 
 export interface CurrentRingOptions {
   readonly node: Pick<RaftNode, 'readIndex' | 'status' | 'propose' | 'self'>;
@@ -27,19 +26,22 @@ export interface CurrentRingOptions {
   readonly clock: Clock;
 }
 
-/** How old a ring may be: the `viewLagMs` that a `ClusterCache` expects by default. */
+/** Maximum staleness of a ring: the default `viewLagMs` of `ClusterCache`. */
 const MAX_AGE_MS = 1_000;
 const REFRESH_MS = 300;
-/** How long a member has to be silent, or to be back, before keys move: each move has its price. */
-const PATIENCE_MS = 3_000;
+/** How long a member must stay down, or up, before keys move. Rebalancing is expensive. */
+const DEBOUNCE_MS = 3_000;
 
 export class CurrentRing {
   readonly #options: CurrentRingOptions;
   readonly #closed = new AbortController();
   #ring: HashRing | undefined;
-  /** When the read began that has confirmed it, by both clocks: one stands still in a suspension. */
+  /**
+   * Start of the read that confirmed the ring, on both clocks: the monotonic one stops in a
+   * suspend.
+   */
   #confirmedMs = { monotonic: 0, wall: 0 };
-  /** While this member leads: since when others are not what is written of them. */
+  /** On the leader: since when each member's liveness has differed from the published list. */
   readonly #changedMs = new Map<string, number>();
 
   constructor(options: CurrentRingOptions) {
@@ -47,7 +49,7 @@ export class CurrentRing {
     void this.#refresh();
   }
 
-  /** Nothing while this member cannot know. */
+  /** Undefined unless the ring was confirmed recently. */
   get current(): HashRing | undefined {
     const { monotonic, wall } = this.#confirmedMs;
     const { clock } = this.#options;
@@ -64,12 +66,12 @@ export class CurrentRing {
     const { signal } = this.#closed;
     while (!signal.aborted) {
       const sinceMs = { monotonic: clock.monotonic(), wall: clock.now() };
-      // What fails, such as a proposal of one that leads no more, is tried again.
+      // Failures, such as a proposal by a deposed leader, are retried in the next round.
       await node
         .readIndex({ signal })
         .then(() => {
           this.#confirm(sinceMs);
-          return this.#tell(signal);
+          return this.#publishDownMembers(signal);
         })
         .catch(() => {});
       await sleep(clock, REFRESH_MS, signal).catch(() => {});
@@ -79,9 +81,9 @@ export class CurrentRing {
   #confirm(sinceMs: { readonly monotonic: number; readonly wall: number }): void {
     const { node, machine } = this.#options;
     const { configuration, configurationIndex } = node.status();
-    // What is written of the members has to be as new as they are.
+    // The list of down members must be at least as recent as the configuration.
     if (configurationIndex > machine.appliedIndex) return;
-    const { away, version } = this.#written();
+    const { down: away, version } = this.#readDownMembers();
     const epoch = Math.max(configurationIndex, version);
     if (epoch !== this.#ring?.epoch) {
       const voters = [...configuration.voters];
@@ -91,36 +93,36 @@ export class CurrentRing {
     this.#confirmedMs = sinceMs;
   }
 
-  #written(): { readonly away: readonly unknown[]; readonly version: number } {
-    const record = this.#options.machine.lookup(AWAY);
-    if (record === undefined) return { away: [], version: 0 };
+  #readDownMembers(): { readonly down: readonly unknown[]; readonly version: number } {
+    const record = this.#options.machine.lookup(DOWN_MEMBERS_KEY);
+    if (record === undefined) return { down: [], version: 0 };
     const { value, version } = record;
-    const away = decodeValue(value);
-    // Whoever has a token may have written anything here.
-    return { away: Array.isArray(away) ? away : [], version };
+    const down = decodeValue(value);
+    // Any client with a token can overwrite this key with an arbitrary value.
+    return { down: Array.isArray(down) ? down : [], version };
   }
 
-  /** While this member leads, it writes down who went away, and who is back. */
-  async #tell(signal: AbortSignal): Promise<void> {
+  /** On the leader, publishes the list of down members when it changes. */
+  async #publishDownMembers(signal: AbortSignal): Promise<void> {
     const { node, clock } = this.#options;
     const { role, configuration, peers } = node.status();
     if (role !== 'leader') {
       this.#changedMs.clear();
       return;
     }
-    const { away, version } = this.#written();
+    const { down: away, version } = this.#readDownMembers();
     const nowMs = clock.monotonic();
     const silent = [...configuration.voters].filter((voter) => {
       const isSilent = voter !== node.self && !peers[voter]?.active;
       const wasSilent = away.includes(voter);
       if (isSilent === wasSilent) this.#changedMs.delete(voter);
       else if (!this.#changedMs.has(voter)) this.#changedMs.set(voter, nowMs);
-      const isSure = nowMs - (this.#changedMs.get(voter) ?? nowMs) >= PATIENCE_MS;
+      const isSure = nowMs - (this.#changedMs.get(voter) ?? nowMs) >= DEBOUNCE_MS;
       return isSure ? isSilent : wasSilent;
     });
     if (silent.join() === away.join()) return;
     const value = encodeValue(silent);
-    await node.propose(encodeCommand({ kind: 'put', key: AWAY, value, ifVersion: version }), {
+    await node.propose(encodeCommand({ kind: 'put', key: DOWN_MEMBERS_KEY, value, ifVersion: version }), {
       signal,
     });
   }

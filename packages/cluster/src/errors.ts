@@ -1,6 +1,6 @@
 import { CodedError } from '@ds/internal';
 
-/** What can go wrong, by code; the README has a heading for each. */
+/** Error codes; docs/errors.md explains each. */
 export type ClusterErrorCode =
   | 'CLUSTER_CONFLICT'
   | 'CLUSTER_LOCK_LOST'
@@ -9,11 +9,11 @@ export type ClusterErrorCode =
   | 'CLUSTER_CLOSED';
 
 export interface ClusterErrorOptions extends ErrorOptions {
-  /** For `CLUSTER_CONFLICT`: the version that the key has; 0 where there is none. */
+  /** For `CLUSTER_CONFLICT`: the key's current version, or 0 if it is absent. */
   readonly version?: number | undefined;
 }
 
-/** Match on `code`. What the parts below throw comes through: `RaftError`, `StorageError`. */
+/** Match on `code`. `RaftError` and `StorageError` from lower layers propagate unchanged. */
 export class ClusterError extends CodedError<ClusterErrorCode> {
   protected static override readonly codePrefix = 'CLUSTER_';
   override readonly name = 'ClusterError';
@@ -25,5 +25,5 @@ export class ClusterError extends CodedError<ClusterErrorCode> {
   }
 }
 
-/** What a person has to mend is never silent: without a listener it is a line on the console. */
+/** The default `onProblem`, so that operator alerts are never silent. */
 export const warn = (problem: string): void => console.warn(`@ds/cluster: ${problem}`);

@@ -1,6 +1,6 @@
 /**
- * The way back when a majority of the members is lost for good, and when all are and a copy of a
- * member's directory is left.
+ * Disaster recovery by forced reconfiguration: after the permanent loss of a majority, or of all
+ * members if a backup of one data directory remains.
  */
 import { checkOptions, type Fields, name, required } from '@ds/internal';
 import { openRaftLog, continueAlone as raftContinueAlone } from '@ds/raft';
@@ -9,56 +9,58 @@ import type { FileSystem } from '@ds/storage';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
 
-export interface ContinueAloneOptions {
-  /** The cluster's name, as it was given to `openCluster`. */
+export interface ForceNewClusterOptions {
+  /** The cluster name, as passed to `openCluster`. */
   readonly name: string;
-  /** Of the member that goes on, which is not running; or a copy, at the place of the original. */
+  /**
+   * The data directory of the stopped surviving member, or a copy restored to the original path.
+   */
   readonly directory: string;
-  /** That member's name. @default 'a' */
+  /** The surviving member's name. @default 'a' */
   readonly self?: string | undefined;
 }
 
-export interface ContinuedAlone {
-  /** All that was written up to this version is kept, for certain. */
+export interface ForceNewClusterResult {
+  /** Every write up to this version is retained. */
   readonly keptVersion: number;
-  /** So many later changes are lost, as far as this member had heard; it may be more. */
+  /** A lower bound on the number of later committed writes that are lost. */
   readonly lostChanges: number;
 }
 
-const FIELDS: Fields<ContinueAloneOptions> = {
+const FIELDS: Fields<ForceNewClusterOptions> = {
   name: required(name),
   directory: required(name),
   self: name,
 };
 
 /**
- * Makes one member the only one of its cluster, with all that its directory holds. Call it once, by
- * hand. Open the member afterwards as always; the others join it again with emptied directories.
- * Make sure before that those that are lost cannot start again with their data.
- * @throws {StorageError} `STORAGE_NOT_FOUND` for a directory without a member's data
- * @throws {RaftError} `RAFT_UNSAFE_CHANGE` when that member had no vote
+ * Makes one member the sole member of its cluster, keeping its data. This can lose acknowledged
+ * writes: run it once, manually, after ensuring that the lost members cannot restart with their
+ * data. Then open the member as usual; the others rejoin with empty directories.
+ * @throws {StorageError} `STORAGE_NOT_FOUND` if the directory holds no member data
+ * @throws {RaftError} `RAFT_UNSAFE_CHANGE` if the member was not a voter
  */
-export async function continueAlone(options: ContinueAloneOptions): Promise<ContinuedAlone> {
-  const given = checkOptions('continueAlone', options, FIELDS);
-  return continueOn(nodeFileSystem(), given);
+export async function forceNewCluster(options: ForceNewClusterOptions): Promise<ForceNewClusterResult> {
+  const given = checkOptions('forceNewCluster', options, FIELDS);
+  return forceNewClusterOn(nodeFileSystem(), given);
 }
 
-/** The same on any file system. */
-export async function continueOn(
+/** `forceNewCluster` on an injected file system. */
+export async function forceNewClusterOn(
   fileSystem: FileSystem,
-  { name: clusterId, directory: parent, self = 'a' }: ContinueAloneOptions,
+  { name: clusterId, directory: parent, self = 'a' }: ForceNewClusterOptions,
   random?: () => number,
-): Promise<ContinuedAlone> {
+): Promise<ForceNewClusterResult> {
   const directory = `${parent}/log`;
-  // Nothing is made where there is nothing: an empty member has to stay one.
+  // Throws if the log is missing, before opening the store would create files.
   fileSystem.list(directory);
   const store = await openLsmStore({ fileSystem, directory: `${parent}/store` });
   try {
     const { appliedIndex } = await openCoordinationMachine({ store });
     const log = await openRaftLog({ fileSystem, directory, self, clusterId });
     try {
-      const told = await raftContinueAlone({ log, self, appliedIndex, ...(random && { random }) });
-      return { keptVersion: told.keptIndex, lostChanges: told.lostEntries };
+      const result = await raftContinueAlone({ log, self, appliedIndex, ...(random && { random }) });
+      return { keptVersion: result.keptIndex, lostChanges: result.lostEntries };
     } finally {
       await log.close();
     }

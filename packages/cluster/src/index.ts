@@ -6,16 +6,17 @@ export type {
   ClusterJournal,
   Entry,
   FenceOptions,
-  Held,
+  LockHandle,
   Members,
   WaitOptions,
   WriteOptions,
 } from './cluster.ts';
 export { type ConnectClusterOptions, connectCluster } from './connect-cluster.ts';
 export {
-  type ContinueAloneOptions,
-  type ContinuedAlone,
-  continueAlone,
+  type ForceNewClusterOptions,
+  type ForceNewClusterResult,
+  forceNewCluster,
 } from './force-new-cluster.ts';
+export { type ContinueAloneOptions, type ContinuedAlone, continueAlone, type Held } from './deprecated.ts';
 export { ClusterError, type ClusterErrorCode, type ClusterErrorOptions } from './errors.ts';
 export { type OpenClusterOptions, openCluster } from './open-cluster.ts';

@@ -1,7 +1,8 @@
 /**
- * Lets nodes in and out, on any member: the leader does it, and a new node first receives all data.
+ * Membership changes, callable on any member and forwarded to the leader. A new node catches up
+ * before it votes.
  *
- * What is so already is not changed, so a change whose outcome is not known is asked for again.
+ * Changes are idempotent, so one with an unknown outcome is retried.
  */
 import { type Clock, sleep } from '@ds/clock';
 import { type MemberChange, RaftError, type RaftNode } from '@ds/raft';
@@ -15,7 +16,7 @@ export interface MemberChangesOptions {
   readonly random: () => number;
 }
 
-/** One attempt may have to wait for all data to reach a new node. */
+/** One attempt may include transferring the whole state to a new node. */
 const ATTEMPT_MS = 60_000;
 
 const TYPES = ['voter', 'remove'] as const;
@@ -58,7 +59,7 @@ export class MemberChanges {
         }
       } catch (error) {
         signal.throwIfAborted();
-        if (!isPassing(error)) throw error;
+        if (!isTransient(error)) throw error;
       }
       await sleep(clock, backoff.nextMs(), signal);
     }
@@ -69,8 +70,10 @@ export class MemberChanges {
   }
 }
 
-/** Another leader, another change under way, no answer: it may well work in a moment. */
-function isPassing(error: unknown): boolean {
+/**
+ * Whether a retry may succeed: the leader changed, another change is pending, or no response came.
+ */
+function isTransient(error: unknown): boolean {
   if (error instanceof RaftError) {
     const { code, refusal } = error;
     const busy =
@@ -87,7 +90,7 @@ function isPassing(error: unknown): boolean {
 function decodeRequest(plain: unknown): MemberChange {
   const { type, id } = (plain ?? {}) as Partial<MemberChange>;
   if (!TYPES.some((known) => known === type) || typeof id !== 'string') {
-    throw new TypeError('not a change of members');
+    throw new TypeError('malformed membership change');
   }
   return { type, id } as MemberChange;
 }

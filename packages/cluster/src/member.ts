@@ -1,8 +1,8 @@
 /**
- * A member of a cluster over parts that it was handed: Raft with the machine that coordinates.
+ * A cluster member, assembled from a Raft node and the coordination state machine.
  *
- * Writes go to whoever leads. Reads wait until this member has all that was answered before, then
- * look here. Clients that are no members come in by the door, if there is one.
+ * Writes go to the leader. Reads use ReadIndex and then the local state. Clients are served over
+ * `clientTransport`, if there is one.
  */
 
 import type { Clock } from '@ds/clock';
@@ -15,41 +15,41 @@ import type { Change, Cluster, ClusterJournal, Entry, Members, WaitOptions } fro
 import { openMemberJournal } from './cluster-journal.ts';
 import { CurrentRing } from './current-ring.ts';
 import { MemberChanges } from './member-changes.ts';
-import { ServedReads } from './read-server.ts';
-import { ClusterSession, WAIT } from './cluster-api.ts';
+import { ReadServer } from './read-server.ts';
+import { ClusterApi, WAIT } from './cluster-api.ts';
 import { decodeValue, keyOf, nameOf } from './values.ts';
-import { Watching } from './watcher.ts';
+import { Watcher } from './watcher.ts';
 
 export interface MemberParts {
   readonly node: RaftNode;
   readonly machine: CoordinationMachine;
   readonly transport: Transport;
-  /** Where clients come in. */
-  readonly door: Transport | undefined;
+  /** The transport on which clients connect. */
+  readonly clientTransport: Transport | undefined;
   readonly clock: Clock;
   readonly random: () => number;
   readonly leaseMs: number | undefined;
   readonly onProblem: ((problem: string) => void) | undefined;
-  /** Closes what lies below the node. */
+  /** Closes the storage and network beneath the node. */
   readonly closeRest: () => Promise<void>;
 }
 
-export class ClusterMember extends ClusterSession implements Cluster {
+export class ClusterMember extends ClusterApi implements Cluster {
   readonly transport: Transport;
   readonly #parts: MemberParts;
   readonly #changes: MemberChanges;
-  readonly #served: ServedReads | undefined;
+  readonly #readServer: ReadServer | undefined;
   #ring: CurrentRing | undefined;
 
   constructor(parts: MemberParts) {
-    const { node, machine, transport, door, clock, random, leaseMs, onProblem } = parts;
+    const { node, machine, transport, clientTransport: door, clock, random, leaseMs, onProblem } = parts;
     const others = node.status().members.filter((member) => member !== node.self);
     const maxBytes = (door?.maxMessageBytes ?? 0) / 2;
-    const served = door && new ServedReads({ self: node.self, machine, clock, maxBytes });
+    const readServer = door && new ReadServer({ self: node.self, machine, clock, maxBytes });
     const client = new RaftClient({
       servers: [node.self, ...others],
       member: node,
-      door: served && { transport: door, query: (query) => served.answer(query) },
+      door: readServer && { transport: door, query: (query) => readServer.answer(query) },
       ...{ transport, clock, random },
       ...(onProblem && { onProblem }),
     });
@@ -57,7 +57,7 @@ export class ClusterMember extends ClusterSession implements Cluster {
     this.transport = transport;
     this.#parts = parts;
     this.#changes = new MemberChanges(parts);
-    this.#served = served;
+    this.#readServer = readServer;
   }
 
   members(): Members {
@@ -65,9 +65,9 @@ export class ClusterMember extends ClusterSession implements Cluster {
     return { epoch: configurationIndex, nodes: [...configuration.voters] };
   }
 
-  /** Not a method, so that it may be handed on alone: `view: cluster.ring`. */
+  /** An arrow function, so that it can be passed unbound: `view: cluster.ring`. */
   readonly ring = (): HashRing | undefined => {
-    // Whoever begins to refresh now would never be told to stop.
+    // A refresh loop started after `close` would never be stopped.
     if (this.isClosed) return undefined;
     this.#ring ??= new CurrentRing(this.#parts);
     return this.#ring.current;
@@ -76,20 +76,20 @@ export class ClusterMember extends ClusterSession implements Cluster {
   async add(node: string, options: WaitOptions = {}): Promise<void> {
     argument('add: the node', node, name);
     const { signal } = checkOptions('add', options, WAIT);
-    await this.#changes.change({ type: 'voter', id: node }, this.ended(signal));
+    await this.#changes.change({ type: 'voter', id: node }, this.callSignal(signal));
   }
 
   async remove(node: string, options: WaitOptions = {}): Promise<void> {
     argument('remove: the node', node, name);
     const { signal } = checkOptions('remove', options, WAIT);
-    await this.#changes.change({ type: 'remove', id: node }, this.ended(signal));
+    await this.#changes.change({ type: 'remove', id: node }, this.callSignal(signal));
   }
 
   /**
-   * One that was removed can still write through the others, but hears no leader, and so cannot
-   * read: its jobs would stand still. Nor does it always learn that it was removed.
+   * A removed member can still write through the others, but receives nothing from the leader and
+   * so cannot read: its jobs would stall. It does not always learn of its removal either.
    */
-  protected override get takesPart(): boolean {
+  protected override get isParticipating(): boolean {
     return this.#parts.node.status().leader !== undefined;
   }
 
@@ -109,10 +109,10 @@ export class ClusterMember extends ClusterSession implements Cluster {
     });
   }
 
-  protected async *follow(prefix: string, signal: AbortSignal): AsyncGenerator<Change> {
+  protected async *watchPrefix(prefix: string, signal: AbortSignal): AsyncGenerator<Change> {
     const { node, machine } = this.#parts;
     await node.readIndex({ signal });
-    yield* new Watching(machine, prefix).changes(signal);
+    yield* new Watcher(machine, prefix).changes(signal);
   }
 
   protected openJournal(clock: Clock): ClusterJournal {
@@ -120,12 +120,12 @@ export class ClusterMember extends ClusterSession implements Cluster {
     return openMemberJournal({
       ...{ machine, clock },
       propose: (command, options) => this.apply(command, options),
-      readIndex: async ({ signal }) => node.readIndex({ signal: this.ended(signal) }),
+      readIndex: async ({ signal }) => node.readIndex({ signal: this.callSignal(signal) }),
     });
   }
 
-  protected async closeRest(): Promise<void> {
-    this.#served?.close();
+  protected async closeResources(): Promise<void> {
+    this.#readServer?.close();
     this.#ring?.close();
     this.#changes.close();
     await this.#parts.node.close();

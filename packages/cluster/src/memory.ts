@@ -1,4 +1,4 @@
-/** A whole cluster in one process, without disks and sockets: for tests of what is built on one. */
+/** An in-memory cluster in one process, for testing code that uses `@ds/cluster`. */
 
 import { type Clock, systemClock } from '@ds/clock';
 import { arrayOf, checkOptions, type Fields, name, object } from '@ds/internal';
@@ -16,11 +16,11 @@ export interface MemoryClusterOptions {
 }
 
 export interface MemoryCluster extends AsyncDisposable {
-  /** What each process would have, by name. */
+  /** The members, by name. */
   readonly members: Readonly<Record<string, Cluster>>;
-  /** Cut and heal links between members here. */
+  /** Use it to partition and heal links between members. */
   readonly network: MemoryNetwork;
-  /** What `connectCluster` gives to a process that is no member. It closes with the cluster. */
+  /** Returns a client, like `connectCluster`. It is closed together with the cluster. */
   connect(): ClusterClient;
   close(): Promise<void>;
 }
@@ -36,18 +36,18 @@ export async function openMemoryCluster(
   const given = checkOptions('openMemoryCluster', options, FIELDS);
   const { members: names = ['a', 'b', 'c'], clock = systemClock } = given;
   const network = new MemoryNetwork({ clock });
-  const doors = new MemoryNetwork({ clock });
+  const clientNetwork = new MemoryNetwork({ clock });
   const opening = names.map(async (self) => {
     const transport = network.join(self);
-    const door = doors.join(self);
+    const clientTransport = clientNetwork.join(self);
     const cluster = await openMember({
       name: 'memory',
       self,
       members: names,
       transport,
-      door,
+      clientTransport,
       closeNetwork: async () => {
-        await Promise.all([door.close(), transport.close()]);
+        await Promise.all([clientTransport.close(), transport.close()]);
       },
       fileSystem: new MemoryFileSystem(),
       directory: 'data',
@@ -58,7 +58,7 @@ export async function openMemoryCluster(
   const members = Object.fromEntries(await Promise.all(opening));
   const clients: ClusterClient[] = [];
   const connect = (): ClusterClient => {
-    const transport = doors.join(`client/${clients.length}`);
+    const transport = clientNetwork.join(`client/${clients.length}`);
     const client = new RemoteClient({ servers: names, transport, clock, onProblem: () => {} });
     clients.push(client);
     return client;

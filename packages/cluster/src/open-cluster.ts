@@ -1,6 +1,5 @@
 /**
- * One call for what most people want: this machine's files, WebSockets between the members, an LSM
- * tree below.
+ * Opens a member with the default stack: local files, an LSM tree, and WebSockets between members.
  */
 
 import { systemClock } from '@ds/clock';
@@ -18,45 +17,44 @@ import { MemoryNetwork } from '@ds/transport/memory';
 import { openWebSocketTransport } from '@ds/transport-ws';
 import { Certificates, type ClusterTls } from './certificates.ts';
 import type { Cluster } from './cluster.ts';
-import { openDoor } from './client-listener.ts';
+import { listenForClients } from './client-listener.ts';
 import { warn } from './errors.ts';
 import { type OpenMemberOptions, openMember } from './open-member.ts';
 
 export interface OpenClusterOptions {
-  /** The cluster's name, the same on every member. */
+  /** The cluster name, the same on every member. */
   readonly name: string;
-  /** Where this member keeps its data; made when absent. */
+  /** This member's data directory, created if absent. */
   readonly directory: string;
-  /** This member's name; needed where there are several. @default 'a' */
+  /** This member's name; required if there are several members. @default 'a' */
   readonly self?: string | undefined;
   /**
-   * All members with the addresses at which the others reach them, such as
-   * `{ a: 'ws://10.0.0.1:7100' }`, or `wss://` with `tls`; the same on every one. Who takes part is
-   * looked at only while there is no data. @default this member alone, without a network
+   * All members and their advertised addresses, such as `{ a: 'ws://10.0.0.1:7100' }` (`wss://`
+   * with `tls`), the same on every member. The names determine the membership only while the
+   * directory is empty. @default a single member without a network
    */
   readonly members?: Readonly<Record<string, string>> | undefined;
   /**
-   * The secret that all members share: at least 16 random bytes, or 32 random characters. Needed
+   * The secret shared by all members: at least 16 random bytes or 32 random characters. Required
    * with `members`.
    */
   readonly key?: Uint8Array | string | undefined;
   /**
-   * Lets in who is no member and calls `connectCluster` with it: another secret than the key, the
-   * same on every member. Several while one replaces another. @default nobody
+   * The secret that clients pass to `connectCluster`. It must differ from `key` and be the same on
+   * every member. Pass several during rotation. @default clients are not accepted
    */
   readonly token?: string | readonly string[] | undefined;
   /**
-   * Encrypts what members and clients say to each other: this member's certificate, its private
-   * key, and who has signed the certificates of all. Each is a file in PEM, or its text. Files may
-   * be replaced while the member runs. @default not encrypted
+   * Encrypts member and client traffic: this member's certificate, its private key, and the CA.
+   * Each is a PEM file or PEM text. Files may be replaced while the member runs. @default no TLS
    */
   readonly tls?: ClusterTls | undefined;
   /**
-   * Where to listen, if not at the port of this member's address, on all of the machine's
-   * interfaces.
+   * The address to bind. @default the port of this member's address, on all interfaces (or only on
+   * loopback, for a loopback address)
    */
   readonly listen?: { readonly host?: string; readonly port: number } | undefined;
-  /** Told what a person has to mend. @default a line on the console */
+  /** Receives operator alerts. @default console.warn */
   readonly onProblem?: ((problem: string) => void) | undefined;
 }
 
@@ -69,7 +67,7 @@ const KEY = validator<Uint8Array | string>(
 );
 
 export const TOKEN: Validator<string> = validator(
-  'a secret of 32 to 4,096 random characters, which is not the key of the members',
+  "a secret of 32 to 4,096 random characters that differs from the members' key",
   (value) => typeof value === 'string' && value.length >= 32 && value.length <= 4_096,
   'string',
 );
@@ -81,20 +79,20 @@ const FIELDS: Fields<OpenClusterOptions> = {
   members: recordOf(name),
   key: KEY,
   token: validator(
-    'a secret of 32 random characters, or a list of such',
+    'a secret of 32 random characters, or an array of such secrets',
     (value) => [value].flat().every((one) => TOKEN.accepts(one)) && [value].flat().length > 0,
   ),
-  tls: validator('{ cert, key, ca }, each a string: a file in PEM, or its text', (value) =>
+  tls: validator('{ cert, key, ca }, each a string: a PEM file or PEM text', (value) =>
     isTls(value, ['cert', 'key']),
   ),
   listen: validator(
-    '{ host, port }, the port a number',
+    '{ host, port } with a numeric port',
     (value) => typeof (value as { port?: unknown })?.port === 'number',
   ),
   onProblem: validator('a function', (value) => typeof value === 'function'),
 };
 
-/** Whether `value` has all of `names`, and nothing else but perhaps `ca`. */
+/** Whether `value` has every field in `names`, and no other except `ca`. */
 export function isTls(value: unknown, names: readonly string[]): boolean {
   if (typeof value !== 'object' || value === null) return false;
   const given = Object.entries(value).filter(([, pem]) => pem !== undefined);
@@ -105,21 +103,21 @@ export function isTls(value: unknown, names: readonly string[]): boolean {
 }
 
 /**
- * Opens this machine's member. A new cluster begins when all members are up, one with data as soon
- * as a majority is; calls wait until then.
+ * Opens the local member. A new cluster bootstraps when all members are up; an existing one needs a
+ * majority. Calls wait until then.
  */
 export async function openCluster(options: OpenClusterOptions): Promise<Cluster> {
   const given = checkOptions('openCluster', options, FIELDS);
   const { members = {}, directory, onProblem } = given;
   const names = Object.keys(members);
   if (given.members && names.length === 0) {
-    throw new RangeError('openCluster: members is empty: name all, or leave it out to be alone');
+    throw new RangeError('openCluster: members is empty: list all members, or omit it for a single node');
   }
-  // With a default, three machines that forget their names would all be the same one.
+  // No default with several members: hosts that omit `self` would all share one identity.
   const { self = names.length > 1 ? undefined : 'a' } = given;
   if (self === undefined || (names.length > 0 && !names.includes(self))) {
     const got = self === undefined ? 'undefined' : `'${self}'`;
-    throw new TypeError(`openCluster: self has to be one of ${names.join(', ')}, got ${got}`);
+    throw new TypeError(`openCluster: self must be one of ${names.join(', ')}, got ${got}`);
   }
   checkAddresses('openCluster', members);
   checkEncryption(members, given.tls);
@@ -137,20 +135,20 @@ export async function openCluster(options: OpenClusterOptions): Promise<Cluster>
   });
 }
 
-/** @throws {TypeError} for what is no URL of a WebSocket, and for one that two members have */
+/** @throws {TypeError} if an address is not a WebSocket URL or is shared by two members */
 export function checkAddresses(who: string, members: Readonly<Record<string, string>>): void {
   const known = new Map<string, string>();
   for (const [member, address] of Object.entries(members)) {
-    // Without its scheme `localhost:7100` is a URL as well, of another kind.
+    // Check the scheme first: `localhost:7100` also parses as a URL.
     if (!/^wss?:[/][/]/i.test(address) || !URL.canParse(address)) {
-      const wanted = `the address of '${member}' is like ws://10.0.0.1:7100`;
+      const wanted = `the address of '${member}' must be a URL like ws://10.0.0.1:7100`;
       throw new TypeError(`${who}: ${wanted}, got '${address}'`);
     }
     const { href } = new URL(address);
     const other = known.get(href);
     if (other !== undefined) {
       const both = `'${other}' and '${member}' have the same address, '${address}'`;
-      throw new TypeError(`${who}: ${both}: give each its own`);
+      throw new TypeError(`${who}: ${both}: addresses must be unique`);
     }
     known.set(href, member);
   }
@@ -164,12 +162,12 @@ function checkEncryption(
   const addresses = Object.values(members);
   const other = addresses.find((address) => /^wss:/i.test(address) !== isEncrypted);
   if (isEncrypted && (other !== undefined || addresses.length === 0)) {
-    const got = other === undefined ? 'there are none' : `got '${other}'`;
-    throw new TypeError(`openCluster: with tls all addresses in members begin with wss://, ${got}`);
+    const got = other === undefined ? 'got no members' : `got '${other}'`;
+    throw new TypeError(`openCluster: with tls, all addresses in members must begin with wss://, ${got}`);
   }
   if (other === undefined) return;
   throw new TypeError(
-    `openCluster: '${other}' needs tls: { cert, key, ca }; see the README on TLS`,
+    `openCluster: '${other}' requires tls: { cert, key, ca }; see docs/operations.md`,
   );
 }
 
@@ -183,23 +181,23 @@ async function openNetwork(
   const address = members[self];
   if (address === undefined) {
     if (token !== undefined) {
-      throw new TypeError('openCluster: clients need an address; give this member one in members');
+      throw new TypeError('openCluster: token requires an address: list this member in members');
     }
-    // Machines whose lists were not found would each lead a cluster of their own.
+    // Hosts whose member list failed to load would each bootstrap a separate cluster.
     if (key !== undefined || listen !== undefined) {
-      const advice = 'name all in members, or leave them out to be alone';
-      throw new TypeError(`openCluster: key and listen are for several members: ${advice}`);
+      const advice = 'list all members, or omit both options for a single node';
+      throw new TypeError(`openCluster: key and listen require members: ${advice}`);
     }
     return { transport: new MemoryNetwork().join(self) };
   }
   if (key === undefined) {
-    throw new TypeError('openCluster: members need a key, the same on every one of them');
+    throw new TypeError('openCluster: members requires a key, the same on every member');
   }
   const tokens = token === undefined ? [] : [token].flat();
   if (tokens.some((one) => one === key)) {
-    throw new TypeError('openCluster: token has to be another secret than key');
+    throw new TypeError('openCluster: token must differ from key');
   }
-  const told = onProblem && {
+  const reporting = onProblem && {
     onProblem: (problem: Error) => onProblem(problem.message),
   };
   const certificates =
@@ -217,18 +215,18 @@ async function openNetwork(
       ...(certificates && { tls: () => certificates.pem }),
     },
     ...(certificates && { tls: () => certificates.pem }),
-    ...told,
+    ...reporting,
   });
   if (tokens.length === 0) return { transport };
-  const door = await openDoor(transport, tokens, told);
+  const clientTransport = await listenForClients(transport, tokens, reporting);
   const closeNetwork = async (): Promise<void> => {
-    await door.close();
+    await clientTransport.close();
     await transport.close();
   };
-  return { transport, door, closeNetwork };
+  return { transport, clientTransport, closeNetwork };
 }
 
-/** On the loopback interface alone where the address is one of it. */
+/** Binds only to loopback for a loopback address, otherwise to all interfaces. */
 function listenAt(address: string): { readonly host: string; readonly port: number } {
   const { hostname, port, protocol } = new URL(address);
   const isLocal = hostname === 'localhost' || hostname.startsWith('127.') || hostname === '[::1]';

@@ -1,10 +1,9 @@
 /**
- * A member from nothing but ports: a server hands it the machine's own, a test or a simulation
- * theirs.
+ * Opens a member on injected ports: real ones in production, simulated ones in tests.
  *
  * ```
- * <directory>/log     the replicated log: what is acknowledged is synced here
- * <directory>/store   keys, locks, leases and the journal: follows the log, synced now and then
+ * <directory>/log     the replicated log, synced before a write is acknowledged
+ * <directory>/store   keys, locks, leases and the journal, synced periodically
  * ```
  */
 import type { Clock } from '@ds/clock';
@@ -18,16 +17,16 @@ import type { Cluster } from './cluster.ts';
 import { ClusterMember } from './member.ts';
 
 export interface OpenMemberOptions {
-  /** The cluster's name: with nodes of another one no group begins. */
+  /** The cluster name. Nodes with different names do not bootstrap together. */
   readonly name: string;
   readonly self: string;
-  /** All members of a new cluster; looked at only while there is no data. */
+  /** The initial members; ignored once the directory has data. */
   readonly members: readonly string[];
   readonly address?: string | undefined;
   readonly transport: Transport;
-  /** Where clients come in that are no members. */
-  readonly door?: Transport | undefined;
-  /** Closes both, when the member has closed or could not open. @default closes `transport` */
+  /** The transport on which clients connect. */
+  readonly clientTransport?: Transport | undefined;
+  /** Closes both transports, on close or after a failed open. @default closes `transport` */
   readonly closeNetwork?: (() => Promise<void>) | undefined;
   readonly fileSystem: FileSystem;
   readonly directory: string;
@@ -35,20 +34,20 @@ export interface OpenMemberOptions {
   /** A number in [0, 1). @default Math.random */
   readonly random?: (() => number) | undefined;
   readonly onProblem?: ((problem: string) => void) | undefined;
-  /** How long others wait for what a dead process held. @default 5000 */
+  /** Lease TTL: how long a dead process keeps its locks. @default 5000 */
   readonly leaseMs?: number | undefined;
-  /** Timing and limits of the parts below: for simulations, in which time and bytes cost. */
+  /** Overrides for Raft and storage, used by simulations to shrink timeouts and sizes. */
   readonly raft?: Partial<RaftNodeOptions> | undefined;
   readonly log?: Pick<RaftLogOptions, 'segmentBytes'> | undefined;
   readonly store?: Partial<LsmStoreOptions> | undefined;
 }
 
-/** @param Member for tests that replace one of its decisions */
+/** @param Member a subclass with a planted bug, for mutation tests */
 export async function openMember(
   options: OpenMemberOptions,
   Member: typeof ClusterMember = ClusterMember,
 ): Promise<Cluster> {
-  const { name, self, members, address, transport, door, fileSystem, directory } = options;
+  const { name, self, members, address, transport, clientTransport: door, fileSystem, directory } = options;
   const { clock, random = Math.random, onProblem, leaseMs, raft } = options;
   const { closeNetwork = () => transport.close() } = options;
   const opened: { close(): unknown }[] = [{ close: closeNetwork }];
@@ -80,7 +79,7 @@ export async function openMember(
       await closeNetwork();
     };
     return new Member({
-      ...{ node, machine, transport, door, clock, random, leaseMs, onProblem, closeRest },
+      ...{ node, machine, transport, clientTransport: door, clock, random, leaseMs, onProblem, closeRest },
     });
   } catch (error) {
     for (const part of opened.reverse()) await part.close();

@@ -1,46 +1,46 @@
 /**
- * What a client asks a member to read, and what it is told, as the bytes of a query to the group.
+ * Wire format of client reads, carried as Raft queries.
  *
- *     question: 0, key
- *               1, id, member, page varint, whether it goes on u8, prefix
- *               2, a question to the journal, which the journal also answers
- *     answer:   nothing for no such key, else version varint, value
+ *     query:    0, key
+ *               1, id, member, page varint, isWatch u8, prefix
+ *               2, a journal query, whose response the journal encodes
+ *     response: empty if the key is absent, else version varint, value
  *               page state u8, member, version varint, then changes: key, version varint, value
  *
- * Texts and values have their length before them. A value of no bytes says that the key is gone.
+ * Strings and values are length-prefixed. An empty value marks a deleted key.
  */
 import { ByteReader, ByteWriter } from '@ds/storage/engine';
 import type { Change, Entry } from './cluster.ts';
 import { decodeValue } from './values.ts';
 
-export type Question =
+export type Query =
   | { readonly kind: 'entry'; readonly key: string }
   | {
       readonly kind: 'page';
-      /** Names the reading: one client's, once. */
+      /** Cursor id, unique to one scan or watch of one client. */
       readonly id: string;
       /**
-       * Who has answered the page before. Another one may have begun the same reading, when its
-       * answer was lost, and would go on from an earlier moment. Empty for the first page.
+       * The member that served the previous page; empty for the first page. After a lost response
+       * another member may hold a cursor with the same id, which would resume from an older state.
        */
       readonly member: string;
-      /** From 0 on, each asked for until it has come. */
+      /** Page number, from 0. Each page is requested until it arrives. */
       readonly page: number;
-      /** Whether more pages are asked for after the one that is complete. */
-      readonly goesOn: boolean;
+      /** Whether the cursor stays open after the `complete` page. */
+      readonly isWatch: boolean;
       readonly prefix: string;
     }
   | { readonly kind: 'journal'; readonly question: Uint8Array };
 
-/** `lost`: this member does not know the reading, so it begins anew. */
+/** `lost`: this member does not have the cursor, so the client must restart. */
 export type PageState = (typeof STATES)[number];
 
 export interface Page {
-  /** `complete`: with this page the client has been told all that there is. */
+  /** `complete`: with this page the client has caught up. */
   readonly state: PageState;
-  /** Who answers. */
+  /** The responding member. */
   readonly member: string;
-  /** How far this member was. */
+  /** The responding member's applied index. */
   readonly version: number;
   readonly changes: readonly Change[];
 }
@@ -51,7 +51,7 @@ const NOTHING = new Uint8Array(0);
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
-export function encodeQuestion(question: Question): Uint8Array {
+export function encodeQuery(question: Query): Uint8Array {
   const writer = new ByteWriter();
   writer.u8(KINDS.indexOf(question.kind));
   if (question.kind === 'journal') {
@@ -65,21 +65,21 @@ export function encodeQuestion(question: Question): Uint8Array {
   writer.prefixed(encoder.encode(question.id));
   writer.prefixed(encoder.encode(question.member));
   writer.varint(question.page);
-  writer.u8(question.goesOn ? 1 : 0);
+  writer.u8(question.isWatch ? 1 : 0);
   writer.prefixed(encoder.encode(question.prefix));
   return writer.copy();
 }
 
-/** @throws {StorageError} for what no client asks */
-export function decodeQuestion(bytes: Uint8Array): Question {
-  const reader = new ByteReader(bytes, 'a question');
+/** @throws {StorageError} if the query is malformed */
+export function decodeQuery(bytes: Uint8Array): Query {
+  const reader = new ByteReader(bytes, 'a query');
   const text = (): string => decoder.decode(reader.prefixed());
   const kind = KINDS[reader.u8()];
   if (kind === 'entry') return { kind, key: text() };
   if (kind === 'journal') return { kind, question: reader.take(reader.end - reader.at) };
   const [id, member] = [text(), text()];
   const page = reader.varint();
-  return { kind: 'page', id, member, page, goesOn: reader.u8() === 1, prefix: text() };
+  return { kind: 'page', id, member, page, isWatch: reader.u8() === 1, prefix: text() };
 }
 
 export function encodeEntry(version: number, value: Uint8Array): Uint8Array {
@@ -91,11 +91,11 @@ export function encodeEntry(version: number, value: Uint8Array): Uint8Array {
 
 export function decodeEntry(key: string, bytes: Uint8Array): Entry | undefined {
   if (bytes.length === 0) return undefined;
-  const reader = new ByteReader(bytes, 'an answer');
+  const reader = new ByteReader(bytes, 'a response');
   return { key, version: reader.varint(), value: decodeValue(reader.prefixed()) };
 }
 
-/** The value as `encodeValue` has made it. */
+/** `value` must come from `encodeValue`. */
 export function encodeChange({
   key,
   version,
@@ -108,7 +108,7 @@ export function encodeChange({
   return writer.copy();
 }
 
-/** @param changes as {@link encodeChange} has made them */
+/** @param changes results of {@link encodeChange} */
 export function encodePage(
   member: string,
   state: PageState,
@@ -124,7 +124,7 @@ export function encodePage(
 }
 
 export function decodePage(bytes: Uint8Array): Page {
-  const reader = new ByteReader(bytes, 'an answer');
+  const reader = new ByteReader(bytes, 'a response');
   const state = STATES[reader.u8()] ?? 'lost';
   const member = decoder.decode(reader.prefixed());
   const version = reader.varint();

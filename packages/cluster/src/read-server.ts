@@ -1,66 +1,65 @@
 /**
- * Answers the clients that read through this member, from its machine.
+ * Serves client reads from this member's state machine.
  *
- * A client that watches asks for one page after the other; a page that has nothing to tell waits a
- * moment for a change. A page stays until the next one is asked for, since its answer may be lost.
- * So a client may go to another member at any time: that one does not know the reading, and the
- * client begins anew and leaves out what it knows.
+ * Scans and watches use paged cursors. An empty page long-polls briefly for a change. Each page is
+ * retained until the next is requested, because its response may be lost. A client can fail over at
+ * any time: the new member does not have the cursor, so the client restarts it and skips changes
+ * that it has already seen.
  *
- * Cost: the names of the keys for each client that watches; it is forgotten `IDLE_MS` after its
- * last question.
+ * Cost: the key names for each open cursor. A cursor expires `IDLE_MS` after its last query.
  */
 import { type Clock, deadline, type Timer } from '@ds/clock';
 import { type ServedReads as JournalReads, serveReplicatedJournal } from '@ds/journal/machine';
 import type { CoordinationMachine } from '@ds/raft/coordination';
 import {
-  decodeQuestion,
+  decodeQuery,
   encodeChange,
   encodeEntry,
   encodePage,
-  type Question,
+  type Query,
 } from './read-messages.ts';
 import { encodeValue, keyOf } from './values.ts';
-import { Watching } from './watcher.ts';
+import { Watcher } from './watcher.ts';
 
-export interface ServedReadsOptions {
-  /** The name of this member. */
+export interface ReadServerOptions {
+  /** This member's name. */
   readonly self: string;
   readonly machine: CoordinationMachine;
   readonly clock: Clock;
-  /** About how large an answer gets; a single value may be larger. */
+  /** Approximate maximum size of a response; a single value may exceed it. */
   readonly maxBytes: number;
 }
 
-interface Reading {
-  readonly watching: Watching;
-  /** The page that was asked for last. */
+interface Cursor {
+  readonly watcher: Watcher;
+  /** The number of the last page requested. */
   number: number;
   page: Promise<Uint8Array>;
-  /** A change that had no room in it. */
-  left: Uint8Array | undefined;
+  /** A change that did not fit into that page. */
+  overflow: Uint8Array | undefined;
   idle: Timer | undefined;
 }
 
-/** Well below the time for which a client waits for an answer. */
+/** Long-poll duration, well below the client's request timeout. */
 const WAIT_MS = 1_000;
 const IDLE_MS = 10_000;
-const MAX_READINGS = 10_000;
+const MAX_CURSORS = 10_000;
 const NOTHING = new Uint8Array(0);
 
-export class ServedReads {
-  readonly #options: ServedReadsOptions;
+export class ReadServer {
+  readonly #options: ReadServerOptions;
   readonly #journal: JournalReads;
-  readonly #readings = new Map<string, Reading>();
+  readonly #cursors = new Map<string, Cursor>();
   readonly #closing = new AbortController();
 
-  constructor(options: ServedReadsOptions) {
+  constructor(options: ReadServerOptions) {
     this.#options = options;
     const { machine, clock, maxBytes } = options;
     this.#journal = serveReplicatedJournal({ machine, clock, maxBytes });
   }
 
   answer(query: Uint8Array): Uint8Array | Promise<Uint8Array> {
-    const question = decodeQuestion(query);
+    const question = decodeQuery(query);
     if (question.kind === 'page') return this.#page(question);
     if (question.kind === 'journal') return this.#journal.answer(question.question);
     const record = this.#options.machine.lookup(keyOf(question.key));
@@ -70,71 +69,71 @@ export class ServedReads {
   close(): void {
     this.#closing.abort();
     this.#journal.close();
-    for (const id of this.#readings.keys()) this.#end(id);
+    for (const id of this.#cursors.keys()) this.#end(id);
   }
 
-  #page({ id, member, page, goesOn, prefix }: Question & { kind: 'page' }): Promise<Uint8Array> {
+  #page({ id, member, page, isWatch: goesOn, prefix }: Query & { kind: 'page' }): Promise<Uint8Array> {
     const { self } = this.#options;
-    const reading = this.#readings.get(id) ?? (page === 0 ? this.#begin(id, prefix) : undefined);
-    const isAsked = reading?.number === page || reading?.number === page - 1;
+    const cursor = this.#cursors.get(id) ?? (page === 0 ? this.#begin(id, prefix) : undefined);
+    const isAsked = cursor?.number === page || cursor?.number === page - 1;
     const isOwn = page === 0 || member === self;
-    if (!reading || !isAsked || !isOwn) return Promise.resolve(encodePage(self, 'lost', 0, []));
-    reading.idle?.cancel();
-    reading.idle = this.#options.clock.setTimer(IDLE_MS, () => this.#end(id));
-    if (reading.number !== page) {
-      reading.number = page;
-      reading.page = this.#next(id, reading, goesOn);
+    if (!cursor || !isAsked || !isOwn) return Promise.resolve(encodePage(self, 'lost', 0, []));
+    cursor.idle?.cancel();
+    cursor.idle = this.#options.clock.setTimer(IDLE_MS, () => this.#end(id));
+    if (cursor.number !== page) {
+      cursor.number = page;
+      cursor.page = this.#next(id, cursor, goesOn);
     }
-    return reading.page;
+    return cursor.page;
   }
 
-  #begin(id: string, prefix: string): Reading {
-    if (this.#readings.size >= MAX_READINGS) {
-      throw new RangeError(`clients watch ${MAX_READINGS} times at once here; end some`);
+  #begin(id: string, prefix: string): Cursor {
+    if (this.#cursors.size >= MAX_CURSORS) {
+      throw new RangeError(`clients watch ${MAX_CURSORS} times at once here; end some`);
     }
-    const watching = new Watching(this.#options.machine, prefix, copied);
+    const watcher = new Watcher(this.#options.machine, prefix, copied);
     const page = Promise.resolve(NOTHING);
-    const reading: Reading = { watching, number: -1, page, left: undefined, idle: undefined };
-    this.#readings.set(id, reading);
-    return reading;
+    const cursor: Cursor = { watcher, number: -1, page, overflow: undefined, idle: undefined };
+    this.#cursors.set(id, cursor);
+    return cursor;
   }
 
-  async #next(id: string, reading: Reading, goesOn: boolean): Promise<Uint8Array> {
+  async #next(id: string, cursor: Cursor, isWatch: boolean): Promise<Uint8Array> {
     const { self, machine, clock, maxBytes } = this.#options;
-    if (reading.number > 0 && reading.left === undefined) {
-      const patience = deadline(clock, WAIT_MS, this.#closing.signal);
-      await reading.watching.changed(patience.signal);
-      patience[Symbol.dispose]();
+    if (cursor.number > 0 && cursor.overflow === undefined) {
+      const timeout = deadline(clock, WAIT_MS, this.#closing.signal);
+      await cursor.watcher.changed(timeout.signal);
+      timeout[Symbol.dispose]();
     }
     const changes: Uint8Array[] = [];
     for (let room = maxBytes; ; ) {
-      const change = reading.left ?? encoded(reading.watching.next());
-      reading.left = undefined;
+      const change = cursor.overflow ?? encoded(cursor.watcher.next());
+      cursor.overflow = undefined;
       if (change === undefined) break;
       room -= change.length;
       if (room < 0 && changes.length > 0) {
-        reading.left = change;
+        cursor.overflow = change;
         return encodePage(self, 'partial', machine.appliedIndex, changes);
       }
       changes.push(change);
     }
-    if (!goesOn) this.#end(id);
+    if (!isWatch) this.#end(id);
     return encodePage(self, 'complete', machine.appliedIndex, changes);
   }
 
   #end(id: string): void {
-    const reading = this.#readings.get(id);
-    reading?.idle?.cancel();
-    reading?.watching.close();
-    this.#readings.delete(id);
+    const cursor = this.#cursors.get(id);
+    cursor?.idle?.cancel();
+    cursor?.watcher.close();
+    this.#cursors.delete(id);
   }
 }
 
-/** As it is kept: what a stranger has written may be nothing that could be encoded again. */
+/** Forwards the stored bytes: a value written by a foreign client may not survive re-encoding. */
 function copied(value: Uint8Array): Uint8Array {
   return value.length === 0 ? encodeValue(value) : value.slice();
 }
 
-function encoded(change: ReturnType<Watching['next']>): Uint8Array | undefined {
+function encoded(change: ReturnType<Watcher['next']>): Uint8Array | undefined {
   return change && encodeChange({ ...change, value: change.value as Uint8Array | undefined });
 }

@@ -1,8 +1,8 @@
 /**
- * A client over parts that it was handed: a process that uses a cluster and is no member of it.
+ * A cluster client on an injected transport.
  *
- * It knows some members and asks one of them; that one asks the leader where only the leader can
- * help. See served-reads.ts for how it reads many keys.
+ * It sends requests to one known member, which forwards to the leader where necessary. See
+ * read-server.ts for scans and watches.
  */
 import type { Clock } from '@ds/clock';
 import { RaftClient } from '@ds/raft';
@@ -10,29 +10,29 @@ import { compareBytes } from '@ds/storage';
 import type { Transport } from '@ds/transport';
 import type { Change, ClusterJournal, Entry } from './cluster.ts';
 import { openClientJournal } from './cluster-journal.ts';
-import { decodeEntry, decodePage, encodeQuestion, type Page } from './read-messages.ts';
-import { ClusterSession } from './cluster-api.ts';
+import { decodeEntry, decodePage, encodeQuery, type Page } from './read-messages.ts';
+import { ClusterApi } from './cluster-api.ts';
 
 export interface RemoteClientOptions {
-  /** Members to ask, the first one first. */
+  /** Members to contact, in order of preference. */
   readonly servers: readonly string[];
-  /** Closes with the client. */
+  /** Closed together with the client. */
   readonly transport: Transport;
   readonly clock: Clock;
   /** A number in [0, 1). @default Math.random */
   readonly random?: (() => number) | undefined;
-  /** As for members. */
+  /** Lease TTL, as for members. */
   readonly leaseMs?: number | undefined;
   readonly onProblem: (problem: string) => void;
 }
 
 /**
- * Later pages show what the member has: the first one has shown what was written before. A member
- * that is cut off from the others, or was removed, cannot answer for long: the client asks another.
+ * The first page is linearizable; later pages need only bounded staleness. A partitioned or removed
+ * member soon exceeds the bound, and the client fails over to another.
  */
 const RECENT = { maxStalenessMs: 5_000 };
 
-export class RemoteClient extends ClusterSession {
+export class RemoteClient extends ClusterApi {
   readonly #client: RaftClient;
   readonly #transport: Transport;
   readonly #random: () => number;
@@ -48,7 +48,7 @@ export class RemoteClient extends ClusterSession {
   }
 
   protected async find(key: string, signal: AbortSignal): Promise<Entry | undefined> {
-    const question = encodeQuestion({ kind: 'entry', key });
+    const question = encodeQuery({ kind: 'entry', key });
     return decodeEntry(key, await this.#client.query(question, { signal }));
   }
 
@@ -69,23 +69,23 @@ export class RemoteClient extends ClusterSession {
       .map(({ entry }) => entry);
   }
 
-  protected async *follow(prefix: string, signal: AbortSignal): AsyncGenerator<Change> {
-    const told = new Map<string, number>();
-    /** What was told, and not yet found again since another member is asked. */
+  protected async *watchPrefix(prefix: string, signal: AbortSignal): AsyncGenerator<Change> {
+    const delivered = new Map<string, number>();
+    /** Keys delivered earlier that the restarted cursor has not returned yet. */
     let missing = new Set<string>();
     for await (const { isFirst, state, version, changes } of this.#pages(prefix, true, signal)) {
-      if (isFirst) missing = new Set(told.keys());
+      if (isFirst) missing = new Set(delivered.keys());
       for (const change of changes) {
         missing.delete(change.key);
         const isGone = change.value === undefined;
-        if (told.get(change.key) === (isGone ? undefined : change.version)) continue;
-        if (isGone) told.delete(change.key);
-        else told.set(change.key, change.version);
+        if (delivered.get(change.key) === (isGone ? undefined : change.version)) continue;
+        if (isGone) delivered.delete(change.key);
+        else delivered.set(change.key, change.version);
         yield change;
       }
       if (state !== 'complete') continue;
       for (const key of missing) {
-        told.delete(key);
+        delivered.delete(key);
         yield { key, value: undefined, version };
       }
       missing.clear();
@@ -97,28 +97,28 @@ export class RemoteClient extends ClusterSession {
       clock,
       propose: (command, options) => this.apply(command, options),
       query: async (journal, { signal }) => {
-        const question = encodeQuestion({ kind: 'journal', question: journal });
-        return this.#client.query(question, { signal: this.ended(signal) });
+        const question = encodeQuery({ kind: 'journal', question: journal });
+        return this.#client.query(question, { signal: this.callSignal(signal) });
       },
     });
   }
 
-  protected closeRest(): Promise<void> {
+  protected closeResources(): Promise<void> {
     return this.#transport.close();
   }
 
-  /** One page after the other; from the first one again when another member has to be asked. */
+  /** Yields pages in order, restarting from the first after a failover. */
   async *#pages(
     prefix: string,
-    goesOn: boolean,
+    isWatch: boolean,
     signal: AbortSignal,
   ): AsyncGenerator<Page & { readonly isFirst: boolean }> {
     for (;;) {
-      // Drawn, not counted: a member may still have a reading of a former life of this client.
+      // Random, not a counter: a member may still hold a cursor of this client's last incarnation.
       const id = `${this.self} ${this.#random()}`;
       let member = '';
       for (let page = 0; ; page += 1) {
-        const question = encodeQuestion({ kind: 'page', id, member, page, goesOn, prefix });
+        const question = encodeQuery({ kind: 'page', id, member, page, isWatch, prefix });
         const options = page === 0 ? { signal } : { signal, ...RECENT };
         const answer = decodePage(await this.#client.query(question, options));
         if (answer.state === 'lost') break;

@@ -1,14 +1,14 @@
-/** Values as the group keeps them: a byte that says what follows, then JSON or the bytes. */
+/** Stored value format: a type byte, followed by JSON text or raw bytes. */
 import { jsonText } from '@ds/internal';
 
 const JSON_TEXT = 0;
 const BYTES = 1;
-/** Of a value, and of what is appended to the journal at once. */
+/** Size limit of one value, and of one journal append. */
 export const MAX_BYTES = 1_000_000;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/** @throws {TypeError} for what JSON cannot hold */
+/** @throws {TypeError} if the value is neither bytes nor representable as JSON */
 export function encodeValue(value: unknown): Uint8Array {
   const isBytes = value instanceof Uint8Array;
   const content = isBytes ? value : encoder.encode(jsonText('put: the value', value));
@@ -19,33 +19,33 @@ export function encodeValue(value: unknown): Uint8Array {
 }
 
 /**
- * A value of the caller's. The limit is below what a message between members can hold, so that each
- * of them takes what one takes.
+ * Encodes a caller's value and enforces the size limit. The limit is below the transport's message
+ * size, so any accepted value can be replicated.
  */
 export function valueToPut(value: unknown): Uint8Array {
   const bytes = encodeValue(value);
   if (bytes.length - 1 <= MAX_BYTES) return bytes;
-  const size = `it takes ${bytes.length - 1} bytes, and at most ${MAX_BYTES} fit`;
+  const size = `${bytes.length - 1} bytes exceed the limit of ${MAX_BYTES}`;
   throw new RangeError(`put: the value is too large: ${size}; split it over several keys`);
 }
 
-/** What no member of this version has written is shown as its bytes: it must not end who reads it. */
+/** Returns a value in an unknown format as raw bytes, so that it cannot crash a reader. */
 export function decodeValue(bytes: Uint8Array): unknown {
   const content = bytes.slice(1);
   if (bytes[0] === BYTES) return content;
   try {
     if (bytes[0] === JSON_TEXT) return JSON.parse(decoder.decode(content));
   } catch {
-    // Written by a client that speaks the protocol in its own way.
+    // Invalid JSON, written by a foreign client.
   }
   return bytes.slice();
 }
 
-/** Keys and locks live apart, so that neither can take the other's names. */
+/** Keys and locks have separate namespaces. */
 export const keyOf = (key: string): string => `k${key}`;
 export const lockOf = (name: string): string => `l${name}`;
-/** Which members do not answer (current-ring.ts). */
-export const AWAY = 'away';
+/** The key that lists unresponsive members (current-ring.ts). */
+export const DOWN_MEMBERS_KEY = 'away';
 
 export function nameOf(key: Uint8Array): string {
   return decoder.decode(key.subarray(1));

@@ -1,27 +1,27 @@
 /**
- * One watcher's view of the keys with a prefix: what it has been told, and what it has yet to be.
+ * Tracks the delivered and pending changes of one prefix watch.
  *
- * Only the latest state of each key waits, so a slow watcher costs no more than the keys do. After
- * the machine was replaced by a snapshot, what was told is compared with what is there.
+ * Pending changes are coalesced per key, so a slow consumer costs O(keys) memory. After a snapshot
+ * is installed, the watcher diffs the delivered versions against the new state.
  */
 import { offAbort, onAbort } from '@ds/internal';
 import type { CoordinationEvent, CoordinationMachine } from '@ds/raft/coordination';
 import type { Change } from './cluster.ts';
 import { decodeValue, keyOf, nameOf } from './values.ts';
 
-export class Watching {
+export class Watcher {
   readonly #machine: CoordinationMachine;
   readonly #prefix: string;
   readonly #decode: (value: Uint8Array) => unknown;
-  /** The version of each key that was told and is there. */
-  readonly #told = new Map<string, number>();
-  readonly #waiting = new Map<string, Change>();
+  /** The last delivered version of each live key. */
+  readonly #delivered = new Map<string, number>();
+  readonly #pending = new Map<string, Change>();
   readonly #unsubscribe: () => void;
-  /** All up to this version was seen in the keys themselves. */
+  /** Changes up to this version were covered by the last resync. */
   #seen = 0;
   #wake: (() => void) | undefined;
 
-  /** @param decode makes a change's value of what the group keeps */
+  /** @param decode converts stored bytes to the value of a change */
   constructor(
     machine: CoordinationMachine,
     prefix: string,
@@ -30,24 +30,24 @@ export class Watching {
     this.#machine = machine;
     this.#prefix = keyOf(prefix);
     this.#decode = decode;
-    // First, since it throws while the machine is restored: nothing may stay subscribed then.
-    this.#compare();
-    this.#unsubscribe = machine.watch((event) => this.#take(event), this.#prefix);
+    // Resync before subscribing: it throws during a restore, and must not leak a subscription.
+    this.#resync();
+    this.#unsubscribe = machine.watch((event) => this.#onEvent(event), this.#prefix);
   }
 
-  /** What has to be told next, if anything has. */
+  /** Dequeues the next pending change, if any. */
   next(): Change | undefined {
-    const [next] = this.#waiting.values();
+    const [next] = this.#pending.values();
     if (next === undefined) return undefined;
-    this.#waiting.delete(next.key);
-    if (next.value === undefined) this.#told.delete(next.key);
-    else this.#told.set(next.key, next.version);
+    this.#pending.delete(next.key);
+    if (next.value === undefined) this.#delivered.delete(next.key);
+    else this.#delivered.set(next.key, next.version);
     return next;
   }
 
-  /** Waits until something may have to be told, or for `signal`. One at a time may wait. */
+  /** Waits until a change may be pending or `signal` aborts. Supports one waiter at a time. */
   async changed(signal: AbortSignal): Promise<void> {
-    if (signal.aborted || this.#waiting.size > 0) return;
+    if (signal.aborted || this.#pending.size > 0) return;
     const wake = (): void => this.#wake?.();
     onAbort(signal, wake);
     await new Promise<void>((resolve) => (this.#wake = resolve));
@@ -71,48 +71,50 @@ export class Watching {
     this.#unsubscribe();
   }
 
-  #take(event: CoordinationEvent): void {
+  #onEvent(event: CoordinationEvent): void {
     if (event.type === 'reset') {
-      this.#compare();
+      this.#resync();
       return;
     }
     const isPut = event.type === 'put';
     const { version } = isPut ? event.record : event;
-    // The keys may show a change a moment before its event comes.
+    // A resync can observe a change shortly before its event is emitted.
     if (version <= this.#seen) return;
     const value = isPut ? this.#decode(event.record.value) : undefined;
-    this.#tell({ key: nameOf(event.key), value, version });
+    this.#enqueue({ key: nameOf(event.key), value, version });
   }
 
-  #compare(): void {
+  #resync(): void {
     const snapshot = this.#machine.snapshot();
     try {
-      const gone = new Set([...this.#told.keys(), ...this.#waiting.keys()]);
+      const gone = new Set([...this.#delivered.keys(), ...this.#pending.keys()]);
       for (const [bytes, { value, version }] of snapshot.entries(this.#prefix)) {
         const key = nameOf(bytes);
         gone.delete(key);
-        this.#tell({ key, value: this.#decode(value), version });
+        this.#enqueue({ key, value: this.#decode(value), version });
       }
       this.#seen = snapshot.index;
-      for (const key of gone) this.#tell({ key, value: undefined, version: this.#seen });
+      for (const key of gone) this.#enqueue({ key, value: undefined, version: this.#seen });
     } finally {
       snapshot.release();
     }
   }
 
-  #tell(change: Change): void {
-    // The change comes in its own turn: after all that waited when it happened.
-    this.#waiting.delete(change.key);
-    const told = this.#told.get(change.key);
-    // What came and went unseen is not told at all, and nothing twice.
-    if (change.value === undefined ? told !== undefined : told !== change.version) {
-      this.#waiting.set(change.key, change);
+  #enqueue(change: Change): void {
+    // Move the key to the end of the queue, to keep changes in commit order.
+    this.#pending.delete(change.key);
+    const delivered = this.#delivered.get(change.key);
+    // Skip duplicates, and keys that were created and deleted before delivery.
+    if (change.value === undefined ? delivered !== undefined : delivered !== change.version) {
+      this.#pending.set(change.key, change);
     }
     this.#wake?.();
   }
 }
 
-/** Values whose `return` also ends a `next` that waits: a generator alone would let both wait. */
+/**
+ * An iterator whose `return` also ends a pending `next`. With a plain generator both would hang.
+ */
 export function closable<T>(
   begin: (end: AbortSignal) => AsyncGenerator<T>,
 ): AsyncIterableIterator<T> {

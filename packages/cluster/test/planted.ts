@@ -4,7 +4,7 @@
  */
 import { deadline } from '@ds/clock';
 import { type CaughtBug, hunt, type SoakOptions } from '@ds/sim';
-import type { FenceOptions, Held, WaitOptions, WriteOptions } from '../src/index.ts';
+import type { FenceOptions, LockHandle, WaitOptions, WriteOptions } from '../src/index.ts';
 import { ClusterMember, type MemberParts } from '../src/member.ts';
 import { runJournal } from './simulation/journal-scenario.ts';
 import { runRecovery, type Tell } from './simulation/recovery-scenario.ts';
@@ -13,7 +13,7 @@ import { runCluster } from './simulation/scenario.ts';
 
 class WritesWithoutItsLock extends ClusterMember {
   override put(key: string, value: unknown, options: WriteOptions = {}): Promise<number> {
-    const { ifHeld: _, ...others } = options;
+    const { fence: _, ...others } = options;
     return super.put(key, value, others);
   }
 }
@@ -21,7 +21,7 @@ class WritesWithoutItsLock extends ClusterMember {
 class NeverStopsWork extends ClusterMember {
   override lock<T>(
     name: string,
-    work: (held: Held) => T | PromiseLike<T>,
+    work: (held: LockHandle) => T | PromiseLike<T>,
     options?: WaitOptions,
   ): Promise<T> {
     const { signal } = new AbortController();

@@ -1,10 +1,10 @@
 /**
- * A failure that the demo can explain: one sentence, and where it helps the last lines that the
- * process in question printed. Everything else that is thrown is a defect and keeps its stack.
+ * An expected demo failure: a one-line message, optionally with the last output of the failed
+ * process. Any other exception is a bug and is printed with its stack.
  */
 export class DemoError extends Error {
   override readonly name = 'DemoError';
-  /** What the failing process said last. */
+  /** The last lines that the failed process printed. */
   readonly output: readonly string[];
 
   constructor(message: string, options: { output?: readonly string[]; cause?: unknown } = {}) {
@@ -13,7 +13,7 @@ export class DemoError extends Error {
   }
 }
 
-/** One sentence for errors of the operating system that a user can do something about. */
+/** Converts system errors that the user can fix into a `DemoError`. */
 export function explain(error: unknown): DemoError | undefined {
   if (error instanceof DemoError) return error;
   const { code, path, port } = (error ?? {}) as { code?: string; path?: string; port?: number };
@@ -21,17 +21,17 @@ export function explain(error: unknown): DemoError | undefined {
   switch (code) {
     case 'ENOSPC':
       return new DemoError(
-        `The disk is full${where}: free some space, or choose another place with --data DIR.`,
+        `The disk is full${where}: free some space, or choose another directory with --data DIR.`,
       );
     case 'EADDRINUSE':
       return new DemoError(
-        `Port ${port} is taken: choose another one with --port, or none for a free one.`,
+        `Port ${port} is in use: choose another with --port, or omit it to use a free port.`,
       );
     case 'EACCES':
     case 'EPERM':
     case 'EROFS':
       return new DemoError(
-        `The demo may not write there${where}: choose another place with --data DIR.`,
+        `The directory is not writable${where}: choose another with --data DIR.`,
       );
     default:
       return undefined;

@@ -1,8 +1,8 @@
 /**
- * Ports nobody listens on, for servers that are killed and come back on the same port.
+ * Finds free ports for servers that are killed and restarted on the same port.
  *
- * They are taken below the ephemeral range on purpose: a port from `listen(0)` may be handed to any
- * outgoing connection while its server is dead, and then the server cannot come back.
+ * The ports are below the ephemeral range. A port from `listen(0)` could be assigned to an outgoing
+ * connection while its server is down, which would block the restart.
  */
 import { createServer, type Server } from 'node:net';
 import { DemoError } from './demo-error.ts';

@@ -1,10 +1,10 @@
 /**
- * The server of a demo's page: the built files, what the page reads as JSON, what it follows as
- * server-sent events, and the commands behind its buttons.
+ * HTTP server for a demo's page: static files, JSON endpoints, server-sent event streams, and the
+ * commands behind its buttons.
  *
- * Security: a demo kills processes on request, so only pages that it served itself may ask. It
- * listens on 127.0.0.1 alone. It refuses a Host header that is not a loopback name, since a rebound
- * DNS name would carry its own, and an Origin other than ours. Nothing changes by GET.
+ * Security: a demo kills processes on request, so only its own page may send commands. The server
+ * binds to 127.0.0.1, rejects a non-loopback Host header (DNS rebinding) and a foreign Origin
+ * (CSRF). GET requests have no side effects.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
@@ -29,19 +29,19 @@ const PAGE_HEADERS = {
   'referrer-policy': 'no-referrer',
 };
 
-/** Sends an event to one page. False if the page does not read, as on a sleeping laptop. */
+/** Sends an event to one browser. Returns false under backpressure, as from a sleeping laptop. */
 export type Send = (event: string, data: unknown) => boolean;
 
 export interface PageOptions {
-  /** The built page: a folder with an `index.html`. */
+  /** The built page: a directory with an `index.html`. */
   readonly directory: string;
-  /** 0 for a free one. @default 0 */
+  /** 0 picks a free port. @default 0 */
   readonly port?: number;
-  /** What the page reads, by path. */
+  /** JSON endpoints, by path. */
   readonly reads?: Readonly<Record<string, () => unknown>>;
-  /** What the page follows, by path: each begins to send, and returns how to stop. */
+  /** Event streams, by path. Each function starts a stream and returns a function that stops it. */
   readonly follows?: Readonly<Record<string, (send: Send) => () => void>>;
-  /** Obeys the command with this path; undefined if there is none. */
+  /** Runs the command posted to `path`; returns undefined for an unknown command. */
   obey(path: string): Promise<unknown> | undefined;
 }
 
@@ -55,7 +55,7 @@ export class PageServer {
     this.#options = options;
     this.#files = readFiles(options.directory);
     this.#server = createServer((request, response) => {
-      this.#handle(request, response).catch((error: unknown) => answerError(response, error));
+      this.#handle(request, response).catch((error: unknown) => respondWithError(response, error));
     });
   }
 
@@ -71,7 +71,7 @@ export class PageServer {
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}/`;
   }
 
-  /** For whoever else listens at this port, and closes before this one. */
+  /** For other listeners that share this port. They must close before this server. */
   get server(): Server {
     return this.#server;
   }
@@ -87,25 +87,25 @@ export class PageServer {
   }
 
   async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const refusal = refuse(request);
-    if (refusal !== undefined) return answer(response, 403, { error: refusal });
+    const refusal = rejectionReason(request);
+    if (refusal !== undefined) return respond(response, 403, { error: refusal });
     const { reads = {}, follows = {} } = this.#options;
     const { pathname } = new URL(request.url ?? '/', 'http://127.0.0.1');
     if (request.method === 'POST') {
       const obeyed = this.#options.obey(pathname);
-      if (obeyed === undefined) return nothingHere(response);
+      if (obeyed === undefined) return notFound(response);
       await obeyed;
-      return answer(response, 200, { done: true });
+      return respond(response, 200, { done: true });
     }
-    if (request.method !== 'GET') return answer(response, 405, { error: 'use GET or POST' });
-    if (Object.hasOwn(reads, pathname)) return answer(response, 200, reads[pathname]!());
+    if (request.method !== 'GET') return respond(response, 405, { error: 'use GET or POST' });
+    if (Object.hasOwn(reads, pathname)) return respond(response, 200, reads[pathname]!());
     if (Object.hasOwn(follows, pathname)) return this.#stream(follows[pathname]!, response);
     return this.#file(pathname, response);
   }
 
   #stream(follow: (send: Send) => () => void, response: ServerResponse): void {
     if (this.#streams.size >= MAX_STREAMS) {
-      answer(response, 503, { error: 'this page is open too often' });
+      respond(response, 503, { error: 'too many open event streams: close some tabs' });
       return;
     }
     response.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store' });
@@ -124,7 +124,7 @@ export class PageServer {
   #file(pathname: string, response: ServerResponse): void {
     const file = this.#files.get(pathname === '/' ? '/index.html' : pathname);
     if (file === undefined) {
-      nothingHere(response);
+      notFound(response);
       return;
     }
     const isImmutable = pathname.startsWith('/assets/');
@@ -137,26 +137,26 @@ export class PageServer {
   }
 }
 
-/** Why a request must not be served, or `undefined`. */
-function refuse({ headers, socket }: IncomingMessage): string | undefined {
+/** The reason to reject a request, or `undefined`. */
+function rejectionReason({ headers, socket }: IncomingMessage): string | undefined {
   const [, name, port] = headers.host?.match(/^(.+?)(?::(\d+))?$/) ?? [];
   if (name === undefined || !LOOPBACK_NAMES.has(name) || Number(port) !== socket.localPort) {
-    return 'this Host is not served here';
+    return 'the Host header must be a loopback name with this port';
   }
-  // Browsers send Origin with every request that could change something.
+  // Browsers send Origin with every state-changing request.
   if (headers.origin !== undefined && headers.origin !== `http://${headers.host}`) {
-    return 'requests from other origins are refused';
+    return 'cross-origin requests are rejected';
   }
   const site = headers['sec-fetch-site'];
-  // `none` is an address typed by the user; a link from elsewhere may open the page, no more.
+  // `none` means a URL typed by the user. A cross-site link may only navigate to the page.
   const opensPage = headers['sec-fetch-mode'] === 'navigate';
   if (site !== undefined && site !== 'same-origin' && site !== 'none' && !opensPage) {
-    return 'requests from other sites are refused';
+    return 'cross-site requests are rejected';
   }
   return undefined;
 }
 
-/** All files of the page in memory: a path that is not one of them finds nothing. */
+/** Loads all files into memory, so that no request path reaches the file system. */
 function readFiles(directory: string): Map<string, { type: string; body: Buffer }> {
   if (!existsSync(join(directory, 'index.html'))) {
     throw new DemoError(`The page is not built: there is no index.html in ${directory}.`);
@@ -172,16 +172,16 @@ function readFiles(directory: string): Map<string, { type: string; body: Buffer 
   return files;
 }
 
-function answer(response: ServerResponse, status: number, body: unknown): void {
+function respond(response: ServerResponse, status: number, body: unknown): void {
   response.writeHead(status, { 'content-type': 'application/json', 'cache-control': 'no-store' });
   response.end(JSON.stringify(body));
 }
 
-function nothingHere(response: ServerResponse): void {
-  answer(response, 404, { error: 'there is nothing here' });
+function notFound(response: ServerResponse): void {
+  respond(response, 404, { error: 'not found' });
 }
 
-function answerError(response: ServerResponse, error: unknown): void {
+function respondWithError(response: ServerResponse, error: unknown): void {
   const output = error instanceof DemoError ? error.output : [];
-  answer(response, 500, { error: error instanceof Error ? error.message : String(error), output });
+  respond(response, 500, { error: error instanceof Error ? error.message : String(error), output });
 }

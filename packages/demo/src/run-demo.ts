@@ -1,55 +1,55 @@
 /**
- * The frame of every demo's program: reads the options, plays, and tells how it ended.
+ * The shared entry point of the demos: parses options, runs the demo and reports failures.
  *
- * Exit codes: what `run` returns; 1 if the demo failed; 2 if the options make no sense; 129, 130 or
- * 143 if SIGHUP, SIGINT or SIGTERM came and `run` threw for that reason.
+ * Exit codes: the result of `run`; 1 if the demo failed; 2 for invalid options; 129, 130 or 143 if
+ * `run` threw after SIGHUP, SIGINT or SIGTERM.
  */
 import { parseArgs } from 'node:util';
 import colors from 'picocolors';
 import { DemoError, explain } from './demo-error.ts';
 
-/** A switch, a text, or a whole number between two others. */
+/** A boolean flag, a string, or an integer within an inclusive range. */
 export type OptionKind = 'switch' | 'text' | readonly [least: number, most: number];
 type Kinds = Readonly<Record<string, OptionKind>>;
 type ValueOf<Kind extends OptionKind> = Kind extends 'switch'
   ? boolean
   : (Kind extends 'text' ? string : number) | undefined;
 
-const EVERYWHERE = { headless: 'switch', json: 'switch', port: [0, 65_535] } as const;
+const COMMON_OPTIONS = { headless: 'switch', json: 'switch', port: [0, 65_535] } as const;
 
 export type DemoOptions<Own extends Kinds = Record<never, never>> = {
   readonly [Name in keyof Own]: ValueOf<Own[Name]>;
 } & {
   readonly headless: boolean;
   readonly json: boolean;
-  /** Of the page; 0 for a free one. */
+  /** The page's port; 0 picks a free one. */
   readonly port: number;
 };
 
 export interface Demo<Own extends Kinds> {
-  /** What `--help` prints. */
+  /** The text of `--help`. */
   readonly help: string;
-  /** Those that this demo has besides `--headless`, `--json`, `--port` and `--help`. */
+  /** Options in addition to `--headless`, `--json`, `--port` and `--help`. */
   readonly options?: Own;
-  /** Resolves with the exit code, when everything has been closed. */
+  /** Resolves with the exit code after all resources are closed. */
   run(options: DemoOptions<Own>, terminal: Terminal): Promise<number>;
 }
 
 export interface Terminal {
   /** Aborts at the first SIGINT, SIGTERM or SIGHUP. */
   readonly signal: AbortSignal;
-  /** Aborts at the second one, for a demo that still has something to do after the first. */
+  /** Aborts at the second signal, to cut short the work that a demo does after the first. */
   readonly impatience: AbortSignal;
-  /** Resolves at the first one. */
+  /** Resolves at the first signal. */
   readonly interrupted: Promise<void>;
-  /** Tells the story: to the error stream when the output is JSON. */
+  /** Prints a line of narration, to stderr if `--json` is set. */
   say(line: string): void;
 }
 
 const EXIT_CODES = { SIGHUP: 129, SIGINT: 130, SIGTERM: 143 } as const;
 
-/** Plays the demo with the arguments of this process, and sets its exit code. */
-export async function play<const Own extends Kinds>(demo: Demo<Own>): Promise<void> {
+/** Runs the demo with this process's arguments and sets the exit code. */
+export async function runDemo<const Own extends Kinds>(demo: Demo<Own>): Promise<void> {
   process.exitCode = await exitCodeOf(demo, process.argv.slice(2));
 }
 
@@ -63,7 +63,7 @@ async function exitCodeOf<Own extends Kinds>(
       process.stdout.write(demo.help);
       return 0;
     }
-    const values = read(args, { ...EVERYWHERE, ...demo.options });
+    const values = read(args, { ...COMMON_OPTIONS, ...demo.options });
     options = { ...values, port: values.port ?? 0 } as DemoOptions<Own>;
   } catch (error) {
     return fail(error, 2);
@@ -74,7 +74,7 @@ async function exitCodeOf<Own extends Kinds>(
     const listener = (): void => {
       if (first.signal.aborted) second.abort();
       else interruptedWith = code;
-      first.abort(new DemoError(`ended by ${name}`));
+      first.abort(new DemoError(`interrupted by ${name}`));
     };
     process.on(name, listener);
     return () => process.off(name, listener);
@@ -96,7 +96,7 @@ async function exitCodeOf<Own extends Kinds>(
   }
 }
 
-/** @throws {DemoError} one sentence for whatever is not understood. */
+/** @throws {DemoError} for an unknown or invalid option */
 function read(args: readonly string[], kinds: Kinds): Record<string, unknown> {
   const entries = Object.entries(kinds);
   const described = entries.map(([name, kind]) => {
@@ -111,16 +111,16 @@ function read(args: readonly string[], kinds: Kinds): Record<string, unknown> {
   const convert = (name: string, kind: OptionKind): unknown => {
     const value = values[name];
     if (kind === 'switch') return value ?? false;
-    return kind === 'text' || value === undefined ? value : whole(name, value as string, kind);
+    return kind === 'text' || value === undefined ? value : parseInteger(name, value as string, kind);
   };
   return Object.fromEntries(entries.map(([name, kind]) => [name, convert(name, kind)]));
 }
 
-function whole(name: string, text: string, [least, most]: readonly [number, number]): number {
+function parseInteger(name: string, text: string, [least, most]: readonly [number, number]): number {
   const value = Number(text);
   if (text.trim() !== '' && Number.isInteger(value) && value >= least && value <= most)
     return value;
-  throw new DemoError(`--${name} takes a whole number from ${least} to ${most}, not '${text}'.`);
+  throw new DemoError(`--${name} must be an integer from ${least} to ${most}, got '${text}'.`);
 }
 
 function fail(error: unknown, exitCode: number): number {

@@ -19,9 +19,9 @@ import type { KvEntry } from '../scan.ts';
 import { readAnswer, type WriteResult } from '../write-result.ts';
 import {
   BINARY_CHANNEL,
-  type BinaryAnswer,
+  type BinaryResponse,
   type BinaryRequest,
-  decodeAnswer,
+  decodeResponse,
   decodeBytes,
   decodeFound,
   decodePage,
@@ -123,23 +123,23 @@ export class BinaryClient implements AsyncDisposable {
     this.#transport = transport;
     this.#attemptTimeoutMs = attemptTimeoutMs;
     this.#closed = closed;
-    const chance = random && { random };
+    const randomOption = random && { random };
     this.#requests = new Requests<unknown, unknown>({
       transport,
       clock,
       name: BINARY_CHANNEL,
       decodeRequest,
-      decodeResponse: decodeAnswer,
+      decodeResponse: decodeResponse,
       maxPending,
-      ...chance,
+      ...randomOption,
     });
     this.#calls = new ClientRetries({
       clock,
       nodes: () => nodes.length,
       timeoutMs,
-      backoff: { initialMs: 20, maxMs: 1_000, ...backoff, ...chance },
+      backoff: { initialMs: 20, maxMs: 1_000, ...backoff, ...randomOption },
       sessions,
-      openSession: (node) => this.#ask(node, { kind: 'session' }, decodeSession, undefined),
+      openSession: (node) => this.#request(node, { kind: 'session' }, decodeSession, undefined),
     });
   }
 
@@ -185,7 +185,7 @@ export class BinaryClient implements AsyncDisposable {
   ): Promise<WriteResult> {
     const command = encodeBatch(operations);
     const send = (node: number, tag: SessionTag | undefined): Promise<Uint8Array | KvError> =>
-      this.#ask(node, { kind: 'write', command, tag }, decodeBytes, signal);
+      this.#request(node, { kind: 'write', command, tag }, decodeBytes, signal);
     return checked(await this.#calls.write(send, signal), readAnswer);
   }
 
@@ -218,40 +218,40 @@ export class BinaryClient implements AsyncDisposable {
     decode: (result: unknown) => T,
     signal: AbortSignal | undefined,
   ): Promise<T> {
-    const ask = (node: number): Promise<T | KvError> => this.#ask(node, request, decode, signal);
+    const ask = (node: number): Promise<T | KvError> => this.#request(node, request, decode, signal);
     return this.#calls.call(ask, { repeatable: true, reads: true, signal });
   }
 
-  async #ask<T>(
+  async #request<T>(
     node: number,
     request: BinaryRequest,
     decode: (result: unknown) => T,
     signal: AbortSignal | undefined,
   ): Promise<T | KvError> {
-    let answer: BinaryAnswer;
+    let answer: BinaryResponse;
     try {
       answer = (await this.#requests.request(this.#nodes[node]!, encodeRequest(request), {
         timeoutMs: this.#attemptTimeoutMs,
         signal,
-      })) as BinaryAnswer;
+      })) as BinaryResponse;
     } catch (error) {
       signal?.throwIfAborted();
       if (!(error instanceof TransportError)) throw error;
-      return this.#isShutOut(error) ? unauthorized(error) : failureOf(error);
+      return this.#isUnauthorized(error) ? unauthorized(error) : failureOf(error);
     }
     if (answer.kind === 'error') return answer.error;
-    if (answer.leader !== undefined) this.#turnTo(answer.leader);
+    if (answer.leader !== undefined) this.#prefer(answer.leader);
     return checked(answer.result, decode);
   }
 
   /** Where a token is new, one node may know it before the others do. */
-  #isShutOut({ cause }: TransportError): boolean {
+  #isUnauthorized({ cause }: TransportError): boolean {
     const isRefused = cause instanceof WebSocketTransportError && cause.reason === 'wrong-token';
     return isRefused && [...this.#transport.peers()].length === 0;
   }
 
   /** The leader answers without asking anybody else for a write. */
-  #turnTo(leader: NodeId): void {
+  #prefer(leader: NodeId): void {
     const node = this.#nodes.indexOf(leader);
     if (node >= 0) this.#calls.prefer(node);
   }

@@ -35,7 +35,7 @@ export type BinaryRequest =
       readonly stale: boolean;
     };
 
-export type BinaryAnswer =
+export type BinaryResponse =
   | { readonly kind: 'result'; readonly result: unknown; readonly leader: string | undefined }
   | { readonly kind: 'error'; readonly error: KvError };
 
@@ -76,9 +76,9 @@ export function decodeRequest(plain: unknown): BinaryRequest {
       if (fields.length === 2) return { kind: 'write', command: bytes(command), tag: undefined };
       if (fields.length !== 5) break;
       const tag = {
-        session: whole(session),
-        sequence: whole(sequence),
-        acknowledged: whole(acknowledged),
+        session: integer(session),
+        sequence: integer(sequence),
+        acknowledged: integer(acknowledged),
       };
       return { kind: 'write', command: bytes(command), tag };
     }
@@ -92,7 +92,7 @@ export function decodeRequest(plain: unknown): BinaryRequest {
         kind: 'scan',
         prefix: optional(prefix, bytes),
         after: optional(after, bytes),
-        limit: whole(limit),
+        limit: integer(limit),
         stale: flag(stale),
       };
     }
@@ -100,7 +100,7 @@ export function decodeRequest(plain: unknown): BinaryRequest {
   throw new TypeError('not a request');
 }
 
-export function encodeAnswer(answer: BinaryAnswer): readonly unknown[] {
+export function encodeResponse(answer: BinaryResponse): readonly unknown[] {
   if (answer.kind === 'result') return [RESULT, answer.result, answer.leader ?? null];
   const { code, message, retryAfterMs, currentVersion, operation } = answer.error;
   const facts = [retryAfterMs ?? null, currentVersion ?? null, operation ?? null];
@@ -108,7 +108,7 @@ export function encodeAnswer(answer: BinaryAnswer): readonly unknown[] {
 }
 
 /** @throws {TypeError} for what no node answers; what a result holds is its reader's to check. */
-export function decodeAnswer(plain: unknown): BinaryAnswer {
+export function decodeResponse(plain: unknown): BinaryResponse {
   const fields = array(plain);
   const [kind, second, third, fourth] = fields;
   if (kind === RESULT && fields.length === 3) {
@@ -120,8 +120,8 @@ export function decodeAnswer(plain: unknown): BinaryAnswer {
   const facts = array(fourth);
   const error = new KvError(second, text(third), {
     retryAfterMs: optional(facts[0], positive),
-    currentVersion: optional(facts[1], whole),
-    operation: optional(facts[2], whole),
+    currentVersion: optional(facts[1], integer),
+    operation: optional(facts[2], integer),
   });
   return { kind: 'error', error };
 }
@@ -134,7 +134,7 @@ export function encodeFound(found: Versioned | undefined): readonly unknown[] | 
 export function decodeFound(plain: unknown): Versioned | undefined {
   if (plain === null) return undefined;
   const [version, value] = array(plain);
-  return { version: whole(version), value: bytes(value) };
+  return { version: integer(version), value: bytes(value) };
 }
 
 export function encodePage({ entries, more }: ScanPage): readonly unknown[] {
@@ -146,14 +146,14 @@ export function decodePage(plain: unknown): ScanPage {
   const [entries, more] = array(plain);
   const read = array(entries).map((entry) => {
     const [key, version, value] = array(entry);
-    return { key: bytes(key), version: whole(version), value: bytes(value) };
+    return { key: bytes(key), version: integer(version), value: bytes(value) };
   });
   return { entries: read, more: flag(more) };
 }
 
 /** @throws {TypeError} */
 export function decodeSession(plain: unknown): number {
-  return whole(plain);
+  return integer(plain);
 }
 
 /** @throws {TypeError} */
@@ -181,7 +181,7 @@ function flag(plain: unknown): boolean {
   return plain;
 }
 
-function whole(plain: unknown): number {
+function integer(plain: unknown): number {
   if (!Number.isSafeInteger(plain) || (plain as number) < 0) {
     throw new TypeError('not a whole number');
   }

@@ -15,14 +15,14 @@ import type { ReadOptions } from '../kv-node-options.ts';
 import {
   BINARY_CHANNEL,
   type BinaryRequest,
-  decodeAnswer,
+  decodeResponse,
   decodeRequest,
-  encodeAnswer,
+  encodeResponse,
   encodeFound,
   encodePage,
 } from './protocol.ts';
 
-export interface BinaryDoorOptions {
+export interface BinaryServerOptions {
   readonly node: KvNode;
   /** Whose peers are clients: `openClientDoor` of @ds/transport-ws. Stays open. */
   readonly transport: Transport;
@@ -34,26 +34,26 @@ export interface BinaryDoorOptions {
 }
 
 /** Serves clients until the result is called. */
-export function openBinaryDoor({
+export function serveBinaryClients({
   node,
   transport,
   clock,
   random,
   maxInFlight = 4_096,
-}: BinaryDoorOptions): () => void {
+}: BinaryServerOptions): () => void {
   const requests = new Requests<unknown, unknown>({
     transport,
     clock,
     name: BINARY_CHANNEL,
     decodeRequest,
-    decodeResponse: decodeAnswer,
+    decodeResponse: decodeResponse,
     maxServing: maxInFlight,
     ...(random && { random }),
   });
   requests.serve((_from, request) =>
     perform(node, request as BinaryRequest).then(
-      (result) => encodeAnswer({ kind: 'result', result, leader: otherLeader(node) }),
-      (error) => encodeAnswer({ kind: 'error', error: known(error) }),
+      (result) => encodeResponse({ kind: 'result', result, leader: otherLeader(node) }),
+      (error) => encodeResponse({ kind: 'error', error: toKvError(error) }),
     ),
   );
   return () => requests.close();
@@ -90,7 +90,7 @@ function checkCommand(command: Uint8Array): void {
 }
 
 /** What is not a KvError is a defect; a client learns that there was one, the log learns which. */
-function known(error: unknown): KvError {
+function toKvError(error: unknown): KvError {
   if (error instanceof KvError) return error;
   console.error('a request failed in a way it should not:', error);
   return new KvError('KV_FAILED', 'the server failed; see its log');

@@ -17,7 +17,7 @@ import { writeOut } from './output.ts';
 /** What is written in one request; a larger value goes alone. As JSON it may take six times more. */
 const BATCH_BYTES = 128 * 1024;
 const BATCH_OPERATIONS = 500;
-const BATCHES_UNDER_WAY = 8;
+const BATCHES_IN_FLIGHT = 8;
 
 export async function runBackup(
   client: KvClient,
@@ -187,7 +187,7 @@ async function writeAll(
 ): Promise<number> {
   const failure = new AbortController();
   const stop = AbortSignal.any([signal, failure.signal]);
-  const underWay = new Set<Promise<void>>();
+  const inFlight = new Set<Promise<void>>();
   const send = async (batch: readonly KvOperation[]): Promise<void> => {
     const [first] = batch;
     try {
@@ -199,9 +199,9 @@ async function writeAll(
     }
   };
   const begin = async (batch: readonly KvOperation[]): Promise<void> => {
-    const sending: Promise<void> = send(batch).finally(() => underWay.delete(sending));
-    underWay.add(sending);
-    if (underWay.size >= BATCHES_UNDER_WAY) await Promise.race(underWay);
+    const sending: Promise<void> = send(batch).finally(() => inFlight.delete(sending));
+    inFlight.add(sending);
+    if (inFlight.size >= BATCHES_IN_FLIGHT) await Promise.race(inFlight);
     stop.throwIfAborted();
   };
   let count = 0;
@@ -219,7 +219,7 @@ async function writeAll(
     count += 1;
   }
   await begin(batch);
-  await Promise.all(underWay);
+  await Promise.all(inFlight);
   stop.throwIfAborted();
   return count;
 }

@@ -45,8 +45,8 @@ export function explainCliError(error: unknown): { sentence: string; exitCode: n
   }
   if (error instanceof InputError) return { sentence: error.message, exitCode: 2 };
   if (error instanceof OutputError) {
-    const isReadNoMore = (error.cause as { code?: unknown }).code === 'EPIPE';
-    return isReadNoMore
+    const isBrokenPipe = (error.cause as { code?: unknown }).code === 'EPIPE';
+    return isBrokenPipe
       ? { sentence: '', exitCode: 0 }
       : { sentence: `the output cannot be written: ${error.message}`, exitCode: 4 };
   }

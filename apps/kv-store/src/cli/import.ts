@@ -42,8 +42,8 @@ export async function runImport(
   const size = isFile ? await sizeOf(file) : undefined;
   const checkpointPath = `${file}.dskv-import`;
   const identity = identityOf(options, size);
-  const isAnew = options.restart === true || !isFile;
-  const skip = isAnew ? 0 : await readCheckpoint(checkpointPath, identity);
+  const isRestart = options.restart === true || !isFile;
+  const skip = isRestart ? 0 : await readCheckpoint(checkpointPath, identity);
   if (skip > 0) console.error(`going on after ${skip} records (--restart begins anew)`);
   const watermark = new Watermark(skip);
   const progress = new Progress(skip);

@@ -71,7 +71,7 @@ async function* readLines(text: AsyncIterable<string>): AsyncGenerator<string> {
       rest += chunk;
       continue;
     }
-    const lines = (rest + (first ? withoutMark(chunk) : chunk)).split('\n');
+    const lines = (rest + (first ? withoutBom(chunk) : chunk)).split('\n');
     first = false;
     rest = lines.pop()!;
     for (const line of lines) {
@@ -83,43 +83,43 @@ async function* readLines(text: AsyncIterable<string>): AsyncGenerator<string> {
 }
 
 /** Where a CSV reader is: before a field, in a bare one, in quotes, or behind a quote in quotes. */
-type CsvPlace = 'start' | 'bare' | 'quoted' | 'quote';
+type CsvState = 'start' | 'bare' | 'quoted' | 'quote';
 
 async function* readCsvRows(text: AsyncIterable<string>): AsyncGenerator<string[]> {
-  let place: CsvPlace = 'start';
+  let state: CsvState = 'start';
   let field = '';
   let row: string[] = [];
   let first = true;
   for await (const chunk of text) {
-    for (const character of first ? withoutMark(chunk) : chunk) {
-      if (place === 'quoted') {
-        if (character === '"') place = 'quote';
+    for (const character of first ? withoutBom(chunk) : chunk) {
+      if (state === 'quoted') {
+        if (character === '"') state = 'quote';
         else field += character;
-      } else if (character === '"' && place !== 'bare') {
-        if (place === 'quote') field += '"';
-        place = 'quoted';
+      } else if (character === '"' && state !== 'bare') {
+        if (state === 'quote') field += '"';
+        state = 'quoted';
       } else if (character === ',') {
         row.push(field);
         field = '';
-        place = 'start';
+        state = 'start';
       } else if (character === '\n') {
-        row.push(place === 'bare' && field.endsWith('\r') ? field.slice(0, -1) : field);
+        row.push(state === 'bare' && field.endsWith('\r') ? field.slice(0, -1) : field);
         if (row.length > 1 || row[0] !== '') yield row;
         row = [];
         field = '';
-        place = 'start';
-      } else if (place !== 'quote' || character !== '\r') {
+        state = 'start';
+      } else if (state !== 'quote' || character !== '\r') {
         field += character;
-        place = 'bare';
+        state = 'bare';
       }
     }
     first = false;
   }
-  if (place === 'quoted') throw new InputError('the file ends inside a quoted field');
+  if (state === 'quoted') throw new InputError('the file ends inside a quoted field');
   if (field !== '' || row.length > 0) yield [...row, field];
 }
 
 /** Without the byte order mark that spreadsheets like to begin with. */
-function withoutMark(text: string): string {
+function withoutBom(text: string): string {
   return text.startsWith('\ufeff') ? text.slice(1) : text;
 }

@@ -6,7 +6,7 @@
  */
 type Close = () => Promise<void> | void;
 
-export class Closers {
+export class CleanupStack {
   readonly #closes: Close[] = [];
   #ended = false;
 

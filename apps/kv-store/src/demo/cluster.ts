@@ -13,7 +13,7 @@ import { DemoError, freePorts } from '@ds/demo';
 import { KvClient, KvError } from '../client.ts';
 import type { EventLog } from './event-log.ts';
 import { createMember, type Member, type MemberOptions } from './member.ts';
-import { readRoll, writeRoll } from './node-list.ts';
+import { readNodeList, writeNodeList } from './node-list.ts';
 import { MAX_NODES, MIN_NODES, type NodeState, type NodeStatus, type NodeView } from './state.ts';
 import type { Syncs } from './sync-count.ts';
 import { wait } from './wait.ts';
@@ -23,7 +23,7 @@ const STATUS_WITHIN_MS = 1_000;
 const START_WITHIN_MS = 20_000;
 const CHANGE_AGAIN_MS = 1_000;
 /** A poll asks every process that can be reached. */
-const ASKED: ReadonlySet<NodeState> = new Set(['running', 'cut off', 'joining', 'leaving']);
+const POLLED: ReadonlySet<NodeState> = new Set(['running', 'cut off', 'joining', 'leaving']);
 
 export interface ClusterOptions extends Omit<MemberOptions, 'onExit'> {
   /** Of a new cluster. */
@@ -68,19 +68,19 @@ export class Cluster {
   /** Starts every node; resolves when one of them leads. */
   async start(): Promise<void> {
     const { directory, size } = this.#options;
-    const { ids, next, isNew } = readRoll(directory, size);
+    const { ids, next, isNew } = readNodeList(directory, size);
     this.#nextNumber = next;
     const ports = await freePorts(ids.length * 2);
-    const places = ids.map((id, index) => {
+    const addresses = ids.map((id, index) => {
       const [httpPort, doorPort] = ports.slice(index * 2);
       return { id, httpPort: httpPort!, doorPort: doorPort! };
     });
-    const doors = places.map(({ id, doorPort }) => ({ id, doorUrl: `ws://127.0.0.1:${doorPort}` }));
-    this.#members = places.map((place) => {
-      const others = doors.filter(({ id }) => id !== place.id);
-      return createMember(place, others, !isNew, this.#memberOptions());
+    const peers = addresses.map(({ id, doorPort }) => ({ id, doorUrl: `ws://127.0.0.1:${doorPort}` }));
+    this.#members = addresses.map((address) => {
+      const others = peers.filter(({ id }) => id !== address.id);
+      return createMember(address, others, !isNew, this.#memberOptions());
     });
-    writeRoll(directory, { ids, next });
+    writeNodeList(directory, { ids, next });
     await Promise.all(this.#members.map((member) => this.#startProcess(member)));
     this.#polls = this.#poll();
     await this.waitUntil(
@@ -122,9 +122,9 @@ export class Cluster {
 
   /** SIGKILL. Resolves when the process is gone; `undefined` when there was none. */
   async kill(id: string): Promise<Kill | undefined> {
-    return this.#inTurn(id, async (member) => {
+    return this.#serializeForNode(id, async (member) => {
       // Asked at the last moment, since leadership may have moved since the last poll.
-      const led = member.process.alive && (await this.#ask(member))?.role === 'leader';
+      const led = member.process.alive && (await this.#fetchStatus(member))?.role === 'leader';
       return this.#kill(member, led);
     });
   }
@@ -148,7 +148,7 @@ export class Cluster {
   }
 
   async restart(id: string): Promise<void> {
-    await this.#inTurn(id, async (member) => {
+    await this.#serializeForNode(id, async (member) => {
       if (member.process.alive) return;
       this.#events.add('restart', `${id} is starting again on the data it had`, id);
       const sinceMs = this.#elapsedMs();
@@ -160,18 +160,18 @@ export class Cluster {
 
   /** Takes the network between this node and the others away; clients still reach it. */
   async cut(id: string): Promise<void> {
-    await this.#inTurn(id, async (member) => {
+    await this.#serializeForNode(id, async (member) => {
       if (member.state !== 'running') return;
-      member.process.tell('isolate');
+      member.process.sendLine('isolate');
       member.state = 'cut off';
       this.#events.add('cut', `${id} was cut off from the other nodes`, id);
     });
   }
 
   async rejoin(id: string): Promise<void> {
-    await this.#inTurn(id, async (member) => {
+    await this.#serializeForNode(id, async (member) => {
       if (member.state !== 'cut off') return;
-      member.process.tell('rejoin');
+      member.process.sendLine('rejoin');
       member.state = 'running';
       this.#events.add('rejoin', `${id} can reach the other nodes again`, id);
       const from = member.status?.appliedIndex ?? 0;
@@ -184,14 +184,14 @@ export class Cluster {
    * has a vote.
    */
   add(): Promise<string> {
-    return this.#inLine(async () => {
+    return this.#serializeChange(async () => {
       if (this.#members.length >= MAX_NODES) {
         throw new DemoError(`The demo runs ${MAX_NODES} nodes at most.`);
       }
       const [httpPort, doorPort] = await freePorts(2);
       const id = `n${this.#nextNumber}`;
-      const place = { id, httpPort: httpPort!, doorPort: doorPort! };
-      const member = createMember(place, this.#members, true, this.#memberOptions());
+      const address = { id, httpPort: httpPort!, doorPort: doorPort! };
+      const member = createMember(address, this.#members, true, this.#memberOptions());
       this.#nextNumber += 1;
       this.#setMembers([...this.#members, member]);
       const sinceMs = this.#elapsedMs();
@@ -199,7 +199,7 @@ export class Cluster {
       await this.#startProcess(member);
       member.state = 'joining';
       await this.#changeMember(id, 'voter');
-      member.status = (await this.#ask(member)) ?? member.status;
+      member.status = (await this.#fetchStatus(member)) ?? member.status;
       member.state = 'running';
       const seconds = ((this.#elapsedMs() - sinceMs) / 1_000).toFixed(1);
       const { lastIndex = 0, snapshotsInstalled = 0 } = member.status ?? {};
@@ -213,8 +213,8 @@ export class Cluster {
 
   /** Has the cluster let the node go, then ends its process and clears its disk. */
   remove(id: string): Promise<void> {
-    return this.#inLine(() =>
-      this.#inTurn(id, async (member) => {
+    return this.#serializeChange(() =>
+      this.#serializeForNode(id, async (member) => {
         if (this.#members.length <= MIN_NODES) {
           throw new DemoError(`The demo keeps ${MIN_NODES} nodes: add one before you remove one.`);
         }
@@ -241,7 +241,7 @@ export class Cluster {
 
   /** Asks the nodes now, rather than trusting the last poll. */
   async freshCommitIndex(): Promise<number> {
-    const answers = await Promise.all(this.#members.map((member) => this.#ask(member)));
+    const answers = await Promise.all(this.#members.map((member) => this.#fetchStatus(member)));
     return Math.max(0, ...answers.map((status) => status?.commitIndex ?? 0));
   }
 
@@ -292,7 +292,7 @@ export class Cluster {
   #setMembers(members: readonly Member[]): void {
     this.#members = members;
     const ids = members.map(({ id }) => id);
-    writeRoll(this.#options.directory, { ids, next: this.#nextNumber });
+    writeNodeList(this.#options.directory, { ids, next: this.#nextNumber });
   }
 
   /** Asks until it is so: what is so already is not changed, so asking again does no harm. */
@@ -320,12 +320,12 @@ export class Cluster {
     for (;;) {
       const pid = server.pid;
       if (pid === undefined) {
-        await server.silent;
+        await server.outputClosed;
         throw new DemoError(`Node ${id} did not start (${server.exit}).`, {
           output: server.lastLines,
         });
       }
-      const status = await this.#ask(member);
+      const status = await this.#fetchStatus(member);
       // Another program could be answering on this port: only our own process counts.
       if (status?.pid === pid) {
         member.status = status;
@@ -347,7 +347,7 @@ export class Cluster {
     while (!this.#closing.signal.aborted) {
       for (const member of this.#members) {
         // A node that hangs is left to its deadline; the others are asked without it.
-        if (!ASKED.has(member.state) || asking.has(member)) continue;
+        if (!POLLED.has(member.state) || asking.has(member)) continue;
         asking.set(
           member,
           this.#pollOne(member).finally(() => asking.delete(member)),
@@ -359,11 +359,11 @@ export class Cluster {
   }
 
   async #pollOne(member: Member): Promise<void> {
-    const status = await this.#ask(member);
-    if (status !== undefined && status.pid === member.process.pid) this.#heard(member, status);
+    const status = await this.#fetchStatus(member);
+    if (status !== undefined && status.pid === member.process.pid) this.#onStatus(member, status);
   }
 
-  #heard(member: Member, status: NodeStatus): void {
+  #onStatus(member: Member, status: NodeStatus): void {
     member.status = status;
     const { id, catchUp } = member;
     if (
@@ -385,7 +385,7 @@ export class Cluster {
     );
   }
 
-  async #ask(member: Member): Promise<NodeStatus | undefined> {
+  async #fetchStatus(member: Member): Promise<NodeStatus | undefined> {
     try {
       const signal = AbortSignal.timeout(STATUS_WITHIN_MS);
       const response = await fetch(`${member.httpUrl}/status`, { signal });
@@ -408,17 +408,17 @@ export class Cluster {
     onFailure(new DemoError(`Node ${member.id} ended by itself (${how}).`, { output }));
   }
 
-  #inLine<T>(change: () => Promise<T>): Promise<T> {
+  #serializeChange<T>(change: () => Promise<T>): Promise<T> {
     const result = this.#change.then(change);
     this.#change = result.catch(() => {});
     return result;
   }
 
-  #inTurn<T>(id: string, run: (member: Member) => Promise<T>): Promise<T> {
+  #serializeForNode<T>(id: string, run: (member: Member) => Promise<T>): Promise<T> {
     const member = this.#members.find((candidate) => candidate.id === id);
     if (member === undefined) throw new DemoError(`There is no node '${id}'.`);
-    const result = member.turn.then(() => run(member));
-    member.turn = result.catch(() => {});
+    const result = member.commandQueue.then(() => run(member));
+    member.commandQueue = result.catch(() => {});
     return result;
   }
 }

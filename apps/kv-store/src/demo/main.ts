@@ -11,13 +11,13 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { DemoError, play, type Terminal } from '@ds/demo';
-import { Closers } from './cleanup-stack.ts';
+import { CleanupStack } from './cleanup-stack.ts';
 import { openDashboard } from './dashboard.ts';
 import { loadCities } from './data-set.ts';
 import { EventLog } from './event-log.ts';
 import { HELP, OPTIONS, type Options } from './options.ts';
 import { type Outcome, outcomeOf, succeeded } from './outcome.ts';
-import { Story } from './narration.ts';
+import { Narration } from './narration.ts';
 import { Supervisor } from './supervisor.ts';
 import { requireStrace } from './sync-count.ts';
 
@@ -27,17 +27,17 @@ const here = fileURLToPath(new URL('.', import.meta.url));
 
 /** Also after a failure or a signal, all that was opened is closed before it resolves. */
 async function run(options: Options, terminal: Terminal): Promise<number> {
-  const story = new Story(process.stdout);
-  const closers = new Closers();
+  const narration = new Narration(process.stdout);
+  const cleanup = new CleanupStack();
   const interrupted = terminal.interrupted.then(() => Promise.reject(terminal.signal.reason));
   try {
-    const outcome = await Promise.race([demo(options, story, closers), interrupted]);
+    const outcome = await Promise.race([demo(options, narration, cleanup), interrupted]);
     // From here on Ctrl-C is the normal end, and the verdict stands.
     if (staysUp(options)) await terminal.interrupted;
     return succeeded(outcome) ? 0 : 1;
   } finally {
-    story.clear();
-    await closers.close();
+    narration.clear();
+    await cleanup.close();
   }
 }
 
@@ -46,11 +46,11 @@ function staysUp(options: Options): boolean {
   return !options.headless && !options['count-syncs'];
 }
 
-async function demo(options: Options, story: Story, closers: Closers): Promise<Outcome> {
+async function demo(options: Options, narration: Narration, cleanup: CleanupStack): Promise<Outcome> {
   if (options['count-syncs']) requireStrace();
   const startedAt = performance.now();
   const elapsedMs = (): number => performance.now() - startedAt;
-  const directory = await openDirectory(options, closers);
+  const directory = await openDirectory(options, cleanup);
   const dataSet = loadCities(options.records ?? Number.POSITIVE_INFINITY);
   const supervisor = new Supervisor({
     size: NODES,
@@ -62,14 +62,14 @@ async function demo(options: Options, story: Story, closers: Closers): Promise<O
     elapsedMs,
     events: new EventLog(elapsedMs),
   });
-  await closers.add(() => supervisor.close());
+  await cleanup.add(() => supervisor.close());
   const webDirectory = join(here, 'web');
   const page = await openDashboard(supervisor, webDirectory, options.port);
-  await closers.add(() => page.close());
+  await cleanup.add(() => page.close());
 
-  story.opening(dataSet.records.length, dataSet.name, dataSet.licence);
-  story.dashboard(page.url);
-  story.follow(supervisor);
+  narration.opening(dataSet.records.length, dataSet.name, dataSet.licence);
+  narration.dashboard(page.url);
+  narration.follow(supervisor);
   await supervisor.start();
   const verdict = await supervisor.run();
   let outcome = outcomeOf(supervisor, dataSet.records.length, verdict);
@@ -77,14 +77,14 @@ async function demo(options: Options, story: Story, closers: Closers): Promise<O
   if (options['count-syncs']) {
     outcome = { ...outcome, syncs: (await supervisor.cluster.syncs()) ?? {} };
   }
-  story.ending(outcome);
+  narration.ending(outcome);
   if (options.json) process.stdout.write(`${JSON.stringify(outcome)}\n`);
-  if (staysUp(options)) story.staying(page.url);
+  if (staysUp(options)) narration.staying(page.url);
   return outcome;
 }
 
 /** A fresh temporary directory that `close` removes, or the one the user wants to keep. */
-async function openDirectory(options: Options, closers: Closers): Promise<string> {
+async function openDirectory(options: Options, cleanup: CleanupStack): Promise<string> {
   const parent = options.data === undefined ? tmpdir() : resolve(options.data);
   mkdirSync(parent, { recursive: true });
   const { bavail, bsize } = statfsSync(parent);
@@ -98,7 +98,7 @@ async function openDirectory(options: Options, closers: Closers): Promise<string
   }
   if (options.data !== undefined) return parent;
   const directory = mkdtempSync(join(parent, 'ds-demo-'));
-  await closers.add(() => rmSync(directory, { recursive: true, force: true }));
+  await cleanup.add(() => rmSync(directory, { recursive: true, force: true }));
   return directory;
 }
 

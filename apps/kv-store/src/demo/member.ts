@@ -15,7 +15,7 @@ export interface Member {
   readonly id: string;
   readonly httpUrl: string;
   /** Where other nodes connect. */
-  readonly doorUrl: string;
+  readonly peerUrl: string;
   readonly directory: string;
   readonly process: NodeProcess;
   readonly syncs: SyncCount | undefined;
@@ -24,13 +24,13 @@ export interface Member {
   /** The commit index to reach before the node counts as caught up after a restart. */
   catchUp: { readonly to: number; readonly from: number; readonly sinceMs: number } | undefined;
   /** Commands to this node wait for each other here. */
-  turn: Promise<unknown>;
+  commandQueue: Promise<unknown>;
 }
 
-export interface MemberPlace {
+export interface MemberAddress {
   readonly id: string;
   readonly httpPort: number;
-  readonly doorPort: number;
+  readonly peerPort: number;
 }
 
 export interface MemberOptions {
@@ -50,17 +50,17 @@ export interface MemberOptions {
  * and itself are one.
  */
 export function createMember(
-  { id, httpPort, doorPort }: MemberPlace,
+  { id, httpPort, peerPort: doorPort }: MemberAddress,
   others: readonly Pick<Member, 'id' | 'doorUrl'>[],
   join: boolean,
   options: MemberOptions,
 ): Member {
   const directory = makeDirectory(options.directory, id);
-  const door = `127.0.0.1:${doorPort}`;
+  const listen = `127.0.0.1:${doorPort}`;
   const args = [
     options.serverFile,
-    ...['--id', id, '--data', directory, '--http', `127.0.0.1:${httpPort}`, '--listen', door],
-    ...others.flatMap((other) => ['--peer', `${other.id}=${other.doorUrl}`]),
+    ...['--id', id, '--data', directory, '--http', `127.0.0.1:${httpPort}`, '--listen', listen],
+    ...others.flatMap((other) => ['--peer', `${other.id}=${other.peerUrl}`]),
     ...['--cluster', 'demo', '--key-file', options.keyFile, '--supervised'],
     ...['--snapshot-entries', String(SNAPSHOT_ENTRIES), ...(join ? ['--join'] : [])],
   ];
@@ -68,7 +68,7 @@ export function createMember(
   const member: Member = {
     id,
     httpUrl: `http://127.0.0.1:${httpPort}`,
-    doorUrl: `ws://${door}`,
+    peerUrl: `ws://${listen}`,
     directory,
     process: new NodeProcess({
       args,
@@ -80,7 +80,7 @@ export function createMember(
     state: 'starting',
     status: undefined,
     catchUp: undefined,
-    turn: Promise.resolve(),
+    commandQueue: Promise.resolve(),
   };
   return member;
 }

@@ -24,7 +24,7 @@ const SIGNS: Record<EventKind, string> = {
   trouble: pc.red('!'),
 };
 
-export class Story {
+export class Narration {
   readonly #bar: ProgressBar;
   readonly #out: NodeJS.WriteStream;
 

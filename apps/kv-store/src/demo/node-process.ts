@@ -24,7 +24,7 @@ export class NodeProcess {
   readonly #options: NodeProcessOptions;
   #child: ChildProcess | undefined;
   #exited: Promise<void> = Promise.resolve();
-  #silent: Promise<void> = Promise.resolve();
+  #outputClosed: Promise<void> = Promise.resolve();
   #expected = true;
   #lines: string[] = [];
   #exit: string | undefined;
@@ -78,15 +78,15 @@ export class NodeProcess {
       child.once('exit', (code, signal) => ended(signal ?? `exit code ${code}`));
     });
     // Its last words may arrive after its end, and they say why it ended.
-    this.#silent = new Promise((resolve) => child.once('close', () => resolve()));
-    void this.#silent.then(() => {
+    this.#outputClosed = new Promise((resolve) => child.once('close', () => resolve()));
+    void this.#outputClosed.then(() => {
       if (!this.#expected && this.#exit !== undefined) onUnexpectedExit(this.#exit);
     });
   }
 
   /** Resolves when an ended process has been heard to the end. */
-  get silent(): Promise<void> {
-    return this.#silent;
+  get outputClosed(): Promise<void> {
+    return this.#outputClosed;
   }
 
   /** SIGKILL: no goodbye, no flush. Resolves when the process is gone. */
@@ -108,7 +108,7 @@ export class NodeProcess {
   }
 
   /** One line to its standard input. */
-  tell(line: string): void {
+  sendLine(line: string): void {
     this.#child?.stdin?.write(`${line}\n`);
   }
 

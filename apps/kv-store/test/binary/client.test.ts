@@ -6,8 +6,8 @@ import { MemoryNetwork } from '@ds/transport/memory';
 import { type ClientTransport, openClientDoor, openClientTransport } from '@ds/transport-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { BinaryClient } from '../../src/binary/client.ts';
-import { openBinaryDoor } from '../../src/binary/server.ts';
-import { BINARY_CHANNEL, decodeAnswer, decodeRequest } from '../../src/binary/protocol.ts';
+import { serveBinaryClients } from '../../src/binary/server.ts';
+import { BINARY_CHANNEL, decodeResponse, decodeRequest } from '../../src/binary/protocol.ts';
 import { encodeBatch } from '../../src/commands.ts';
 import { KvError } from '../../src/errors.ts';
 import { Cluster } from '../cluster.ts';
@@ -34,7 +34,7 @@ describe('the binary client', () => {
         listen: { port: 0 },
         authenticate: (token) => (token === SECRET ? { id: 'importer' } : undefined),
       });
-      const stop = openBinaryDoor({ node, transport: door, clock: systemClock });
+      const stop = serveBinaryClients({ node, transport: door, clock: systemClock });
       closers.push(async () => {
         stop();
         await door.close();
@@ -64,7 +64,7 @@ describe('the binary client', () => {
       clock: systemClock,
       name: BINARY_CHANNEL,
       decodeRequest,
-      decodeResponse: decodeAnswer,
+      decodeResponse: decodeResponse,
     });
     try {
       await up;

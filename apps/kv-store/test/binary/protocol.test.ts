@@ -2,14 +2,14 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
-  type BinaryAnswer,
+  type BinaryResponse,
   type BinaryRequest,
-  decodeAnswer,
+  decodeResponse,
   decodeFound,
   decodePage,
   decodeRequest,
   decodeSession,
-  encodeAnswer,
+  encodeResponse,
   encodeFound,
   encodePage,
   encodeRequest,
@@ -52,12 +52,12 @@ it('an answer arrives as it was sent, an error with all its facts', () => {
   const fact = fc.option(whole, { nil: undefined });
   fc.assert(
     fc.property(bytes, leader, fc.string(), fact, fact, fact, (result, by, message, ...facts) => {
-      const sent: BinaryAnswer = { kind: 'result', result, leader: by };
-      expect(decodeAnswer(encodeAnswer(sent))).toEqual(sent);
+      const sent: BinaryResponse = { kind: 'result', result, leader: by };
+      expect(decodeResponse(encodeResponse(sent))).toEqual(sent);
       const [retryAfterMs, currentVersion, operation] = facts;
       const options = { retryAfterMs, currentVersion, operation };
       const error = new KvError('KV_CONFLICT', message, options);
-      const arrived = decodeAnswer(encodeAnswer({ kind: 'error', error }));
+      const arrived = decodeResponse(encodeResponse({ kind: 'error', error }));
       expect(arrived).toMatchObject({
         kind: 'error',
         error: { code: 'KV_CONFLICT', message, ...options },
@@ -87,7 +87,7 @@ it('what nobody of ours says is refused, whatever it is', () => {
   );
   fc.assert(
     fc.property(plain, (said) => {
-      for (const decode of [decodeRequest, decodeAnswer, decodeFound, decodePage, decodeSession]) {
+      for (const decode of [decodeRequest, decodeResponse, decodeFound, decodePage, decodeSession]) {
         try {
           decode(said);
         } catch (error) {

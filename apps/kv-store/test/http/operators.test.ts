@@ -171,7 +171,7 @@ it('leadership goes to whom it is given, and to nobody without a vote', async ()
 it('a removed node knows that it has left; one that is cut off has not', {
   timeout: 60_000,
 }, async () => {
-  const left = ({ node }: ClusterNode): boolean => node.hasLeft;
+  const left = ({ node }: ClusterNode): boolean => node.wasRemoved;
   const follower = await cluster.follower();
   follower.transport.isolate();
   while (follower.node.leader !== undefined) await wait(10);

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { KvError } from '../../src/errors.ts';
 import {
-  decodeAnswer,
+  decodeResponse,
   decodeRequest,
   failure,
   failureOf,
@@ -17,7 +17,7 @@ describe('what a peer sends', () => {
   it('is a request or an answer, or is refused by a TypeError, whatever it is', () => {
     fc.assert(
       fc.property(fc.oneof(anything, fc.array(anything), nearly), (plain) => {
-        for (const decode of [decodeRequest, decodeAnswer]) {
+        for (const decode of [decodeRequest, decodeResponse]) {
           try {
             expect(decode(plain)).toEqual(plain);
           } catch (error) {
@@ -40,7 +40,7 @@ describe('what a peer sends', () => {
       }),
     );
     const sent = new KvError('KV_OVERLOADED', 'too much', { retryAfterMs: 50 });
-    const answer = decodeAnswer(failure(sent));
+    const answer = decodeResponse(failure(sent));
     expect(answer[0] === 2 && failureOf(answer)).toMatchObject({
       code: 'KV_OVERLOADED',
       retryAfterMs: 50,

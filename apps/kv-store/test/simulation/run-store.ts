@@ -20,7 +20,7 @@ import {
   World,
   type WorldCounts,
 } from '@ds/sim';
-import { openBinaryDoor } from '../../src/binary/server.ts';
+import { serveBinaryClients } from '../../src/binary/server.ts';
 import type { KvNode } from '../../src/kv-node.ts';
 import { type OpenKvNodeOptions, openKvNode } from '../../src/open-kv-node.ts';
 import { FaultInjector, type ServerHandle } from './fault-injector.ts';
@@ -280,7 +280,7 @@ async function openServer(
     segmentBytes,
     limits: { timeoutMs: 600 },
   });
-  openBinaryDoor({ node, transport, clock, random });
+  serveBinaryClients({ node, transport, clock, random });
   return { node, stop: () => node.close() };
 }
 

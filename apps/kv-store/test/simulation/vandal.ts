@@ -6,7 +6,7 @@ import { sleep } from '@ds/clock';
 import { encodeCommand, MAX_KEY_BYTES } from '@ds/raft/coordination';
 import type { NodeEnvironment } from '@ds/sim';
 import { Requests } from '@ds/transport';
-import { BINARY_CHANNEL, type BinaryAnswer, decodeAnswer } from '../../src/binary/protocol.ts';
+import { BINARY_CHANNEL, type BinaryResponse, decodeResponse } from '../../src/binary/protocol.ts';
 import { encodeBatch } from '../../src/commands.ts';
 
 const own = Buffer.from('vandal');
@@ -46,7 +46,7 @@ export async function runVandal(
     clock,
     name: BINARY_CHANNEL,
     decodeRequest: (plain) => plain,
-    decodeResponse: decodeAnswer,
+    decodeResponse: decodeResponse,
     random,
   });
   const draw = <T>(all: readonly T[]): T => all[Math.floor(random() * all.length)]!;
@@ -54,7 +54,7 @@ export async function runVandal(
     await sleep(clock, random() * 200);
     const request = draw(REQUESTS);
     const answer = await requests.request(draw(servers), request, { timeoutMs: 500 }).then(
-      (answer) => answer as BinaryAnswer,
+      (answer) => answer as BinaryResponse,
       () => undefined,
     );
     if (answer?.kind === 'error' && answer.error.code === 'KV_FAILED') {

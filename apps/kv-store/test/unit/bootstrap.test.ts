@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { foundersOf } from '../../src/bootstrap.ts';
+import { initialMembersOf } from '../../src/bootstrap.ts';
 
 const data = mkdtempSync(join(tmpdir(), 'ds-kv-founders-'));
 afterAll(() => rmSync(data, { recursive: true }));
@@ -12,18 +12,18 @@ const listen = { host: '127.0.0.1', port: 7201 };
 const node = { id: 'n1', data: join(data, 'n1'), join: false, begin: false, listen, peers: {} };
 
 it('an empty node that names nobody waits for a word', () => {
-  expect(() => foundersOf(node)).toThrow(/n1 is empty: .* --begin; .* --join/);
-  expect(foundersOf({ ...node, begin: true })).toEqual(['n1']);
-  expect(foundersOf({ ...node, listen: undefined })).toEqual(['n1']);
-  expect(foundersOf({ ...node, peers: { n0: 'ws://x' } })).toEqual(['n0', 'n1']);
-  expect(foundersOf({ ...node, peers: { n0: 'ws://x' }, join: true })).toEqual([]);
+  expect(() => initialMembersOf(node)).toThrow(/n1 is empty: .* --begin; .* --join/);
+  expect(initialMembersOf({ ...node, begin: true })).toEqual(['n1']);
+  expect(initialMembersOf({ ...node, listen: undefined })).toEqual(['n1']);
+  expect(initialMembersOf({ ...node, peers: { n0: 'ws://x' } })).toEqual(['n0', 'n1']);
+  expect(initialMembersOf({ ...node, peers: { n0: 'ws://x' }, join: true })).toEqual([]);
 });
 
 it('the word is refused once there is data, so no command can keep it', () => {
   mkdirSync(join(node.data, 'raft'), { recursive: true });
   // What was deleted inside its directory is lost as well.
-  expect(() => foundersOf(node)).toThrow('n1 is empty');
+  expect(() => initialMembersOf(node)).toThrow('n1 is empty');
   writeFileSync(join(node.data, 'raft/raft-log-1-0000000000000001'), '');
-  expect(foundersOf(node)).toEqual(['n1']);
-  expect(() => foundersOf({ ...node, begin: true })).toThrow('start it without --begin');
+  expect(initialMembersOf(node)).toEqual(['n1']);
+  expect(() => initialMembersOf({ ...node, begin: true })).toThrow('start it without --begin');
 });

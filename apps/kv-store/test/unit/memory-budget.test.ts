@@ -1,7 +1,7 @@
 /** Clients that dawdle do not keep others out. */
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
-import { ClientMemory } from '../../src/memory-budget.ts';
+import { MemoryBudget } from '../../src/memory-budget.ts';
 
 class Connection {
   isCut = false;
@@ -11,33 +11,33 @@ class Connection {
 }
 
 it('takes no more than there is room for, and again when some is given back', () => {
-  const memory = new ClientMemory(new ManualClock(), 10);
+  const memory = new MemoryBudget(new ManualClock(), 10);
   const [one, other] = [new Connection(), new Connection()];
-  expect([memory.take(one, 4), memory.take(one, 4), memory.take(other, 4)]).toEqual([
+  expect([memory.reserve(one, 4), memory.reserve(one, 4), memory.reserve(other, 4)]).toEqual([
     true,
     true,
     false,
   ]);
-  memory.giveBack(one);
-  expect(memory.take(other, 10)).toBe(true);
+  memory.release(one);
+  expect(memory.reserve(other, 10)).toBe(true);
   expect([memory.bytes, one.isCut, other.isCut]).toEqual([10, false, false]);
 });
 
 it('cuts the slowest, and no more of them than it must, when somebody else comes', () => {
   const clock = new ManualClock();
-  const memory = new ClientMemory(clock, 10);
+  const memory = new MemoryBudget(clock, 10);
   const [first, second, quick, newcomer] = Array.from({ length: 4 }, () => new Connection());
-  memory.take(first!, 4);
-  memory.take(second!, 4);
+  memory.reserve(first!, 4);
+  memory.reserve(second!, 4);
   clock.advance(3_000);
-  memory.take(quick!, 2);
-  expect(memory.take(newcomer!, 3)).toBe(true);
+  memory.reserve(quick!, 2);
+  expect(memory.reserve(newcomer!, 3)).toBe(true);
   expect([first, second, quick, newcomer].map((each) => each!.isCut)).toEqual([
     true,
     false,
     false,
     false,
   ]);
-  memory.giveBack(first!);
+  memory.release(first!);
   expect(memory.bytes).toBe(9);
 });

@@ -1,13 +1,13 @@
 /** Large values are read a few in a turn; small ones do not wait. */
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
-import { ReadPace } from '../../src/read-throttle.ts';
+import { ReadThrottle } from '../../src/read-throttle.ts';
 
 const MIB = 2 ** 20;
 
 it('reads some megabytes in a turn, in the order in which they were asked for', () => {
   const clock = new ManualClock();
-  const pace = new ReadPace(clock);
+  const pace = new ReadThrottle(clock);
   const read: number[] = [];
   let asked = 0;
   const ask = (count: number, bytes: number): void => {

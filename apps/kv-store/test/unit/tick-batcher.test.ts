@@ -1,10 +1,10 @@
 /** What one turn asks for starts together; what is alone does not wait. */
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
-import { TurnBatch } from '../../src/tick-batcher.ts';
+import { TickBatcher } from '../../src/tick-batcher.ts';
 
 it('a request that is alone starts at once', () => {
-  const batch = new TurnBatch(new ManualClock());
+  const batch = new TickBatcher(new ManualClock());
   const started: number[] = [];
   batch.add(() => started.push(1), true);
   expect(started).toEqual([1]);
@@ -12,7 +12,7 @@ it('a request that is alone starts at once', () => {
 
 it('requests of one turn start together, in the order in which they came', () => {
   const clock = new ManualClock();
-  const batch = new TurnBatch(clock);
+  const batch = new TickBatcher(clock);
   const started: number[] = [];
   batch.add(() => started.push(1), false);
   // Alone by now, but not to overtake those that wait.
@@ -27,7 +27,7 @@ it('requests of one turn start together, in the order in which they came', () =>
 
 it('nothing starts after the end', () => {
   const clock = new ManualClock();
-  const batch = new TurnBatch(clock);
+  const batch = new TickBatcher(clock);
   const started: number[] = [];
   batch.add(() => started.push(1), false);
   batch.close();

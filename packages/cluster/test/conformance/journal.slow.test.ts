@@ -39,7 +39,7 @@ class Subject {
     const door = this.#doors.join(self);
     const member = await openMember({
       ...{ name: 'tested', self, members: NAMES, directory: 'data', clock: systemClock },
-      ...{ transport, door, fileSystem: disk.fileSystem(), onProblem: () => {} },
+      ...{ transport, clientTransport: door, fileSystem: disk.fileSystem(), onProblem: () => {} },
       // An election takes most of the time of a test.
       raft: { electionTimeoutMs: 150, heartbeatIntervalMs: 30 },
       closeNetwork: async () => {

@@ -229,7 +229,7 @@ class Life {
         // It goes on for a while after it was told to stop, as programs do.
         for (let turn = 0; turn < 5 && !this.#isCalm; turn += 1) {
           const records = [{ type: 'noted', data: held.token * 10 + turn }];
-          await cluster.journal.append([{ stream: 'fenced', records }], { ifHeld: held });
+          await cluster.journal.append([{ stream: 'fenced', records }], { fence: held });
           await sleep(clock, 300);
         }
       } finally {

@@ -6,7 +6,7 @@
 import { sleep } from '@ds/clock';
 import type { RaftError } from '@ds/raft';
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, World } from '@ds/sim';
-import { type ContinuedAlone, continueOn } from '../../src/force-new-cluster.ts';
+import { type ForceNewClusterResult, forceNewClusterOn } from '../../src/force-new-cluster.ts';
 import type { Cluster } from '../../src/index.ts';
 import { copyDirectory } from '../copy-directory.ts';
 import { endWorld, MEMBERS, openSimulated } from '../simulated-member.ts';
@@ -31,7 +31,7 @@ interface Written {
 }
 
 /** What is told to the operator; a planted bug tells something else. */
-export type Tell = (told: ContinuedAlone) => ContinuedAlone;
+export type Tell = (told: ForceNewClusterResult) => ForceNewClusterResult;
 
 export async function runRecovery(seed: number, tell: Tell = (told) => told): Promise<RecoveryRun> {
   const { network, disk } = drawFaults(seededRandom(seed, 'faults'));
@@ -49,7 +49,7 @@ class Life {
   readonly #tell: Tell;
   readonly #written: Written[] = [];
   #made = 0;
-  #told: ContinuedAlone | undefined;
+  #told: ForceNewClusterResult | undefined;
   /** What is left is of a member that had no vote yet: nobody can go on from that. */
   #isHopeless = false;
 
@@ -123,7 +123,7 @@ class Life {
     if (isCopy) await copyDirectory(fileSystem, 'copy', 'data');
     const options = { name: 'simulated', directory: 'data', self };
     try {
-      this.#told = this.#tell(await continueOn(fileSystem, options, random));
+      this.#told = this.#tell(await forceNewClusterOn(fileSystem, options, random));
     } catch (error) {
       if ((error as RaftError).code !== 'RAFT_UNSAFE_CHANGE') throw error;
       this.#isHopeless = true;

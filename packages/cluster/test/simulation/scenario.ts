@@ -12,7 +12,7 @@
  */
 import { sleep } from '@ds/clock';
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, skewClocks, World } from '@ds/sim';
-import type { ClusterClient, Held } from '../../src/index.ts';
+import type { ClusterClient, LockHandle } from '../../src/index.ts';
 import type { ClusterMember } from '../../src/member.ts';
 import { connectSimulated, endWorld, MEMBERS, openSimulated } from '../simulated-member.ts';
 
@@ -46,7 +46,7 @@ class Life {
   readonly #leaseMs: number;
   /** What was accepted. */
   readonly #writes: { readonly version: number; readonly token: number }[] = [];
-  readonly #working = new Map<string, Held>();
+  readonly #working = new Map<string, LockHandle>();
   readonly #tokens = new Set<number>();
   /** The newest version that the watcher was told, and the newest that was written. */
   #watched = 0;
@@ -119,7 +119,7 @@ class Life {
 
   async #work(
     cluster: ClusterClient,
-    held: Held,
+    held: LockHandle,
     { clock, random }: NodeEnvironment,
   ): Promise<void> {
     const { self } = cluster;
@@ -135,7 +135,7 @@ class Life {
       // It goes on for a while after it was told to stop, as programs do.
       for (let extra = 0; extra < 10; ) {
         if (held.signal.aborted) extra += 1;
-        const version = await cluster.put('last-run', held.token, { ifHeld: held });
+        const version = await cluster.put('last-run', held.token, { fence: held });
         this.#writes.push({ version, token: held.token });
         this.#newest = Math.max(this.#newest, version);
         await sleep(clock, 100 + random() * 400);

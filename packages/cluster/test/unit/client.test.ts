@@ -1,6 +1,6 @@
 /** Who is no member can do the same as one, through any member. */
 import { afterAll, describe, expect, it } from 'vitest';
-import type { Change, Cluster, ClusterClient, Held } from '../../src/index.ts';
+import type { Change, Cluster, ClusterClient, LockHandle } from '../../src/index.ts';
 import { openMemoryCluster } from '../../src/memory.ts';
 
 const group = await openMemoryCluster();
@@ -47,8 +47,8 @@ describe('a client', () => {
 
   it('has its turn with members at a lock, and is fenced as they are', async () => {
     let holders = 0;
-    let earlier: Held | undefined;
-    const work = async (held: Held): Promise<void> => {
+    let earlier: LockHandle | undefined;
+    const work = async (held: LockHandle): Promise<void> => {
       holders += 1;
       expect(holders).toBe(1);
       earlier ??= held;
@@ -58,7 +58,7 @@ describe('a client', () => {
     const other = group.connect();
     const all: ClusterClient[] = [client, a, other, b, client];
     await Promise.all(all.map((one) => one.lock('turn', work)));
-    const late = client.put('k', 1, { ifHeld: earlier! });
+    const late = client.put('k', 1, { fence: earlier! });
     await expect(late).rejects.toMatchObject({ code: 'CLUSTER_LOCK_LOST' });
   });
 
@@ -93,7 +93,7 @@ it('follows the journal on at another member, and is refused what members are', 
   const large = { type: 'noted', data: new Uint8Array(1_000_000) };
   await expect(journal.append([{ stream: 'a', records: [large] }])).rejects.toThrow(RangeError);
   const late = { name: 'writer', token: 1, signal: new AbortController().signal };
-  const fenced = journal.append([{ stream: 'a', records: [placed] }], { ifHeld: late });
+  const fenced = journal.append([{ stream: 'a', records: [placed] }], { fence: late });
   await expect(fenced).rejects.toMatchObject({ code: 'CLUSTER_LOCK_LOST' });
   const waiting = pages.next();
   const ended = expect(waiting).rejects.toMatchObject({ code: 'JOURNAL_CLOSED' });

@@ -2,7 +2,7 @@ import { ManualClock } from '@ds/clock/memory';
 import { sweepValidation } from '@ds/internal/sweep';
 import { follow } from '@ds/journal';
 import { afterAll, describe, expect, it } from 'vitest';
-import type { Change, Cluster, Held } from '../../src/index.ts';
+import type { Change, Cluster, LockHandle } from '../../src/index.ts';
 import * as memory from '../../src/memory.ts';
 
 const group = await memory.openMemoryCluster();
@@ -126,18 +126,18 @@ describe('a lock', () => {
   });
 
   it('protects what is written under it from earlier holders', async () => {
-    let earlier: Held | undefined;
+    let earlier: LockHandle | undefined;
     await a.lock('cron', async (held) => {
       earlier = held;
-      await a.put('last-run', 1, { ifHeld: held });
+      await a.put('last-run', 1, { fence: held });
     });
     await b.lock('cron', async (held) => {
-      const late = a.put('last-run', 'late', { ifHeld: earlier! });
+      const late = a.put('last-run', 'late', { fence: earlier! });
       await expect(late).rejects.toMatchObject({ code: 'CLUSTER_LOCK_LOST' });
-      const lateToo = a.delete('last-run', { ifHeld: earlier! });
+      const lateToo = a.delete('last-run', { fence: earlier! });
       await expect(lateToo).rejects.toMatchObject({ code: 'CLUSTER_LOCK_LOST' });
       expect(await c.get('last-run')).toBe(1);
-      await b.put('last-run', 2, { ifHeld: held });
+      await b.put('last-run', 2, { fence: held });
       expect(held.token).toBeGreaterThan(earlier!.token);
     });
     expect(await c.get('last-run')).toBe(2);
@@ -155,13 +155,13 @@ it.each(['x', 'y', 'z'])(
   async (gone) => {
     const { cluster, clock } = await timed();
     const others = ['x', 'y', 'z'].filter((name) => name !== gone);
-    let holder: Held | undefined;
+    let holder: LockHandle | undefined;
     const leading = cluster.members[gone]!.lead('cron', (held) => {
       holder = held;
       return new Promise((_, stop) => held.signal.addEventListener('abort', stop));
     });
     await pass(clock, 2_000);
-    let next: Held | undefined;
+    let next: LockHandle | undefined;
     const waiting = cluster.members[others[0]!]!.lead('cron', (held) => (next = held));
     await pass(clock, 1_000);
     expect([holder?.signal.aborted, next]).toEqual([false, undefined]);
@@ -195,7 +195,7 @@ describe('a member that is cut off for longer than its lease', () => {
     let free = (): void => {};
     const first = x!.lead('cron', () => new Promise<void>((resolve) => (free = resolve)));
     await pass(clock, 2_000);
-    let leads: Held | undefined;
+    let leads: LockHandle | undefined;
     const second = y!.lead('cron', (held) => (leads = held));
     await pass(clock, 2_000);
     for (const other of ['x', 'z']) cluster.network.cut('y', other);
@@ -229,7 +229,7 @@ describe('a member that is cut off for longer than its lease', () => {
     const { cluster, clock } = await timed();
     const { y } = cluster.members as Readonly<Record<string, Cluster>>;
     let isLost = false;
-    const work = async (held: Held): Promise<void> => {
+    const work = async (held: LockHandle): Promise<void> => {
       clock.setWall(clock.now() + 10_000);
       isLost = held.signal.aborted;
     };
@@ -350,10 +350,10 @@ describe('the journal', () => {
   it('takes nothing from who has lost the lock, and is there again for who has closed it', async () => {
     const write = { stream: 'runs', records: [{ type: 'done' }] };
     const late = await a.lock('runs', async (held) => {
-      await b.journal.append([write], { ifHeld: held });
+      await b.journal.append([write], { fence: held });
       return held;
     });
-    const refused = b.journal.append([write], { ifHeld: late });
+    const refused = b.journal.append([write], { fence: late });
     await expect(refused).rejects.toMatchObject({ code: 'CLUSTER_LOCK_LOST' });
     await c.journal.close();
     expect(await c.journal.head('runs')).toBe(1);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { inspect } from 'node:util';
 import { ManualClock } from '@ds/clock/memory';
 import { afterAll, expect, it } from 'vitest';
-import { connectBy } from '../../src/connect-cluster.ts';
+import { connectWithClock } from '../../src/connect-cluster.ts';
 import { type Cluster, connectCluster, openCluster } from '../../src/index.ts';
 import { freeAddress } from '../free-address.ts';
 
@@ -56,7 +56,7 @@ it('who is refused learns at once why, and what to do', async () => {
 it('who finds no member up is told so after 10 seconds', async () => {
   const clock = new ManualClock();
   const members = { a: await freeAddress(), b: await freeAddress() };
-  const failed = connectBy(clock, { members, token: TOKEN }).catch((error) => error);
+  const failed = connectWithClock(clock, { members, token: TOKEN }).catch((error) => error);
   let error: Error | undefined;
   void failed.then((thrown) => (error = thrown));
   for (let passedMs = 0; error === undefined; passedMs += 100) {

@@ -2,7 +2,7 @@
 import { ClusterCache } from '@ds/cache/cluster';
 import { ManualClock } from '@ds/clock/memory';
 import { afterAll, describe, expect, it, vi } from 'vitest';
-import type { Cluster, Held } from '../../src/index.ts';
+import type { Cluster, LockHandle } from '../../src/index.ts';
 import { openMemoryCluster } from '../../src/memory.ts';
 
 const cluster = await openMemoryCluster({ members: ['a'] });
@@ -45,10 +45,10 @@ it('a condition that is undefined is refused: it would protect nothing', async (
   const advice = 'leave it out to write in any case, or give 0 for a key that is not there';
   await expect(a.put('missing', 1, guarded)).rejects.toThrow(advice);
   await expect(a.delete('missing', guarded)).rejects.toThrow('delete: ifVersion is undefined');
-  const fenced = { ifHeld: undefined as unknown as Held };
-  await expect(a.put('missing', 1, fenced)).rejects.toThrow('put: ifHeld is undefined');
+  const fenced = { fence: undefined as unknown as LockHandle };
+  await expect(a.put('missing', 1, fenced)).rejects.toThrow('put: fence is undefined');
   const write = { stream: 'order/2', records: [{ type: 'placed' }] };
-  await expect(a.journal.append([write], fenced)).rejects.toThrow('append: ifHeld is undefined');
+  await expect(a.journal.append([write], fenced)).rejects.toThrow('append: fence is undefined');
   expect(await a.get('missing')).toBeUndefined();
 });
 
@@ -68,7 +68,7 @@ it('work that does not stop is reported, and keeps neither its caller nor the pr
   const problems: string[] = [];
   const { members, close } = await openMemoryCluster({ members: ['a'], clock });
   const warn = vi.spyOn(console, 'warn').mockImplementation((problem) => problems.push(problem));
-  let held: Held | undefined;
+  let held: LockHandle | undefined;
   const stubborn = members.a!.lock('job', (given) => {
     held = given;
     return new Promise(() => {});

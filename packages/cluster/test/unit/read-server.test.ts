@@ -3,19 +3,19 @@ import { ManualClock } from '@ds/clock/memory';
 import { openCoordinationMachine } from '@ds/raft/coordination';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
-import { decodePage, encodeQuestion } from '../../src/read-messages.ts';
-import { ServedReads } from '../../src/read-server.ts';
+import { decodePage, encodeQuery } from '../../src/read-messages.ts';
+import { ReadServer } from '../../src/read-server.ts';
 
-async function member(self: string): Promise<ServedReads> {
+async function member(self: string): Promise<ReadServer> {
   const machine = await openCoordinationMachine({ store: new MemoryStore() });
-  return new ServedReads({ self, machine, clock: new ManualClock(), maxBytes: 2_000 });
+  return new ReadServer({ self, machine, clock: new ManualClock(), maxBytes: 2_000 });
 }
 
 it('a member goes on only with a reading whose last page was its own', async () => {
   const [a, b] = [await member('a'), await member('b')];
-  const ask = async (at: ServedReads, page: number, last: string) => {
+  const ask = async (at: ReadServer, page: number, last: string) => {
     const reading = { id: 'x', member: last, page, goesOn: true, prefix: '' };
-    return decodePage(await at.answer(encodeQuestion({ kind: 'page', ...reading })));
+    return decodePage(await at.answer(encodeQuery({ kind: 'page', ...reading })));
   };
   // The answer of b is lost on its way, and the client asks a.
   expect(await ask(b, 0, '')).toMatchObject({ state: 'complete', member: 'b' });

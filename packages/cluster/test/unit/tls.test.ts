@@ -8,7 +8,7 @@ import { ManualClock } from '@ds/clock/memory';
 import { nodeFileSystem } from '@ds/storage/node';
 import { afterAll, describe, expect, it } from 'vitest';
 import { Certificates } from '../../src/certificates.ts';
-import { connectBy } from '../../src/connect-cluster.ts';
+import { connectWithClock } from '../../src/connect-cluster.ts';
 import { type Cluster, connectCluster, openCluster } from '../../src/index.ts';
 import { freeAddress } from '../free-address.ts';
 
@@ -68,7 +68,7 @@ it('members and clients meet by wss://, and a certificate is replaced meanwhile'
   expect(await client.get('colour')).toBe('green');
   // At once, not when its patience is at its end.
   const others = { members, token: TOKEN, tls: { ca: at('other.crt') }, onProblem: () => {} };
-  const failed = await connectBy(new ManualClock(), others).catch((error) => error);
+  const failed = await connectWithClock(new ManualClock(), others).catch((error) => error);
   expect(failed).toMatchObject({ code: 'CLUSTER_NOT_CONNECTED' });
   expect(failed.message).toMatch(/certificate.*; see the option ca/);
   const before = await serialAt(members.a);

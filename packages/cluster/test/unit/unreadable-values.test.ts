@@ -12,7 +12,7 @@ it('a value that no member can read ends nobody, and is shown as its bytes', asy
   const doors = new MemoryNetwork();
   const member = await openMember({
     ...{ name: 'one', self: 'a', members: ['a'], clock: systemClock },
-    ...{ transport: new MemoryNetwork().join('a'), door: doors.join('a') },
+    ...{ transport: new MemoryNetwork().join('a'), clientTransport: doors.join('a') },
     ...{ fileSystem: new MemoryFileSystem(), directory: 'data' },
   });
   const client = new RemoteClient({

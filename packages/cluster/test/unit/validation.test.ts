@@ -25,7 +25,7 @@ afterAll(() => served.close());
 
 sweepValidation(cluster, {
   ClusterError: 'made here, and only matched on elsewhere',
-  continueAlone: {
+  forceNewCluster: {
     args: async () => {
       opened += 1;
       const options = { name: 'shop', self: 'a', directory: join(data, String(opened)) };

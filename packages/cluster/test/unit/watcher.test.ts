@@ -2,7 +2,7 @@ import type { CoordinationEvent, CoordinationMachine } from '@ds/raft/coordinati
 import { expect, it } from 'vitest';
 import type { Change } from '../../src/index.ts';
 import { encodeValue } from '../../src/values.ts';
-import { Watching } from '../../src/watcher.ts';
+import { Watcher } from '../../src/watcher.ts';
 
 it('tells nothing that is older than what was seen, and after a snapshot only what has changed', async () => {
   const records = new Map([
@@ -21,7 +21,7 @@ it('tells nothing that is older than what was seen, and after a snapshot only wh
       return () => {};
     },
   } as unknown as CoordinationMachine;
-  const changes = new Watching(machine, '').changes(new AbortController().signal);
+  const changes = new Watcher(machine, '').changes(new AbortController().signal);
   const next = async (): Promise<string> => {
     const { key, value, version } = (await changes.next()).value as Change;
     return `${key}=${value}@${version}`;
@@ -58,6 +58,6 @@ it('leaves nothing behind at a machine that cannot be read yet', () => {
       };
     },
   } as unknown as CoordinationMachine;
-  expect(() => new Watching(machine, '')).toThrow('restored');
+  expect(() => new Watcher(machine, '')).toThrow('restored');
   expect(watchers).toBe(0);
 });
