@@ -1,4 +1,4 @@
-/** The programs of this app, side by side in `dist`. */
+/** The app's entry points, built into `dist`. */
 export const PROGRAMS: Readonly<Record<string, string>> = {
   server: 'src/server.ts',
   dskv: 'src/dskv.ts',

@@ -1,16 +1,16 @@
 /**
- * A backup: the whole store as it was at one moment, as text that other tools can read as well.
+ * Backup format: a point-in-time snapshot of the store as JSON lines.
  *
  * ```
- * {"backup":"dskv","format":1,"version":4711}       the log index of the last write in it
- * {"key":"a","value":"one","version":12}            one line per entry, in the order of the keys
- * {"entries":1,"sha256":"..."}                      the digest of all lines before this one
+ * {"backup":"dskv","format":1,"version":4711}       the log index of the last write included
+ * {"key":"a","value":"one","version":12}            one line per entry, in key order
+ * {"entries":1,"sha256":"..."}                      the digest of all preceding lines
  * ```
- * Keys that belong to leases are left out. Entries are written as in json-form.ts.
- * `head -n -1 FILE | sha256sum` gives the same digest.
+ * Keys attached to leases are omitted. Entries are encoded as in json-codec.ts.
+ * `head -n -1 FILE | sha256sum` reproduces the digest.
  *
- * Invariant: a reader that reaches its end has seen every byte that was written, and no other.
- * Cost: one page of entries in memory, however large the store is.
+ * Invariant: a reader that reaches the end without error has seen exactly the bytes written.
+ * Cost: one page of entries in memory, regardless of the store's size.
  */
 import { createHash } from 'node:crypto';
 import type { CoordinationSnapshot } from '@ds/raft/coordination';
@@ -20,7 +20,7 @@ import { MAX_PAGE_ENTRIES, readPage } from './scan.ts';
 
 const FORMAT = 1;
 
-/** The lines of a backup, a page at a time; `pause` lets others have their turn after each. */
+/** Yields a backup page by page; `pause` yields to the event loop after each. */
 export async function* writeBackup(
   snapshot: Pick<CoordinationSnapshot, 'index' | 'entries'>,
   pause: () => Promise<void>,
@@ -34,7 +34,7 @@ export async function* writeBackup(
   let entries = 0;
   let page = readPage(snapshot, { limit: MAX_PAGE_ENTRIES });
   for (;;) {
-    // The owners of leases are alive: a backup would make what is theirs last for ever.
+    // A restored key would have no lease and never expire, so leased keys are omitted.
     const kept = page.entries.filter(({ lease }) => lease === undefined);
     entries += kept.length;
     yield hashed(kept.map((entry) => lineOf(entryToJson(entry))).join(''));
@@ -46,15 +46,15 @@ export async function* writeBackup(
 }
 
 /**
- * The lines of a backup's entries. What was yielded counts only when the end is reached.
- * @throws {KvError} `KV_PROTOCOL` for what is no backup, not all of it, or was changed.
+ * Yields the entry lines of a backup. They are verified only when the end is reached.
+ * @throws {KvError} `KV_PROTOCOL` if the input is not a backup, or is truncated or corrupt.
  */
 export async function* readBackup(
   chunks: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Buffer, void, undefined> {
   const digest = createHash('sha256');
   let entries = -1;
-  // The latest line may be the end, which is no part of the digest.
+  // Hold back one line: it may be the trailer, which the digest excludes.
   let latest: Buffer | undefined;
   for await (const line of linesOf(chunks)) {
     if (latest !== undefined) {
@@ -68,8 +68,7 @@ export async function* readBackup(
   const end = fieldsOf(latest);
   const isEnded = latest?.at(-1) === LF;
   if (!isEnded || end.entries !== entries || end.sha256 !== digest.digest('hex')) {
-    const text =
-      'this is no whole backup: it was cut off or changed, and its digest does not match';
+    const text = 'the backup is truncated or corrupt: its digest does not match';
     throw new KvError('KV_PROTOCOL', text);
   }
 }
@@ -80,9 +79,9 @@ function lineOf(json: object): string {
 
 function checkHeader(line: Buffer): void {
   const { backup, format } = fieldsOf(line);
-  if (backup !== 'dskv') throw new KvError('KV_PROTOCOL', "this is no backup by 'dskv backup'");
+  if (backup !== 'dskv') throw new KvError('KV_PROTOCOL', "not a backup written by 'dskv backup'");
   if (format === FORMAT) return;
-  throw new KvError('KV_PROTOCOL', `this dskv reads no backup of format ${format}`);
+  throw new KvError('KV_PROTOCOL', `unsupported backup format ${format}: use a newer dskv`);
 }
 
 function fieldsOf(line: Buffer | undefined): Readonly<Record<string, unknown>> {
@@ -93,7 +92,7 @@ function fieldsOf(line: Buffer | undefined): Readonly<Record<string, unknown>> {
   }
 }
 
-/** Each with its line feed, but for what follows the last one. */
+/** Splits into lines, keeping the line feeds. The last line may lack one. */
 async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
   let begun: Uint8Array[] = [];
   for await (const chunk of chunks) {

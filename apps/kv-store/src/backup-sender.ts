@@ -1,6 +1,6 @@
 /**
- * Sends a backup to a client that takes its time: the store goes on meanwhile, and what it has to
- * keep for the moment of the backup is given back when the client has it all, or is gone.
+ * Streams a backup from a storage snapshot while the store keeps serving. The snapshot is released
+ * when the client finishes or disconnects.
  */
 import type { ServerResponse } from 'node:http';
 import { Readable } from 'node:stream';
@@ -10,9 +10,9 @@ import { writeBackup } from './backup-format.ts';
 import { KvError } from './errors.ts';
 import type { KvNode } from './kv-node.ts';
 
-/** Each keeps some megabytes in memory, and old entries on disk. */
+/** Each backup holds a few megabytes in memory and pins old entries on disk. */
 const MAX_CONCURRENT = 4;
-/** A client that takes nothing for so long is gone. */
+/** A client that reads nothing for this long is disconnected. */
 const IDLE_TIMEOUT_MS = 60_000;
 
 export class BackupSender {
@@ -25,10 +25,10 @@ export class BackupSender {
     this.#clock = clock;
   }
 
-  /** Resolves when the client has it all. */
+  /** Resolves when the complete backup has been sent. */
   async send(response: ServerResponse): Promise<void> {
     if (this.#inFlight >= MAX_CONCURRENT) {
-      const text = `${MAX_CONCURRENT} backups are under way already`;
+      const text = `${MAX_CONCURRENT} backups are already in progress; retry later`;
       throw new KvError('KV_OVERLOADED', text, { retryAfterMs: 1_000 });
     }
     this.#inFlight += 1;

@@ -1,35 +1,45 @@
 /**
- * With whom an empty node begins a cluster.
+ * Decides with which members an empty node bootstraps a cluster.
  *
- * An empty node may be new. Or it is a member whose disk was lost, started again by the command of
- * its first day: a cluster of its own would then answer clients as if there were no data. The node
- * cannot tell. So nodes that name each other begin when all of them are up and empty, and one that
- * names nobody only when a person says so. That is refused once there is data, so it cannot stay in
- * the command that starts the node every day.
+ * An empty node cannot tell whether it is new, or a member that lost its disk and was restarted
+ * with its original command. Bootstrapping in the second case would serve clients an empty store.
+ * So nodes that list each other bootstrap only when all are up and empty, and a node without peers
+ * requires `--bootstrap`. That flag is rejected once data exists, so it cannot remain in a
+ * service's start command.
  */
 import { existsSync, readdirSync } from 'node:fs';
+import { UsageError } from './errors.ts';
 import { LOG_DIRECTORY } from './open-kv-node.ts';
-import { type ServerOptions, UsageError } from './server-options.ts';
+import type { ServerOptions } from './server-options.ts';
 
-type BootstrapOptions = Pick<ServerOptions, 'id' | 'data' | 'join' | 'begin' | 'listen' | 'peers'>;
+type BootstrapOptions = Pick<
+  ServerOptions,
+  'id' | 'data' | 'join' | 'bootstrap' | 'listen' | 'peers'
+>;
 
 /**
- * All who begin together, this node included; nobody when it is to be taken in.
- * @throws {UsageError} when a person has to say what is meant. Nothing was made then.
+ * The initial members, including this node; empty if it joins an existing cluster.
+ * @throws {UsageError} if the flags are ambiguous. No file has been created at that point.
  */
-export function initialMembersOf({ id, data, join, begin, listen, peers }: BootstrapOptions): readonly string[] {
+export function initialMembersOf({
+  id,
+  data,
+  join,
+  bootstrap,
+  listen,
+  peers,
+}: BootstrapOptions): readonly string[] {
   const directory = `${data}/${LOG_DIRECTORY}`;
   const isEmpty = !existsSync(directory) || readdirSync(directory).length === 0;
-  if (begin && !isEmpty) {
-    throw new UsageError(`${data} holds a node's data: start it without --begin`);
+  if (bootstrap && !isEmpty) {
+    throw new UsageError(`${data} already holds a node's data: start it without --bootstrap`);
   }
   if (join) return [];
   const others = Object.keys(peers);
-  // Without a door for other nodes there is no cluster to be part of.
-  if (isEmpty && others.length === 0 && listen !== undefined && !begin) {
+  // A node without `--listen` cannot have been part of a larger cluster.
+  if (isEmpty && others.length === 0 && listen !== undefined && !bootstrap) {
     throw new UsageError(
-      `${data} is empty: for a new cluster start '${id}' once with --begin; to take part in one ` +
-        'that there is, with --join and --peer',
+      `${data} is empty: to create a cluster, start '${id}' once with --bootstrap; to join an existing one, use --join and --peer`,
     );
   }
   return [id, ...others].sort();

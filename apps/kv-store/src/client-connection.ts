@@ -1,8 +1,8 @@
 /**
- * One request to one server, over connections that are kept: the client's part below retries.
+ * Sends single HTTP requests over keep-alive connections; the layer below client-retries.ts.
  *
- * What an error says about the request matters more than its text, so there are two kinds: one that
- * certainly never reached the server, and all others. Cost: one node:http request.
+ * Errors distinguish requests that certainly never reached the server from all others, which
+ * decides whether a retry is safe. Cost: one node:http request.
  */
 import {
   Agent as HttpAgent,
@@ -19,7 +19,7 @@ export interface ClientRequest {
   readonly headers?: OutgoingHttpHeaders | undefined;
   readonly body?: Uint8Array | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** How long the server may stay silent, where that is not what it is for other requests. */
+  /** Overrides the idle timeout for this request. */
   readonly idleTimeoutMs?: number | undefined;
 }
 
@@ -29,7 +29,7 @@ export interface ClientResponse {
   readonly body: Buffer;
 }
 
-/** The server was not reached, or not heard to the end. */
+/** The server was unreachable, or its response was incomplete. */
 export class ConnectionError extends Error {
   override readonly name = 'ConnectionError';
   /** Whether the request certainly had no effect. */
@@ -42,19 +42,19 @@ export class ConnectionError extends Error {
 }
 
 export interface ConnectionsOptions {
-  /** How long a server may stay silent. */
+  /** Idle timeout of a request. */
   readonly timeoutMs: number;
-  /** Connections to one server. */
+  /** Maximum connections per server. */
   readonly maxSockets: number;
-  /** The longest answer taken, in bytes. */
+  /** Maximum response size, in bytes. */
   readonly maxResponseBytes: number;
-  /** Shown with every request. */
+  /** Bearer token, sent with every request. */
   readonly token: string | undefined;
-  /** The certificates to trust, in PEM, where not those that Node trusts. */
+  /** CA certificates in PEM; Node's trust store if undefined. */
   readonly ca: string | undefined;
 }
 
-/** Connections to any number of servers. */
+/** A connection pool for any number of servers. */
 export class Connections {
   readonly #options: ConnectionsOptions;
   readonly #plain: HttpAgent;
@@ -62,7 +62,7 @@ export class Connections {
 
   constructor(options: ConnectionsOptions) {
     this.#options = options;
-    // Newest first: under little load few connections stay in use, and the others close.
+    // LIFO reuse keeps few connections busy under light load, so that the rest time out.
     const common = {
       keepAlive: true,
       maxSockets: options.maxSockets,
@@ -75,7 +75,7 @@ export class Connections {
   }
 
   /**
-   * Resolves with whatever the server answered, errors included.
+   * Resolves with the response, whatever its status.
    * @throws {ConnectionError}, or the signal's reason.
    */
   async send(server: URL, asked: ClientRequest): Promise<ClientResponse> {
@@ -83,7 +83,7 @@ export class Connections {
     return this.collect(server, response, asked.signal);
   }
 
-  /** The same as soon as the answer begins; its body is still to be read. */
+  /** Like `send`, but resolves when the headers arrive and leaves the body unread. */
   open(server: URL, asked: ClientRequest): Promise<IncomingMessage> {
     const { protocol, hostname, port } = server;
     const { method, path, headers, body, signal } = asked;
@@ -105,9 +105,9 @@ export class Connections {
         resolve,
       );
       outgoing.setTimeout(idleTimeoutMs, () => {
-        outgoing.destroy(new Error(`silent for ${idleTimeoutMs} ms`));
+        outgoing.destroy(new Error(`timed out after ${idleTimeoutMs} ms`));
       });
-      // Nothing is sent before the server has shown a certificate that counts.
+      // Nothing is sent until the server's certificate is verified.
       let isTrusted = !isSecure;
       if (isSecure) {
         outgoing.once('socket', (socket) => {
@@ -122,7 +122,7 @@ export class Connections {
     });
   }
 
-  /** What is left of an answer. */
+  /** Reads the rest of a response. */
   collect(
     server: URL,
     response: IncomingMessage,
@@ -134,7 +134,7 @@ export class Connections {
       response.on('data', (chunk: Buffer) => {
         bytes += chunk.length;
         if (bytes > this.#options.maxResponseBytes) {
-          response.destroy(new Error('the answer is too long'));
+          response.destroy(new Error('the response exceeds the size limit'));
         } else chunks.push(chunk);
       });
       response.on('error', (cause) => reject(failed(server, cause, signal)));
@@ -152,7 +152,7 @@ export class Connections {
   }
 }
 
-/** Why there is no answer, or not all of it. */
+/** The error for a missing or incomplete response. */
 function failed(
   server: URL,
   cause: Error,
@@ -161,13 +161,15 @@ function failed(
 ): unknown {
   if (signal?.aborted) return signal.reason;
   const notSent = whyNotSent !== undefined || NOT_SENT.has((cause as { code?: string }).code ?? '');
-  const text = `no answer from ${server.host}: ${whyNotSent ?? cause.message}`;
+  const text = `no response from ${server.host}: ${whyNotSent ?? cause.message}`;
   return new ConnectionError(text, { notSent, cause });
 }
 
-/** Why there is no encrypted connection, in words for what TLS has only numbers for. */
+/** Translates OpenSSL's error for a plaintext server. */
 function withoutTls({ message }: Error): string {
-  return message.includes('wrong version number') ? 'it speaks no TLS: ask at http://' : message;
+  return message.includes('wrong version number')
+    ? 'the server does not use TLS: connect with http://'
+    : message;
 }
 
 const NOT_SENT: ReadonlySet<string> = new Set([

@@ -1,13 +1,13 @@
 /**
- * What a client does when an answer does not come, or says "not now": asks another node, after a
- * wait that grows, for as long as asking again can do no harm and there is time.
+ * Client retry policy: after a lost response or a transient error, tries the next node with
+ * exponential backoff, as long as that is safe and the timeout allows.
  *
- * Every write carries a session and a sequence number, so that the cluster applies it once however
- * often it is sent; therefore writes are sent again as freely as reads. Only when the session
- * itself is gone in the middle of that, or the time is used up, a write ends as `KV_UNCERTAIN`.
+ * Every write carries a session and a sequence number, which the cluster deduplicates, so writes
+ * are retried as freely as reads. A write ends with `KV_UNCERTAIN` if the call times out, or the
+ * session expires or the request is rejected after an attempt that may have taken effect.
  *
- * Invariant: what may have taken effect is sent again only if that has no further effect.
- * Cost: nothing beside the attempts; one session per client, opened with the first write.
+ * Invariant: a request that may have taken effect is resent only if it is idempotent.
+ * Cost: one session per client, opened by the first write.
  */
 import { setMaxListeners } from 'node:events';
 import { type Clock, sleep } from '@ds/clock';
@@ -17,24 +17,24 @@ import { KvError } from './errors.ts';
 
 export interface ClientRetriesOptions {
   readonly clock: Clock;
-  /** How many nodes there are to ask. */
+  /** The current number of nodes. */
   readonly nodes: () => number;
-  /** How long a call may take, retries included. */
+  /** Timeout per call, including retries. */
   readonly timeoutMs: number;
   readonly backoff: BackoffOptions;
-  /** Whether writes have a session; without one they are repeated only when nothing was done. */
+  /** Whether writes use a session. Without one they are retried only if they had no effect. */
   readonly sessions: boolean;
-  /** Asks a node for a new session. */
+  /** Opens a session through the given node. */
   readonly openSession: (node: number) => Promise<number | KvError>;
 }
 
-/** One request to the node at this place: its answer, or why there is none. */
+/** One request to the node with this index; resolves with the result or the error. */
 export type Attempt<T> = (node: number) => Promise<T | KvError>;
 
 export interface CallPlan {
-  /** Whether sending it twice does what sending it once does. */
+  /** Whether the request is idempotent. */
   readonly repeatable: boolean;
-  /** Whether it changes nothing. */
+  /** Whether the request is read-only. */
   readonly reads?: boolean;
   readonly signal?: AbortSignal | undefined;
 }
@@ -49,20 +49,20 @@ export class ClientRetries {
     this.#options = options;
   }
 
-  /** Requests that were sent again. */
+  /** The number of retried requests. */
   get retries(): number {
     return this.#retries;
   }
 
-  /** Asks this node next. */
+  /** Sends the next request to this node. */
   prefer(node: number): void {
     this.#current = node;
   }
 
-  /** Asks one node after the other until there is an answer that asking again would not change. */
+  /** Tries the nodes round-robin until a result, a non-retryable error or the timeout. */
   async call<T>(attempt: Attempt<T>, plan: CallPlan, endsMs: number = this.#endsMs()): Promise<T> {
     const { clock, nodes, backoff: waits } = this.#options;
-    // One signal may end any number of calls: Node would take so many listeners for a leak.
+    // Many calls may share one signal; suppress Node's listener leak warning.
     if (plan.signal !== undefined) setMaxListeners(0, plan.signal);
     let backoff: Backoff | undefined;
     let maybeDone = false;
@@ -72,10 +72,11 @@ export class ClientRetries {
       const at = this.#current % nodes();
       const failure = await attempt(at);
       if (!(failure instanceof KvError)) return failure;
-      if (maybeDone && plan.reads !== true && REJECTED_BEFORE_DEDUPLICATION.has(failure.code)) throw uncertain(failure);
+      if (maybeDone && plan.reads !== true && REJECTED_BEFORE_DEDUPLICATION.has(failure.code))
+        throw uncertain(failure);
       if (!isRetryable(failure, plan.repeatable)) throw failure;
       maybeDone ||= !NO_EFFECT.has(failure.code);
-      // What a node says about its cluster tells more than that another node is down.
+      // Prefer a live node's error to the news that some node is unreachable.
       if (failure.code !== 'KV_UNREACHABLE' || reported === undefined) reported = failure;
       this.#retries += 1;
       if (this.#current % nodes() === at) this.#current = (at + 1) % nodes();
@@ -90,7 +91,7 @@ export class ClientRetries {
     }
   }
 
-  /** A write, under a session if there are any: `attempt` is given the tag to send it with. */
+  /** Runs a write. If sessions are enabled, `attempt` receives the session tag to send. */
   async write<T>(
     attempt: (node: number, tag: SessionTag | undefined) => Promise<T | KvError>,
     signal: AbortSignal | undefined,
@@ -109,7 +110,7 @@ export class ClientRetries {
         const tagged: Attempt<T> = (node) => attempt(node, tag);
         return await this.call(tagged, { repeatable: true, signal }, endsMs);
       } catch (error) {
-        // `call` vouches that an expired session is reported as such only before any effect.
+        // `call` reports an expired session only if no earlier attempt can have taken effect.
         if (!(error instanceof KvError && error.code === 'KV_SESSION_EXPIRED')) throw error;
         if (this.#session === opened) this.#session = undefined;
       } finally {
@@ -133,7 +134,7 @@ export class ClientRetries {
   }
 }
 
-/** What certainly had no effect, so that even a write without a session may be sent again. */
+/** Errors that guarantee no effect, so that even a write without a session can be retried. */
 const NO_EFFECT: ReadonlySet<string> = new Set([
   'KV_UNREACHABLE',
   'KV_NO_LEADER',
@@ -143,7 +144,7 @@ const NO_EFFECT: ReadonlySet<string> = new Set([
   'KV_TIMED_OUT',
 ]);
 
-/** Refusals by who does not look whether an earlier try took effect. */
+/** Rejections that do not reveal whether an earlier attempt took effect. */
 const REJECTED_BEFORE_DEDUPLICATION: ReadonlySet<string> = new Set([
   'KV_SESSION_EXPIRED',
   'KV_UNAUTHORIZED',
@@ -151,11 +152,7 @@ const REJECTED_BEFORE_DEDUPLICATION: ReadonlySet<string> = new Set([
   'KV_PROTOCOL',
 ]);
 
-const RETRYABLE: ReadonlySet<string> = new Set([
-  ...NO_EFFECT,
-  'KV_UNCERTAIN',
-  'KV_FAILED',
-]);
+const RETRYABLE: ReadonlySet<string> = new Set([...NO_EFFECT, 'KV_UNCERTAIN', 'KV_FAILED']);
 
 function isRetryable({ code }: KvError, repeatable: boolean): boolean {
   return repeatable ? RETRYABLE.has(code) : NO_EFFECT.has(code);

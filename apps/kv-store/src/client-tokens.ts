@@ -1,10 +1,8 @@
 /**
- * Who may come in at a node's doors for clients: names and secrets, one client a line, from a file
- * that only the nodes can read.
+ * Client authentication: a token file with one name and secret per line.
  *
- * Secrets are kept as digests and compared in constant time, each with all of them, so how long an
- * answer takes tells nothing about them. Cost: one digest and one comparison per client and
- * connection.
+ * Secrets are stored as digests, and a presented secret is compared with all of them in constant
+ * time to prevent timing attacks. Cost: one digest per check, and one comparison per client.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
@@ -14,8 +12,8 @@ const MAX_CLIENTS = 1_000;
 
 export interface TokenOwner {
   readonly id: string;
-  /** Aborted when the secret is taken away: what it has opened ends then. */
-  readonly revoked: AbortSignal;
+  /** Aborts when the token is revoked, which ends the connections and streams that it opened. */
+  readonly until: AbortSignal;
 }
 
 interface Client {
@@ -31,10 +29,9 @@ export class ClientTokens {
   }
 
   /**
-   * Lets in those whom `text` names from now on, and nobody else; whoever is in with another secret
-   * is told by `until`. Reads lines of `NAME SECRET`; empty ones and those that begin with `#` say
-   * nothing.
-   * @throws {RangeError} naming the line that makes no sense.
+   * Replaces the accepted tokens with those in `text`, and aborts `until` for removed or changed
+   * ones. Lines have the form `NAME SECRET`; empty lines and `#` comments are ignored.
+   * @throws {RangeError} naming the invalid line.
    */
   read(text: string): void {
     const clients = new Map<string, Client>();
@@ -43,13 +40,14 @@ export class ClientTokens {
       const [, name, secret] = /^\s*([^\s/]{1,100})\s+(\S+)\s*$/.exec(line) ?? [];
       const where = `line ${index + 1}`;
       if (name === undefined || secret === undefined) {
-        throw new RangeError(`${where} is not a name without '/', a space and a secret`);
+        throw new RangeError(`${where} must be a name without '/', a space and a secret`);
       }
-      if (Buffer.byteLength(name) > 100) throw new RangeError(`${where} has too long a name`);
+      if (Buffer.byteLength(name) > 100)
+        throw new RangeError(`${where} has a name longer than 100 bytes`);
       if (Buffer.byteLength(secret) < MIN_SECRET_BYTES) {
-        throw new RangeError(`${where} has a secret of less than ${MIN_SECRET_BYTES} bytes`);
+        throw new RangeError(`${where} has a secret shorter than ${MIN_SECRET_BYTES} bytes`);
       }
-      if (clients.has(name)) throw new RangeError(`${where} names '${name}' a second time`);
+      if (clients.has(name)) throw new RangeError(`${where} repeats the name '${name}'`);
       const former = this.#clients.get(name);
       const known = digest(secret);
       const stays = former !== undefined && timingSafeEqual(former.digest, known);
@@ -57,19 +55,20 @@ export class ClientTokens {
     }
     const { size } = clients;
     if (size < 1 || size > MAX_CLIENTS) {
-      throw new RangeError(`it names 1 to ${MAX_CLIENTS} clients, got ${size}`);
+      throw new RangeError(`the file must list 1 to ${MAX_CLIENTS} clients, got ${size}`);
     }
     const former = this.#clients;
     this.#clients = clients;
-    for (const [name, client] of former) if (clients.get(name) !== client) client.revocation.abort();
+    for (const [name, client] of former)
+      if (clients.get(name) !== client) client.revocation.abort();
   }
 
-  /** Whose secret this is; `undefined` for nobody's. */
+  /** The owner of `secret`, or `undefined` if it is unknown. */
   ownerOf(secret: string): TokenOwner | undefined {
     const asked = digest(secret);
     let owner: TokenOwner | undefined;
     for (const [id, { digest, revocation: leaving }] of this.#clients) {
-      if (timingSafeEqual(digest, asked)) owner = { id, revoked: leaving.signal };
+      if (timingSafeEqual(digest, asked)) owner = { id, until: leaving.signal };
     }
     return owner;
   }
@@ -79,7 +78,7 @@ function digest(secret: string): Buffer {
   return createHash('sha256').update(secret).digest();
 }
 
-/** A client may have any number of watches: that is no leak. */
+/** One client may have many watches; suppress Node's listener leak warning. */
 function newRevocation(): AbortController {
   const revocation = new AbortController();
   setMaxListeners(0, revocation.signal);

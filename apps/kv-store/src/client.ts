@@ -1,8 +1,7 @@
 /**
- * The store from a program, over HTTP: knows all nodes, finds one that answers, tries again when
- * that is safe (client-retries.ts).
+ * HTTP client. Fails over between nodes and retries when that is safe (client-retries.ts).
  *
- * Cost: one HTTP request per call when nothing goes wrong.
+ * Cost: one HTTP request per call without failures.
  */
 import type { IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
@@ -30,21 +29,23 @@ export { KvError, type KvErrorCode } from './errors.ts';
 export type { Condition, KvEntry, KvOperation, KvStatus };
 
 export interface KvClientOptions {
-  /** The nodes' HTTP addresses, as `http://127.0.0.1:7101`; any of them serves. */
+  /** The nodes' HTTP URLs, such as `http://127.0.0.1:7101`. Any node can serve a request. */
   readonly endpoints: readonly string[];
-  /** How long one node may take to answer, above what it allows itself. @default 7_000 */
+  /** Timeout per attempt; should exceed the node's own timeout. @default 7_000 */
   readonly attemptTimeoutMs?: number;
-  /** How long a call may take, retries included. @default 30_000 */
+  /** Timeout per call, including retries. @default 30_000 */
   readonly timeoutMs?: number;
-  /** Connections to one node. @default 64 */
+  /** Maximum connections per node. @default 64 */
   readonly maxSockets?: number;
-  /** What the nodes' token file gives this client. @default none */
+  /** This client's secret from the nodes' token file. @default none */
   readonly token?: string | undefined;
-  /** The certificates to trust behind `https://`, in PEM. @default those that Node trusts */
+  /** CA certificates for `https://`, in PEM. @default Node's trust store */
   readonly ca?: string | undefined;
-  /** Without sessions a write is retried only when it certainly did nothing. @default true */
+  /**
+   * Without sessions, a write is retried only if it is known to have had no effect. @default true
+   */
   readonly sessions?: boolean;
-  /** Waits between attempts. @default 20 ms growing to 1_000 ms, full jitter */
+  /** Backoff between attempts. @default 20 ms growing to 1_000 ms, full jitter */
   readonly backoff?: BackoffOptions;
   /** @default systemClock */
   readonly clock?: Clock;
@@ -55,7 +56,7 @@ export interface CallOptions {
 }
 
 export interface ReadCallOptions extends CallOptions {
-  /** `stale` takes what the node that answers has, without asking the others. */
+  /** `stale` reads the responding node's local state, without contacting a quorum. */
   readonly consistency?: 'linearizable' | 'stale';
 }
 
@@ -77,19 +78,19 @@ export interface ScanCallOptions extends ReadCallOptions {
 export interface NodeStatus extends KvStatus {
   readonly isolated: boolean;
   readonly pid: number;
-  /** What a person has to mend, in sentences. */
+  /** Alerts that need an operator. */
   readonly problems: readonly string[];
 }
 
-/** Counts of what went wrong on the way to an answer, for people and tests. */
+/** Client-side statistics. */
 export interface ClientCounters {
   readonly retries: number;
 }
 
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
-/** A new node is first sent the data; the server answers within half a minute all the same. */
+/** A new node must catch up first, but the server responds within 30 seconds regardless. */
 const MEMBER_CHANGE_IDLE_TIMEOUT_MS = 40_000;
-/** As when the disk to which a backup goes is slow. */
+/** Allows for a slow destination disk. */
 const BACKUP_IDLE_TIMEOUT_MS = 60_000;
 
 export class KvClient implements AsyncDisposable {
@@ -102,7 +103,7 @@ export class KvClient implements AsyncDisposable {
     const { sessions = true, clock = systemClock, backoff = {}, token, ca } = options;
     for (const [name, value] of Object.entries({ attemptTimeoutMs, timeoutMs, maxSockets })) {
       if (!(value > 0 && value < 2 ** 31))
-        throw new RangeError(`${name} is positive, got ${value}`);
+        throw new RangeError(`${name} must be positive and below 2 ** 31, got ${value}`);
     }
     this.#endpoints = parseEndpoints(endpoints);
     this.#connections = new Connections({
@@ -126,7 +127,7 @@ export class KvClient implements AsyncDisposable {
     return { retries: this.#calls.retries };
   }
 
-  /** Asks these nodes from now on, as when members have come or gone. */
+  /** Replaces the endpoints, for example after a membership change. */
   useEndpoints(endpoints: readonly string[]): void {
     this.#endpoints = parseEndpoints(endpoints);
   }
@@ -160,7 +161,7 @@ export class KvClient implements AsyncDisposable {
     return { version: versionOf(response) };
   }
 
-  /** Deletes; resolves with whether there was something to delete. Conditions as for `put`. */
+  /** Deletes a key and reports whether it existed. Accepts the same conditions as `put`. */
   async delete(
     key: string | Uint8Array,
     options: WriteCallOptions = {},
@@ -171,7 +172,7 @@ export class KvClient implements AsyncDisposable {
     return { deleted: response.headers['ds-deleted'] === 'true' };
   }
 
-  /** Applies all operations or none. */
+  /** Applies the operations atomically. */
   async batch(
     operations: readonly KvOperation[],
     { signal }: CallOptions = {},
@@ -181,12 +182,12 @@ export class KvClient implements AsyncDisposable {
     const response = await this.#write({ method: 'POST', path: '/kv', headers, body, signal });
     const { version, found } = parseJson(response) as { version?: unknown; found?: unknown };
     if (!Number.isSafeInteger(version) || !Array.isArray(found)) {
-      throw new KvError('KV_PROTOCOL', 'a batch was answered with something else');
+      throw new KvError('KV_PROTOCOL', 'unexpected response to a batch');
     }
     return { version: version as number, found: found.map(foundFromJson) };
   }
 
-  /** Every entry under `prefix` in the order of the keys. Each page shows one moment. */
+  /** Yields the entries under `prefix` in key order. Each page is a consistent snapshot. */
   async *scan({
     prefix,
     after,
@@ -202,7 +203,7 @@ export class KvClient implements AsyncDisposable {
       const response: ClientResponse = await this.#read({ method: 'GET', path, signal });
       const { entries, next } = parseJson(response) as { entries?: unknown; next?: unknown };
       if (!Array.isArray(entries) || !(next === null || typeof next === 'string')) {
-        throw new KvError('KV_PROTOCOL', 'a scan was answered with something else');
+        throw new KvError('KV_PROTOCOL', 'unexpected response to a scan');
       }
       for (const entry of entries) yield entryFromJson(entry);
       path = next;
@@ -210,11 +211,16 @@ export class KvClient implements AsyncDisposable {
   }
 
   /**
-   * The whole store as it is at one moment, as text: see `backup-format.ts`. Read it to its end,
-   * which says whether it is whole.
+   * Streams a point-in-time backup (see `backup-format.ts`). Only its final line proves that it is
+   * complete.
    */
   backup({ signal }: CallOptions = {}): Promise<Readable> {
-    const request = { method: 'GET', path: '/backup', signal, silentMs: BACKUP_IDLE_TIMEOUT_MS };
+    const request = {
+      method: 'GET',
+      path: '/backup',
+      signal,
+      idleTimeoutMs: BACKUP_IDLE_TIMEOUT_MS,
+    };
     return this.#calls.call((node) => this.#open(node, request), {
       repeatable: true,
       reads: true,
@@ -223,9 +229,9 @@ export class KvClient implements AsyncDisposable {
   }
 
   /**
-   * Adds the node as a voter or a learner, or removes it; resolves when that is complete. What is
-   * so already is not changed.
-   * @throws {KvError} `KV_UNSAFE_CHANGE`, or `KV_UNCERTAIN`: then ask again.
+   * Adds a voter or learner, or removes a member, and resolves when the change is complete.
+   * Idempotent.
+   * @throws {KvError} `KV_UNSAFE_CHANGE`, or `KV_UNCERTAIN`, which is safe to retry.
    */
   async changeMember(
     id: string,
@@ -233,37 +239,37 @@ export class KvClient implements AsyncDisposable {
     { signal }: CallOptions = {},
   ): Promise<{ members: string[]; voters: string[] }> {
     const path = `/members/${percentEncode(toBytes(id))}`;
-    const common = { signal, silentMs: MEMBER_CHANGE_IDLE_TIMEOUT_MS };
+    const common = { signal, idleTimeoutMs: MEMBER_CHANGE_IDLE_TIMEOUT_MS };
     const request =
       as === 'removed'
         ? { ...common, method: 'DELETE', path }
         : { ...common, method: 'PUT', path: `${path}?as=${as}`, headers: { 'Content-Length': 0 } };
-    // Every node is asked in turn, until it is the one that leads.
+    // Tries each node until it reaches the leader.
     const attempt = (node: number): Promise<ClientResponse | KvError> =>
       this.#attempt(node, request);
     const response = await this.#calls.call(attempt, { repeatable: true, signal });
     const { members, voters } = parseJson(response) as { members?: unknown; voters?: unknown };
     if (!isTexts(members) || !isTexts(voters)) {
-      throw new KvError('KV_PROTOCOL', 'a change of members was answered with something else');
+      throw new KvError('KV_PROTOCOL', 'unexpected response to a membership change');
     }
     return { members, voters };
   }
 
   /**
-   * Has another node lead: `to`, or the one that is furthest. Resolves with who leads then, if that
-   * is known.
+   * Transfers leadership to `to`, or to the most up-to-date follower. Resolves with the new leader,
+   * if known.
    */
   async transferLeadership(to?: string, { signal }: CallOptions = {}): Promise<string | undefined> {
     const path = to === undefined ? '/leader' : `/leader?to=${percentEncode(toBytes(to))}`;
     const request = { method: 'POST', path, headers: { 'Content-Length': 0 }, signal };
-    // Sent twice it could take leadership from the one that has just got it.
+    // Not idempotent: a duplicate could depose the new leader.
     const plan = { repeatable: false, signal };
     const response = await this.#calls.call((node) => this.#attempt(node, request), plan);
     const { leader } = parseJson(response) as { leader?: unknown };
     return typeof leader === 'string' ? leader : undefined;
   }
 
-  /** What each node says of itself, in the order of the endpoints; an error for one that is down. */
+  /** Each node's status in endpoint order, or an error for an unreachable node. */
   status({ signal }: CallOptions = {}): Promise<(NodeStatus | Error)[]> {
     return Promise.all(
       this.#endpoints.map(async (endpoint) => {
@@ -304,7 +310,7 @@ export class KvClient implements AsyncDisposable {
     if (response instanceof KvError) return response;
     const { session } = parseJson(response) as { session?: unknown };
     if (Number.isSafeInteger(session)) return session as number;
-    throw new KvError('KV_PROTOCOL', 'a session was answered with something else');
+    throw new KvError('KV_PROTOCOL', 'unexpected response to opening a session');
   }
 
   async #attempt(at: number, request: ClientRequest): Promise<ClientResponse | KvError> {
@@ -317,7 +323,7 @@ export class KvClient implements AsyncDisposable {
     }
   }
 
-  /** The answer as soon as it begins. */
+  /** Resolves when the response headers arrive. */
   async #open(at: number, request: ClientRequest): Promise<IncomingMessage | KvError> {
     try {
       const endpoint = this.#endpoints[at]!;
@@ -336,7 +342,7 @@ function unanswered(error: unknown): KvError {
   return new KvError(code, error.message, { cause: error });
 }
 
-/** A key that is not there is an answer, not a failure. */
+/** A missing key is a result, not a failure. */
 function isAbsence({ method, path }: ClientRequest, response: ClientResponse): boolean {
   return method === 'GET' && path.startsWith('/kv/') && response.status === 404;
 }
@@ -346,10 +352,14 @@ function problemOf(response: ClientResponse): KvError {
   try {
     problem = problemToError(JSON.parse(response.body.toString('utf8')));
   } catch {
-    // Not a problem document: something other than our server answered.
+    // Not a problem document, so the response came from another server.
   }
   return (
-    problem ?? new KvError('KV_PROTOCOL', `an answer with status ${response.status} and no code`)
+    problem ??
+    new KvError(
+      'KV_PROTOCOL',
+      `unexpected response with status ${response.status} and no error code`,
+    )
   );
 }
 
@@ -359,13 +369,13 @@ function parseJson(response: ClientResponse): object {
     const json: unknown = JSON.parse(response.body.toString('utf8'));
     if (typeof json === 'object' && json !== null) return json;
   } catch {
-    // Falls through to the one error that both cases deserve.
+    // Reported below.
   }
-  throw new KvError('KV_PROTOCOL', 'an answer that is not a JSON object');
+  throw new KvError('KV_PROTOCOL', 'the response is not a JSON object');
 }
 
 function versionOf({ headers }: ClientResponse): number {
-  if (headers.etag === undefined) throw new KvError('KV_PROTOCOL', 'an answer without an ETag');
+  if (headers.etag === undefined) throw new KvError('KV_PROTOCOL', 'the response has no ETag');
   return readEtag(headers.etag);
 }
 
@@ -375,7 +385,7 @@ function isTexts(value: unknown): value is string[] {
 
 function conditionHeaders({ ifVersion, ifExists }: WriteCallOptions): Record<string, string> {
   if (ifVersion !== undefined && ifExists !== undefined) {
-    throw new TypeError('ifVersion and ifExists exclude each other');
+    throw new TypeError('ifVersion and ifExists are mutually exclusive');
   }
   if (ifVersion !== undefined) return { 'If-Match': `"${ifVersion}"` };
   if (ifExists === undefined) return {};
@@ -401,18 +411,18 @@ function toBytes(text: string | Uint8Array): Uint8Array {
 }
 
 function parseEndpoints(texts: readonly string[]): URL[] {
-  if (texts.length === 0) throw new RangeError('endpoints names at least one node');
+  if (texts.length === 0) throw new RangeError('endpoints must name at least one node');
   return texts.map(parseEndpoint);
 }
 
 function parseEndpoint(text: string): URL {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url === undefined || !/^https?:$/.test(url.protocol)) {
-    throw new RangeError(`an endpoint is an http:// or https:// URL, got '${text}'`);
+    throw new RangeError(`an endpoint must be an http:// or https:// URL, got '${text}'`);
   }
-  // A path or a password in it would be left out without a word.
+  // A path or credentials would otherwise be dropped silently.
   if (url.href !== `${url.origin}/`) {
-    throw new RangeError(`an endpoint is a node's address and no more, as ${url.origin}`);
+    throw new RangeError(`an endpoint must have no path, query or credentials: use ${url.origin}`);
   }
   return url;
 }

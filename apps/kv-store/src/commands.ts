@@ -1,6 +1,6 @@
 /**
- * A write as the bytes that the log keeps: a batch for the coordination machine of @ds/raft, with
- * this store's errors for what cannot be one.
+ * Encodes writes as batch commands of the @ds/raft coordination state machine, and reports invalid
+ * input as `KvError`.
  */
 import { type DecodedOperation, encodeCommand, MAX_KEY_BYTES } from '@ds/raft/coordination';
 import { KvError } from './errors.ts';
@@ -8,9 +8,9 @@ import { KvError } from './errors.ts';
 export type KvOperation = DecodedOperation;
 
 /**
- * All operations or none; what they put goes with `lease`, if there is one.
- * @throws {KvError} `KV_BAD_REQUEST` for a key of 0 or more than 1024 bytes, a version that is not
- * a whole number, or not 1 to 1024 operations.
+ * Encodes an atomic batch. Keys that it puts are attached to `lease`, if given.
+ * @throws {KvError} `KV_BAD_REQUEST` for a key of 0 or more than 1024 bytes, a non-integer version,
+ *   or a batch of 0 or more than 1024 operations.
  */
 export function encodeBatch(operations: readonly KvOperation[], lease?: number): Uint8Array {
   try {
@@ -23,6 +23,9 @@ export function encodeBatch(operations: readonly KvOperation[], lease?: number):
 /** @throws {KvError} `KV_BAD_REQUEST` unless `key` has 1 to 1024 bytes. */
 export function checkKvKey(key: Uint8Array): void {
   if (key.length < 1 || key.length > MAX_KEY_BYTES) {
-    throw new KvError('KV_BAD_REQUEST', `a key has 1 to ${MAX_KEY_BYTES} bytes, got ${key.length}`);
+    throw new KvError(
+      'KV_BAD_REQUEST',
+      `a key must have 1 to ${MAX_KEY_BYTES} bytes, got ${key.length}`,
+    );
   }
 }

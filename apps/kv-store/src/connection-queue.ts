@@ -1,22 +1,21 @@
 /**
- * The requests of one connection, one after the other.
+ * Serializes pipelined HTTP requests on each connection.
  *
- * HTTP lets a client send on before it has its answers, and wants these in order. Were all of them
- * worked on at once, the answers of a client that reads none would all be kept; so the next request
- * begins when the answer before it has left. It also sees what the one before it wrote.
+ * If they ran concurrently, the server would buffer every response for a client that never reads.
+ * So each request starts after the previous response is sent, and also sees that request's writes.
  *
- * Invariant: at most one answer is kept for a connection. Cost: a look into a map per request.
+ * Invariant: at most one response is buffered per connection. Cost: one map lookup per request.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 
-/** Whoever sends more than so many ahead of the answers loses the connection. */
+/** A client that pipelines more requests than this is disconnected. */
 const MAX_WAITING = 2_048;
 
 export class ConnectionQueue {
   readonly #waiting = new WeakMap<Socket, (() => void)[]>();
 
-  /** Calls `begin` when all earlier answers of the connection have left. */
+  /** Calls `begin` when all earlier responses on the connection have been sent. */
   add({ socket }: IncomingMessage, response: ServerResponse, begin: () => void): void {
     const waiting = this.#waiting.get(socket);
     const start = (): void => {

@@ -1,26 +1,25 @@
 /**
- * Many operations, one time limit, one timer.
+ * Timeouts for many operations with a single timer.
  *
- * An `AbortSignal` with a timer of its own costs more than a put. Since all operations of a node
- * get the same time, they come due in the order they began: a set in that order is the queue, and
- * one timer watches its head.
+ * An `AbortSignal` with its own timer costs more than a put. All operations of a node have the same
+ * timeout, so they expire in FIFO order, and one timer watches the head of the queue.
  *
- * Invariants: an operation settles once; a settled one is forgotten at once. Cost: O(1) each.
+ * Invariants: an operation settles once and is then removed immediately. Cost: O(1) each.
  */
 import type { Clock, Timer } from '@ds/clock';
 
 export interface DeadlinesOptions {
   readonly clock: Clock;
-  /** How long every operation may take. */
+  /** The timeout of every operation. */
   readonly timeoutMs: number;
 }
 
-/** Something under way that ends once: with a result, an error, or its deadline. */
+/** An in-flight operation, settled once by a result, an error or its deadline. */
 export class Operation<T> {
   readonly startedMs: number;
   readonly endsMs: number;
   readonly promise: Promise<T>;
-  /** Whether it may have taken effect: decides what its timeout means. */
+  /** Whether it may have taken effect, which determines the error on timeout. */
   uncertain = false;
   readonly #settled: (operation: Operation<T>) => void;
   #resolve!: (result: T) => void;
@@ -67,20 +66,20 @@ export class Deadlines {
   };
   #timer: Timer | undefined;
 
-  /** `expired` makes the error of an operation that ran out of time. */
+  /** `expired` creates the error for an operation that timed out. */
   constructor(
     { clock, timeoutMs }: DeadlinesOptions,
     expired: (operation: Operation<unknown>) => unknown,
   ) {
     if (!(timeoutMs > 0 && timeoutMs < Number.POSITIVE_INFINITY)) {
-      throw new RangeError(`timeoutMs is finite and positive, got ${timeoutMs}`);
+      throw new RangeError(`timeoutMs must be finite and positive, got ${timeoutMs}`);
     }
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
     this.#expired = expired;
   }
 
-  /** How many operations are under way. */
+  /** The number of operations in flight. */
   get size(): number {
     return this.#running.size;
   }
@@ -94,7 +93,7 @@ export class Deadlines {
     return operation;
   }
 
-  /** Rejects everything under way with what `reason` makes of it. */
+  /** Rejects every in-flight operation with the error that `reason` returns. */
   close(reason: (operation: Operation<unknown>) => unknown): void {
     this.#timer?.cancel();
     this.#timer = undefined;

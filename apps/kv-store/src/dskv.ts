@@ -1,9 +1,9 @@
 #!/usr/bin/env node
-/** The command line of the store: `dskv --help` says it all. */
+/** Entry point of the `dskv` command. */
 import { explainCliError } from './cli/exit-codes.ts';
 import { createProgram } from './cli/program.ts';
 
-// Whoever writes hears of it: `dskv scan | head` has read enough, and that is no failure.
+// `writeOut` handles write errors. EPIPE, as in `dskv scan | head`, is not a failure.
 for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
 
 createProgram()

@@ -1,15 +1,15 @@
 /**
- * What an error of Raft or of the transport means to a client of the store.
+ * Translates Raft and transport errors to client errors.
  *
- * The one question that matters for a write: may it have taken effect? Only the errors listed in
- * {@link isNotAppended} say no; whatever is not known to say no becomes `KV_UNCERTAIN`.
+ * The key question for a write is whether it may have taken effect. Only the errors in
+ * {@link isNotAppended} rule that out; unclassified errors become `KV_UNCERTAIN`.
  */
 import { RaftError } from '@ds/raft';
 import { TransportError } from '@ds/transport';
 import type { Operation } from './deadlines.ts';
 import { KvError } from './errors.ts';
 
-/** Whether a write certainly went nowhere, so that sending it once more is safe. */
+/** Whether a write was certainly not appended, so that a retry is safe. */
 export function isNotAppended(error: unknown): boolean {
   if (error instanceof RaftError) return error.code === 'RAFT_NOT_LEADER';
   if (!(error instanceof TransportError)) return false;
@@ -28,11 +28,11 @@ export function isLeaderLost(error: unknown): boolean {
   );
 }
 
-/** The error a client gets. What is neither Raft's nor the transport's is a defect, and stays. */
+/** The client's error. Errors from neither Raft nor the transport are returned unchanged. */
 export function translate(error: unknown): unknown {
   if (error instanceof RaftError) return translateRaft(error);
   if (!(error instanceof TransportError)) return error;
-  return new KvError('KV_UNCERTAIN', `the leader's answer was lost: ${error.message}`, {
+  return new KvError('KV_UNCERTAIN', `the leader's response was lost: ${error.message}`, {
     cause: error,
   });
 }
@@ -41,7 +41,7 @@ function translateRaft(error: RaftError): KvError {
   const options = { cause: error, retryAfterMs: error.retryAfterMs };
   switch (error.code) {
     case 'RAFT_NOT_LEADER':
-      return new KvError('KV_NO_LEADER', 'there is no leader at the moment', options);
+      return new KvError('KV_NO_LEADER', 'there is currently no leader', options);
     case 'RAFT_OVERLOADED':
       return new KvError('KV_OVERLOADED', error.message, options);
     case 'RAFT_SESSION_EXPIRED':
@@ -49,7 +49,7 @@ function translateRaft(error: RaftError): KvError {
     case 'RAFT_SESSION_STALE':
       return new KvError('KV_SESSION_STALE', error.message, options);
     case 'RAFT_RESTORING':
-      // A read of this node's own state, while that is being replaced by a snapshot.
+      // A local read while a snapshot is being installed.
       return new KvError('KV_OVERLOADED', error.message, { cause: error, retryAfterMs: 1_000 });
     case 'RAFT_FAILED':
     case 'RAFT_CORRUPT':
@@ -59,10 +59,7 @@ function translateRaft(error: RaftError): KvError {
   }
 }
 
-/**
- * What an operation that ran out of time tells its client, given who leads and what is wrong, as
- * far as is known.
- */
+/** The error for a timed-out operation, with the leader and connectivity problem if known. */
 export function expired(
   operation: Operation<unknown>,
   timeoutMs: number,
@@ -70,22 +67,22 @@ export function expired(
   trouble: string | undefined,
 ): KvError {
   if (operation.uncertain) {
-    const text = `no answer within ${timeoutMs} ms; the write may or may not take effect`;
+    const text = `no response within ${timeoutMs} ms; the write may or may not take effect`;
     return new KvError('KV_UNCERTAIN', text);
   }
   const options = { retryAfterMs: 1_000 };
   const why = trouble === undefined ? '' : ` (${trouble})`;
   if (leader !== undefined) {
-    const text = `'${leader}' leads, but did not answer within ${timeoutMs} ms; nothing was written`;
+    const text = `leader '${leader}' did not respond within ${timeoutMs} ms; nothing was written`;
     return new KvError('KV_TIMED_OUT', text + why, options);
   }
   const text = `no leader was found within ${timeoutMs} ms; nothing was written`;
   return new KvError('KV_NO_LEADER', text + why, options);
 }
 
-/** What an operation under way at shutdown tells its client. */
+/** The error for an operation that is in flight at shutdown. */
 export function shuttingDown(operation: Operation<unknown>): KvError {
   return operation.uncertain
-    ? new KvError('KV_UNCERTAIN', 'this node shut down before the write was answered')
+    ? new KvError('KV_UNCERTAIN', 'this node shut down before the write was acknowledged')
     : new KvError('KV_CLOSED', 'this node is shutting down');
 }

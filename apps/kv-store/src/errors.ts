@@ -1,4 +1,4 @@
-/** What can go wrong, by code; the README has a heading for each. */
+/** Error codes; docs/errors.md explains each. */
 export type KvErrorCode =
   | 'KV_BAD_REQUEST'
   | 'KV_UNAUTHORIZED'
@@ -21,7 +21,7 @@ export type KvErrorCode =
   | 'KV_UNREACHABLE'
   | 'KV_PROTOCOL';
 
-/** Every code, so that one from the wire can be checked against the union. */
+/** Lists every code, and so also validates codes received from the wire. */
 const HTTP_STATUS: Record<KvErrorCode, number> = {
   KV_BAD_REQUEST: 400,
   KV_UNAUTHORIZED: 401,
@@ -41,21 +41,21 @@ const HTTP_STATUS: Record<KvErrorCode, number> = {
   KV_TIMED_OUT: 504,
   KV_CLOSED: 503,
   KV_FAILED: 500,
-  // The two that only a client sees; no server answers with them.
+  // Client-side codes, never sent by a server.
   KV_UNREACHABLE: 502,
   KV_PROTOCOL: 502,
 };
 
 export interface KvErrorOptions extends ErrorOptions {
-  /** When it may be worth trying again, in ms. */
+  /** Suggested delay before a retry, in ms. */
   readonly retryAfterMs?: number | undefined;
-  /** For `KV_CONFLICT`: the key's version now, 0 when the key does not exist. */
+  /** For `KV_CONFLICT`: the key's current version, or 0 if it does not exist. */
   readonly currentVersion?: number | undefined;
-  /** For `KV_CONFLICT`: which operation of the batch did not hold, from 0. */
+  /** For `KV_CONFLICT`: the 0-based index of the operation whose condition failed. */
   readonly operation?: number | undefined;
 }
 
-/** The one error of this app, on the server and in the client; match on `code`. */
+/** The error class of both server and clients. Match on `code`. */
 export class KvError extends Error {
   override readonly name = 'KvError';
   readonly code: KvErrorCode;
@@ -72,7 +72,7 @@ export class KvError extends Error {
   }
 }
 
-/** The HTTP status a code travels with. */
+/** The HTTP status for a code. */
 export function httpStatusOf(code: KvErrorCode): number {
   return HTTP_STATUS[code];
 }
@@ -80,4 +80,9 @@ export function httpStatusOf(code: KvErrorCode): number {
 /** Whether a string from the wire is one of our codes. */
 export function isKvErrorCode(code: unknown): code is KvErrorCode {
   return typeof code === 'string' && Object.hasOwn(HTTP_STATUS, code);
+}
+
+/** Invalid server options; the message names the cause. */
+export class UsageError extends Error {
+  override readonly name = 'UsageError';
 }

@@ -1,10 +1,10 @@
-/** Files that are replaced while a node runs, as certificates and tokens are. */
+/** Watches files that are replaced at run time, such as certificates and tokens. */
 import { unwatchFile, watchFile } from 'node:fs';
 
-/** By asking for it, since a file behind a changed link, or on a network, tells nothing itself. */
+/** Polled, because change events miss swapped symbolic links and network file systems. */
 const EVERY_MS = 1_000;
 
-/** Calls `changed` after any of `files` has changed, until the result is called. */
+/** Calls `changed` when any of `files` changes, until the returned function is called. */
 export function watchFiles(files: readonly string[], changed: () => void): () => void {
   for (const file of files) watchFile(file, { interval: EVERY_MS, persistent: false }, changed);
   return () => {

@@ -1,29 +1,30 @@
-/** What `--continue-alone` does: the way back when a majority of the cluster is lost for good. */
+/** `--force-new-cluster`: disaster recovery after the permanent loss of a majority. */
 import { existsSync } from 'node:fs';
 import {
-  type ContinuedAlone,
-  continueAlone,
+  type ForceNewClusterResult,
+  forceNewCluster,
+  openKvStateMachine,
   openRaftLog,
-  openStoreMachine,
   RaftError,
 } from '@ds/raft';
 import { nodeFileSystem } from '@ds/storage/node';
+import { UsageError } from './errors.ts';
 import { type EngineName, openEngine } from './open-engine.ts';
 import { LOG_DIRECTORY } from './open-kv-node.ts';
-import { type ServerOptions, UsageError } from './server-options.ts';
+import type { ServerOptions } from './server-options.ts';
 
 /**
- * Makes the node the only member of its cluster, durably. It must not be running. Resolves with
- * what is known to be kept, and to be lost.
- * @throws {UsageError} when there is nothing to go on with.
+ * Durably makes the stopped node the sole member of its cluster. Resolves with the retained index
+ * and the number of entries known to be lost.
+ * @throws {UsageError} if the directory has no data or the node was not a voter.
  */
 export async function runForceNewCluster({
   id,
   data,
   cluster,
   engine,
-}: ServerOptions): Promise<ContinuedAlone> {
-  // Nothing is made where there is nothing: an empty node has to stay one.
+}: ServerOptions): Promise<ForceNewClusterResult> {
+  // Check first, so that no files are created in an empty directory.
   if (!existsSync(`${data}/${LOG_DIRECTORY}`)) throw new UsageError(`${data} holds no node's data`);
   const fileSystem = nodeFileSystem();
   const lock = fileSystem.lock(`${data}/lock`);
@@ -32,7 +33,7 @@ export async function runForceNewCluster({
     const directory = `${data}/${LOG_DIRECTORY}`;
     const log = await openRaftLog({ fileSystem, directory, self: id, clusterId: cluster });
     try {
-      return await continueAlone({ log, self: id, appliedIndex });
+      return await forceNewCluster({ log, self: id, appliedIndex });
     } catch (error) {
       const isNoVoter = error instanceof RaftError && error.code === 'RAFT_UNSAFE_CHANGE';
       throw isNoVoter ? new UsageError(error.message) : error;
@@ -44,13 +45,13 @@ export async function runForceNewCluster({
   }
 }
 
-/** How far the map is. */
+/** The state machine's applied index. */
 async function appliedIn(directory: string, engine: EngineName): Promise<number> {
   const store = await openEngine({ fileSystem: nodeFileSystem(), directory }, { engine });
   try {
     const maxKeyBytes = store.maxKeyBytes - 1;
     const apply = (): Uint8Array => new Uint8Array(0);
-    return (await openStoreMachine({ store, apply, maxKeyBytes })).appliedIndex;
+    return (await openKvStateMachine({ store, apply, maxKeyBytes })).appliedIndex;
   } finally {
     await store.close();
   }

@@ -1,11 +1,11 @@
 /**
- * What a follower passes on to the leader, and what it hears back, on the channel `kv`.
+ * Messages that forward writes from a follower to the leader on the channel `kv`.
  *
- * A command travels as the bytes it will have in the log, so the leader does not look inside. An
- * answer says whether trying again is safe: only `NOT_LEADER` means that nothing was appended.
- * Both are short arrays whose first element is their kind, to keep small messages small.
+ * A command is sent in its log encoding, so the leader need not re-encode it. `NOT_LEADER` is the
+ * only response that the follower retries, because it guarantees that nothing was appended.
+ * Requests and responses are short arrays tagged by their first element.
  *
- * Decoding checks every field: a peer can be of another version, or hostile.
+ * Decoding validates every field: a peer may run another version or be hostile.
  */
 import type { SessionTag } from '@ds/raft';
 import { isKvErrorCode, KvError, type KvErrorCode } from './errors.ts';
@@ -13,7 +13,7 @@ import { isKvErrorCode, KvError, type KvErrorCode } from './errors.ts';
 export const WRITE = 1;
 export const REGISTER = 2;
 
-/** A command, with the three numbers of its {@link SessionTag} when it has one; or a new session. */
+/** A command with an optional {@link SessionTag}, or a session registration. */
 export type ForwardRequest =
   | readonly [kind: typeof WRITE, command: Uint8Array]
   | readonly [
@@ -29,7 +29,7 @@ export const DONE = 0;
 export const NOT_LEADER = 1;
 export const FAILED = 2;
 
-/** The outcome's bytes, or the session's number; or why not. */
+/** The encoded result, a session id, or a failure. */
 export type ForwardResponse =
   | readonly [kind: typeof DONE, result: Uint8Array | number]
   | readonly [kind: typeof NOT_LEADER]
@@ -46,47 +46,47 @@ export function writeRequest(command: Uint8Array, tag: SessionTag | undefined): 
   return [WRITE, command, tag.session, tag.sequence, tag.acknowledged];
 }
 
-/** The tag that {@link writeRequest} was given. */
+/** Extracts the tag that was passed to {@link writeRequest}. */
 export function tagOf(request: ForwardRequest): SessionTag | undefined {
   if (request.length !== 5) return undefined;
   const [, , session, sequence, acknowledged] = request;
   return { session, sequence, acknowledged };
 }
 
-/** Raft's log takes numbers up to here. */
+/** The largest number that the Raft log can encode. */
 const MAX_TAG_NUMBER = 2 ** 49;
 
-/** @throws {KvError} `KV_BAD_REQUEST` for numbers that no member takes. */
+/** @throws {KvError} `KV_BAD_REQUEST` if a number is out of range. */
 export function checkTag({ session, sequence, acknowledged }: SessionTag): void {
   if (Math.max(session, sequence, acknowledged) <= MAX_TAG_NUMBER) return;
-  throw new KvError('KV_BAD_REQUEST', 'sessions and sequences are numbers up to 2 ** 49');
+  throw new KvError('KV_BAD_REQUEST', 'session and sequence numbers must be at most 2 ** 49');
 }
 
 export function failure({ code, retryAfterMs }: KvError): ForwardFailure {
   return [FAILED, code, retryAfterMs ?? null];
 }
 
-/** The error that {@link failure} was given. */
+/** Reconstructs the error that was passed to {@link failure}. */
 export function failureOf([, code, retryAfterMs]: ForwardFailure): KvError {
-  return new KvError(code, `the leader answered ${code}`, {
+  return new KvError(code, `the leader returned ${code}`, {
     retryAfterMs: retryAfterMs ?? undefined,
   });
 }
 
-/** @throws {TypeError} for what is not a request. */
+/** @throws {TypeError} if the request is malformed. */
 export function decodeRequest(plain: unknown): ForwardRequest {
-  if (!Array.isArray(plain)) throw new TypeError('not a request');
+  if (!Array.isArray(plain)) throw new TypeError('malformed request');
   const [kind, command, session, sequence, acknowledged] = plain;
   if (kind === REGISTER && plain.length === 1) return [REGISTER];
-  if (kind !== WRITE || !(command instanceof Uint8Array)) throw new TypeError('not a request');
+  if (kind !== WRITE || !(command instanceof Uint8Array)) throw new TypeError('malformed request');
   if (plain.length === 2) return [WRITE, command];
-  if (plain.length !== 5) throw new TypeError('not a request');
+  if (plain.length !== 5) throw new TypeError('malformed request');
   return [WRITE, command, integer(session), integer(sequence), integer(acknowledged)];
 }
 
-/** @throws {TypeError} for what is not an answer. */
+/** @throws {TypeError} if the response is malformed. */
 export function decodeResponse(plain: unknown): ForwardResponse {
-  if (!Array.isArray(plain)) throw new TypeError('not an answer');
+  if (!Array.isArray(plain)) throw new TypeError('malformed response');
   const [kind, second, third] = plain;
   if (kind === DONE && plain.length === 2) {
     return [DONE, second instanceof Uint8Array ? second : integer(second)];
@@ -95,12 +95,12 @@ export function decodeResponse(plain: unknown): ForwardResponse {
   if (kind === FAILED && plain.length === 3 && isKvErrorCode(second)) {
     return [FAILED, second, third === null ? null : integer(third)];
   }
-  throw new TypeError('not an answer');
+  throw new TypeError('malformed response');
 }
 
 function integer(value: unknown): number {
   if (!Number.isSafeInteger(value) || (value as number) < 0)
-    throw new TypeError('not a whole number');
+    throw new TypeError('expected a non-negative integer');
   return value as number;
 }
 

@@ -1,8 +1,8 @@
 /**
- * Times that a histogram learns of later, many at once. Putting one into it between two requests
- * costs ten times as much as in a loop, since by then the processor has forgotten the code for it.
+ * Buffers latency samples and adds them to a histogram in batches. A single observation between
+ * requests costs ten times as much as one in a loop, because the CPU caches are cold.
  *
- * Invariant: whoever calls `pass` before reading the histogram finds all of them there.
+ * Invariant: after `flush`, the histogram contains every sample.
  */
 const MAX_WAITING = 256;
 
@@ -21,7 +21,7 @@ export class HistogramBuffer {
     if (this.#count === MAX_WAITING) this.flush();
   }
 
-  /** Hands over what waits. */
+  /** Moves the buffered samples to the histogram. */
   flush(): void {
     for (let i = 0; i < this.#count; i += 1) this.#observe(this.#waiting[i]!);
     this.#count = 0;

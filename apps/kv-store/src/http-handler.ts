@@ -1,21 +1,21 @@
 /**
- * The store's routes, over node:http requests and responses; see the README for the interface.
+ * The HTTP routes; docs/api.md describes the interface.
  *
- * A put is the hot path: one look at the URL, the body in the piece it came in, one promise from
- * the node, one header on the way back.
+ * A put is the hot path: one pass over the URL, no copy of a single-chunk body, one promise from
+ * the node and one response header.
  *
- * Invariant: every request gets one answer, at most `maxInFlight` are worked on at a time; what a
- * client sent can make its own request fail and no other.
+ * Invariants: every request gets one response, at most `maxInFlight` are processed concurrently,
+ * and bad input fails only its own request.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '@ds/clock';
 import { BackupSender } from './backup-sender.ts';
-import { MemoryBudget } from './memory-budget.ts';
 import { ConnectionQueue } from './connection-queue.ts';
 import { httpStatusOf, KvError } from './errors.ts';
 import { batchFromJson, entryToJson, foundToJson } from './json-codec.ts';
 import type { KvNode } from './kv-node.ts';
 import { changeLease, grantLease } from './lease-routes.ts';
+import { MemoryBudget } from './memory-budget.ts';
 import { Metrics, type RequestKind } from './metrics.ts';
 import { parseQuery, percentDecode } from './percent-encoding.ts';
 import { sendProblem } from './problem.ts';
@@ -29,30 +29,32 @@ import { revokeWatch, WatchSender } from './watch-sender.ts';
 export interface HttpHandlerOptions {
   readonly node: KvNode;
   readonly clock: Clock;
-  /** Until when a token is good; undefined for nobody's. @default everybody may do everything */
+  /**
+   * Returns a token's revocation signal, or undefined if it is unknown. @default no authentication
+   */
   readonly authenticate?: ((token: string) => AbortSignal | undefined) | undefined;
-  /** Facts that `/status` adds to what the node says of itself. */
+  /** Extra fields for `/status`. */
   readonly facts?: (() => Readonly<Record<string, unknown>>) | undefined;
-  /** The largest request body. @default 1 MiB, less what the transport needs around it */
+  /** Maximum request body. @default 1 MiB minus the transport's overhead */
   readonly maxBodyBytes?: number;
-  /** Bodies being received at one time, in bytes. @default 64 MiB */
+  /** Memory budget for request bodies being received. @default 64 MiB */
   readonly maxBufferedBytes?: number;
-  /** Answers that clients have not read yet, in bytes. @default 256 MiB */
+  /** Memory budget for responses that clients have not read. @default 256 MiB */
   readonly maxUnreadBytes?: number;
-  /** Requests being answered at one time. @default 4_096 */
+  /** Maximum concurrent requests. @default 4_096 */
   readonly maxInFlight?: number;
 }
 
 const KEY_PATH = '/kv/';
 const MEMBER_PATH = '/members/';
 const LEASE_PATH = '/leases/';
-/** Answers that may last longer than the token is good, and how they end then. */
+/** Streaming responses that may outlive their token, and how each ends on revocation. */
 const STREAMING_ROUTES: ReadonlyMap<string, (response: ServerResponse) => void> = new Map([
   ['/watch', revokeWatch],
-  // Half a backup is known by the digest that it lacks.
+  // The client detects the truncation by the missing digest.
   ['/backup', (response) => void response.destroy()],
 ]);
-/** Shorter answers are not worth being counted: the system has room for them at once. */
+/** Smaller responses fit into the socket buffer and are not counted against the budget. */
 const LARGE_RESPONSE_BYTES = 16 * 1024;
 
 export class HttpHandler {
@@ -74,9 +76,11 @@ export class HttpHandler {
     const { node, clock, facts = () => ({}), maxInFlight = 4_096 } = options;
     const { maxBodyBytes = node.maxCommandBytes, maxBufferedBytes = 64 * 1024 * 1024 } = options;
     const { maxUnreadBytes = 256 * 1024 * 1024 } = options;
-    if (!(maxInFlight >= 1)) throw new RangeError('maxInFlight is at least 1');
+    if (!(maxInFlight >= 1)) throw new RangeError('maxInFlight must be at least 1');
     if (!(maxBodyBytes >= 1 && maxBufferedBytes >= maxBodyBytes)) {
-      throw new RangeError('maxBufferedBytes holds at least one body of maxBodyBytes');
+      throw new RangeError(
+        'maxBufferedBytes must be at least maxBodyBytes, which must be positive',
+      );
     }
     this.#node = node;
     this.#clock = clock;
@@ -95,7 +99,7 @@ export class HttpHandler {
     this.#queue.add(request, response, () => this.#handle(request, response));
   }
 
-  /** Ends what goes on for as long as clients like. */
+  /** Ends open watches and stops collecting metrics. */
   close(): void {
     this.#watches.close();
     this.#metrics.close();
@@ -103,7 +107,7 @@ export class HttpHandler {
 
   #handle(request: IncomingMessage, response: ServerResponse): void {
     if (this.#inFlight >= this.#maxInFlight) {
-      const text = `${this.#maxInFlight} requests are being answered already`;
+      const text = `${this.#maxInFlight} requests are already in flight; retry later`;
       const overloaded = new KvError('KV_OVERLOADED', text, { retryAfterMs: 1_000 });
       this.#sendProblem(response, overloaded);
       return;
@@ -128,7 +132,7 @@ export class HttpHandler {
     const path = mark < 0 ? target : target.slice(0, mark);
     const query = mark < 0 ? '' : target.slice(mark + 1);
     const method = request.method ?? 'GET';
-    // Whoever looks after the process has no token.
+    // Health probes need no token.
     if (this.#authenticate !== undefined && !path.startsWith('/health/')) {
       const until = this.#authenticate(tokenOf(request.headers));
       if (until === undefined) return unauthorized(response);
@@ -181,7 +185,7 @@ export class HttpHandler {
     request: IncomingMessage,
     response: ServerResponse,
   ): Promise<RequestKind> {
-    // Checked before the body is read, so that a bad request is not first received in full.
+    // Validate before reading the body, to reject a bad request early.
     const options = readWriteOptions(request.headers, this.#node);
     const key = percentDecode(segment);
     parseQuery(query, []);
@@ -216,7 +220,7 @@ export class HttpHandler {
   ): Promise<RequestKind> {
     const options = readConsistency(parseQuery(query, ['consistency']));
     const found = await this.#node.get(percentDecode(segment), options);
-    if (found === undefined) throw new KvError('KV_NOT_FOUND', 'there is no such key');
+    if (found === undefined) throw new KvError('KV_NOT_FOUND', 'key not found');
     const etag = `"${found.version}"`;
     if (!wantsValue(request.headers, found.version)) {
       response.writeHead(304, ['ETag', etag]);
@@ -268,11 +272,11 @@ export class HttpHandler {
     return readBody(request, { maxBodyBytes: this.#maxBodyBytes, memory: this.#bodies });
   }
 
-  /** Counts an answer until the client has taken it. */
+  /** Counts a response against the memory budget until it is sent. */
   #reserve({ socket }: IncomingMessage, response: ServerResponse, bytes: number): void {
     if (bytes < LARGE_RESPONSE_BYTES) return;
     if (!this.#responses.reserve(socket, bytes)) {
-      const text = 'too many answers wait to be read; try again later';
+      const text = 'too many responses are waiting to be read; retry later';
       throw new KvError('KV_OVERLOADED', text, { retryAfterMs: 1_000 });
     }
     response.once('close', () => this.#responses.release(socket));
@@ -300,11 +304,11 @@ export class HttpHandler {
     response: ServerResponse,
   ): Promise<RequestKind> {
     parseQuery(query, []);
-    rejectConditions(request.headers, 'those of a batch stand in its operations');
+    rejectConditions(request.headers, "put a batch's conditions in its operations");
     const { tag, lease } = readWriteOptions(request.headers, this.#node);
-    // No form of a web page can send this type, so no page can write here behind a user's back.
+    // Prevents CSRF: an HTML form cannot send this content type.
     if (!/^application\/json\b/i.test(request.headers['content-type'] ?? '')) {
-      throw new KvError('KV_BAD_REQUEST', 'a batch has the Content-Type application/json');
+      throw new KvError('KV_BAD_REQUEST', 'a batch must have the Content-Type application/json');
     }
     const operations = batchFromJson(parseJson(await this.#read(request)));
     const { version, found } = await this.#node.batch(operations, { tag, lease });
@@ -377,10 +381,12 @@ export class HttpHandler {
       response.destroy();
       return;
     }
-    // What is not a KvError is a defect; a client learns that there was one, the log learns which.
+    // Any other exception is a bug: log the details and send the client a generic error.
     const known = error instanceof KvError;
-    if (!known) console.error('a request failed in a way it should not:', error);
-    const problem = known ? error : new KvError('KV_FAILED', 'the server failed; see its log');
+    if (!known) console.error('unexpected error while serving a request:', error);
+    const problem = known
+      ? error
+      : new KvError('KV_FAILED', "internal server error; see the node's log");
     this.#metrics.countProblem(httpStatusOf(problem.code));
     sendProblem(response, problem);
   }
@@ -422,12 +428,15 @@ async function notAllowed(
   response: ServerResponse,
 ): Promise<RequestKind> {
   response.setHeader('Allow', allowed.join(', '));
-  throw new KvError('KV_METHOD_NOT_ALLOWED', `${method} is not for here: ${allowed.join(', ')}`);
+  throw new KvError(
+    'KV_METHOD_NOT_ALLOWED',
+    `${method} is not allowed here; use ${allowed.join(', ')}`,
+  );
 }
 
 async function unauthorized(response: ServerResponse): Promise<RequestKind> {
   response.setHeader('WWW-Authenticate', 'Bearer');
-  const text = 'this needs a token of the token file, as in Authorization: Bearer SECRET';
+  const text = 'missing or unknown token: send Authorization: Bearer SECRET from the token file';
   throw new KvError('KV_UNAUTHORIZED', text);
 }
 
@@ -442,5 +451,5 @@ function endWithToken(
 }
 
 async function notFound(path: string): Promise<RequestKind> {
-  throw new KvError('KV_NOT_FOUND', `there is nothing at ${path}`);
+  throw new KvError('KV_NOT_FOUND', `no route for ${path}`);
 }

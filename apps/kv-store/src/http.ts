@@ -1,8 +1,8 @@
 /**
- * The door for clients: a socket, its limits, its end. What is asked is the handler's business
- * (http-handler.ts); time limits of operations are the node's, those of slow clients are here.
+ * The HTTP listener: connection limits, slow-client timeouts and graceful shutdown. Routing is in
+ * http-handler.ts; the node enforces operation timeouts.
  *
- * Invariant: `close` resolves, and leaves no connection behind, whatever clients do.
+ * Invariant: `close` resolves and leaves no connection open, regardless of client behaviour.
  */
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -13,13 +13,13 @@ import { HttpHandler, type HttpHandlerOptions } from './http-handler.ts';
 export interface HttpServerOptions extends HttpHandlerOptions {
   /** @default '127.0.0.1' */
   readonly host?: string;
-  /** 0 takes any free port. */
+  /** 0 picks a free port. */
   readonly port: number;
-  /** Speaks TLS with it. */
+  /** Enables TLS. */
   readonly certificate?: Certificate | undefined;
-  /** Open connections. @default 4_096 */
+  /** Maximum open connections. @default 4_096 */
   readonly maxConnections?: number;
-  /** How long a connection may idle. Clients should give up theirs earlier. @default 65_000 */
+  /** Keep-alive timeout. Clients should use a shorter one. @default 65_000 */
   readonly keepAliveMs?: number;
 }
 
@@ -32,11 +32,11 @@ export interface HttpServer extends AsyncDisposable {
   readonly host: string;
   readonly port: number;
   readonly url: string;
-  /** Lets requests under way finish for at most `withinMs`, then cuts what is left. Idempotent. */
+  /** Drains in-flight requests for up to `withinMs`, then closes all connections. Idempotent. */
   close(withinMs?: number): Promise<void>;
 }
 
-/** Listens; rejects with the system's error when the port is taken. */
+/** Starts listening. Rejects with the system error if the port is in use. */
 export async function openHttpServer(options: HttpServerOptions): Promise<HttpServer> {
   const { host = '127.0.0.1', port, clock, keepAliveMs = 65_000, maxConnections = 4_096 } = options;
   const handler = new HttpHandler(options);

@@ -1,11 +1,11 @@
 /**
- * A transport with a switch that cuts its node off: the demo's "cut off" button.
+ * A transport wrapper that can partition its node, for the demo's "Cut off" button.
  *
- * While isolated nothing goes out and nothing comes in, and protocols see what they would see of a
- * pulled cable: peers that go down, sends that are unreachable. The connections below stay up, so
- * rejoining is immediate. It keeps the rules of the port (the conformance suite runs over it).
+ * While isolated, all messages are dropped, peers are reported down and sends are unreachable. The
+ * underlying connections stay open, so rejoining is immediate. It passes the transport conformance
+ * suite.
  *
- * Invariant: each `up` has a larger incarnation than the last; hence the count of its own.
+ * Invariant: each `up` event has a greater incarnation than the last, hence the separate counter.
  */
 import type { RaftTransport } from '@ds/raft';
 import type { Channel, NodeId, PeerEvent, TransportStatus, Unsubscribe } from '@ds/transport';
@@ -39,7 +39,7 @@ export class IsolatingTransport implements RaftTransport, AsyncDisposable {
     return this.#isolated;
   }
 
-  /** Drops every message in either direction from here on. Harmless when isolated already. */
+  /** Starts dropping messages in both directions. Idempotent. */
   isolate(): void {
     if (this.#isolated) return;
     this.#isolated = true;
@@ -60,7 +60,7 @@ export class IsolatingTransport implements RaftTransport, AsyncDisposable {
       name,
       send: (to, message) => {
         if (passes(to)) return channel.send(to, message);
-        // Sent to nobody, so that what the sender did wrong shows all the same.
+        // Send to a nonexistent peer, so that the message is still validated.
         return channel.send(UNKNOWN_PEER, message);
       },
       onMessage: (handle) => channel.onMessage(only(passes, handle)),
@@ -78,7 +78,7 @@ export class IsolatingTransport implements RaftTransport, AsyncDisposable {
     return this.#listeners.add(listener);
   }
 
-  /** Where a member is now: the connections below are kept also while this node is cut off. */
+  /** Forwarded even while isolated, because the underlying connections stay open. */
   setPeer(id: NodeId, address: string): void {
     this.#inner.setPeer?.(id, address);
   }
@@ -115,10 +115,10 @@ export class IsolatingTransport implements RaftTransport, AsyncDisposable {
   }
 }
 
-/** No node can be called this: an id has at most 128 bytes. */
+/** Cannot collide with a real node: an id has at most 128 bytes. */
 const UNKNOWN_PEER: NodeId = '?'.repeat(129);
 
-/** Calls `listener` for peers that pass. What is no function is left for the transport to refuse. */
+/** Filters `listener` by peer. A non-function is passed through for the transport to reject. */
 function only<A extends unknown[]>(
   passes: (peer: NodeId) => boolean,
   listener: (peer: NodeId, ...rest: A) => void,

@@ -1,11 +1,10 @@
 /**
- * Entries and batches as JSON, for both ends of the wire.
+ * JSON encoding of entries and batches, shared by server and client.
  *
- * Bytes that are UTF-8 appear as text under `key` and `value`; all others as base64 under
- * `keyBase64` and `valueBase64`. Exactly one of the two is present, so nothing is ever guessed, and
- * people can read what is readable.
+ * Valid UTF-8 is sent as text in `key` and `value`, other bytes as base64 in `keyBase64` and
+ * `valueBase64`. Exactly one of each pair is present, so the encoding is unambiguous and readable.
  *
- * Invariant: reading what was written gives the same bytes. Reading checks every field.
+ * Invariant: bytes round-trip exactly. Decoding validates every field.
  */
 import { isUtf8 } from 'node:buffer';
 import { type Condition, type Found, MAX_OPERATIONS } from '@ds/raft/coordination';
@@ -35,17 +34,16 @@ export function entryToJson({ key, value, version }: KvEntry): JsonEntry {
   return { ...keyForm(key), ...valueForm(value), version };
 }
 
-/** A key that was deleted by the write of this version. */
+/** The deletion of `key` at `version`. */
 export function deletionToJson(key: Uint8Array, version: number): object {
   return { ...keyForm(key), version };
 }
 
-/** @throws {KvError} `KV_PROTOCOL`, since only a server writes entries. */
+/** @throws {KvError} `KV_PROTOCOL`, because entries come only from a server. */
 export function entryFromJson(json: unknown): KvEntry {
   const fields = fieldsOf(json, 'KV_PROTOCOL');
   const { version } = fields;
-  if (!Number.isSafeInteger(version))
-    throw new KvError('KV_PROTOCOL', 'an entry without a version');
+  if (!Number.isSafeInteger(version)) throw new KvError('KV_PROTOCOL', 'the entry has no version');
   return {
     key: readBytes(fields, 'key', 'KV_PROTOCOL'),
     value: readBytes(fields, 'value', 'KV_PROTOCOL'),
@@ -69,13 +67,16 @@ export function operationToJson(operation: KvOperation): JsonOperation {
 export function batchFromJson(json: unknown): KvOperation[] {
   const { operations, ...others } = fieldsOf(json, 'KV_BAD_REQUEST');
   if (!Array.isArray(operations) || Object.keys(others).length > 0) {
-    throw new KvError('KV_BAD_REQUEST', 'a batch is { "operations": [...] } and nothing else');
+    throw new KvError(
+      'KV_BAD_REQUEST',
+      'a batch must be { "operations": [...] } with no other field',
+    );
   }
   const { length } = operations;
   if (length < 1 || length > MAX_OPERATIONS) {
     throw new KvError(
       'KV_BAD_REQUEST',
-      `a batch has 1 to ${MAX_OPERATIONS} operations, got ${length}`,
+      `a batch must have 1 to ${MAX_OPERATIONS} operations, got ${length}`,
     );
   }
   return operations.map((operation, index) => {
@@ -109,7 +110,7 @@ const OPERATION_FIELDS = [
 function operationFromJson(json: unknown): KvOperation {
   const fields = fieldsOf(json, 'KV_BAD_REQUEST');
   for (const name of Object.keys(fields)) {
-    if (!OPERATION_FIELDS.includes(name)) throw bad(`there is no field '${name}'`);
+    if (!OPERATION_FIELDS.includes(name)) throw bad(`unknown field '${name}'`);
   }
   const key = readBytes(fields, 'key', 'KV_BAD_REQUEST');
   const condition = conditionFromJson(fields);
@@ -118,10 +119,11 @@ function operationFromJson(json: unknown): KvOperation {
       return { type: 'put', key, value: readBytes(fields, 'value', 'KV_BAD_REQUEST'), condition };
     case 'delete':
     case 'check':
-      if ('value' in fields || 'valueBase64' in fields) throw bad(`a ${fields.op} has no value`);
+      if ('value' in fields || 'valueBase64' in fields)
+        throw bad(`a ${fields.op} must not have a value`);
       return { type: fields.op, key, condition };
     default:
-      throw bad("op is 'put', 'delete' or 'check'");
+      throw bad("op must be 'put', 'delete' or 'check'");
   }
 }
 
@@ -136,16 +138,16 @@ function conditionToJson(condition: Condition | undefined): {
 
 function conditionFromJson({ ifVersion, ifExists }: Fields): Condition | undefined {
   if (ifVersion !== undefined && ifExists !== undefined) {
-    throw bad('ifVersion and ifExists exclude each other');
+    throw bad('ifVersion and ifExists are mutually exclusive');
   }
   if (ifVersion !== undefined) {
     if (!Number.isSafeInteger(ifVersion) || (ifVersion as number) < 1) {
-      throw bad('ifVersion is a whole number of at least 1');
+      throw bad('ifVersion must be a positive integer');
     }
     return { type: 'version', version: ifVersion as number };
   }
   if (ifExists === undefined) return undefined;
-  if (typeof ifExists !== 'boolean') throw bad('ifExists is true or false');
+  if (typeof ifExists !== 'boolean') throw bad('ifExists must be true or false');
   return { type: ifExists ? 'exists' : 'absent' };
 }
 
@@ -154,7 +156,7 @@ type Blame = 'KV_BAD_REQUEST' | 'KV_PROTOCOL';
 
 function fieldsOf(json: unknown, blame: Blame): Fields {
   if (typeof json !== 'object' || json === null || Array.isArray(json)) {
-    throw new KvError(blame, 'an object was expected');
+    throw new KvError(blame, 'expected an object');
   }
   return json as Fields;
 }
@@ -170,15 +172,15 @@ function valueForm(value: Uint8Array): { value: string } | { valueBase64: string
 function readBytes(fields: Fields, name: 'key' | 'value', blame: Blame): Uint8Array {
   const [text, base64] = [fields[name], fields[`${name}Base64`]];
   if ((text === undefined) === (base64 === undefined)) {
-    throw new KvError(blame, `give either ${name} or ${name}Base64`);
+    throw new KvError(blame, `exactly one of ${name} and ${name}Base64 is required`);
   }
   if (typeof text === 'string' && text.isWellFormed()) return Buffer.from(text, 'utf8');
   if (typeof base64 === 'string') {
     const bytes = Buffer.from(base64, 'base64');
-    // Node skips what is not base64: only what encodes back to the same text was.
+    // Node skips invalid base64 characters, so validate by re-encoding.
     if (bytes.toString('base64') === base64) return bytes;
   }
-  throw new KvError(blame, `${name} is well-formed text, ${name}Base64 is padded base64`);
+  throw new KvError(blame, `${name} must be well-formed text, and ${name}Base64 padded base64`);
 }
 
 function asText(bytes: Uint8Array): string {

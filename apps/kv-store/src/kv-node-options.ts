@@ -1,4 +1,4 @@
-/** What a node of the store is made of, and what its callers may ask for. */
+/** Options of `KvNode` and of its operations. */
 import type { Clock } from '@ds/clock';
 import type { RaftNode, SessionTag } from '@ds/raft';
 import type { Condition, CoordinationMachine } from '@ds/raft/coordination';
@@ -9,31 +9,31 @@ import type { Quota } from './quota.ts';
 export interface KvNodeOptions {
   readonly raft: RaftNode;
   readonly machine: CoordinationMachine;
-  /** @default the disk is the limit */
+  /** @default no quota */
   readonly quota?: Quota | undefined;
-  /** The engine under `machine`. The node closes it. */
+  /** The storage engine beneath `machine`. The node closes it. */
   readonly store: Pick<KeyValueStore, 'status' | 'close'>;
   readonly transport: Transport;
   readonly clock: Clock;
-  /** What tells the log's disk from others; see `HardState`. @default the one that members know */
+  /** The id of the log's disk; see `HardState`. @default the id in the cluster configuration */
   readonly disk?: number | undefined;
   /** A number in [0, 1). @default Math.random */
   readonly random?: (() => number) | undefined;
-  /** How long an operation may take, elections and retries included. @default 5_000 */
+  /** Timeout per operation, including elections and retries. @default 5_000 */
   readonly timeoutMs?: number;
-  /** Operations under way at one time; more are refused with `KV_OVERLOADED`. @default 8_192 */
+  /** Maximum operations in flight; further ones get `KV_OVERLOADED`. @default 8_192 */
   readonly maxInFlight?: number;
-  /** Writes under way at one time, in bytes; more are refused alike. @default 64 MiB */
+  /** Maximum bytes of writes in flight; further ones get `KV_OVERLOADED`. @default 64 MiB */
   readonly maxInFlightBytes?: number;
-  /** The largest command, in bytes. @default what fits a message of the transport, less 4 KiB */
+  /** Maximum command size, in bytes. @default the transport's message limit minus 4 KiB */
   readonly maxCommandBytes?: number;
 }
 
 export interface WriteOptions {
-  /** Makes a retried write apply once; see sessions in the README. */
+  /** Deduplicates a retried write; see "Sessions" in docs/api.md. */
   readonly tag?: SessionTag | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** What is put goes when this lease does. */
+  /** Attaches the written keys to this lease, so that they expire with it. */
   readonly lease?: number | undefined;
 }
 
@@ -42,12 +42,12 @@ export interface ConditionalWriteOptions extends WriteOptions {
 }
 
 export interface PutOptions extends ConditionalWriteOptions {
-  /** Whether to look if there was a value, for one read on every node. @default false */
+  /** Reports whether the key existed, at the cost of one read on every node. @default false */
   readonly look?: boolean | undefined;
 }
 
 export interface ReadOptions {
-  /** `stale` answers from this node's own state, without asking anybody. @default 'linearizable' */
+  /** `stale` reads the local state without contacting a quorum. @default 'linearizable' */
   readonly consistency?: 'linearizable' | 'stale';
   readonly signal?: AbortSignal | undefined;
 }

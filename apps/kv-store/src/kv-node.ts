@@ -1,27 +1,25 @@
 /**
- * One node of the store: what a client may ask, on top of a Raft member and its state machine.
+ * One node of the store: the client operations on top of a Raft member and its state machine.
  *
- * It is handed ports and opened parts only, so this very file runs in a server, in a test and in
- * the simulator. Its own work is to find the leader: a write goes to the local Raft when this node
- * leads and over the channel `kv` to the leader when it does not; while there is no leader, or the
- * one it knew turned out not to be, operations wait together and try again.
+ * It depends only on ports, so the same code runs in the server, in tests and in the simulator. Its
+ * main job is routing: a write goes to the local Raft node if that is the leader, and is otherwise
+ * forwarded on the channel `kv`. While the leader is unknown or has changed, operations wait and
+ * retry.
  *
  * Invariants:
- *  1. This node tries a write again only after an answer that says it was not appended. If it
- *     cannot know whether the write was appended, the client gets `KV_UNCERTAIN`. With a session,
- *     the client can safely send the write again.
- *  2. A linearizable read looks at the machine only after `readIndex` has resolved, in one step.
- *  3. Every operation settles within `timeoutMs`, and no more than `maxInFlight` are under way, nor
- *     writes of more than `maxInFlightBytes`, however long there is no leader.
+ *  1. A write is retried only if it is known not to have been appended. Otherwise the client gets
+ *     `KV_UNCERTAIN`, and can safely retry under a session.
+ *  2. A linearizable read accesses the state machine only after `readIndex` resolves, in one step.
+ *  3. Every operation settles within `timeoutMs`. At most `maxInFlight` operations and
+ *     `maxInFlightBytes` of writes are pending, however long there is no leader.
  *
- * Cost: a local write adds one operation record and one promise to what Raft does.
+ * Cost: a local write adds one operation record and one promise to Raft's work.
  */
 import type { Configuration, MemberChange, RaftNode, RaftStatus, SessionTag } from '@ds/raft';
 import type { CoordinationSnapshot } from '@ds/raft/coordination';
 import { type NodeId, Requests } from '@ds/transport';
 import { checkKvKey, encodeBatch, type KvOperation } from './commands.ts';
 import { Deadlines, type Operation } from './deadlines.ts';
-import { RemovalDetector } from './removal-detector.ts';
 import {
   expired,
   isLeaderLost,
@@ -33,11 +31,11 @@ import { KvError } from './errors.ts';
 import {
   checkTag,
   DONE,
-  decodeResponse,
   decodeRequest,
+  decodeResponse,
   FAILED,
-  type ForwardResponse,
   type ForwardRequest,
+  type ForwardResponse,
   failure,
   failureOf,
   isBytes,
@@ -60,17 +58,18 @@ import { LeaderWait } from './leader-wait.ts';
 import { MemberChanges } from './member-changes.ts';
 import { describeNode, type KvStatus } from './node-status.ts';
 import { ReadThrottle, settleWith } from './read-throttle.ts';
+import { RemovalDetector } from './removal-detector.ts';
 import { pageBytes, readPage, type ScanPage, type ScanRequest, type Versioned } from './scan.ts';
 import { TickBatcher } from './tick-batcher.ts';
 import { isDone, readAnswer, type WriteResult } from './write-result.ts';
 
-// What the other fields of the messages that carry a command may take.
+// Space reserved for the other fields of a message that carries a command.
 const ENVELOPE_BYTES = 4_096;
 
 export class KvNode implements AsyncDisposable {
   readonly self: NodeId;
   readonly maxCommandBytes: number;
-  /** What it is made of, for what is built beside it. */
+  /** The node's components, for metrics, watches and other adjacent modules. */
   readonly parts: KvNodeOptions;
   readonly #raft: RaftNode;
   readonly #requests: Requests<ForwardRequest, ForwardResponse>;
@@ -93,7 +92,7 @@ export class KvNode implements AsyncDisposable {
     const { raft, transport, clock, random, timeoutMs = 5_000, maxInFlight = 8_192 } = options;
     const { maxCommandBytes = transport.maxMessageBytes - ENVELOPE_BYTES } = options;
     const { maxInFlightBytes = 64 * 1024 * 1024 } = options;
-    if (!(maxInFlight >= 1)) throw new RangeError('maxInFlight is at least 1');
+    if (!(maxInFlight >= 1)) throw new RangeError('maxInFlight must be at least 1');
     if (!(maxCommandBytes >= 1 && maxCommandBytes <= transport.maxMessageBytes - ENVELOPE_BYTES)) {
       throw new RangeError(`maxCommandBytes must fit a message, got ${maxCommandBytes}`);
     }
@@ -137,12 +136,14 @@ export class KvNode implements AsyncDisposable {
     );
   }
 
-  /** Up to `limit` entries in the order of their keys, as they were at one moment. */
+  /** Up to `limit` entries in key order, from one consistent state. */
   async scan(request: ScanRequest, options: ReadOptions = {}): Promise<ScanPage> {
     return this.#read(options, () => readPage(this.parts.machine, request), pageBytes);
   }
 
-  /** The whole map with all that was acknowledged before; later writes go on beside it. Release it. */
+  /**
+   * A snapshot that includes every acknowledged write and does not block later ones. Release it.
+   */
   snapshot(options: ReadOptions = {}): Promise<CoordinationSnapshot> {
     return this.#read(
       options,
@@ -167,8 +168,8 @@ export class KvNode implements AsyncDisposable {
   }
 
   /**
-   * Applies all operations or none.
-   * @throws {KvError} `KV_CONFLICT` when a condition did not hold.
+   * Applies the operations atomically.
+   * @throws {KvError} `KV_CONFLICT` if a condition does not hold.
    */
   async batch(
     operations: readonly KvOperation[],
@@ -177,7 +178,7 @@ export class KvNode implements AsyncDisposable {
     return readAnswer(await this.write(encodeBatch(operations, options.lease), options));
   }
 
-  /** Has a command applied that is encoded already; resolves with the machine's answer. */
+  /** Replicates an encoded command and resolves with the state machine's encoded result. */
   async write(command: Uint8Array, options: WriteOptions = {}): Promise<Uint8Array> {
     if (command.length > this.maxCommandBytes) {
       const text = `a write of ${command.length} bytes exceeds the limit of ${this.maxCommandBytes}`;
@@ -206,7 +207,7 @@ export class KvNode implements AsyncDisposable {
     }
   }
 
-  /** A session of its own for one client; see `tag`. */
+  /** Registers a client session; see `tag`. */
   async registerSession({ signal }: { signal?: AbortSignal | undefined } = {}): Promise<number> {
     const operation = this.#begin<number>(signal);
     this.#atLeader(operation, [REGISTER], isNumber, () => this.#raft.registerSession());
@@ -218,9 +219,9 @@ export class KvNode implements AsyncDisposable {
   }
 
   /**
-   * Adds, promotes, demotes and removes nodes; resolves with who takes part when that is complete.
-   * Asking again for what is so already changes nothing.
-   * @throws {KvError} `KV_NOT_LEADER`, `KV_UNSAFE_CHANGE`, `KV_UNCERTAIN` after half a minute.
+   * Adds, promotes, demotes or removes members, and resolves with the resulting configuration.
+   * Idempotent.
+   * @throws {KvError} `KV_NOT_LEADER`, `KV_UNSAFE_CHANGE`, or `KV_UNCERTAIN` after 30 seconds.
    */
   async changeMembers(
     changes: readonly MemberChange[],
@@ -229,17 +230,17 @@ export class KvNode implements AsyncDisposable {
     return this.#memberChanges.change(changes, signal);
   }
 
-  /** Has another node lead: `to`, or the one that is furthest. Resolves with who leads then. */
+  /** Transfers leadership to `to` or the most up-to-date follower; resolves with the new leader. */
   transferLeadership(to: NodeId | undefined): Promise<NodeId | undefined> {
     return this.#memberChanges.transfer(to);
   }
 
-  /** Who leads, as far as this node knows. */
+  /** The leader, if this node knows one. */
   get leader(): NodeId | undefined {
     return this.#leaderWait.leader;
   }
 
-  /** Whether this node is one of the cluster's, with the disk that it has. */
+  /** Whether this node is a member and its disk id matches the cluster configuration. */
   get isMember(): boolean {
     const { members, configuration } = this.raftStatus();
     const known = configuration.places[this.self]?.disk || undefined;
@@ -247,18 +248,18 @@ export class KvNode implements AsyncDisposable {
     return members.includes(this.self) && (known === undefined || known === disk);
   }
 
-  /** Whether this node was removed from its cluster: it may end. */
+  /** Whether this node was removed from its cluster and may exit. */
   get wasRemoved(): boolean {
     return this.#removalDetector.wasRemoved;
   }
 
-  /** Why this node no longer takes part, when its disk has failed: it must be restarted. */
+  /** The reason if Raft has failed, as after a disk error. The node must then be restarted. */
   get failure(): string | undefined {
     const { state, failure } = this.raftStatus();
     return state === 'failed' ? (failure ?? 'raft has failed') : undefined;
   }
 
-  /** What Raft alone tells of this node: for those who look often, as `status` does more. */
+  /** Raft's status only; cheaper than `status`. */
   raftStatus(): RaftStatus {
     return this.#raft.status();
   }
@@ -278,8 +279,8 @@ export class KvNode implements AsyncDisposable {
   }
 
   /**
-   * Stops serving, then hands leadership over and closes Raft. What is under way rejects with
-   * `KV_CLOSED`. Idempotent.
+   * Stops serving, transfers leadership and closes Raft. In-flight operations reject with
+   * `KV_CLOSED`, or `KV_UNCERTAIN` if they may have taken effect. Idempotent.
    */
   close({ transfer = true }: { transfer?: boolean } = {}): Promise<void> {
     this.#closed ??= this.#close(transfer);
@@ -341,14 +342,14 @@ export class KvNode implements AsyncDisposable {
 
   #readIndex(operation: Pick<Operation<unknown>, 'done' | 'reject'>, settle: () => void): void {
     this.#raft.readIndex().then(settle, (error) => {
-      // A read changes nothing: asking again is always safe.
+      // Reads are always safe to retry.
       if (isLeaderLost(error))
         this.#leaderWait.retry(operation, () => this.#readIndex(operation, settle));
       else operation.reject(translate(error));
     });
   }
 
-  /** Runs `here` when this node leads, else passes `request` on to the node that does. */
+  /** Runs `here` if this node is the leader, and otherwise forwards `request` to the leader. */
   #atLeader<T>(
     operation: Operation<T>,
     request: ForwardRequest,
@@ -391,7 +392,10 @@ export class KvNode implements AsyncDisposable {
         if (answer[0] === NOT_LEADER) this.#retry(operation, retry);
         else if (answer[0] === FAILED) operation.reject(failureOf(answer));
         else if (isResult(answer[1])) operation.resolve(answer[1]);
-        else operation.reject(new KvError('KV_UNCERTAIN', `'${leader}' answered something else`));
+        else
+          operation.reject(
+            new KvError('KV_UNCERTAIN', `unexpected response from leader '${leader}'`),
+          );
       },
       (error) => this.#retryOrReject(operation, error, retry),
     );
@@ -407,7 +411,7 @@ export class KvNode implements AsyncDisposable {
     this.#leaderWait.retry(operation, retry);
   }
 
-  /** Answers a peer that takes this node for the leader. Never passes anything on a second time. */
+  /** Serves a forwarded request. It is never forwarded a second time. */
   async #serveForwarded(request: ForwardRequest): Promise<ForwardResponse> {
     if (this.#leaderWait.leader !== this.self) return [NOT_LEADER];
     try {
@@ -421,7 +425,7 @@ export class KvNode implements AsyncDisposable {
     }
   }
 
-  /** What keeps this node from the others, if that is known. */
+  /** The reason why this node cannot reach the others, if known. */
   #connectivityProblem(): string | undefined {
     const { members, problem } = this.raftStatus();
     const missing = members.map((id) => this.parts.transport.problemWith?.(id));
@@ -429,7 +433,7 @@ export class KvNode implements AsyncDisposable {
   }
 
   #overloaded(limit: number, of: string): unknown {
-    const text = `${limit} ${of} are under way already`;
+    const text = `${limit} ${of} are already in flight; retry later`;
     return this.#failed(new KvError('KV_OVERLOADED', text, { retryAfterMs: 1_000 }));
   }
 

@@ -1,10 +1,11 @@
 /**
- * Percentiles of the last ten seconds, at a cost that a hot path can pay.
+ * Latency percentiles over a sliding ten-second window, cheap enough for the hot path.
  *
- * One histogram per second in a ring; a quantile sums the ring. Buckets grow by a factor of
- * 2^(1/8), so a quantile is at most 9% too high and never too low, from 1 us to a minute.
+ * A ring holds one histogram per second, and a quantile sums the ring. Buckets grow by a factor of
+ * 2^(1/8) from 1 us to a minute, so a quantile is overestimated by at most 9% and never
+ * underestimated.
  *
- * Cost: one logarithm and one addition per sample, nothing allocated; 10 x 208 counters in all.
+ * Cost: one logarithm and one addition per sample, no allocation; 10 x 208 counters.
  */
 import type { Clock } from '@ds/clock';
 
@@ -48,7 +49,7 @@ export class LatencyWindow {
     return { p50Ms: quantileMs(sums, total, 0.5), p99Ms: quantileMs(sums, total, 0.99) };
   }
 
-  /** Empties the slots of the seconds that have passed since the last call. */
+  /** Clears the slots of the seconds elapsed since the last call. */
   #rotate(): void {
     const second = Math.floor(this.#clock.monotonic() / SLOT_MS);
     if (second === this.#second) return;

@@ -1,12 +1,11 @@
 /**
- * Who leads, as far as this node knows, and the operations that wait to find out.
+ * Tracks the leader and queues operations while none is known.
  *
- * An election takes a fraction of a second, and clients would rather wait than be told to come
- * back; so operations without a leader wait here, all together, until Raft names one. What was
- * turned away by a leader that no longer was one waits for a moment instead, for then Raft may
- * already know the right one and have nothing new to say.
+ * An election takes a fraction of a second, so operations wait for it instead of failing.
+ * Operations rejected by a deposed leader are retried after a short delay, because Raft may already
+ * know the new leader and emit no further change.
  *
- * Invariant: nothing that has settled is kept beyond the next retry. Cost: one timer for all.
+ * Invariant: settled operations are dropped at the next retry. Cost: one shared timer.
  */
 import type { Clock, Timer } from '@ds/clock';
 import type { RaftNode } from '@ds/raft';
@@ -40,7 +39,9 @@ export class LeaderWait {
     return this.#leader;
   }
 
-  /** Calls `again` once there is a leader, or soon, unless `operation` has settled by then. */
+  /**
+   * Calls `again` when a leader is announced or after `RETRY_MS`, unless `operation` has settled.
+   */
   retry(operation: { readonly done: boolean }, again: () => void): void {
     this.#waiting.push({ operation, again });
     this.#timer ??= this.#clock.setTimer(RETRY_MS, () => this.#flush());

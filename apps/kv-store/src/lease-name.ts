@@ -1,7 +1,7 @@
 /**
- * Leases as clients know them, `k3x9a1-12`: the cluster's identity, and where in its log the lease
- * was granted. In a cluster that was made anew, or went on alone, that place may be the lease of
- * somebody else: whoever still has the former one must not keep that alive, nor end it.
+ * Client-facing lease names, such as `k3x9a1-12`: the cluster id and the log index of the grant.
+ * After a cluster is recreated or forced, the same index may belong to another client's lease. The
+ * cluster id prevents a stale holder from renewing or revoking that lease.
  */
 import { KvError } from './errors.ts';
 import type { KvNode } from './kv-node.ts';
@@ -12,11 +12,11 @@ export function nameLease(node: Member, lease: number): string {
   return `${identityOf(node)}-${lease}`;
 }
 
-/** @throws {KvError} `KV_NO_LEASE` for one of another cluster, and for what is no name of one. */
+/** @throws {KvError} `KV_NO_LEASE` if the name is malformed or belongs to another cluster. */
 export function leaseNamed(node: Member, name: string): number {
   const [, identity, lease] = /^([0-9a-z]+)-([1-9]\d{0,14})$/.exec(name) ?? [];
   if (identity !== undefined && identity === identityOf(node)) return Number(lease);
-  const text = `this cluster has granted no lease '${name}'; nothing was done`;
+  const text = `lease '${name}' was not granted by this cluster; nothing was changed`;
   throw new KvError('KV_NO_LEASE', text);
 }
 

@@ -1,8 +1,8 @@
 /**
- * What `/leases` does: grants a lease, keeps it alive, ends it. Each is a command in the log, where
- * the members also let time pass while there are leases.
+ * The `/leases` routes: grant, keep-alive and revoke. Each is a command in the log, which also
+ * records elapsed time while leases exist.
  */
-import { decodeAnswer, encodeCommand } from '@ds/raft/coordination';
+import { decodeResult, encodeCommand } from '@ds/raft/coordination';
 import { KvError } from './errors.ts';
 import type { KvNode } from './kv-node.ts';
 import { leaseNamed, nameLease } from './lease-name.ts';
@@ -12,13 +12,13 @@ import { readAnswer } from './write-result.ts';
 const MIN_TTL_MS = 1_000;
 const MAX_TTL_MS = 86_400_000;
 
-/** `POST /leases?ttl=`: a new one, and its time. */
+/** `POST /leases?ttl=`: grants a lease. */
 export async function grantLease(node: KvNode, query: string): Promise<object> {
   const ttl = parseQuery(query, ['ttl']).get('ttl');
   const ttlMs = Number(ttl ?? Number.NaN);
   if (!(Number.isInteger(ttlMs) && ttlMs >= MIN_TTL_MS && ttlMs <= MAX_TTL_MS)) {
-    const given = ttl === undefined ? 'there is no ttl' : `got '${ttl}'`;
-    const text = `a lease is for ${MIN_TTL_MS} to ${MAX_TTL_MS} ms, as in ?ttl=10000; ${given}`;
+    const given = ttl === undefined ? 'got none' : `got '${ttl}'`;
+    const text = `ttl must be ${MIN_TTL_MS} to ${MAX_TTL_MS} ms, as in ?ttl=10000; ${given}`;
     throw new KvError('KV_BAD_REQUEST', text);
   }
   const { version } = readAnswer(await node.write(encodeCommand({ kind: 'grant', ttlMs })));
@@ -26,13 +26,13 @@ export async function grantLease(node: KvNode, query: string): Promise<object> {
 }
 
 /**
- * `PUT /leases/:lease` keeps it alive, `DELETE` ends it.
- * @throws {KvError} `KV_NO_LEASE` when it has ended already.
+ * `PUT /leases/:lease` renews a lease, `DELETE` revokes it.
+ * @throws {KvError} `KV_NO_LEASE` if it has expired or was revoked.
  */
 export async function changeLease(node: KvNode, method: string, name: string): Promise<object> {
   const lease = leaseNamed(node, name);
   const kind = method === 'PUT' ? 'keep-alive' : 'revoke';
   const answer = await node.write(encodeCommand({ kind, lease }));
   readAnswer(answer);
-  return kind === 'revoke' ? { lease: name } : { lease: name, ttlMs: decodeAnswer(answer).number };
+  return kind === 'revoke' ? { lease: name } : { lease: name, ttlMs: decodeResult(answer).number };
 }

@@ -1,13 +1,12 @@
 /**
- * Adding and removing nodes of a running cluster, as a client of the store sees it.
+ * Client-facing membership changes.
  *
- * Only the leader can: it waits until a new node holds the data before it gives it a vote, which
- * takes as long as the data takes. So a change has more time than other operations, and one whose
- * outcome is not known may simply be asked for again: what is so already is not changed.
+ * Only the leader serves them. A new node must catch up before it votes, so changes have a longer
+ * timeout than other operations. They are idempotent, so an unknown outcome can be retried.
  *
- * Invariants: a node that nobody hears of is not added, so that a slip of the pen adds nothing. The
- * latest request for a node counts: those before it that are still under way end, and what is left
- * of them to do is not done.
+ * Invariants: a node that is not connected is never added, so a mistyped name has no effect. The
+ * latest request for a node wins: earlier conflicting requests are cancelled, with their remaining
+ * steps.
  */
 import type { Clock } from '@ds/clock';
 import { type Configuration, type MemberChange, RaftError, type RaftNode } from '@ds/raft';
@@ -19,9 +18,9 @@ export interface MemberChangesOptions {
   readonly raft: Pick<RaftNode, 'changeMembers' | 'transferLeadership' | 'status'>;
   readonly transport: Pick<Transport, 'self' | 'peers' | 'onPeer' | 'problemWith'>;
   readonly clock: Clock;
-  /** How long one request waits for the change to be complete. @default 30_000 */
+  /** How long a request waits for the change to complete. @default 30_000 */
   readonly timeoutMs?: number | undefined;
-  /** How long it waits for a node that is not connected. @default 10_000 */
+  /** How long it waits for a new node to connect. @default 10_000 */
   readonly connectTimeoutMs?: number | undefined;
 }
 
@@ -39,8 +38,8 @@ export class MemberChanges {
   }
 
   /**
-   * Resolves with who takes part once the change is complete.
-   * @throws {KvError} see `KvNode.changeMembers`, and `KV_BAD_REQUEST` for a name that is none.
+   * Resolves with the configuration once the change is complete.
+   * @throws {KvError} see `KvNode.changeMembers`; `KV_BAD_REQUEST` for an invalid name.
    */
   async change(
     changes: readonly MemberChange[],
@@ -53,12 +52,13 @@ export class MemberChanges {
     const pending = { changes, ended };
     this.#pending.add(pending);
     const timer = clock.setTimer(timeoutMs, () => {
-      const text = `the change was not complete within ${timeoutMs} ms; ask for it again`;
+      const text = `the membership change did not complete within ${timeoutMs} ms; retry it`;
       ended.abort(new KvError('KV_UNCERTAIN', text));
     });
     const signals = AbortSignal.any([ended.signal, ...(signal ? [signal] : [])]);
     try {
-      for (const { type, id } of changes) if (type !== 'remove') await this.#awaitConnection(id, signals);
+      for (const { type, id } of changes)
+        if (type !== 'remove') await this.#awaitConnection(id, signals);
       return await raft.changeMembers(changes, { signal: signals });
     } catch (error) {
       throw translateChange(error);
@@ -68,13 +68,16 @@ export class MemberChanges {
     }
   }
 
-  /** Hands leadership over, and resolves with who leads then, if that is known. */
+  /** Transfers leadership and resolves with the new leader, if known. */
   async transfer(to: NodeId | undefined): Promise<NodeId | undefined> {
     const { raft } = this.#options;
     try {
       const isThere = to === undefined || raft.status().configuration.voters.includes(to);
       if (raft.status().role === 'leader' && !isThere) {
-        throw new KvError('KV_BAD_REQUEST', `'${to}' has no vote here, so it cannot lead`);
+        throw new KvError(
+          'KV_BAD_REQUEST',
+          `'${to}' is not a voter, so it cannot become the leader`,
+        );
       }
       await raft.transferLeadership(to);
       return raft.status().leader;
@@ -88,21 +91,21 @@ export class MemberChanges {
     for (const { ended } of this.#pending) ended.abort(closed);
   }
 
-  /** Ends earlier requests that want something else of the same nodes. */
+  /** Cancels earlier requests that conflict with `changes`. */
   #supersede(changes: readonly MemberChange[]): void {
     for (const { changes: earlier, ended } of this.#pending) {
       for (const { id, type } of changes) {
         if (!earlier.some((other) => other.id === id && other.type !== type)) continue;
         const wanted = type === 'remove' ? 'removed' : `made a ${type}`;
-        const text = `'${id}' was to be ${wanted} meanwhile: this request is void`;
+        const text = `superseded by a later request for '${id}' to be ${wanted}`;
         ended.abort(new KvError('KV_UNSAFE_CHANGE', text));
       }
     }
   }
 
-  /** Waits until a node that is no member is connected. */
+  /** Waits until a prospective member is connected. */
   async #awaitConnection(id: NodeId, signal: AbortSignal): Promise<void> {
-    const { raft, transport, clock, connectTimeoutMs: arrivalMs = 10_000 } = this.#options;
+    const { raft, transport, clock, connectTimeoutMs = 10_000 } = this.#options;
     const { role, members } = raft.status();
     const isThere = (): boolean => id === transport.self || [...transport.peers()].includes(id);
     if (role !== 'leader' || members.includes(id) || isThere()) return;
@@ -114,7 +117,7 @@ export class MemberChanges {
         how();
       };
       const abort = (): void => settle(() => reject(signal.reason));
-      const timer = clock.setTimer(arrivalMs, () => settle(() => reject(this.#absent(id))));
+      const timer = clock.setTimer(connectTimeoutMs, () => settle(() => reject(this.#absent(id))));
       const unsubscribe = transport.onPeer(({ peer }) => {
         if (peer === id && isThere()) settle(resolve);
       });
@@ -145,9 +148,9 @@ function translateChange(error: unknown): unknown {
       const { leaderHint } = error;
       const text =
         leaderHint === undefined
-          ? 'it knows no leader: start those that are down, or see --continue-alone in the README'
-          : `ask the leader, '${leaderHint}'`;
-      return new KvError('KV_NOT_LEADER', `this node does not lead: ${text}`, { cause: error });
+          ? 'no leader is known: restart the members that are down, or see --force-new-cluster'
+          : `send the request to the leader, '${leaderHint}'`;
+      return new KvError('KV_NOT_LEADER', `this node is not the leader: ${text}`, { cause: error });
     }
     case 'RAFT_TRANSFER_FAILED':
     case 'RAFT_UNSAFE_CHANGE':

@@ -1,12 +1,11 @@
 /**
- * What clients have the server keep, in bytes: bodies that are still arriving, answers that were
- * not read yet.
+ * Bounds the memory held for clients: incoming request bodies, or unread responses.
  *
- * When there is no more room, new requests are refused. But first clients that have taken up room
- * for `SLOW_MS` or longer lose their connections, the slowest first. So a few that send or read
- * nothing cannot keep the others out.
+ * When the budget is exhausted, connections that have held memory for at least `SLOW_MS` are
+ * closed, oldest first. If that frees too little, the new request is rejected. A few stalled
+ * clients therefore cannot lock out the rest.
  *
- * Invariant: no more than `maxBytes` are kept. Cost: a look into a map for each piece.
+ * Invariant: at most `maxBytes` are reserved. Cost: one map lookup per chunk.
  */
 import type { Clock } from '@ds/clock';
 
@@ -25,7 +24,7 @@ interface Held {
 export class MemoryBudget {
   readonly #clock: Clock;
   readonly #maxBytes: number;
-  /** The slowest first. */
+  /** Oldest reservation first. */
   readonly #held = new Map<Holder, Held>();
   #bytes = 0;
 
@@ -38,7 +37,7 @@ export class MemoryBudget {
     return this.#bytes;
   }
 
-  /** Counts `bytes` more for `holder`; `false`, and nothing is counted, when there is no room. */
+  /** Reserves `bytes` more for `holder`. Returns `false`, reserving nothing, if they do not fit. */
   reserve(holder: Holder, bytes: number): boolean {
     if (this.#bytes + bytes > this.#maxBytes) this.#evictSlow(holder, bytes);
     if (this.#bytes + bytes > this.#maxBytes) return false;
@@ -49,7 +48,7 @@ export class MemoryBudget {
     return true;
   }
 
-  /** `holder` has all that was kept for it, or is gone. */
+  /** Releases all bytes reserved for `holder`. */
   release(holder: Holder): void {
     this.#bytes -= this.#held.get(holder)?.bytes ?? 0;
     this.#held.delete(holder);

@@ -1,12 +1,11 @@
 /**
- * What Prometheus scrapes at `/metrics`.
+ * Prometheus metrics for `/metrics`.
  *
- * Counters the node keeps anyway are copied when scraped, so a request pays for one number that is
- * kept and nothing else.
+ * The node's own counters are copied at scrape time, so a request costs only one buffered sample.
  */
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
-import type { KvNode } from './kv-node.ts';
 import { HistogramBuffer } from './histogram-buffer.ts';
+import type { KvNode } from './kv-node.ts';
 import { addRaftMetrics } from './raft-metrics.ts';
 
 const BUCKETS_SECONDS = [
@@ -27,7 +26,7 @@ export class Metrics {
     this.contentType = this.#registry.contentType;
     const histogram = new Histogram({
       name: 'ds_kv_request_seconds',
-      help: 'Time from the request line to the last byte of the answer.',
+      help: 'Latency from the request line to the last byte of the response.',
       labelNames: ['kind'],
       buckets: BUCKETS_SECONDS,
       registers: [this.#registry],
@@ -47,7 +46,7 @@ export class Metrics {
     };
     this.#responses = new Counter({
       name: 'ds_kv_problems_total',
-      help: 'Answers with an error, by HTTP status.',
+      help: 'Error responses, by HTTP status.',
       labelNames: ['status'],
       registers: [this.#registry],
     });
@@ -68,8 +67,7 @@ export class Metrics {
   }
 
   text(): Promise<string> {
-    // From the first scrape on: watching the event loop takes a timer that wakes the process a
-    // hundred times a second.
+    // Deferred to the first scrape: the event-loop monitor wakes the process 100 times a second.
     if (!this.#watchesProcess) collectDefaultMetrics({ register: this.#registry });
     this.#watchesProcess = true;
     return this.#registry.metrics();
@@ -79,7 +77,7 @@ export class Metrics {
     const registers = [this.#registry];
     const operations = new Counter({
       name: 'ds_kv_operations_total',
-      help: 'Operations this node has answered for its clients, by kind.',
+      help: 'Client operations served by this node, by kind.',
       labelNames: ['kind'],
       registers,
       collect: () => {
@@ -91,7 +89,7 @@ export class Metrics {
     });
     const bytes: Gauge = new Gauge({
       name: 'ds_store_bytes',
-      help: 'What the storage engine takes on disk.',
+      help: 'Disk usage of the storage engine.',
       registers,
       collect: () => void bytes.set(node.status().store.bytes),
     });
@@ -99,7 +97,7 @@ export class Metrics {
     if (quota === undefined) return;
     const used: Gauge = new Gauge({
       name: 'ds_kv_quota_used_ratio',
-      help: 'What keys and values take of --quota: from 1 on the store takes only deletes.',
+      help: 'Size of keys and values divided by --quota; at 1 the store rejects puts.',
       registers,
       collect: () => void used.set(quota.usedBytes / quota.maxBytes),
     });

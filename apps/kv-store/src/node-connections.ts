@@ -1,9 +1,8 @@
 /**
- * The connections between this node and the others, and what people are told when one is missing:
- * on the console, and in `/status`.
+ * Opens the peer transport and reports missing connections in the log and in `/status`.
  *
- * Where the others are belongs to the membership, which Raft replicates: `--peer` only says whom to
- * ask first. So a node that has left is no longer dialled once it cannot be reached.
+ * Peer addresses are part of the replicated membership; `--peer` only provides seeds. A removed
+ * node is no longer dialled once it becomes unreachable.
  */
 import { randomBytes } from 'node:crypto';
 import type { RaftTransport } from '@ds/raft';
@@ -20,22 +19,22 @@ import type { Address, ServerOptions } from './server-options.ts';
 
 export interface NodeConnections {
   readonly transport: RaftTransport;
-  /** Where the others reach this node; `undefined` for one on its own. */
+  /** This node's advertised address; `undefined` for a standalone node. */
   readonly address: string | undefined;
-  /** After the transport. */
+  /** Call it after closing the transport. */
   close(): void;
-  /** Sentences about nodes that are not connected, and why. */
+  /** One message for each disconnected peer, with the cause. */
   problems(): string[];
 }
 
-/** `members` tells who takes part, as far as this node knows. */
+/** `members` returns the membership that this node currently knows. */
 export async function openNodeConnections(
   { id, listen, address, peers, key }: ServerOptions,
   members: () => readonly string[],
   log: NodeLog,
   certificate: Certificate | undefined,
 ): Promise<NodeConnections> {
-  // A node on its own has nobody to talk to, and should not open a port for it.
+  // A standalone node opens no peer port.
   if (listen === undefined) {
     return {
       transport: new MemoryNetwork().join(id),
@@ -44,9 +43,9 @@ export async function openNodeConnections(
       problems: () => [],
     };
   }
-  const hasLeft = (peer: string): boolean => members().length > 0 && !members().includes(peer);
+  const wasRemoved = (peer: string): boolean => members().length > 0 && !members().includes(peer);
   const explain = ({ message, reason }: WebSocketTransportError): string =>
-    reason === 'wrong-key' ? `${message}; this one's is in ${key?.file}` : message;
+    reason === 'wrong-key' ? `${message}; this node's key is in ${key?.file}` : message;
   const server = certificate?.createServer({ asks: true });
   if (server !== undefined) await listenOn(server, listen.port, listen.host);
   const transport: WebSocketTransport = await openWebSocketTransport({
@@ -55,11 +54,12 @@ export async function openNodeConnections(
     peers,
     ...(certificate && { tls: () => certificate.pem }),
     key: key?.bytes ?? randomBytes(32),
-    // Whoever holds the key may connect; who is a member is for the log to say.
+    // Any node with the key may connect; the Raft log decides membership.
     accept: () => true,
     onProblem: (problem) => {
       const { peer, reason } = problem;
-      if (peer !== undefined && reason === undefined && hasLeft(peer)) transport.removePeer(peer);
+      if (peer !== undefined && reason === undefined && wasRemoved(peer))
+        transport.removePeer(peer);
       else log.say(reason === undefined ? 'connection' : 'refused', explain(problem));
     },
   });
@@ -69,7 +69,7 @@ export async function openNodeConnections(
     close: () => void server?.close(),
     problems: () =>
       Object.entries(transport.status().links).flatMap(([peer, { state, failures }]) => {
-        if (state === 'up' || failures === 0 || hasLeft(peer)) return [];
+        if (state === 'up' || failures === 0 || wasRemoved(peer)) return [];
         const problem = transport.problemWith(peer) as WebSocketTransportError | undefined;
         return problem === undefined ? [] : [explain(problem)];
       }),

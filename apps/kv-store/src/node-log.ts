@@ -1,9 +1,8 @@
 /**
- * What a node tells the people who run it: one line for each event, on the error stream, in words
- * or as JSON for machines that collect it.
+ * The operator log: one line per event on stderr, as text or JSON.
  *
- * What happens to the cluster is heard on the diagnostics channels of `@ds/raft`, and from the
- * transport: elections, members, connections that come and go.
+ * Elections and membership changes come from the diagnostics channels of `@ds/raft`, connection
+ * events from the transport.
  */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { Clock } from '@ds/clock';
@@ -12,7 +11,7 @@ import type { Transport, Unsubscribe } from '@ds/transport';
 
 export type LogFormat = 'text' | 'json';
 
-/** The events, so that whoever collects JSON can tell them apart. */
+/** The values of the `event` field in JSON output. */
 export type LogEvent =
   | 'leader'
   | 'election'
@@ -27,7 +26,7 @@ export interface NodeLogOptions {
   readonly id: string;
   readonly clock: Clock;
   readonly format: LogFormat;
-  /** @default the error stream */
+  /** @default console.error */
   readonly write?: (line: string) => void;
 }
 
@@ -45,17 +44,17 @@ export class NodeLog {
     else write(`${time} ${id}: ${message}`);
   }
 
-  /** Says what happens to the cluster, until the result is called. */
+  /** Logs cluster events until the returned function is called. */
   follow(transport: Pick<Transport, 'onPeer' | 'problemWith'>): Unsubscribe {
     const ends = [
       this.#subscribe('change', this.#leaderChanges()),
       this.#subscribe('members', ({ configuration: { voters, learners } }) => {
-        const learning = learners.length > 0 ? `; without a vote: ${learners.join(', ')}` : '';
+        const learning = learners.length > 0 ? `; learners: ${learners.join(', ')}` : '';
         if (voters.length > 0) this.say('members', `members: ${voters.join(', ')}${learning}`);
       }),
       transport.onPeer(({ kind, peer }) => {
         const why = kind === 'down' ? transport.problemWith?.(peer)?.message : undefined;
-        const what = kind === 'up' ? 'connected with' : 'lost the connection with';
+        const what = kind === 'up' ? 'connected to' : 'lost the connection to';
         this.say('connection', `${what} '${peer}'${why === undefined ? '' : ` (${why})`}`);
       }),
     ];
@@ -67,10 +66,10 @@ export class NodeLog {
   #leaderChanges(): (change: RaftDiagnostics['change']) => void {
     let known: string | undefined;
     return ({ role, term, leader }) => {
-      if (role === 'candidate') this.say('election', `asks for votes, for term ${term}`);
+      if (role === 'candidate') this.say('election', `starting an election for term ${term}`);
       if (leader === known) return;
-      if (leader === undefined) this.say('leader', `no leader: '${known}' is not heard any more`);
-      else this.say('leader', `'${leader}' leads, in term ${term}`);
+      if (leader === undefined) this.say('leader', `no leader: lost contact with '${known}'`);
+      else this.say('leader', `'${leader}' is the leader in term ${term}`);
       known = leader;
     };
   }

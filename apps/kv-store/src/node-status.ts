@@ -1,4 +1,4 @@
-/** What a node tells of itself: `GET /status`, for people, the dashboard and tests. */
+/** The `GET /status` document. */
 import type { RaftStatus } from '@ds/raft';
 import type { StoreStatus } from '@ds/storage';
 import type { NodeId, TransportStatus } from '@ds/transport';
@@ -7,11 +7,11 @@ import type { Percentiles } from './latency-window.ts';
 export interface KvCounters {
   /** Batches acknowledged to clients of this node. */
   readonly writes: number;
-  /** Reads and scan pages answered. */
+  /** Reads and scan pages served. */
   readonly reads: number;
-  /** Operations that failed, for whatever reason. */
+  /** Failed operations. */
   readonly errors: number;
-  /** Writes passed on to the leader, tries included. */
+  /** Writes forwarded to the leader, including retries. */
   readonly forwarded: number;
 }
 
@@ -25,13 +25,13 @@ export interface KvStatus {
   readonly firstIndex: number;
   readonly lastIndex: number;
   readonly members: readonly NodeId[];
-  /** Whether this node is one of them; it is not while the disk they know is another one. */
+  /** Whether this node is a member. False if the cluster knows it under another disk id. */
   readonly isMember: boolean;
-  /** Those of them with a vote. While that changes, those that will have one. */
+  /** The voting members; during a change, those of the new configuration. */
   readonly voters: readonly NodeId[];
-  /** Snapshots that this process was sent and took over. */
+  /** Snapshots that this process has received and installed. */
   readonly snapshotsInstalled: number;
-  /** The leader's view of the others; empty elsewhere. */
+  /** The leader's replication progress for each peer; empty on other nodes. */
   readonly peers: RaftStatus['peers'];
   readonly counters: KvCounters;
   /** Over the last ten seconds, as seen by this node. */

@@ -1,6 +1,6 @@
-/** The door for binary clients, on this operating system. */
+/** Opens the WebSocket listener for binary clients. */
 import { systemClock } from '@ds/clock';
-import { openClientDoor } from '@ds/transport-ws';
+import { openClientListener } from '@ds/transport-ws';
 import { serveBinaryClients } from './binary/server.ts';
 import type { Certificate } from './certificate.ts';
 import { listen } from './http.ts';
@@ -14,9 +14,9 @@ export interface BinaryServer {
   close(): Promise<void>;
 }
 
-/** One program may open many connections, so its identity does not limit them. */
+/** Also the limit per token, because one application may open many connections. */
 const MAX_CLIENTS = 4_096;
-/** And may open them all at once, after a node's restart. */
+/** Clients may all reconnect simultaneously after a restart. */
 const MAX_HANDSHAKES = 1_024;
 
 export async function openBinaryServer(
@@ -34,7 +34,7 @@ export async function openBinaryServer(
   if (binary === undefined) return undefined;
   const server = certificate?.createServer();
   if (server !== undefined) await listen(server, binary.port, binary.host);
-  const listener = await openClientDoor({
+  const listener = await openClientListener({
     self: id,
     listen: server === undefined ? binary : { server },
     authenticate: (token) => tokens?.known.ownerOf(token),

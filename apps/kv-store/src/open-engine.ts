@@ -1,22 +1,22 @@
 /**
- * The engine under the map: an LSM tree, which takes many writes, or a B+tree, whose reads cost
- * less. The choice is made when a directory is first used.
+ * Opens the storage engine: an LSM tree for write throughput, or a B+tree for cheaper reads. The
+ * choice is fixed when a directory is first used.
  */
 import { type FileSystem, type KeyValueStore, StorageError } from '@ds/storage';
 import { type BtreeStoreOptions, openBtreeStore } from '@ds/storage-btree';
 import { type LsmStoreOptions, openLsmStore } from '@ds/storage-lsm';
 
-/** Which engine, `'lsm'` unless told otherwise, and its sizes. */
+/** The engine (default `'lsm'`) and its options. */
 export type EngineOptions =
   | ({ readonly engine?: 'lsm' } & Partial<LsmStoreOptions>)
   | ({ readonly engine: 'btree' } & Partial<BtreeStoreOptions>);
 
 export type EngineName = NonNullable<EngineOptions['engine']>;
 
-/** The file by which the directory of each is known. */
+/** The file that identifies each engine's directory. */
 const MARKS: Readonly<Record<EngineName, string>> = { lsm: 'lsm-current', btree: 'tree.data' };
 
-/** What a killed process has not handed to its files yet, Raft's log applies again. */
+/** Buffering the engine's WAL is safe: after a crash, the Raft log replays the lost writes. */
 const LOG_BUFFER_BYTES = 64 * 1024;
 
 /** @throws {StorageError} `STORAGE_FORMAT` for a directory that belongs to the other engine */
@@ -32,7 +32,7 @@ export async function openEngine(
     if (!(error instanceof StorageError && error.code === 'STORAGE_FORMAT')) throw error;
     const { fileSystem, directory } = location;
     if (!fileSystem.list(directory).includes(MARKS[other])) throw error;
-    const text = `it was made with --engine ${other}: start the node with that, not ${engine}`;
+    const text = `it was created with --engine ${other}: start the node with that, not ${engine}`;
     throw new StorageError('STORAGE_FORMAT', text, { path: directory, cause: error });
   }
 }

@@ -1,12 +1,12 @@
 /**
- * A node from nothing but ports: the log and the engine in one directory, Raft and the machine
- * between them. A server hands it the operating system, a simulation its own world.
+ * Assembles a node from ports: Raft log, storage engine, state machine and Raft node. The server
+ * passes real ports, the simulator simulated ones.
  *
  * ```
- * <directory>/raft    the replicated log: what is acknowledged is synced here
- * <directory>/store   the map, an LSM tree or a B+tree: follows the log, synced now and then
+ * <directory>/raft    the replicated log, synced before a write is acknowledged
+ * <directory>/store   the state machine's LSM tree or B+tree, synced periodically
  * ```
- * Cost of opening: reading both directories back, and applying what the store had not synced.
+ * Opening recovers both directories and replays the entries that the store had not synced.
  */
 import type { Clock } from '@ds/clock';
 import { openRaftLog, openRaftNode, RaftError, type RaftNodeOptions } from '@ds/raft';
@@ -23,28 +23,29 @@ export const LOG_DIRECTORY = 'raft';
 export interface OpenKvNodeOptions {
   readonly self: NodeId;
   /**
-   * All nodes of a new cluster, this one included, and the same on every node; none for a node that
-   * is to be added to one. A node with data keeps to that, and lets in those of them that are new.
+   * The initial members of a new cluster, including this node and identical on all of them; empty
+   * for a joining node. A node with data keeps its stored membership and admits listed nodes that
+   * are new.
    */
   readonly members: readonly NodeId[];
-  /** Where the other nodes reach this one. @default the transport knows by itself */
+  /** This node's advertised address. @default none; the transport resolves peers itself */
   readonly address?: string | undefined;
   readonly clusterId: string;
-  /** Stays open when the node closes. */
+  /** Not closed with the node. */
   readonly transport: Transport;
   readonly clock: Clock;
   readonly fileSystem: FileSystem;
-  /** Made when absent; belongs to this node alone. */
+  /** Created if absent, and used by this node only. */
   readonly directory: string;
   /** A number in [0, 1). @default Math.random */
   readonly random?: () => number;
-  /** Timing and limits of Raft. */
+  /** Raft timeouts and limits. */
   readonly raft?: Partial<RaftNodeOptions>;
-  /** The engine, and its sizes. @default the LSM tree */
+  /** The storage engine and its options. @default the LSM tree */
   readonly store?: EngineOptions;
-  /** What all keys and values may take; beyond it only deletes are written. @default no limit */
+  /** Quota on the total size of keys and values; above it, puts are rejected. @default no limit */
   readonly quotaBytes?: number | undefined;
-  /** Sizes of the log's files. @default 8 MiB */
+  /** Size of a log segment. @default 8 MiB */
   readonly segmentBytes?: number;
   /** Limits of the node. */
   readonly limits?: Pick<
@@ -53,7 +54,7 @@ export interface OpenKvNodeOptions {
   >;
 }
 
-/** Opens what is in `directory`, or begins there, and takes part in the cluster. */
+/** Recovers or initializes `directory` and starts participating in the cluster. */
 export async function openKvNode(options: OpenKvNodeOptions): Promise<KvNode> {
   const { self, clusterId, fileSystem, directory, transport, clock, random } = options;
   const { segmentBytes } = options;
@@ -70,7 +71,7 @@ export async function openKvNode(options: OpenKvNodeOptions): Promise<KvNode> {
     const { quotaBytes } = options;
     const machine = await openCoordinationMachine({
       store,
-      // An engine with small pages takes shorter keys.
+      // An engine with small pages has a lower key size limit.
       maxKeyBytes: Math.min(MAX_KEY_BYTES, store.maxKeyBytes - 10),
       countsBytes: quotaBytes !== undefined,
     });

@@ -1,9 +1,8 @@
 /**
- * Any bytes in a URL: RFC 3986 percent-encoding of bytes, not of characters, so that a key need not
- * be UTF-8. In a path `+` is a plus; in a query it is a space, as forms and URLSearchParams have
- * it.
+ * RFC 3986 percent-encoding of bytes rather than characters, so that keys need not be UTF-8. `+` is
+ * literal in a path and a space in a query, as in URLSearchParams.
  *
- * Cost: O(bytes); text without an escape is copied at native speed.
+ * Cost: O(bytes); text without escapes is copied at native speed.
  */
 import { KvError } from './errors.ts';
 
@@ -19,16 +18,16 @@ const ENCODED: readonly string[] = Array.from({ length: 256 }, (_, byte) => {
     : `%${byte.toString(16).toUpperCase().padStart(2, '0')}`;
 });
 
-/** Bytes as a path segment or a query value. */
+/** Encodes bytes as a path segment or query value. */
 export function percentEncode(bytes: Uint8Array): string {
   let text = '';
   for (const byte of bytes) text += ENCODED[byte]!;
-  // A segment of one or two dots would be taken for a directory on the way.
+  // URL normalization would remove the segments `.` and `..`.
   return text === '.' || text === '..' ? text.replaceAll('.', '%2E') : text;
 }
 
 /**
- * The bytes of a path segment, or of a query value when `plusIsSpace`.
+ * Decodes a path segment, or a query value if `plusIsSpace`.
  * @throws {KvError} `KV_BAD_REQUEST` for a `%` without two hexadecimal digits.
  */
 export function percentDecode(text: string, plusIsSpace = false): Uint8Array {
@@ -48,8 +47,8 @@ export function percentDecode(text: string, plusIsSpace = false): Uint8Array {
 }
 
 /**
- * The parameters of a query, undecoded; each may be given once.
- * @throws {KvError} `KV_BAD_REQUEST` for one that is not in `allowed` or is given twice.
+ * Splits a query into parameters without decoding them.
+ * @throws {KvError} `KV_BAD_REQUEST` for a repeated parameter or one not in `allowed`.
  */
 export function parseQuery(query: string, allowed: readonly string[]): ReadonlyMap<string, string> {
   const parameters = new Map<string, string>();
@@ -58,11 +57,9 @@ export function parseQuery(query: string, allowed: readonly string[]): ReadonlyM
     const equals = part.indexOf('=');
     const name = equals < 0 ? part : part.slice(0, equals);
     if (!allowed.includes(name) || parameters.has(name)) {
-      const expected = allowed.length === 0 ? 'there are none' : `there are: ${allowed.join(', ')}`;
-      throw new KvError(
-        'KV_BAD_REQUEST',
-        `no such parameter, or given twice: '${name}'; ${expected}`,
-      );
+      const expected =
+        allowed.length === 0 ? 'this route has none' : `allowed: ${allowed.join(', ')}`;
+      throw new KvError('KV_BAD_REQUEST', `unknown or repeated parameter '${name}'; ${expected}`);
     }
     parameters.set(name, equals < 0 ? '' : part.slice(equals + 1));
   }
@@ -77,6 +74,6 @@ function hexDigit(byte: number | undefined): number {
   }
   throw new KvError(
     'KV_BAD_REQUEST',
-    "'%' is followed by two hexadecimal digits; encode it as %25",
+    "'%' must be followed by two hexadecimal digits; encode a literal one as %25",
   );
 }

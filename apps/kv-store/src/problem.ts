@@ -14,8 +14,8 @@ export interface Problem {
 }
 
 /**
- * Answers with `error`. What is left of the request's body is received and dropped (by node:http):
- * were the connection closed instead, a client that still sends would never see the answer.
+ * Sends `error` as the response. node:http drains the remaining request body; if the connection
+ * were closed instead, a client that is still sending would never see the response.
  */
 export function sendProblem(response: ServerResponse, error: KvError): void {
   const { code, message, currentVersion, operation, retryAfterMs } = error;
@@ -41,7 +41,7 @@ export function sendProblem(response: ServerResponse, error: KvError): void {
   response.end(body);
 }
 
-/** The error that a problem document tells of, or `undefined` when it is not one of ours. */
+/** Parses a problem document; `undefined` if it has no known code. */
 export function problemToError(json: unknown): KvError | undefined {
   if (typeof json !== 'object' || json === null) return undefined;
   const { code, detail, currentVersion, operation, retryAfterMs } = json as Partial<Problem>;

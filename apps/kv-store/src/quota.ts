@@ -1,19 +1,19 @@
 /**
- * A limit on what the store holds, so that it never fills the disk: beyond it the leader takes only
- * writes that delete. Reads and deletes go on, and whoever deletes makes room at once.
+ * Storage quota, which keeps the disk from filling. Above it the leader rejects puts; reads and
+ * deletes still work, and a delete frees quota immediately.
  *
- * What counts is the size of all keys and values, not what the engine takes on disk: an engine
- * gives the room of deleted entries back when it likes. So choose at most a third of the disk.
+ * The quota counts the logical size of keys and values, because engines reclaim disk space lazily.
+ * Set it to at most a third of the disk.
  *
- * Cost: reading the store once at the start and after each snapshot that is installed, and one look
- * at the former value for each write.
+ * Cost: one full scan at startup and after each installed snapshot, and one read of the previous
+ * value per write.
  */
 import { type Clock, sleep } from '@ds/clock';
 import { type CoordinationMachine, decodeCommand } from '@ds/raft/coordination';
 import { KvError } from './errors.ts';
 
 const ENTRIES_PER_TICK = 1_000;
-/** Below this part of it the store has room again, so that one at its edge is no news each time. */
+/** Hysteresis: the alert is re-armed only when usage falls below this fraction of the quota. */
 const REARM_RATIO = 0.9;
 
 export class Quota {
@@ -27,8 +27,8 @@ export class Quota {
   #isReported = false;
 
   /**
-   * `machine` was opened with `countsBytes`. `onProblem` is told once when the store is full, and
-   * again only after there was room.
+   * `machine` must be opened with `countsBytes`. `onProblem` is called when the quota is reached,
+   * and again only after usage has fallen.
    */
   constructor(
     maxBytes: number,
@@ -46,12 +46,12 @@ export class Quota {
     });
   }
 
-  /** About: writes that are under way while the store is counted may be missed. */
+  /** Approximate: writes in flight during a recount may be missed. */
   get usedBytes(): number {
     return this.#usedBytes;
   }
 
-  /** Counts all that the store holds now, in turns; what is written meanwhile is added. */
+  /** Recounts the store, yielding periodically. Concurrent writes are added as they are applied. */
   async count(): Promise<void> {
     const count = ++this.#counts;
     const snapshot = this.#machine.snapshot();
@@ -62,7 +62,7 @@ export class Quota {
         this.#usedBytes += key.length + value.length;
         entries += 1;
         if (entries % ENTRIES_PER_TICK === 0) await sleep(this.#clock, 0);
-        // Another snapshot has replaced what is being counted, or the node has closed.
+        // A newer count has started, or the node has closed.
         if (count !== this.#counts) return;
       }
       this.#grow(0);
@@ -80,14 +80,14 @@ export class Quota {
     this.#onProblem(problem);
   }
 
-  /** What to do about it, once the store takes only deletes. */
+  /** The operator alert, while the quota is exceeded. */
   get problem(): string | undefined {
     if (this.#usedBytes < this.maxBytes) return undefined;
-    const text = `the store holds ${this.#usedBytes} bytes, and its quota is ${this.maxBytes}`;
-    return `${text}: delete something first, or raise --quota`;
+    const text = `quota exceeded: the store holds ${this.#usedBytes} bytes, and its quota is ${this.maxBytes}`;
+    return `${text}: delete some keys, or raise --quota`;
   }
 
-  /** Why a command is not taken now, if so. */
+  /** The error for a command that the quota forbids, if any. */
   rejection(command: Uint8Array): KvError | undefined {
     const { problem } = this;
     if (problem === undefined) return undefined;

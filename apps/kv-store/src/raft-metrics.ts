@@ -1,18 +1,17 @@
 /**
- * What Prometheus learns of a node's part in the cluster: whether there is a leader and how often
- * that changed, how long the disk takes, who lags, what was refused.
+ * Prometheus metrics for Raft: leadership, sync latency, replication lag and rejected peers.
  *
- * Cost: a look at the status for each scrape; one number kept for each sync of the log.
+ * Cost: status reads on each scrape, and one buffered sample per log sync.
  */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { RaftDiagnostics } from '@ds/raft';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
-import type { KvNode } from './kv-node.ts';
 import { HistogramBuffer } from './histogram-buffer.ts';
+import type { KvNode } from './kv-node.ts';
 
 const SYNC_BUCKETS_SECONDS = [0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5];
 
-/** Adds them to `registry`; call the result when the node closes. */
+/** Registers the metrics. Call the returned function when the node closes. */
 export function addRaftMetrics(registry: Registry, node: KvNode): () => void {
   const registers = [registry];
   const gauge = (name: string, help: string, value: () => number): void => {
@@ -20,7 +19,7 @@ export function addRaftMetrics(registry: Registry, node: KvNode): () => void {
   };
   const position: Gauge<'of'> = new Gauge({
     name: 'ds_raft_position',
-    help: 'Where this member of the Raft group stands: its term and its log indexes.',
+    help: 'The term and log indexes of this Raft member.',
     labelNames: ['of'],
     registers,
     collect: () => {
@@ -29,19 +28,23 @@ export function addRaftMetrics(registry: Registry, node: KvNode): () => void {
       for (const [of, value] of Object.entries(positions)) position.set({ of }, value);
     },
   });
-  gauge('ds_raft_leader', '1 while this member leads, else 0.', () =>
+  gauge('ds_raft_leader', '1 if this member is the leader, else 0.', () =>
     Number(node.raftStatus().role === 'leader'),
   );
-  gauge('ds_raft_has_leader', '1 while this member knows a leader, else 0.', () =>
+  gauge('ds_raft_has_leader', '1 if this member knows a leader, else 0.', () =>
     Number(node.leader !== undefined),
   );
-  gauge('ds_raft_apply_lag_entries', 'Committed entries that are not applied here yet.', () => {
-    const { commitIndex, appliedIndex } = node.raftStatus();
-    return commitIndex - appliedIndex;
-  });
+  gauge(
+    'ds_raft_apply_lag_entries',
+    'Committed entries that this member has not applied yet.',
+    () => {
+      const { commitIndex, appliedIndex } = node.raftStatus();
+      return commitIndex - appliedIndex;
+    },
+  );
   const lag: Gauge<'peer'> = new Gauge({
     name: 'ds_raft_follower_lag_entries',
-    help: 'On the leader: entries of its log that a follower does not have yet.',
+    help: 'On the leader: log entries not yet replicated to a follower.',
     labelNames: ['peer'],
     registers,
     collect: () => {
@@ -54,7 +57,7 @@ export function addRaftMetrics(registry: Registry, node: KvNode): () => void {
   });
   const refused: Counter<'reason'> = new Counter({
     name: 'ds_raft_refused_total',
-    help: 'Messages and connections of other nodes that were refused, by reason.',
+    help: 'Rejected messages and connections from other nodes, by reason.',
     labelNames: ['reason'],
     registers,
     collect: () => {
@@ -69,21 +72,21 @@ export function addRaftMetrics(registry: Registry, node: KvNode): () => void {
 }
 
 function refusedConnections(node: KvNode): Readonly<Record<string, number>> {
-  // Only the transport over WebSockets counts them.
+  // Only the WebSocket transport counts them.
   const { refused } = node.status().transport as { refused?: Readonly<Record<string, number>> };
   return refused ?? {};
 }
 
-/** What nobody can ask for later has to be counted when it happens. */
+/** Registers the metrics that are driven by events rather than read from the status. */
 function observe(registers: Registry[], self: string): () => void {
   const changes = new Counter({
     name: 'ds_raft_leader_changes_total',
-    help: 'How often this member has seen another leader than before.',
+    help: 'Leader changes seen by this member.',
     registers,
   });
   const syncs: Histogram = new Histogram({
     name: 'ds_raft_sync_seconds',
-    help: 'How long the disk took to sync the log.',
+    help: 'Latency of log syncs.',
     buckets: SYNC_BUCKETS_SECONDS,
     registers,
     collect: () => times.flush(),

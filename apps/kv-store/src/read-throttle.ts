@@ -1,10 +1,10 @@
 /**
- * Reads a few megabytes in a turn of the event loop, and lets others have theirs.
+ * Limits the bytes read per event-loop tick.
  *
- * Reads that came together are ready together. A thousand small ones take no time; a thousand
- * values of a megabyte would stop the node for seconds, and all be in memory at once.
+ * Reads that share a ReadIndex round become ready together. A thousand 1 MB values would block the
+ * event loop for seconds and all be in memory simultaneously.
  *
- * Invariant: what waits is read in the order in which it came. Cost: an addition per read.
+ * Invariant: deferred reads run in FIFO order. Cost: one addition per read.
  */
 import type { Clock, Timer } from '@ds/clock';
 import type { Operation } from './deadlines.ts';
@@ -23,13 +23,13 @@ export class ReadThrottle {
     this.#clock = clock;
   }
 
-  /** Calls `read`, which returns how many bytes it has read: now, or in one of the next turns. */
+  /** Runs `read` now or in a later tick. `read` returns the number of bytes that it read. */
   add(read: () => number): void {
     if (this.#timer === undefined) this.#read(read);
     else this.#waiting.push(read);
   }
 
-  /** Drops what waits: it is settled by whoever closes. */
+  /** Drops deferred reads; the caller settles their operations. */
   close(): void {
     this.#timer?.cancel();
     this.#waiting = [];
@@ -48,7 +48,7 @@ export class ReadThrottle {
   }
 }
 
-/** Settles with what `look` returns or throws; returns how many bytes it has read. */
+/** Settles `operation` with the outcome of `look`, and returns the number of bytes read. */
 export function settleWith<T>(
   operation: Operation<T>,
   look: () => T,

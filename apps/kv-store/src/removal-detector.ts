@@ -1,13 +1,12 @@
 /**
- * Notices that this node was removed from its cluster. The leader sends a removed node nothing any
- * more, so its log may never tell it: it would ask for votes, in vain, for as long as it runs.
+ * Detects that this node was removed from its cluster. The leader stops replicating to a removed
+ * node, so its log may never show the removal, and it would campaign indefinitely.
  *
- * So a node that finds no leader asks the others who the members are, and each of them first makes
- * sure with the leader that it knows the latest. It has left when it has no place there. Whoever
- * adds a node again does so with an empty directory.
+ * A node without a leader therefore requests the membership from its peers, which confirm it with
+ * ReadIndex before responding. The node was removed if it is not listed. It can be re-added only
+ * with an empty directory.
  *
- * Cost: one timer; a message to each node that is connected, every second without a leader, and a
- * read index there.
+ * Cost: one timer. Without a leader, one request and one ReadIndex per connected peer per second.
  */
 import type { Clock, Timer } from '@ds/clock';
 import type { RaftNode } from '@ds/raft';
@@ -15,7 +14,7 @@ import { type NodeId, Requests, type Transport } from '@ds/transport';
 
 const EVERY_MS = 1_000;
 
-/** Who takes part, by the latest change that is committed. */
+/** The latest committed membership. */
 type Members = readonly [configurationIndex: number, ...members: NodeId[]];
 
 export interface RemovalDetectorOptions {
@@ -29,7 +28,7 @@ export class RemovalDetector {
   readonly #options: RemovalDetectorOptions;
   readonly #requests: Requests<null, Members | null>;
   #timer: Timer | undefined;
-  /** As far as this process has seen: a node that is to join has not. */
+  /** Whether this process has seen itself as a member; false for a node that is waiting to join. */
   #wasMember = false;
   #wasRemoved = false;
 
@@ -48,7 +47,7 @@ export class RemovalDetector {
     this.#wait();
   }
 
-  /** Whether this node was a member, and is none any more. */
+  /** Whether this node was a member and has been removed. */
   get wasRemoved(): boolean {
     return this.#wasRemoved;
   }
@@ -71,7 +70,7 @@ export class RemovalDetector {
     for (const peer of this.#options.transport.peers()) {
       this.#requests.request(peer, null, { timeoutMs: EVERY_MS }).then(
         (members) => this.#onMembers(members),
-        // Asked again a second later.
+        // Retried after a second.
         () => {},
       );
     }
@@ -84,7 +83,7 @@ export class RemovalDetector {
     if (index >= configurationIndex && !members.includes(self)) this.#wasRemoved = true;
   }
 
-  /** What a node that lags knows is not enough: the other one may have been taken in again since. */
+  /** Uses ReadIndex: a lagging node might not know that the requester was re-added. */
   async #committedMembers(signal: AbortSignal): Promise<Members | null> {
     const { raft } = this.#options;
     await raft.readIndex({ signal });
@@ -97,6 +96,6 @@ function decodeMembers(plain: unknown): Members | null {
   if (plain === null) return null;
   const [index, ...members] = Array.isArray(plain) ? plain : [];
   const areNames = members.every((member) => typeof member === 'string');
-  if (!Number.isSafeInteger(index) || !areNames) throw new TypeError('not a list of members');
+  if (!Number.isSafeInteger(index) || !areNames) throw new TypeError('malformed member list');
   return [index, ...members];
 }

@@ -1,19 +1,19 @@
 /**
- * A request's body, up to a limit, from one request and from all together (client-memory.ts).
+ * Reads a request body within a per-request limit and a shared budget (memory-budget.ts).
  *
- * Cost: a body that came in one piece is not copied.
+ * Cost: a single-chunk body is not copied.
  */
 import type { IncomingMessage } from 'node:http';
-import type { MemoryBudget } from './memory-budget.ts';
 import { KvError } from './errors.ts';
+import type { MemoryBudget } from './memory-budget.ts';
 
 export interface BodyLimits {
   readonly maxBodyBytes: number;
-  /** Where bodies are kept until they are whole. */
+  /** The budget for partly received bodies. */
   readonly memory: MemoryBudget;
 }
 
-/** @throws {KvError} `KV_TOO_LARGE`, `KV_OVERLOADED`, or `KV_BAD_REQUEST` for a broken one. */
+/** @throws {KvError} `KV_TOO_LARGE`, `KV_OVERLOADED`, or `KV_BAD_REQUEST` for a truncated body. */
 export function readBody(
   request: IncomingMessage,
   { maxBodyBytes, memory }: BodyLimits,
@@ -42,19 +42,19 @@ export function readBody(
       settle(() => resolve(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks, bytes))),
     );
     request.on('close', () =>
-      settle(() => reject(new KvError('KV_BAD_REQUEST', 'the body is cut off'))),
+      settle(() => reject(new KvError('KV_BAD_REQUEST', 'the body is truncated'))),
     );
     request.on('error', (cause) =>
-      settle(() => reject(new KvError('KV_BAD_REQUEST', 'the body is broken', { cause }))),
+      settle(() => reject(new KvError('KV_BAD_REQUEST', 'the body could not be read', { cause }))),
     );
   });
 }
 
 function tooLarge(maxBodyBytes: number): KvError {
-  return new KvError('KV_TOO_LARGE', `a body has at most ${maxBodyBytes} bytes`);
+  return new KvError('KV_TOO_LARGE', `a body must have at most ${maxBodyBytes} bytes`);
 }
 
 function overloaded(): KvError {
-  const text = 'too many bytes are on their way in; try again later';
+  const text = 'too many request bytes are being received; retry later';
   return new KvError('KV_OVERLOADED', text, { retryAfterMs: 1_000 });
 }

@@ -1,4 +1,4 @@
-/** What a request's headers say about conditions and sessions; all of it checked. */
+/** Parses and validates the condition, session, lease and authorization headers. */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { SessionTag } from '@ds/raft';
 import type { Condition } from '@ds/raft/coordination';
@@ -7,7 +7,7 @@ import type { KvNode } from './kv-node.ts';
 import type { ConditionalWriteOptions } from './kv-node-options.ts';
 import { leaseNamed } from './lease-name.ts';
 
-/** What a write's headers ask for; a plain put has none of them and pays next to nothing. */
+/** The options in a write's headers. A plain put has none and costs almost nothing. */
 export function readWriteOptions(
   headers: IncomingHttpHeaders,
   node: Pick<KvNode, 'raftStatus'>,
@@ -29,20 +29,20 @@ export function readCondition(headers: IncomingHttpHeaders): Condition | undefin
   const ifNoneMatch = headers['if-none-match'];
   if (ifMatch === undefined && ifNoneMatch === undefined) return undefined;
   if (ifMatch !== undefined && ifNoneMatch !== undefined) {
-    throw new KvError('KV_BAD_REQUEST', 'If-Match and If-None-Match exclude each other');
+    throw new KvError('KV_BAD_REQUEST', 'If-Match and If-None-Match are mutually exclusive');
   }
   if (ifNoneMatch !== undefined) {
     if (ifNoneMatch === '*') return { type: 'absent' };
-    throw new KvError('KV_BAD_REQUEST', 'a write takes no If-None-Match but *');
+    throw new KvError('KV_BAD_REQUEST', 'If-None-Match must be * on a write');
   }
   if (ifMatch === '*') return { type: 'exists' };
   return { type: 'version', version: readEtag(ifMatch!) };
 }
 
 /**
- * What a read's `If-Match` and `If-None-Match` make of it, as RFC 9110 (13.2.2) has it: whether the
- * client wants the value, which has this version, or has it already.
- * @throws {KvError} `KV_CONFLICT` when `If-Match` does not hold.
+ * Evaluates a read's `If-Match` and `If-None-Match` against `version` (RFC 9110, 13.2.2). Returns
+ * false if the response should be 304.
+ * @throws {KvError} `KV_CONFLICT` if `If-Match` does not hold.
  */
 export function wantsValue(headers: IncomingHttpHeaders, version: number): boolean {
   const ifMatch = headers['if-match'];
@@ -51,11 +51,11 @@ export function wantsValue(headers: IncomingHttpHeaders, version: number): boole
     ifMatch !== undefined &&
     !etagsIn(ifMatch).some((tag) => tag === '*' || tag === `"${version}"`)
   ) {
-    const text = `the condition does not hold: the version of the key is ${version}`;
+    const text = `the condition does not hold: the key's version is ${version}`;
     throw new KvError('KV_CONFLICT', text, { currentVersion: version });
   }
   if (ifNoneMatch === undefined) return true;
-  // Weak ones count as well here: a proxy that packs answers weakens their tags.
+  // Use weak comparison: a compressing proxy weakens ETags.
   const known = etagsIn(ifNoneMatch).map((tag) => tag.replace(/^W\//, ''));
   return !known.some((tag) => tag === '*' || tag === `"${version}"`);
 }
@@ -64,7 +64,7 @@ function etagsIn(text: string): string[] {
   if (text.trim() === '*') return ['*'];
   const tags = text.split(',').map((tag) => tag.trim());
   if (tags.every((tag) => /^(W\/)?"[^"]*"$/.test(tag))) return tags;
-  throw new KvError('KV_BAD_REQUEST', `versions are given as ETags like "12", got ${text}`);
+  throw new KvError('KV_BAD_REQUEST', `versions must be ETags like "12", got ${text}`);
 }
 
 /** The token of `Authorization: Bearer TOKEN`; empty without one. */
@@ -72,18 +72,21 @@ export function tokenOf({ authorization = '' }: IncomingHttpHeaders): string {
   return /^Bearer +(\S+)$/i.exec(authorization)?.[1] ?? '';
 }
 
-/** What has no version of its own takes no conditions. */
+/** Rejects conditional headers on a resource that has no version. */
 export function rejectConditions(headers: IncomingHttpHeaders, instead: string): void {
   if (headers['if-match'] === undefined && headers['if-none-match'] === undefined) return;
-  throw new KvError('KV_BAD_REQUEST', `If-Match and If-None-Match are for one key: ${instead}`);
+  throw new KvError(
+    'KV_BAD_REQUEST',
+    `If-Match and If-None-Match apply to a single key: ${instead}`,
+  );
 }
 
-/** The version in an ETag of ours: `"12"`. */
+/** Parses the version in an ETag such as `"12"`. */
 export function readEtag(text: string): number {
   const match = /^"(\d{1,16})"$/.exec(text);
   const version = match ? Number(match[1]) : Number.NaN;
   if (Number.isSafeInteger(version)) return version;
-  throw new KvError('KV_BAD_REQUEST', `a version is given as an ETag like "12", got ${text}`);
+  throw new KvError('KV_BAD_REQUEST', `a version must be an ETag like "12", got ${text}`);
 }
 
 /** The tag of `DS-Session`, `DS-Sequence` and `DS-Acknowledged`; the last defaults to 0. */
@@ -98,7 +101,10 @@ export function readSessionTag(headers: IncomingHttpHeaders): SessionTag | undef
     acknowledged: readInteger('DS-Acknowledged', acknowledged),
   };
   if (tag.session < 1 || tag.sequence < 1 || tag.acknowledged >= tag.sequence) {
-    throw new KvError('KV_BAD_REQUEST', 'DS-Acknowledged is below DS-Sequence, which starts at 1');
+    throw new KvError(
+      'KV_BAD_REQUEST',
+      'DS-Session and DS-Sequence must be at least 1, and DS-Acknowledged below DS-Sequence',
+    );
   }
   return tag;
 }
@@ -106,5 +112,5 @@ export function readSessionTag(headers: IncomingHttpHeaders): SessionTag | undef
 function readInteger(name: string, text: string | string[] | undefined): number {
   const number = typeof text === 'string' && /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
   if (Number.isSafeInteger(number)) return number;
-  throw new KvError('KV_BAD_REQUEST', `${name} is a whole number`);
+  throw new KvError('KV_BAD_REQUEST', `${name} must be a non-negative integer`);
 }

@@ -1,4 +1,4 @@
-/** What a request's query says about scans, consistency and members; all of it checked. */
+/** Parses and validates the query parameters for scans, consistency and membership changes. */
 import type { MemberChange } from '@ds/raft';
 import { KvError } from './errors.ts';
 import type { ReadOptions } from './kv-node-options.ts';
@@ -10,7 +10,10 @@ type Parameters = ReadonlyMap<string, string>;
 export function readConsistency(parameters: Parameters): ReadOptions {
   const consistency = parameters.get('consistency') ?? 'linearizable';
   if (consistency === 'linearizable' || consistency === 'stale') return { consistency };
-  throw new KvError('KV_BAD_REQUEST', `consistency is linearizable or stale, got '${consistency}'`);
+  throw new KvError(
+    'KV_BAD_REQUEST',
+    `consistency must be linearizable or stale, got '${consistency}'`,
+  );
 }
 
 export function readScan(parameters: Parameters): ScanRequest {
@@ -18,7 +21,7 @@ export function readScan(parameters: Parameters): ScanRequest {
   return {
     prefix: prefix === undefined ? undefined : percentDecode(prefix, true),
     after: after === undefined ? undefined : percentDecode(after, true),
-    // A text that is no number becomes NaN, which the scan refuses as out of range.
+    // A non-numeric limit becomes NaN, which the scan rejects as out of range.
     limit: limit === undefined ? undefined : Number(limit),
   };
 }
@@ -36,10 +39,10 @@ export function readMemberChange(
   if (method !== 'PUT') return undefined;
   const type = parseQuery(query, ['as']).get('as') ?? 'voter';
   if (type === 'voter' || type === 'learner') return { type, id };
-  throw new KvError('KV_BAD_REQUEST', `a member is added as voter or learner, not as '${type}'`);
+  throw new KvError('KV_BAD_REQUEST', `'as' must be voter or learner, got '${type}'`);
 }
 
-/** Where the page after `page` is, as a path and query. */
+/** The path and query of the next page. */
 export function nextPage(parameters: Parameters, page: ScanPage): string {
   const after = percentEncode(page.entries[page.entries.length - 1]!.key);
   const kept = [...parameters].filter(([name]) => name !== 'after');

@@ -1,11 +1,11 @@
 /**
- * Pages of entries in the order of their keys (unsigned bytes, a prefix before what it prefixes).
+ * Reads pages of entries in lexicographic order of unsigned key bytes.
  *
- * A page is read in one synchronous step, so it shows one moment; pages of one scan may show
- * different moments. It ends at `limit` entries or `MAX_PAGE_BYTES`, whichever comes first, and
- * always holds at least one entry if there is one, so that a scan makes progress.
+ * A page is read synchronously, so it is a consistent snapshot; different pages of one scan may see
+ * different states. A page ends at `limit` entries or `MAX_PAGE_BYTES`, but includes at least one
+ * available entry, so that a scan always makes progress.
  *
- * Cost: O(entries returned); a page holds the event loop for as long as it takes to read it.
+ * Cost: O(entries returned), during which the event loop is blocked.
  */
 import type { CoordinationReader, CoordinationRecord } from '@ds/raft/coordination';
 import { KvError } from './errors.ts';
@@ -13,7 +13,7 @@ import { KvError } from './errors.ts';
 export const MAX_PAGE_ENTRIES = 1_000;
 export const MAX_PAGE_BYTES: number = 1024 * 1024;
 
-/** A value and the log index of the write that put it there. */
+/** A value and the log index of the write that stored it. */
 export type Versioned = Pick<CoordinationRecord, 'version' | 'value'>;
 
 export interface KvEntry extends Versioned {
@@ -23,7 +23,7 @@ export interface KvEntry extends Versioned {
 export interface ScanRequest {
   /** Only keys that start with these bytes. @default all keys */
   readonly prefix?: Uint8Array | undefined;
-  /** Only keys after this one: the last key of the page before. */
+  /** Only keys after this one, usually the last key of the previous page. */
   readonly after?: Uint8Array | undefined;
   /** At most this many entries, 1 to 1,000. @default 100 */
   readonly limit?: number | undefined;
@@ -31,7 +31,7 @@ export interface ScanRequest {
 
 export interface ScanPage<Entry = KvEntry> {
   readonly entries: readonly Entry[];
-  /** Whether there are entries after the last one here. */
+  /** Whether more entries follow this page. */
   readonly more: boolean;
 }
 
@@ -41,7 +41,7 @@ export function readPage(
   { prefix, after, limit = 100 }: ScanRequest,
 ): ScanPage<KvEntry & CoordinationRecord> {
   if (!(Number.isInteger(limit) && limit >= 1 && limit <= MAX_PAGE_ENTRIES)) {
-    throw new KvError('KV_BAD_REQUEST', `limit is 1 to ${MAX_PAGE_ENTRIES}, got ${limit}`);
+    throw new KvError('KV_BAD_REQUEST', `limit must be 1 to ${MAX_PAGE_ENTRIES}, got ${limit}`);
   }
   const entries: (KvEntry & CoordinationRecord)[] = [];
   let bytes = 0;
@@ -55,7 +55,7 @@ export function readPage(
   return { entries, more: false };
 }
 
-/** What the keys and values of a page take. */
+/** The total size of a page's keys and values. */
 export function pageBytes({ entries }: ScanPage): number {
   return entries.reduce((bytes, { key, value }) => bytes + key.length + value.length, 0);
 }

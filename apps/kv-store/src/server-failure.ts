@@ -1,15 +1,15 @@
-/** Why a node cannot run, as one sentence for whoever started it, and as an exit code. */
+/** Maps a startup failure to a one-line message and an exit code. */
 import { RaftError } from '@ds/raft';
 import { StorageError } from '@ds/storage';
 import { WebSocketTransportError } from '@ds/transport-ws';
-import { UsageError } from './server-options.ts';
+import { UsageError } from './errors.ts';
 
 export interface Explanation {
   readonly sentence: string;
   readonly exitCode: number;
 }
 
-/** What is not known here is a defect, and keeps its stack. */
+/** An unrecognized error is a bug and is reported with its stack. */
 export function explainFailure(error: unknown): Explanation {
   if (error instanceof UsageError) return { sentence: `${error.message}.`, exitCode: 2 };
   if (error instanceof StorageError) return explainStorage(error);
@@ -21,7 +21,7 @@ export function explainFailure(error: unknown): Explanation {
   switch (code) {
     case 'EADDRINUSE':
       return {
-        sentence: `Port ${port} of ${address} is taken: stop what listens there, or choose another port.`,
+        sentence: `Port ${port} of ${address} is in use: stop the process that uses it, or choose another port.`,
         exitCode: 3,
       };
     case 'EACCES':
@@ -29,7 +29,7 @@ export function explainFailure(error: unknown): Explanation {
     case 'ENOTFOUND':
       if (port === undefined) break;
       return {
-        sentence: `This process may not or cannot listen on ${address}:${port} (${code}).`,
+        sentence: `Cannot listen on ${address}:${port} (${code}).`,
         exitCode: 3,
       };
   }
@@ -54,11 +54,11 @@ function explainStorage(error: StorageError): Explanation {
     case 'STORAGE_CORRUPT':
     case 'STORAGE_FORMAT':
       return {
-        sentence: `The data is damaged or of another version${where}: ${message}.`,
+        sentence: `The data is corrupt or has an unsupported format${where}: ${message}.`,
         exitCode: 6,
       };
     default:
-      return { sentence: `The disk does not work as it should${where}: ${message}.`, exitCode: 5 };
+      return { sentence: `Disk I/O failed${where}: ${message}.`, exitCode: 5 };
   }
 }
 
@@ -74,7 +74,7 @@ function explainRaft(error: RaftError): Explanation {
     case 'RAFT_CORRUPT':
     case 'RAFT_FORMAT':
       return {
-        sentence: `The log is damaged or of another version${where}: ${message}.`,
+        sentence: `The log is corrupt or has an unsupported format${where}: ${message}.`,
         exitCode: 6,
       };
     default:

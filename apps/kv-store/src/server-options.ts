@@ -1,9 +1,10 @@
-/** What a server is told at the start, by flags, by a file, or both; flags win. All of it checked. */
+/** Parses and validates the server's flags and config file. Flags take precedence. */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { CertificateFiles } from './certificate.ts';
 import { ClientTokens } from './client-tokens.ts';
+import { UsageError } from './errors.ts';
 import type { LogFormat } from './node-log.ts';
 import type { EngineName } from './open-engine.ts';
 
@@ -12,55 +13,52 @@ export const SERVER_USAGE = `Runs one node of the key-value store.
 Usage: node server.js --id NAME --data DIR --http HOST:PORT [options]
 
   --id NAME             this node's name in the cluster
-  --data DIR            where its data lives; made when absent, used by one process at a time
-  --http HOST:PORT      where clients ask, over HTTP
-  --listen HOST:PORT    where other nodes connect (needed with --peer)
-  --key-file FILE       the secret all nodes share: 16 bytes or more (needed with --listen)
-  --begin               begin a new cluster with this node alone. Once: refused when there is data
-  --join                take part in the cluster of --peer, once 'dskv add-node NAME' lets it in
-  --peer NAME=URL       another node and its address, as n2=ws://10.0.0.2:7201. With --join one that
-                        is a member will do; without, all that begin a new cluster with this one
-  --address URL         where other nodes reach this one, unless it is what --listen says
-  --continue-alone      for when most members are lost for good: this one goes on alone, with what
-                        it has. Does that, and ends; then start the node as always
-  --binary HOST:PORT    where clients ask, over WebSockets (needs --token-file)
-  --token-file FILE     lets in only clients with a token, over HTTP too: a line of NAME SECRET for
-                        each, the secret 16 bytes or more. Without it whoever reaches --http may do
-                        everything
-  --cert FILE           speak TLS with clients and other nodes: this node's certificate, in PEM, for
+  --data DIR            data directory; created if absent, locked by one process at a time
+  --http HOST:PORT      listener for HTTP clients
+  --listen HOST:PORT    listener for other nodes (required with --peer)
+  --key-file FILE       the secret shared by all nodes, at least 16 bytes (required with --listen)
+  --bootstrap           create a cluster with this node as its only member; rejected if data exists
+  --join                join the cluster of --peer, once 'dskv add-node NAME' has added this node
+  --peer NAME=URL       another node, such as n2=ws://10.0.0.2:7201. With --join, one member is
+                        enough; without it, list all other initial members of a new cluster
+  --address URL         the address advertised to other nodes, if it differs from --listen
+  --force-new-cluster   after the permanent loss of a majority: make this node the only member,
+                        then exit. May lose acknowledged writes. Restart the node without the flag
+  --binary HOST:PORT    listener for WebSocket clients (requires --token-file)
+  --token-file FILE     require a token from all clients: one NAME SECRET per line, each secret at
+                        least 16 bytes. Without it, any client of --http has full access
+  --cert FILE           enable TLS for clients and nodes: this node's PEM certificate, valid for
                         the host names and addresses in its URLs
   --cert-key FILE       the private key of --cert
-  --ca FILE             who signs the certificates of the nodes: only such nodes get in, and are
-                        dialled, at wss://. All three files, and the tokens, may be replaced while
-                        the node runs
-  --cluster NAME        the cluster's name, the same on all nodes; default ds-kv
-  --election-timeout MS how long without a leader until an election; default 500
-  --lease-reads         answer reads on the leader's clock, the same on all nodes; see the README
-  --snapshot-entries N  cut the log when it holds so many entries; default 100000
-  --quota MB            what all keys and values may take: beyond it only reads and deletes work.
+  --ca FILE             the CA of the nodes' certificates; peers must be signed by it and use
+                        wss://. These three files and the token file are reloaded when they change
+  --cluster NAME        the cluster name, the same on all nodes; default ds-kv
+  --election-timeout MS time without a leader before an election starts; default 500
+  --lease-reads         serve reads under a leader lease; set on all nodes; see docs/operations.md
+  --snapshot-entries N  compact the log after this many entries; default 100000
+  --quota MB            limit on the size of keys and values, above which puts are rejected.
                         The same on all nodes, and at most a third of the disk; default no limit
-  --engine lsm|btree    where the map is kept, fixed when a directory is first used; default lsm
-  --log text|json       how events are written to the error stream; default text
-  --config FILE         the same as JSON: { "id", "data", "http", "listen", "peers": { NAME: URL },
+  --engine lsm|btree    storage engine, fixed when a directory is first used; default lsm
+  --log text|json       format of the log on standard error; default text
+  --config FILE         options as JSON: { "id", "data", "http", "listen", "peers": { NAME: URL },
                         "address", "keyFile", "binary", "tokenFile", "cert", "certKey", "ca",
-                        "cluster", "join",
-                        "electionTimeoutMs", "leaseReads", "snapshotEntries", "quotaMb", "engine",
-                        "log" }
-  --supervised          take lines from standard input (isolate, rejoin), and stop when it ends
-  --help                this text
+                        "cluster", "join", "electionTimeoutMs", "leaseReads", "snapshotEntries",
+                        "quotaMb", "engine", "log" }
+  --supervised          read commands (isolate, rejoin) from standard input, and stop at its end
+  --help                show this text
 
-A cluster, and a second node for it:
+Create a cluster and add a second node:
 
   head -c 32 /dev/urandom | base64 > key
   node server.js --id n1 --data data/n1 --http 127.0.0.1:7101 --listen 127.0.0.1:7201 \\
-    --key-file key --begin
+    --key-file key --bootstrap
   node server.js --id n2 --data data/n2 --http 127.0.0.1:7102 --listen 127.0.0.1:7202 \\
     --key-file key --join --peer n1=ws://127.0.0.1:7201
   node dskv.js add-node n2
 
-SIGTERM or Ctrl-C stops a node in good order. Exit codes: 0 stopped, 1 a defect, 2 wrong options,
-3 a port is taken, 4 the data directory is in use, 5 the disk is full or broken, 6 the data is
-damaged, or of another node, cluster or version.
+SIGTERM or Ctrl-C stops a node gracefully. Exit codes: 0 stopped, 1 internal error, 2 invalid
+options, 3 port in use, 4 data directory in use, 5 disk full or failed, 6 data corrupt, or from
+another node, cluster or version.
 `;
 
 export interface Address {
@@ -73,7 +71,7 @@ export interface ServerOptions {
   readonly data: string;
   readonly http: Address;
   readonly listen: Address | undefined;
-  /** Where other nodes reach this one, when it is not what `listen` says. */
+  /** The advertised address, if it differs from `listen`. */
   readonly address: string | undefined;
   readonly peers: Readonly<Record<string, string>>;
   readonly key: { readonly file: string; readonly bytes: Uint8Array } | undefined;
@@ -83,8 +81,8 @@ export interface ServerOptions {
   readonly cluster: string;
   readonly electionTimeoutMs: number;
   readonly join: boolean;
-  readonly begin: boolean;
-  readonly continueAlone: boolean;
+  readonly bootstrap: boolean;
+  readonly forceNewCluster: boolean;
   readonly leaseReads: boolean;
   readonly snapshotEntries: number;
   readonly quotaBytes: number | undefined;
@@ -93,13 +91,8 @@ export interface ServerOptions {
   readonly supervised: boolean;
 }
 
-/** Options that make no sense; the message says which. */
-export class UsageError extends Error {
-  override readonly name = 'UsageError';
-}
-
 /**
- * `undefined` when help was asked for.
+ * Returns `undefined` for `--help`.
  * @throws {UsageError}
  */
 export function parseServerOptions(args: readonly string[]): ServerOptions | undefined {
@@ -113,21 +106,25 @@ export function parseServerOptions(args: readonly string[]): ServerOptions | und
   const join = yes('join', flags.join ?? file.join);
   const hasPeers = Object.keys(peers).length > 0;
   if (peers[id] !== undefined)
-    throw new UsageError(`--peer names the other nodes, and '${id}' is this one`);
-  if (join && !hasPeers) throw new UsageError('--peer is needed with --join: a member to ask');
-  if (flags.begin && hasPeers)
-    throw new UsageError('--begin is for a node that names no --peer: those begin by themselves');
-  if (hasPeers && listen === undefined) throw new UsageError('--listen is needed with --peer');
+    throw new UsageError(`--peer must name other nodes, but '${id}' is this node`);
+  if (join && !hasPeers)
+    throw new UsageError('--peer is required with --join: name an existing member');
+  const bootstrap = flags.bootstrap ?? flags.begin ?? false;
+  if (bootstrap && hasPeers)
+    throw new UsageError(
+      '--bootstrap cannot be combined with --peer: nodes that list each other bootstrap automatically',
+    );
+  if (hasPeers && listen === undefined) throw new UsageError('--listen is required with --peer');
   if (listen !== undefined && keyFile === undefined)
-    throw new UsageError('--key-file is needed with --listen');
+    throw new UsageError('--key-file is required with --listen');
   const binary = flags.binary ?? file.binary;
   const tokenFile = flags['token-file'] ?? file.tokenFile;
   if (binary !== undefined && tokenFile === undefined)
-    throw new UsageError('--token-file is needed with --binary');
+    throw new UsageError('--token-file is required with --binary');
   const certificate = readCertificate(flags, file);
   const plain = Object.entries(peers).find(([, url]) => url.startsWith('ws:'));
   if (certificate && plain)
-    throw new UsageError(`with --cert the others are at wss://, and --peer says ${plain[1]}`);
+    throw new UsageError(`with --cert, --peer must use wss://, got ${plain[1]}`);
   return {
     id,
     data: resolve(text('data', flags.data ?? file.data)),
@@ -145,17 +142,17 @@ export function parseServerOptions(args: readonly string[]): ServerOptions | und
       { least: 10, most: 60_000 },
     ),
     join,
-    begin: flags.begin ?? false,
-    continueAlone: flags['continue-alone'] ?? false,
+    bootstrap,
+    forceNewCluster: flags['force-new-cluster'] ?? flags['continue-alone'] ?? false,
     leaseReads: yes('leaseReads', flags['lease-reads'] ?? file.leaseReads),
     snapshotEntries: number(
-      'the number of entries until a snapshot',
+      'the number of entries between snapshots',
       flags['snapshot-entries'] ?? file.snapshotEntries ?? 100_000,
       { least: 100, most: 100_000_000 },
     ),
     quotaBytes: readQuota(flags.quota ?? file.quotaMb),
     engine: oneOf('the engine', ['lsm', 'btree'], flags.engine ?? file.engine ?? 'lsm'),
-    log: oneOf('the log', ['text', 'json'], flags.log ?? file.log ?? 'text'),
+    log: oneOf('the log format', ['text', 'json'], flags.log ?? file.log ?? 'text'),
     supervised: flags.supervised ?? false,
   };
 }
@@ -176,6 +173,9 @@ const FLAGS = {
   cluster: { type: 'string' },
   'election-timeout': { type: 'string' },
   join: { type: 'boolean' },
+  bootstrap: { type: 'boolean' },
+  'force-new-cluster': { type: 'boolean' },
+  // Deprecated names of the two flags above, hidden from the help.
   begin: { type: 'boolean' },
   'continue-alone': { type: 'boolean' },
   'lease-reads': { type: 'boolean' },
@@ -224,7 +224,7 @@ function readFlags(args: readonly string[]): Flags {
 function readConfig(path: string): Readonly<Record<string, unknown>> {
   const json = parseJson(path);
   if (typeof json !== 'object' || json === null || Array.isArray(json)) {
-    throw new UsageError(`${path} holds one JSON object`);
+    throw new UsageError(`${path} must contain one JSON object`);
   }
   for (const name of Object.keys(json)) {
     if (!CONFIG_FIELDS.includes(name))
@@ -253,19 +253,19 @@ function readText(path: string): string {
 function readKey(file: string): ServerOptions['key'] {
   const bytes = Buffer.from(readText(file).trim(), 'utf8');
   if (bytes.length < 16) {
-    throw new UsageError(`${file} holds a key of 16 bytes or more, got ${bytes.length}`);
+    throw new UsageError(`${file} must contain a key of at least 16 bytes, got ${bytes.length}`);
   }
   return { file, bytes };
 }
 
-/** Where this node listens to others, and where they find it. */
+/** The peer listener's bind address and advertised address. */
 function readListen(listen: unknown, url: unknown): Pick<ServerOptions, 'listen' | 'address'> {
   if (url !== undefined) checkNodeUrl('--address', text('address', url));
   if (listen === undefined) return { listen: undefined, address: undefined };
   const parsed = address('listen', listen);
   if (url === undefined && WILDCARD_HOSTS.has(parsed.host)) {
-    const text = `--listen ${listen} listens everywhere, which is no address to give to others`;
-    throw new UsageError(`${text}: say where they reach this node, as --address ws://HOST:PORT`);
+    const text = `--listen ${listen} is a wildcard address, which other nodes cannot dial`;
+    throw new UsageError(`${text}: advertise one with --address ws://HOST:PORT`);
   }
   return { listen: parsed, address: url as string | undefined };
 }
@@ -279,7 +279,7 @@ function readPeers(flags: readonly string[] | undefined, file: unknown): Record<
   }
   for (const flag of flags ?? []) {
     const equals = flag.indexOf('=');
-    if (equals < 1) throw new UsageError(`--peer is NAME=URL, got '${flag}'`);
+    if (equals < 1) throw new UsageError(`--peer must be NAME=URL, got '${flag}'`);
     peers[flag.slice(0, equals)] = flag.slice(equals + 1);
   }
   for (const [id, url] of Object.entries(peers)) checkNodeUrl(`the address of '${id}'`, url);
@@ -288,25 +288,27 @@ function readPeers(flags: readonly string[] | undefined, file: unknown): Record<
 
 function checkNodeUrl(what: string, url: string): void {
   if (/^wss?:\/\//.test(url) && URL.canParse(url)) return;
-  throw new UsageError(`${what} is a ws:// URL, got '${url}'`);
+  throw new UsageError(`${what} must be a ws:// or wss:// URL, got '${url}'`);
 }
 
 function text(name: string, value: unknown): string {
   if (typeof value === 'string' && value !== '') return value;
-  throw new UsageError(value === undefined ? `--${name} is needed` : `${name} is a text`);
+  throw new UsageError(
+    value === undefined ? `--${name} is required` : `${name} must be a non-empty string`,
+  );
 }
 
 function address(name: string, value: unknown): Address {
   const match = /^(?:\[([^\]]+)\]|([^:[\]]+)):(\d{1,5})$/.exec(text(name, value));
   const port = Number(match?.[3]);
-  if (!match || port > 65_535) throw new UsageError(`--${name} is HOST:PORT, got '${value}'`);
+  if (!match || port > 65_535) throw new UsageError(`--${name} must be HOST:PORT, got '${value}'`);
   return { host: (match[1] ?? match[2])!, port };
 }
 
 function oneOf<Name extends string>(what: string, names: readonly Name[], value: unknown): Name {
   const name = names.find((known) => known === value);
   if (name !== undefined) return name;
-  throw new UsageError(`${what} is ${names.join(' or ')}, got '${value}'`);
+  throw new UsageError(`${what} must be ${names.join(' or ')}, got '${value}'`);
 }
 
 function readTokens(file: string): ServerOptions['tokens'] {
@@ -329,7 +331,7 @@ function readCertificate(
   ];
   if (cert === undefined && key === undefined && ca === undefined) return undefined;
   if (cert === undefined || key === undefined || ca === undefined)
-    throw new UsageError('--cert, --cert-key and --ca go together');
+    throw new UsageError('--cert, --cert-key and --ca must be given together');
   return { cert: text('cert', cert), key: text('certKey', key), ca: text('ca', ca) };
 }
 
@@ -340,7 +342,7 @@ function readQuota(megabytes: unknown): number | undefined {
 
 function yes(name: string, value: unknown): boolean {
   if (value === undefined || typeof value === 'boolean') return value ?? false;
-  throw new UsageError(`${name} is true or false`);
+  throw new UsageError(`${name} must be true or false`);
 }
 
 function number(
@@ -350,5 +352,5 @@ function number(
 ): number {
   const number = Number(value);
   if (Number.isFinite(number) && number >= least && number <= most) return number;
-  throw new UsageError(`${what} is ${least} to ${most}, got '${value}'`);
+  throw new UsageError(`${what} must be ${least} to ${most}, got '${value}'`);
 }

@@ -1,16 +1,17 @@
 #!/usr/bin/env node
 /**
- * One node as a process: options in, one line when it is ready, good order at the end, and for
- * everything that can go wrong at the start one sentence and an exit code of its own.
+ * Entry point of `dskv-server`: starts one node, prints a line when it is ready, and shuts down
+ * gracefully. Each kind of startup failure has a one-line message and an exit code.
  */
 import { systemClock } from '@ds/clock';
+import { UsageError } from './errors.ts';
 import { runForceNewCluster } from './force-new-cluster.ts';
 import { explainFailure } from './server-failure.ts';
-import { parseServerOptions, SERVER_USAGE, UsageError } from './server-options.ts';
+import { parseServerOptions, SERVER_USAGE } from './server-options.ts';
 import { type RunningServer, startServer } from './start-server.ts';
 
 const FAILURE_CHECK_MS = 500;
-/** A last resort, far above what an orderly end takes. */
+/** Forces an exit if a graceful shutdown hangs. */
 const STOP_WITHIN_MS = 10_000;
 
 async function main(): Promise<void> {
@@ -19,17 +20,19 @@ async function main(): Promise<void> {
     process.stdout.write(SERVER_USAGE);
     return;
   }
-  // Other people on this machine have no business with the data.
+  // Make the data readable only by its owner.
   process.umask(0o077);
   const { id, data, supervised } = options;
-  if (options.continueAlone) {
+  if (options.forceNewCluster) {
     const { keptIndex, lostEntries: lost } = await runForceNewCluster(options);
     if (lost > 0) {
-      console.log(`${lost} acknowledged writes or more are not here: another node may have them`);
+      console.log(
+        `At least ${lost} acknowledged writes are missing here: another node may have them`,
+      );
     }
-    console.log(`${id} goes on alone, with all that it has: start it as always, then add others`);
-    console.log(`All writes up to version ${keptIndex} are here; later ones may be lost`);
-    console.log('Those that were lost must not start again before their directories are empty');
+    console.log(`${id} is now the only member of a new cluster: start it as usual, then add nodes`);
+    console.log(`All writes up to version ${keptIndex} are retained; later ones may be lost`);
+    console.log('The lost members must not restart until their directories are empty');
     return;
   }
   const server = await startServer(options);
@@ -37,12 +40,14 @@ async function main(): Promise<void> {
   const clients = `clients at ${urls.join(' and ')}`;
   console.log(`${id} is ready: ${clients}, ${server.peerAddress}data in ${data}`);
   if (options.join && !server.isMember) {
-    console.log(`${id} has no data yet: 'dskv add-node ${id}' lets it in`);
+    console.log(`${id} has no data yet: run 'dskv add-node ${id}' to add it`);
   }
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => stop(server, 0));
   if (supervised) readCommands(server);
   if (process.send !== undefined) {
-    process.on('message', (message) => runCommand(server, (message as { type?: unknown } | null)?.type));
+    process.on('message', (message) =>
+      runCommand(server, (message as { type?: unknown } | null)?.type),
+    );
     process.once('disconnect', () => stop(server, 0));
   }
   watchFailure(server);
@@ -60,7 +65,7 @@ function stop(server: RunningServer, exitCode: number): void {
     .catch((error) => fail(error))
     .finally(() => {
       deadline.cancel();
-      // What a supervisor holds open (its pipe, its channel) would keep the process alive.
+      // A supervisor's pipe or IPC channel would otherwise keep the process alive.
       process.exit();
     });
 }
@@ -68,7 +73,7 @@ function stop(server: RunningServer, exitCode: number): void {
 function runCommand(server: RunningServer, command: unknown): void {
   if (command === 'isolate') server.isolate();
   else if (command === 'rejoin') server.rejoin();
-  else console.error(`no such command: ${String(command)}`);
+  else console.error(`unknown command: ${String(command)}`);
 }
 
 function readCommands(server: RunningServer): void {
@@ -81,16 +86,16 @@ function readCommands(server: RunningServer): void {
   process.stdin.on('end', () => stop(server, 0));
 }
 
-/** A node that takes no more part, as when its disk has failed or it was removed, says so and ends. */
+/** Logs the reason and exits if the node has failed or was removed. */
 function watchFailure(server: RunningServer): void {
   systemClock.setTimer(FAILURE_CHECK_MS, () => {
-    const { failure, wasRemoved: hasLeft } = server;
-    if (hasLeft) {
-      console.log('This node was removed from its cluster: it stops');
+    const { failure, wasRemoved } = server;
+    if (wasRemoved) {
+      console.log('This node was removed from its cluster and is shutting down');
       return stop(server, 0);
     }
     if (failure === undefined) return watchFailure(server);
-    console.error(`The node stops: ${failure}`);
+    console.error(`The node has failed and is shutting down: ${failure}`);
     stop(server, 5);
   });
 }

@@ -1,14 +1,15 @@
 /**
- * A node on this operating system: its lock, its sockets, its files, in the order in which they
- * are taken and given back. What was taken is given back as well when a later step fails.
+ * Starts a node on the real operating system. The directory lock, sockets and files are acquired in
+ * order and released in reverse, also if a later step fails.
  */
 import { readFileSync } from 'node:fs';
 import { systemClock } from '@ds/clock';
 import type { Lock } from '@ds/storage';
 import { nodeFileSystem } from '@ds/storage/node';
-import { Certificate } from './certificate.ts';
-import { watchFiles } from './file-watch.ts';
 import { initialMembersOf } from './bootstrap.ts';
+import { Certificate } from './certificate.ts';
+import { UsageError } from './errors.ts';
+import { watchFiles } from './file-watch.ts';
 import { type HttpServer, openHttpServer } from './http.ts';
 import { IsolatingTransport } from './isolating-transport.ts';
 import type { KvNode } from './kv-node.ts';
@@ -16,24 +17,24 @@ import { openNodeConnections, shownAddress } from './node-connections.ts';
 import { NodeLog } from './node-log.ts';
 import { type BinaryServer, openBinaryServer } from './open-binary-server.ts';
 import { openKvNode } from './open-kv-node.ts';
-import { type ServerOptions, UsageError } from './server-options.ts';
+import type { ServerOptions } from './server-options.ts';
 
 export interface RunningServer {
   readonly url: string;
-  /** Where binary clients connect, if they may. */
+  /** The binary clients' URL, if enabled. */
   readonly binaryUrl: string | undefined;
-  /** A phrase about where other nodes connect; empty for a node on its own. */
+  /** The peer address as a phrase for the startup line; empty for a standalone node. */
   readonly peerAddress: string;
-  /** Whether this node is part of a cluster, as far as it knows. */
+  /** Whether this node knows a cluster membership. */
   readonly isMember: boolean;
-  /** Why this node no longer takes part, if so. */
+  /** The reason if the node has failed. */
   readonly failure: string | undefined;
   /** Whether this node was removed from its cluster. */
   readonly wasRemoved: boolean;
   /** Drops all messages from and to other nodes. */
   isolate(): void;
   rejoin(): void;
-  /** Answers what is under way, hands leadership over, gives everything back. */
+  /** Drains in-flight requests, transfers leadership and releases all resources. */
   close(options?: { readonly transfer?: boolean }): Promise<void>;
 }
 
@@ -87,7 +88,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       clock: systemClock,
       ...options.http,
       certificate,
-      authenticate: tokens && ((token) => tokens.known.ownerOf(token)?.revoked),
+      authenticate: tokens && ((token) => tokens.known.ownerOf(token)?.until),
       facts: () => ({
         isolated: transport.isolated,
         pid: process.pid,
@@ -101,7 +102,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   }
 }
 
-/** A member that no other can reach would wait for a leader for ever. */
+/** A member of a multi-node cluster without a peer listener would never find a leader. */
 function checkListener({ id, data, listen }: ServerOptions, members: readonly string[]): void {
   const others = members.filter((member) => member !== id);
   if (listen !== undefined || others.length === 0) return;
@@ -110,26 +111,26 @@ function checkListener({ id, data, listen }: ServerOptions, members: readonly st
 }
 
 interface Parts {
-  /** Ends the log of what happens to the cluster: its own end is no news. */
+  /** Stops logging cluster events, so that shutdown does not log lost connections. */
   readonly unfollow: () => void;
   readonly transport: IsolatingTransport;
   readonly node: KvNode;
   readonly clients: BinaryServer | undefined;
   readonly http: HttpServer;
-  /** Closes what is still open, and gives the lock back. */
+  /** Closes the remaining resources and releases the lock. */
   readonly releaseAll: () => Promise<void>;
 }
 
 function running({ listen }: ServerOptions, parts: Parts): RunningServer {
-  const { unfollow, transport, node, clients, http, releaseAll: giveBack } = parts;
+  const { unfollow, transport, node, clients, http, releaseAll } = parts;
   let closing: Promise<void> | undefined;
   const close = async (transfer: boolean): Promise<void> => {
-    // New connections are refused first; what is under way is answered while leadership moves.
+    // Stop accepting connections first; in-flight requests complete during the leadership transfer.
     const httpClosed = http.close();
     unfollow();
     await node.close({ transfer });
     await httpClosed;
-    await giveBack();
+    await releaseAll();
   };
   return {
     url: http.url,
@@ -158,7 +159,7 @@ function problemOf(node: KvNode): string[] {
   return problems.filter((problem) => problem !== undefined);
 }
 
-/** Reads the tokens again when their file changes; the former ones stay if it makes no sense. */
+/** Reloads the token file when it changes. If it is invalid, the previous tokens stay in use. */
 export function watchTokens(
   { tokens }: Pick<ServerOptions, 'tokens'>,
   log: Pick<NodeLog, 'say'>,
@@ -168,9 +169,12 @@ export function watchTokens(
   return watchFiles([file], () => {
     try {
       known.read(readFileSync(file, 'utf8'));
-      log.say('tokens', `${file} was replaced: whoever it does not name any more is cut off`);
+      log.say('tokens', `${file} was replaced: tokens that it no longer lists are revoked`);
     } catch (error) {
-      log.say('problem', `${file} cannot be used, so the former tokens stay: ${messageOf(error)}`);
+      log.say(
+        'problem',
+        `${file} is unusable, so the previous tokens stay in use: ${messageOf(error)}`,
+      );
     }
   });
 }

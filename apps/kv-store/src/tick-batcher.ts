@@ -1,12 +1,11 @@
 /**
- * Starts together what one turn of the event loop asks for.
+ * Batches the requests that arrive in one event-loop tick.
  *
- * Raft writes its log once for all proposals that reach it in one piece of work, sends them to each
- * follower in one message, and confirms all reads of it in one round. But clients' requests come
- * socket by socket, each a piece of work of its own. So while others are under way a request waits
- * until the turn has brought all it has; one that is alone does not wait.
+ * Raft groups the proposals of one task into one log write and one message per follower, and its
+ * reads into one ReadIndex round. But each socket's request arrives in a separate task. So under
+ * load a request waits for the end of the tick; a lone request starts immediately.
  *
- * Cost: one timer of 0 ms per turn.
+ * Cost: one 0 ms timer per tick.
  */
 import type { Clock, Timer } from '@ds/clock';
 
@@ -19,7 +18,7 @@ export class TickBatcher {
     this.#clock = clock;
   }
 
-  /** Calls `start` now if it is alone, else at the end of the turn. */
+  /** Calls `start` immediately if it is the only request, and otherwise at the end of the tick. */
   add(start: () => void, isAlone: boolean): void {
     if (isAlone && this.#timer === undefined) {
       start();
@@ -29,7 +28,7 @@ export class TickBatcher {
     this.#timer ??= this.#clock.setTimer(0, () => this.#startAll());
   }
 
-  /** Drops what waits: it is settled by whoever closes. */
+  /** Drops deferred requests; the caller settles their operations. */
   close(): void {
     this.#timer?.cancel();
     this.#waiting = [];

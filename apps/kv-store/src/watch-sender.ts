@@ -1,12 +1,11 @@
 /**
- * Server-sent events about keys: first all that is there, then every change, in the order of the
- * log. No history is kept, so a client that was away gets all that is there again, and knows what
- * has gone.
+ * Serves watches as server-sent events: the current keys, then every change in log order. No
+ * history is kept, so a reconnecting client receives the current keys again and infers deletions.
  *
- * Invariants: no change is left out between the two parts. A client that reads too slowly loses its
- * connection instead of a change, and so does one whose node is cut off from the others. Nothing is
- * written after the end of an answer: the error would end the process.
- * Cost: a page of entries at a time at the beginning, then one message for each change.
+ * Invariants: no change is missed between the initial state and the stream. A slow consumer, or one
+ * on a partitioned node, is disconnected rather than skipped. Nothing is written to an ended
+ * response, because that error would crash the process.
+ * Cost: one page of entries at a time initially, then one message per change.
  */
 import type { ServerResponse } from 'node:http';
 import { type Clock, sleep, type Timer } from '@ds/clock';
@@ -16,25 +15,25 @@ import type { KvNode } from './kv-node.ts';
 import { type KvEntry, MAX_PAGE_ENTRIES, readPage } from './scan.ts';
 
 const MAX_WATCHERS = 1_000;
-/** What may wait for one client, beside a page at the beginning. */
+/** Send buffer limit per client, in addition to one page of the initial state. */
 const MAX_UNREAD_BYTES = 8 * 1024 * 1024;
-/** The same for all clients together: beyond it the one that is furthest behind goes. */
+/** Send buffer limit for all clients. Above it, the slowest is disconnected. */
 const MAX_ALL_UNREAD_BYTES = 64 * 1024 * 1024;
-/** Changes that wait until a client has what was there before. Clients share them in memory. */
+/** Limit on the changes buffered for a client while it receives the initial state. */
 const MAX_EARLY_BYTES = 64 * 1024 * 1024;
-/** A client that takes nothing for so long is gone. */
+/** A client that reads nothing for this long is disconnected. */
 const IDLE_TIMEOUT_MS = 60_000;
-/** Proxies close connections on which nothing is said, often after a minute. */
+/** Proxies close idle connections, often after a minute. */
 const HEARTBEAT_INTERVAL_MS = 15_000;
 const ANY_KEY = Uint8Array.of(0);
 
-/** A key that was written; without a value when it was deleted. */
+/** A change to a key; `value` is absent for a deletion. */
 type MapChange = Pick<KvEntry, 'key' | 'version'> & { readonly value?: Uint8Array | undefined };
 
 export class WatchSender {
   readonly #node: KvNode;
   readonly #clock: Clock;
-  /** With what waited for each client when it was last told something. */
+  /** Each client's buffered bytes, as of the last write to it. */
   readonly #watchers = new Map<ServerResponse, number>();
   #unreadBytes = 0;
 
@@ -43,20 +42,20 @@ export class WatchSender {
     this.#clock = clock;
   }
 
-  /** Resolves when the client has gone, or this node closes. */
+  /** Resolves when the client disconnects or this node closes. */
   async send(response: ServerResponse, prefix: Uint8Array): Promise<void> {
     if (this.#watchers.size >= MAX_WATCHERS) {
-      throw new KvError('KV_OVERLOADED', `${MAX_WATCHERS} others watch already`);
+      throw new KvError('KV_OVERLOADED', `this node already serves ${MAX_WATCHERS} watches`);
     }
     this.#watchers.set(response, 0);
     const closed = new Promise<void>((resolve) => response.once('close', resolve));
     const early: MapChange[] = [];
     let earlyBytes = 0;
-    /** The version up to which the client has all, once that has been sent. */
+    /** The version of the initial state, once that has been sent. */
     let sent = 0;
     let isUpToDate = false;
     const unwatch = this.#node.parts.machine.watch((event) => {
-      // A snapshot has come: the client connects again and gets what is there now.
+      // A snapshot was installed: make the client reconnect and resynchronize.
       if (event.type === 'reset') {
         hangUp(response);
         return;
@@ -64,10 +63,10 @@ export class WatchSender {
       const { key } = event;
       const change: MapChange = event.type === 'put' ? { key, ...event.record } : event;
       if (isUpToDate) {
-        // A snapshot may show a change a moment before it is told.
+        // The initial state may include a change whose event arrives later.
         if (change.version > sent) this.#sendChange(response, change);
       } else {
-        // What is kept must not hold on to the batch that it is a part of.
+        // Copy, so that the buffered change does not retain its entire batch.
         early.push({ ...change, key: copy(key), value: change.value && copy(change.value) });
         earlyBytes += change.key.length + (change.value?.length ?? 0);
         if (earlyBytes > MAX_EARLY_BYTES) response.destroy();
@@ -75,7 +74,7 @@ export class WatchSender {
     }, prefix);
     let heartbeat: Timer | undefined;
     const sendHeartbeat = async (): Promise<void> => {
-      // A node that is cut off hears of no change, and its silence would look like none.
+      // A partitioned node sees no changes, which the client cannot tell from an idle store.
       if (!(await this.#reachesQuorum())) return hangUp(response);
       if (!isOpen(response)) return;
       send(response, ':\n\n');
@@ -101,18 +100,18 @@ export class WatchSender {
     }
   }
 
-  /** Ends all of them; their clients connect again, to whoever is there. */
+  /** Ends all watches, so that their clients reconnect to another node. */
   close(): void {
     for (const response of this.#watchers.keys()) hangUp(response);
   }
 
-  /** Whether this node has all that was acknowledged by now, as a read finds out. */
+  /** Checks with a linearizable read that this node is up to date. */
   async #reachesQuorum(): Promise<boolean> {
     try {
       await this.#node.get(ANY_KEY);
       return true;
     } catch (error) {
-      // A node that has too much to do is not cut off: more who connect again would not help it.
+      // An overloaded node is not partitioned, and reconnects would add to its load.
       return error instanceof KvError && error.code === 'KV_OVERLOADED';
     }
   }
@@ -123,7 +122,7 @@ export class WatchSender {
     if (response.writableLength > MAX_UNREAD_BYTES) response.destroy();
   }
 
-  /** What others have read meanwhile is counted only when the limit seems to be reached. */
+  /** Updates one client's buffered bytes, and recounts all only if the total seems too high. */
   #count(response: ServerResponse): void {
     const known = this.#watchers.get(response);
     if (known === undefined) return;
@@ -147,7 +146,7 @@ export class WatchSender {
     this.#watchers.delete(response);
   }
 
-  /** Sends what is there, and returns the version up to which this is all. */
+  /** Sends the initial state and returns its version. */
   async #sendAll(response: ServerResponse, prefix: Uint8Array): Promise<number> {
     const snapshot = await this.#node.snapshot();
     try {
@@ -170,23 +169,23 @@ export class WatchSender {
   }
 }
 
-/** Ends the watch of a client whose token was taken away, and says so. */
+/** Ends a watch whose token was revoked, with a final `problem` event. */
 export function revokeWatch(response: ServerResponse): void {
-  const detail = 'the token was taken out of the token file, or replaced there';
+  const detail = 'the token was revoked: it was removed from the token file or changed';
   if (response.headersSent) {
     send(response, eventOf('problem', { code: 'KV_UNAUTHORIZED', detail }));
   }
   hangUp(response);
 }
 
-/** Before the head has left, only a lost connection makes an `EventSource` connect again. */
+/** Before the headers are sent, only a reset makes an `EventSource` reconnect. */
 function hangUp(response: ServerResponse): void {
   if (response.headersSent) response.end();
   else response.destroy();
 }
 
 function write(response: ServerResponse, { key, value, version }: MapChange): void {
-  // Making text of it for nobody would take as long.
+  // Skip the encoding for a closed response.
   if (!isOpen(response)) return;
   if (value === undefined) send(response, eventOf('delete', deletionToJson(key, version)));
   else send(response, eventOf('put', entryToJson({ key, value, version })));
@@ -208,7 +207,7 @@ function isOpen(response: ServerResponse): boolean {
   return !response.writableEnded && !response.destroyed;
 }
 
-/** Waits until the client has taken what was written, or is gone. */
+/** Waits until the response has drained or closed. */
 async function drained(response: ServerResponse): Promise<void> {
   if (!response.writableNeedDrain) return;
   await new Promise<void>((resolve) => {

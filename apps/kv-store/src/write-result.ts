@@ -1,42 +1,45 @@
-/** What became of a write, as its caller learns it: a result, or the error it ended with. */
-import { decodeAnswer, type Found } from '@ds/raft/coordination';
+/** Decodes the state machine's result for a write. */
+import { decodeResult, type Found } from '@ds/raft/coordination';
 import { KvError } from './errors.ts';
 
 export interface WriteResult {
-  /** The log index of this write: the version that everything it put now has. */
+  /** The write's log index, which is the version of every key that it put. */
   readonly version: number;
   /** For each operation, in order. */
   readonly found: readonly Found[];
 }
 
 /**
- * Reads the bytes that the machine answered a command with.
- * @throws {KvError} `KV_CONFLICT` when a condition did not hold.
- * @throws {TypeError} for what is no answer.
+ * Decodes an encoded result.
+ * @throws {KvError} `KV_CONFLICT` if a condition did not hold.
+ * @throws {TypeError} if the bytes are malformed.
  */
 export function readAnswer(bytes: Uint8Array): WriteResult {
-  const { status, number, operation, found = [] } = decodeAnswer(bytes);
+  const { status, number, operation, found = [] } = decodeResult(bytes);
   switch (status) {
     case 'ok':
       return { version: number, found };
     case 'conflict': {
       const now =
         number === 0 ? 'the key does not exist' : `the key exists, with version ${number}`;
-      // A single write is operation 0 of a batch that its caller knows nothing of.
+      // A single write is internally operation 0 of a batch; omit that from the message.
       const which = operation === 0 ? '' : ` of operation ${operation}`;
       const text = `the condition${which} does not hold: ${now}`;
       throw new KvError('KV_CONFLICT', text, { operation, currentVersion: number });
     }
     case 'no-lease':
-      throw new KvError('KV_NO_LEASE', 'there is no such lease, or it has ended; nothing was done');
+      throw new KvError(
+        'KV_NO_LEASE',
+        'the lease does not exist or has expired; nothing was changed',
+      );
     case 'too-many-leases':
-      throw new KvError('KV_OVERLOADED', 'there is no room for more leases, or keys of theirs');
+      throw new KvError('KV_OVERLOADED', 'the limit on leases or leased keys is reached');
     case 'malformed':
-      throw new KvError('KV_FAILED', 'the cluster could not read this command');
+      throw new KvError('KV_FAILED', 'the cluster could not decode this command');
   }
 }
 
 /** Whether the command took effect. */
 export function isDone(answer: Uint8Array): boolean {
-  return decodeAnswer(answer).status === 'ok';
+  return decodeResult(answer).status === 'ok';
 }

@@ -88,7 +88,9 @@ export function readPem(fileSystem: FileSystem, name: keyof ClusterTls, given: s
   const kind = name === 'key' ? 'PRIVATE KEY' : 'CERTIFICATE';
   if (text.includes(`${kind}-----`) && begun === ended) return text;
   const what = isText ? 'the text' : `the file ${given}`;
-  throw new TypeError(`tls.${name}: ${what} is not PEM: it must have a BEGIN ${kind} line and an END line`);
+  throw new TypeError(
+    `tls.${name}: ${what} is not PEM: it must have a BEGIN ${kind} line and an END line`,
+  );
 }
 
 function readFile(fileSystem: FileSystem, name: string, path: string): string {
@@ -117,9 +119,7 @@ function checkCertificate(
 ): void {
   const [own, ...signers] = certificatesIn('cert', cert) as [X509Certificate, ...X509Certificate[]];
   if (!own.checkPrivateKey(privateKeyIn(key))) {
-    throw new TypeError(
-      'tls.key does not match tls.cert: pass a matching pair',
-    );
+    throw new TypeError('tls.key does not match tls.cert: pass a matching pair');
   }
   if (Date.parse(own.validTo) <= nowMs) {
     throw new TypeError(`tls.cert expired on ${own.validTo}: issue a new one`);

@@ -4,7 +4,7 @@
  * nor see traffic between members.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
-import { type ClientDoor, openClientDoor, type WebSocketTransport } from '@ds/transport-ws';
+import { type ClientListener, openClientListener, type WebSocketTransport } from '@ds/transport-ws';
 
 /** The identity shared by all clients; each appends a random suffix. */
 export const CLIENT = 'client';
@@ -16,9 +16,9 @@ export function listenForClients(
   transport: WebSocketTransport,
   tokens: readonly string[],
   options: { readonly onProblem?: (problem: Error) => void } | undefined,
-): Promise<ClientDoor> {
+): Promise<ClientListener> {
   const hashes = tokens.map(hashOf);
-  return openClientDoor({
+  return openClientListener({
     ...options,
     self: transport.self,
     listen: { server: transport.server!, path: PATH },

@@ -14,21 +14,21 @@ import {
   callable,
   checkConditions,
   checkOptions,
-  renameOptions,
   eitherSignal,
   type Fields,
   object,
   orAborted,
+  renameOptions,
   validator,
   word,
 } from '@ds/internal';
 import type { RaftClient } from '@ds/raft';
 import {
   acquireLock,
-  type CoordinationAnswer,
   type CoordinationCommand,
   type CoordinationMachine,
-  decodeAnswer,
+  type CoordinationResult,
+  decodeResult,
   encodeCommand,
   type Fence,
   type HeldLock,
@@ -45,10 +45,10 @@ import type {
   WaitOptions,
   WriteOptions,
 } from './cluster.ts';
+import { holdsLock, runLocked } from './critical-section.ts';
 import { ClusterError, warn } from './errors.ts';
 import { keyOf, lockOf, valueToPut } from './values.ts';
 import { closable } from './watcher.ts';
-import { runLocked, holdsLock } from './critical-section.ts';
 
 export interface ClusterApiParts {
   readonly self: string;
@@ -155,7 +155,7 @@ export abstract class ClusterApi implements ClusterClient {
         return held.lost.aborted ? held.lost : stop;
       },
     };
-    const how = { session: this, lock, held, stop, abandoned: this.#abandon.signal };
+    const how = { owner: this, lock, held, stop, abandoned: this.#abandon.signal };
     const working = runLocked({ ...how, clock, stopTimeoutMs, onProblem }, () => work(given));
     try {
       const result = await this.#track(working);
@@ -237,7 +237,9 @@ export abstract class ClusterApi implements ClusterClient {
     const { client, clock, leaseMs = LEASE_MS } = this.#parts;
     // Close the journal first, so that its consumers get the journal's own error.
     const journal = this.#journal?.close();
-    this.#closing.abort(new ClusterError('CLUSTER_CLOSED', 'the cluster was closed in this process'));
+    this.#closing.abort(
+      new ClusterError('CLUSTER_CLOSED', 'the cluster was closed in this process'),
+    );
     // Bound the wait: neither a callback that ignores its signal nor a write without a quorum may
     // block shutdown.
     const timeout = deadline(clock, leaseMs);
@@ -312,7 +314,8 @@ export abstract class ClusterApi implements ClusterClient {
     const { client, clock, leaseMs: ttlMs = LEASE_MS } = this.#parts;
     const execute: ClusterApiParts['client']['propose'] = async (command, options) => {
       // While closing, release the lease even if this process no longer participates.
-      while (!this.isParticipating && !this.isClosed) await sleep(clock, ttlMs / 50, options?.signal);
+      while (!this.isParticipating && !this.isClosed)
+        await sleep(clock, ttlMs / 50, options?.signal);
       return client.propose(command, options);
     };
     return openLease({ execute, clock, ttlMs }, { signal: this.#closing.signal });
@@ -343,16 +346,19 @@ export abstract class ClusterApi implements ClusterClient {
   async #propose(
     command: CoordinationCommand,
     signal: AbortSignal | undefined,
-  ): Promise<CoordinationAnswer> {
+  ): Promise<CoordinationResult> {
     const { client } = this.#parts;
     this.callSignal(signal);
     const until = eitherSignal(signal, this.#abandon.signal);
     const proposing = client.propose(encodeCommand(command), { signal: until });
     const bytes = await this.#track(proposing);
-    const answer = decodeAnswer(bytes);
+    const answer = decodeResult(bytes);
     const isFenced = 'onlyIf' in command && command.onlyIf !== undefined;
     if (!(isFenced && answer.status === 'conflict' && answer.operation === 0)) return answer;
-    throw new ClusterError('CLUSTER_LOCK_LOST', 'write rejected: the lock passed as fence is no longer held');
+    throw new ClusterError(
+      'CLUSTER_LOCK_LOST',
+      'write rejected: the lock passed as fence is no longer held',
+    );
   }
 }
 

@@ -39,7 +39,9 @@ function checked(propose: Propose): Propose {
     const given = checkOptions('append', renameOptions('append', fence, RENAMED_OPTIONS), FENCE);
     if (command.length > MAX_BYTES) {
       const size = `${command.length} bytes exceed the limit of ${MAX_BYTES}`;
-      throw new RangeError(`append: the batch is too large: ${size}; split it into several appends`);
+      throw new RangeError(
+        `append: the batch is too large: ${size}; split it into several appends`,
+      );
     }
     return propose(command, { signal, ...given }).catch(explain);
   };
@@ -49,7 +51,10 @@ function checked(propose: Propose): Propose {
 function explain(cause: unknown): never {
   if (!(cause instanceof RaftError)) throw cause;
   const { code, message: why } = cause;
-  const outcome = code === 'RAFT_REFUSED' ? 'nothing was changed' : 'the outcome is unknown: read before retrying';
+  const outcome =
+    code === 'RAFT_REFUSED'
+      ? 'nothing was changed'
+      : 'the outcome is unknown: read before retrying';
   throw new JournalError('JOURNAL_FAILED', `replication failed: ${why}; ${outcome}`, {
     cause,
   });

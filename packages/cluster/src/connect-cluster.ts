@@ -14,8 +14,8 @@ import {
 import { nodeFileSystem } from '@ds/storage/node';
 import { type ClientTransport, openClientTransport } from '@ds/transport-ws';
 import { type ClusterTls, readPem } from './certificates.ts';
-import type { ClusterClient } from './cluster.ts';
 import { CLIENT, clientUrl } from './client-listener.ts';
+import type { ClusterClient } from './cluster.ts';
 import { ClusterError, warn } from './errors.ts';
 import { checkAddresses, isTls, TOKEN } from './open-cluster.ts';
 import { RemoteClient } from './remote-client.ts';
@@ -67,11 +67,14 @@ export async function connectWithClock(
   const { members, token, tls, signal } = given;
   const { onProblem = warn } = given;
   const names = Object.keys(members);
-  if (names.length === 0) throw new RangeError('connectCluster: members must name at least one member');
+  if (names.length === 0)
+    throw new RangeError('connectCluster: members must name at least one member');
   checkAddresses('connectCluster', members);
   const ca = tls?.ca && readPem(nodeFileSystem(), 'ca', tls.ca);
   if (ca && !Object.values(members).every((address) => /^wss:/i.test(address))) {
-    throw new TypeError('connectCluster: with tls, all addresses in members must begin with wss://');
+    throw new TypeError(
+      'connectCluster: with tls, all addresses in members must begin with wss://',
+    );
   }
   // Spread clients that have the same list over the members.
   const first = Math.floor(random() * names.length);
@@ -106,8 +109,7 @@ export async function connectWithClock(
     const why = names.map((member) => transport.problemWith(member)?.message).join('; ');
     await transport.close();
     signal?.throwIfAborted();
-    const message =
-      `no member accepted this client: ${why}. Members must be running and opened with the same token; with TLS, their addresses must begin with wss://`;
+    const message = `no member accepted this client: ${why}. Members must be running and opened with the same token; with TLS, their addresses must begin with wss://`;
     throw new ClusterError('CLUSTER_NOT_CONNECTED', message, { cause });
   }
   const servers = [...names.slice(first), ...names.slice(0, first)];

@@ -26,7 +26,7 @@ export interface CriticalSectionOptions {
   readonly onProblem: (problem: string) => void;
 }
 
-interface LockScope extends Pick<CriticalSectionOptions, 'session' | 'lock' | 'held'> {
+interface LockScope extends Pick<CriticalSectionOptions, 'owner' | 'lock' | 'held'> {
   readonly outer: LockScope | undefined;
 }
 
@@ -40,11 +40,14 @@ export function holdsLock(owner: object, lock: string): boolean {
   return false;
 }
 
-export async function runLocked<T>(options: CriticalSectionOptions, work: () => T | PromiseLike<T>): Promise<T> {
-  const { owner: session, lock, held, stop, abandoned, clock, stopTimeoutMs: patienceMs, onProblem } = options;
+export async function runLocked<T>(
+  options: CriticalSectionOptions,
+  work: () => T | PromiseLike<T>,
+): Promise<T> {
+  const { owner: session, lock, held, stop, abandoned, clock, stopTimeoutMs, onProblem } = options;
   let timer: Timer | undefined;
   const onStop = (): void => {
-    timer = clock.setTimer(patienceMs, () => {
+    timer = clock.setTimer(stopTimeoutMs, () => {
       const late = `is still running ${stopTimeoutMs / 1_000} s after it was aborted`;
       const what = `the callback of lock '${lock}' ${late}: it must return when held.signal aborts`;
       invokeSafely('cluster', onProblem, what);

@@ -122,8 +122,11 @@ export class CurrentRing {
     });
     if (silent.join() === away.join()) return;
     const value = encodeValue(silent);
-    await node.propose(encodeCommand({ kind: 'put', key: DOWN_MEMBERS_KEY, value, ifVersion: version }), {
-      signal,
-    });
+    await node.propose(
+      encodeCommand({ kind: 'put', key: DOWN_MEMBERS_KEY, value, ifVersion: version }),
+      {
+        signal,
+      },
+    );
   }
 }

@@ -3,7 +3,7 @@
  * members if a backup of one data directory remains.
  */
 import { checkOptions, type Fields, name, required } from '@ds/internal';
-import { openRaftLog, continueAlone as raftContinueAlone } from '@ds/raft';
+import { forceNewCluster as forceNewRaftCluster, openRaftLog } from '@ds/raft';
 import { openCoordinationMachine } from '@ds/raft/coordination';
 import type { FileSystem } from '@ds/storage';
 import { nodeFileSystem } from '@ds/storage/node';
@@ -40,7 +40,9 @@ const FIELDS: Fields<ForceNewClusterOptions> = {
  * @throws {StorageError} `STORAGE_NOT_FOUND` if the directory holds no member data
  * @throws {RaftError} `RAFT_UNSAFE_CHANGE` if the member was not a voter
  */
-export async function forceNewCluster(options: ForceNewClusterOptions): Promise<ForceNewClusterResult> {
+export async function forceNewCluster(
+  options: ForceNewClusterOptions,
+): Promise<ForceNewClusterResult> {
   const given = checkOptions('forceNewCluster', options, FIELDS);
   return forceNewClusterOn(nodeFileSystem(), given);
 }
@@ -59,7 +61,12 @@ export async function forceNewClusterOn(
     const { appliedIndex } = await openCoordinationMachine({ store });
     const log = await openRaftLog({ fileSystem, directory, self, clusterId });
     try {
-      const result = await raftContinueAlone({ log, self, appliedIndex, ...(random && { random }) });
+      const result = await forceNewRaftCluster({
+        log,
+        self,
+        appliedIndex,
+        ...(random && { random }),
+      });
       return { keptVersion: result.keptIndex, lostChanges: result.lostEntries };
     } finally {
       await log.close();

@@ -13,10 +13,15 @@ export type {
 } from './cluster.ts';
 export { type ConnectClusterOptions, connectCluster } from './connect-cluster.ts';
 export {
+  type ContinueAloneOptions,
+  type ContinuedAlone,
+  continueAlone,
+  type Held,
+} from './deprecated.ts';
+export { ClusterError, type ClusterErrorCode, type ClusterErrorOptions } from './errors.ts';
+export {
   type ForceNewClusterOptions,
   type ForceNewClusterResult,
   forceNewCluster,
 } from './force-new-cluster.ts';
-export { type ContinueAloneOptions, type ContinuedAlone, continueAlone, type Held } from './deprecated.ts';
-export { ClusterError, type ClusterErrorCode, type ClusterErrorOptions } from './errors.ts';
 export { type OpenClusterOptions, openCluster } from './open-cluster.ts';

@@ -12,11 +12,11 @@ import { RaftClient, type RaftNode } from '@ds/raft';
 import type { CoordinationMachine } from '@ds/raft/coordination';
 import type { Transport } from '@ds/transport';
 import type { Change, Cluster, ClusterJournal, Entry, Members, WaitOptions } from './cluster.ts';
+import { ClusterApi, WAIT } from './cluster-api.ts';
 import { openMemberJournal } from './cluster-journal.ts';
 import { CurrentRing } from './current-ring.ts';
 import { MemberChanges } from './member-changes.ts';
 import { ReadServer } from './read-server.ts';
-import { ClusterApi, WAIT } from './cluster-api.ts';
 import { decodeValue, keyOf, nameOf } from './values.ts';
 import { Watcher } from './watcher.ts';
 
@@ -31,7 +31,7 @@ export interface MemberParts {
   readonly leaseMs: number | undefined;
   readonly onProblem: ((problem: string) => void) | undefined;
   /** Closes the storage and network beneath the node. */
-  readonly closeRest: () => Promise<void>;
+  readonly closeResources: () => Promise<void>;
 }
 
 export class ClusterMember extends ClusterApi implements Cluster {
@@ -42,14 +42,18 @@ export class ClusterMember extends ClusterApi implements Cluster {
   #ring: CurrentRing | undefined;
 
   constructor(parts: MemberParts) {
-    const { node, machine, transport, clientTransport: door, clock, random, leaseMs, onProblem } = parts;
+    const { node, machine, transport, clientTransport, clock, random, leaseMs, onProblem } = parts;
     const others = node.status().members.filter((member) => member !== node.self);
-    const maxBytes = (door?.maxMessageBytes ?? 0) / 2;
-    const readServer = door && new ReadServer({ self: node.self, machine, clock, maxBytes });
+    const maxBytes = (clientTransport?.maxMessageBytes ?? 0) / 2;
+    const readServer =
+      clientTransport && new ReadServer({ self: node.self, machine, clock, maxBytes });
     const client = new RaftClient({
       servers: [node.self, ...others],
       member: node,
-      door: readServer && { transport: door, query: (query) => readServer.answer(query) },
+      proxy: readServer && {
+        transport: clientTransport,
+        query: (query) => readServer.answer(query),
+      },
       ...{ transport, clock, random },
       ...(onProblem && { onProblem }),
     });
@@ -129,6 +133,6 @@ export class ClusterMember extends ClusterApi implements Cluster {
     this.#ring?.close();
     this.#changes.close();
     await this.#parts.node.close();
-    await this.#parts.closeRest();
+    await this.#parts.closeResources();
   }
 }

@@ -16,8 +16,8 @@ import { nodeFileSystem } from '@ds/storage/node';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { openWebSocketTransport } from '@ds/transport-ws';
 import { Certificates, type ClusterTls } from './certificates.ts';
-import type { Cluster } from './cluster.ts';
 import { listenForClients } from './client-listener.ts';
+import type { Cluster } from './cluster.ts';
 import { warn } from './errors.ts';
 import { type OpenMemberOptions, openMember } from './open-member.ts';
 
@@ -111,7 +111,9 @@ export async function openCluster(options: OpenClusterOptions): Promise<Cluster>
   const { members = {}, directory, onProblem } = given;
   const names = Object.keys(members);
   if (given.members && names.length === 0) {
-    throw new RangeError('openCluster: members is empty: list all members, or omit it for a single node');
+    throw new RangeError(
+      'openCluster: members is empty: list all members, or omit it for a single node',
+    );
   }
   // No default with several members: hosts that omit `self` would all share one identity.
   const { self = names.length > 1 ? undefined : 'a' } = given;
@@ -163,7 +165,9 @@ function checkEncryption(
   const other = addresses.find((address) => /^wss:/i.test(address) !== isEncrypted);
   if (isEncrypted && (other !== undefined || addresses.length === 0)) {
     const got = other === undefined ? 'got no members' : `got '${other}'`;
-    throw new TypeError(`openCluster: with tls, all addresses in members must begin with wss://, ${got}`);
+    throw new TypeError(
+      `openCluster: with tls, all addresses in members must begin with wss://, ${got}`,
+    );
   }
   if (other === undefined) return;
   throw new TypeError(
@@ -171,7 +175,7 @@ function checkEncryption(
   );
 }
 
-type MemberNetwork = Pick<OpenMemberOptions, 'transport' | 'door' | 'closeNetwork'>;
+type MemberNetwork = Pick<OpenMemberOptions, 'transport' | 'clientTransport' | 'closeNetwork'>;
 
 async function openNetwork(
   { key, token, tls, listen, onProblem }: OpenClusterOptions,

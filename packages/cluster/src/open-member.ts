@@ -47,7 +47,8 @@ export async function openMember(
   options: OpenMemberOptions,
   Member: typeof ClusterMember = ClusterMember,
 ): Promise<Cluster> {
-  const { name, self, members, address, transport, clientTransport: door, fileSystem, directory } = options;
+  const { name, self, members, address, transport, clientTransport, fileSystem, directory } =
+    options;
   const { clock, random = Math.random, onProblem, leaseMs, raft } = options;
   const { closeNetwork = () => transport.close() } = options;
   const opened: { close(): unknown }[] = [{ close: closeNetwork }];
@@ -74,12 +75,22 @@ export async function openMember(
       ...(onProblem && { onProblem }),
       ...{ transport, clock, random, log, machine },
     });
-    const closeRest = async (): Promise<void> => {
+    const closeResources = async (): Promise<void> => {
       await store.close();
       await closeNetwork();
     };
     return new Member({
-      ...{ node, machine, transport, clientTransport: door, clock, random, leaseMs, onProblem, closeRest },
+      ...{
+        node,
+        machine,
+        transport,
+        clientTransport,
+        clock,
+        random,
+        leaseMs,
+        onProblem,
+        closeResources,
+      },
     });
   } catch (error) {
     for (const part of opened.reverse()) await part.close();

@@ -11,13 +11,7 @@
 import { type Clock, deadline, type Timer } from '@ds/clock';
 import { type ServedReads as JournalReads, serveReplicatedJournal } from '@ds/journal/machine';
 import type { CoordinationMachine } from '@ds/raft/coordination';
-import {
-  decodeQuery,
-  encodeChange,
-  encodeEntry,
-  encodePage,
-  type Query,
-} from './read-messages.ts';
+import { decodeQuery, encodeChange, encodeEntry, encodePage, type Query } from './read-messages.ts';
 import { encodeValue, keyOf } from './values.ts';
 import { Watcher } from './watcher.ts';
 
@@ -72,7 +66,7 @@ export class ReadServer {
     for (const id of this.#cursors.keys()) this.#end(id);
   }
 
-  #page({ id, member, page, isWatch: goesOn, prefix }: Query & { kind: 'page' }): Promise<Uint8Array> {
+  #page({ id, member, page, isWatch, prefix }: Query & { kind: 'page' }): Promise<Uint8Array> {
     const { self } = this.#options;
     const cursor = this.#cursors.get(id) ?? (page === 0 ? this.#begin(id, prefix) : undefined);
     const isAsked = cursor?.number === page || cursor?.number === page - 1;
@@ -82,14 +76,14 @@ export class ReadServer {
     cursor.idle = this.#options.clock.setTimer(IDLE_MS, () => this.#end(id));
     if (cursor.number !== page) {
       cursor.number = page;
-      cursor.page = this.#next(id, cursor, goesOn);
+      cursor.page = this.#next(id, cursor, isWatch);
     }
     return cursor.page;
   }
 
   #begin(id: string, prefix: string): Cursor {
     if (this.#cursors.size >= MAX_CURSORS) {
-      throw new RangeError(`clients watch ${MAX_CURSORS} times at once here; end some`);
+      throw new RangeError(`this member already has ${MAX_CURSORS} open watches; close some`);
     }
     const watcher = new Watcher(this.#options.machine, prefix, copied);
     const page = Promise.resolve(NOTHING);

@@ -9,9 +9,9 @@ import { RaftClient } from '@ds/raft';
 import { compareBytes } from '@ds/storage';
 import type { Transport } from '@ds/transport';
 import type { Change, ClusterJournal, Entry } from './cluster.ts';
+import { ClusterApi } from './cluster-api.ts';
 import { openClientJournal } from './cluster-journal.ts';
 import { decodeEntry, decodePage, encodeQuery, type Page } from './read-messages.ts';
-import { ClusterApi } from './cluster-api.ts';
 
 export interface RemoteClientOptions {
   /** Members to contact, in order of preference. */

@@ -2,4 +2,10 @@ export { findChromium } from './chromium.ts';
 export { DemoError } from './demo-error.ts';
 export { freePorts } from './free-ports.ts';
 export { type PageOptions, PageServer, type Send } from './page-server.ts';
-export { type Demo, type DemoOptions, type OptionKind, runDemo, type Terminal } from './run-demo.ts';
+export {
+  type Demo,
+  type DemoOptions,
+  type OptionKind,
+  runDemo,
+  type Terminal,
+} from './run-demo.ts';

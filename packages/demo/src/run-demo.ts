@@ -111,12 +111,18 @@ function read(args: readonly string[], kinds: Kinds): Record<string, unknown> {
   const convert = (name: string, kind: OptionKind): unknown => {
     const value = values[name];
     if (kind === 'switch') return value ?? false;
-    return kind === 'text' || value === undefined ? value : parseInteger(name, value as string, kind);
+    return kind === 'text' || value === undefined
+      ? value
+      : parseInteger(name, value as string, kind);
   };
   return Object.fromEntries(entries.map(([name, kind]) => [name, convert(name, kind)]));
 }
 
-function parseInteger(name: string, text: string, [least, most]: readonly [number, number]): number {
+function parseInteger(
+  name: string,
+  text: string,
+  [least, most]: readonly [number, number],
+): number {
   const value = Number(text);
   if (text.trim() !== '' && Number.isInteger(value) && value >= least && value <= most)
     return value;

@@ -4,7 +4,7 @@
  * for the other exit codes.
  */
 import { fileURLToPath } from 'node:url';
-import { type DemoOptions, play, type Terminal } from '@ds/demo';
+import { type DemoOptions, runDemo, type Terminal } from '@ds/demo';
 import { openPage } from './page.ts';
 import { type Result, Scenario } from './scenario.ts';
 import { Shop } from './shop.ts';
@@ -73,4 +73,4 @@ function summaryOf(result: Result): string[] {
   ];
 }
 
-await play({ help: HELP, options: OPTIONS, run });
+await runDemo({ help: HELP, options: OPTIONS, run });

@@ -6,7 +6,7 @@
  * defines the others.
  */
 import { fileURLToPath } from 'node:url';
-import { type DemoOptions, type PageServer, play, type Terminal } from '@ds/demo';
+import { type DemoOptions, type PageServer, runDemo, type Terminal } from '@ds/demo';
 import colors from 'picocolors';
 import { openPage } from './page.ts';
 import { DemoProcesses } from './processes.ts';
@@ -71,4 +71,4 @@ function told(result: Result): string[] {
   ];
 }
 
-await play({ help: HELP, run });
+await runDemo({ help: HELP, run });

@@ -1,10 +1,9 @@
 /**
- * The store from a program, over WebSockets: connected with all nodes, asks the one that leads,
- * tries again when that is safe (client-retries.ts). The same calls as the client over HTTP, for a
- * fraction of what they cost: what one turn asks of a node shares a frame, and answers may come in
- * any order.
+ * WebSocket client. Connects to all nodes, prefers the leader, and retries when that is safe
+ * (client-retries.ts). It has the data operations of the HTTP client at lower cost: requests issued
+ * in one tick share a frame, and responses may arrive out of order.
  *
- * Cost: one message there and one back per call when nothing goes wrong.
+ * Cost: one round trip per call without failures.
  */
 import { type Clock, systemClock } from '@ds/clock';
 import type { SessionTag } from '@ds/raft';
@@ -19,13 +18,13 @@ import type { KvEntry } from '../scan.ts';
 import { readAnswer, type WriteResult } from '../write-result.ts';
 import {
   BINARY_CHANNEL,
-  type BinaryResponse,
   type BinaryRequest,
-  decodeResponse,
+  type BinaryResponse,
   decodeBytes,
   decodeFound,
   decodePage,
   decodeRequest,
+  decodeResponse,
   decodeSession,
   encodeRequest,
 } from './protocol.ts';
@@ -34,34 +33,36 @@ export { KvError, type KvErrorCode } from '../errors.ts';
 export type { Condition, Found, KvEntry, KvOperation, WriteResult };
 
 export interface BinaryClientOptions {
-  /** Nodes to ask, by name; the leader is found among them. */
+  /** Node names; the client finds the leader among them. */
   readonly nodes: readonly NodeId[];
-  /** Connected with `nodes`, or about to be. Stays open when the client closes. */
+  /** A transport that is or will be connected to `nodes`. Not closed with the client. */
   readonly transport: Transport;
   /** @default systemClock */
   readonly clock?: Clock;
   /** A number in [0, 1). @default Math.random */
   readonly random?: () => number;
-  /** How long one node may take to answer, above what it allows itself. @default 7_000 */
+  /** Timeout per attempt; should exceed the node's own timeout. @default 7_000 */
   readonly attemptTimeoutMs?: number;
-  /** How long a call may take, retries included. @default 30_000 */
+  /** Timeout per call, including retries. @default 30_000 */
   readonly timeoutMs?: number;
-  /** Calls under way at one time; more are refused with `KV_OVERLOADED`. @default 4_096 */
+  /** Maximum calls in flight; further calls get `KV_OVERLOADED`. @default 4_096 */
   readonly maxPending?: number;
-  /** Without sessions a write is retried only when it certainly did nothing. @default true */
+  /**
+   * Without sessions, a write is retried only if it is known to have had no effect. @default true
+   */
   readonly sessions?: boolean;
-  /** Waits between attempts. @default 20 ms growing to 1_000 ms, full jitter */
+  /** Backoff between attempts. @default 20 ms growing to 1_000 ms, full jitter */
   readonly backoff?: Omit<BackoffOptions, 'random'>;
 }
 
 export interface OpenBinaryClientOptions extends Omit<BinaryClientOptions, 'nodes' | 'transport'> {
-  /** The nodes' doors for clients by name, as `{ n1: 'ws://127.0.0.1:7301' }`. */
+  /** Each node's `--binary` URL by name, such as `{ n1: 'ws://127.0.0.1:7301' }`. */
   readonly nodes: Readonly<Record<NodeId, string>>;
-  /** Whose token it is, and what tells this client from others of the same: `importer/3`. */
+  /** The token's name plus a suffix that is unique to this client: `importer/3`. */
   readonly name: string;
-  /** The secret beside that name in the nodes' token files. */
+  /** The secret for that name in the nodes' token files. */
   readonly token: string;
-  /** The certificates to trust behind `wss://`, in PEM. @default those that Node trusts */
+  /** CA certificates for `wss://`, in PEM. @default Node's trust store */
   readonly ca?: string | undefined;
 }
 
@@ -70,7 +71,7 @@ interface CallOptions {
 }
 
 interface ReadCallOptions extends CallOptions {
-  /** `stale` takes what the node that answers has, without asking the others. */
+  /** `stale` reads the responding node's local state, without contacting a quorum. */
   readonly consistency?: 'linearizable' | 'stale';
 }
 
@@ -85,7 +86,7 @@ interface ScanCallOptions extends ReadCallOptions {
   readonly pageSize?: number;
 }
 
-/** Dials the nodes and returns at once: calls wait until one of them is there. */
+/** Starts connecting and returns immediately; calls wait for a connection. */
 export function openBinaryClient(options: OpenBinaryClientOptions): BinaryClient {
   const { nodes, name, token, ca, ...rest } = options;
   const { clock, random } = options;
@@ -110,14 +111,14 @@ export class BinaryClient implements AsyncDisposable {
   readonly #calls: ClientRetries;
   readonly #closed: () => Promise<void>;
 
-  /** `closed` gives back what was opened for this client alone. */
+  /** `closed` releases resources that this client owns. */
   constructor(options: BinaryClientOptions, closed: () => Promise<void> = async () => {}) {
     const { nodes, transport, clock = systemClock, random, maxPending = 4_096 } = options;
     const { attemptTimeoutMs = 7_000, timeoutMs = 30_000, sessions = true, backoff = {} } = options;
-    if (nodes.length === 0) throw new RangeError('nodes names at least one node');
+    if (nodes.length === 0) throw new RangeError('nodes must name at least one node');
     for (const [name, value] of Object.entries({ attemptTimeoutMs, timeoutMs })) {
       if (!(value > 0 && value < 2 ** 31))
-        throw new RangeError(`${name} is positive, got ${value}`);
+        throw new RangeError(`${name} must be positive and below 2 ** 31, got ${value}`);
     }
     this.#nodes = nodes;
     this.#transport = transport;
@@ -143,7 +144,7 @@ export class BinaryClient implements AsyncDisposable {
     });
   }
 
-  /** Requests that were sent again. */
+  /** The number of retried requests. */
   get retries(): number {
     return this.#calls.retries;
   }
@@ -169,7 +170,7 @@ export class BinaryClient implements AsyncDisposable {
     return { version };
   }
 
-  /** Deletes; resolves with whether there was something to delete. Conditions as for `put`. */
+  /** Deletes a key and reports whether it existed. Accepts the same conditions as `put`. */
   async delete(
     key: Uint8Array,
     { condition, signal }: WriteCallOptions = {},
@@ -178,7 +179,7 @@ export class BinaryClient implements AsyncDisposable {
     return { deleted: found[0] === 'present' };
   }
 
-  /** Applies all operations or none. */
+  /** Applies the operations atomically. */
   async batch(
     operations: readonly KvOperation[],
     { signal }: CallOptions = {},
@@ -189,7 +190,7 @@ export class BinaryClient implements AsyncDisposable {
     return checked(await this.#calls.write(send, signal), readAnswer);
   }
 
-  /** Every entry under `prefix` in the order of the keys. Each page shows one moment. */
+  /** Yields the entries under `prefix` in key order. Each page is a consistent snapshot. */
   async *scan(options: ScanCallOptions = {}): AsyncGenerator<KvEntry, void, undefined> {
     const { prefix, pageSize: limit = 500, consistency, signal } = options;
     const stale = consistency === 'stale';
@@ -203,7 +204,7 @@ export class BinaryClient implements AsyncDisposable {
     }
   }
 
-  /** Rejects what is waiting. Idempotent. */
+  /** Rejects pending calls. Idempotent. */
   async close(): Promise<void> {
     this.#requests.close();
     await this.#closed();
@@ -218,7 +219,8 @@ export class BinaryClient implements AsyncDisposable {
     decode: (result: unknown) => T,
     signal: AbortSignal | undefined,
   ): Promise<T> {
-    const ask = (node: number): Promise<T | KvError> => this.#request(node, request, decode, signal);
+    const ask = (node: number): Promise<T | KvError> =>
+      this.#request(node, request, decode, signal);
     return this.#calls.call(ask, { repeatable: true, reads: true, signal });
   }
 
@@ -244,13 +246,13 @@ export class BinaryClient implements AsyncDisposable {
     return checked(answer.result, decode);
   }
 
-  /** Where a token is new, one node may know it before the others do. */
+  /** True only if no node accepts the token: a new token may not have reached every node yet. */
   #isUnauthorized({ cause }: TransportError): boolean {
     const isRefused = cause instanceof WebSocketTransportError && cause.reason === 'wrong-token';
     return isRefused && [...this.#transport.peers()].length === 0;
   }
 
-  /** The leader answers without asking anybody else for a write. */
+  /** Sending to the leader directly saves the forwarding hop. */
   #prefer(leader: NodeId): void {
     const node = this.#nodes.indexOf(leader);
     if (node >= 0) this.#calls.prefer(node);
@@ -262,13 +264,17 @@ function checked<I, T>(result: I, decode: (result: I) => T): T {
     return decode(result);
   } catch (cause) {
     if (cause instanceof KvError) throw cause;
-    const text = `a request was answered with something else: ${(cause as Error).message}`;
+    const text = `unexpected response: ${(cause as Error).message}`;
     throw new KvError('KV_PROTOCOL', text, { cause });
   }
 }
 
 function unauthorized(cause: TransportError): KvError {
-  return new KvError('KV_UNAUTHORIZED', 'no node has this token in its token file', { cause });
+  return new KvError(
+    'KV_UNAUTHORIZED',
+    'authentication failed: no node has this token in its token file',
+    { cause },
+  );
 }
 
 function failureOf(error: TransportError): KvError {

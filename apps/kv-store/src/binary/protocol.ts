@@ -1,21 +1,21 @@
 /**
- * What binary clients and nodes say to each other on the channel `kv-client`, as plain data: short
- * arrays whose first element is their kind.
+ * Messages between binary clients and nodes on the channel `kv-client`: short arrays tagged by
+ * their first element.
  *
  * ```
  * request  1 | key | stale?                                      read one key
  *          2 | command [| session | sequence | acknowledged]     write: a batch of @ds/raft
  *          3                                                     open a session
  *          4 | prefix or null | after or null | limit | stale?   read a page of a scan
- * answer   0 | result | leader or null
- *          1 | code | message | [retry after ms, version now, operation], each or null
+ * response 0 | result | leader or null
+ *          1 | code | message | [retry after ms, current version, operation], each or null
  * ```
- * A result is `null` or `[version, value]` for a key, the machine's answer for a write, a number
- * for a session, `[[[key, version, value] ...], more?]` for a page. `leader` is set when another
- * node leads: asking that one saves a step.
+ * The result is `null` or `[version, value]` for a key, the state machine's result for a write, a
+ * number for a session, and `[[[key, version, value] ...], more?]` for a page. `leader` is a hint,
+ * set if another node is the leader.
  *
- * A command travels as the bytes it will have in the log, so a node checks it but does not write
- * it anew. Decoding checks every field, on both sides.
+ * A command is sent in its log encoding, so the node validates it without re-encoding it. Both
+ * sides validate every field.
  */
 import type { SessionTag } from '@ds/raft';
 import { isKvErrorCode, KvError } from '../errors.ts';
@@ -64,7 +64,7 @@ export function encodeRequest(request: BinaryRequest): readonly unknown[] {
   }
 }
 
-/** @throws {TypeError} for what no client asks. */
+/** @throws {TypeError} if the request is malformed. */
 export function decodeRequest(plain: unknown): BinaryRequest {
   const fields = array(plain);
   switch (fields[0]) {
@@ -97,7 +97,7 @@ export function decodeRequest(plain: unknown): BinaryRequest {
       };
     }
   }
-  throw new TypeError('not a request');
+  throw new TypeError('malformed request');
 }
 
 export function encodeResponse(answer: BinaryResponse): readonly unknown[] {
@@ -107,7 +107,7 @@ export function encodeResponse(answer: BinaryResponse): readonly unknown[] {
   return [ERROR, code, message, facts];
 }
 
-/** @throws {TypeError} for what no node answers; what a result holds is its reader's to check. */
+/** @throws {TypeError} if the response is malformed. The caller validates the result. */
 export function decodeResponse(plain: unknown): BinaryResponse {
   const fields = array(plain);
   const [kind, second, third, fourth] = fields;
@@ -115,7 +115,7 @@ export function decodeResponse(plain: unknown): BinaryResponse {
     return { kind: 'result', result: second, leader: optional(third, text) };
   }
   if (kind !== ERROR || fields.length !== 4 || !isKvErrorCode(second)) {
-    throw new TypeError('not an answer');
+    throw new TypeError('malformed response');
   }
   const facts = array(fourth);
   const error = new KvError(second, text(third), {
@@ -162,34 +162,35 @@ export function decodeBytes(plain: unknown): Uint8Array {
 }
 
 function array(plain: unknown): readonly unknown[] {
-  if (!Array.isArray(plain)) throw new TypeError('not an array');
+  if (!Array.isArray(plain)) throw new TypeError('expected an array');
   return plain;
 }
 
 function bytes(plain: unknown): Uint8Array {
-  if (!(plain instanceof Uint8Array)) throw new TypeError('not bytes');
+  if (!(plain instanceof Uint8Array)) throw new TypeError('expected bytes');
   return plain;
 }
 
 function text(plain: unknown): string {
-  if (typeof plain !== 'string') throw new TypeError('not a text');
+  if (typeof plain !== 'string') throw new TypeError('expected a string');
   return plain;
 }
 
 function flag(plain: unknown): boolean {
-  if (typeof plain !== 'boolean') throw new TypeError('neither true nor false');
+  if (typeof plain !== 'boolean') throw new TypeError('expected a boolean');
   return plain;
 }
 
 function integer(plain: unknown): number {
   if (!Number.isSafeInteger(plain) || (plain as number) < 0) {
-    throw new TypeError('not a whole number');
+    throw new TypeError('expected a non-negative integer');
   }
   return plain as number;
 }
 
 function positive(plain: unknown): number {
-  if (typeof plain !== 'number' || !(plain >= 0)) throw new TypeError('not a time');
+  if (typeof plain !== 'number' || !(plain >= 0))
+    throw new TypeError('expected a non-negative duration');
   return plain;
 }
 

@@ -1,10 +1,10 @@
 /**
- * Lets clients use a node over any transport, as http-handler.ts does over HTTP: the same
- * operations, limits and errors, at a fraction of the cost per request.
+ * Serves the binary protocol over any transport, with the same data operations, limits and errors
+ * as http-handler.ts.
  *
- * Invariants: a command is read to its end before it is proposed, so nothing that the machine
- * could not read gets into the log from here; what a client sends can make its own request fail
- * and no other. Cost: one promise and one message per request beside what the node does.
+ * Invariants: a command is fully decoded before it is proposed, so no malformed command enters the
+ * log from here. Bad input fails only its own request. Cost: one promise and one message per
+ * request, on top of the node's work.
  */
 import type { Clock } from '@ds/clock';
 import { decodeCommand } from '@ds/raft/coordination';
@@ -15,25 +15,25 @@ import type { ReadOptions } from '../kv-node-options.ts';
 import {
   BINARY_CHANNEL,
   type BinaryRequest,
-  decodeResponse,
   decodeRequest,
-  encodeResponse,
+  decodeResponse,
   encodeFound,
   encodePage,
+  encodeResponse,
 } from './protocol.ts';
 
 export interface BinaryServerOptions {
   readonly node: KvNode;
-  /** Whose peers are clients: `openClientDoor` of @ds/transport-ws. Stays open. */
+  /** A transport whose peers are clients, such as `openClientListener`. The caller closes it. */
   readonly transport: Transport;
   readonly clock: Clock;
   /** A number in [0, 1). @default Math.random */
   readonly random?: () => number;
-  /** Requests being answered at one time; more are refused. @default 4_096 */
+  /** Maximum concurrent requests; further ones are rejected. @default 4_096 */
   readonly maxInFlight?: number;
 }
 
-/** Serves clients until the result is called. */
+/** Serves clients until the returned function is called. */
 export function serveBinaryClients({
   node,
   transport,
@@ -82,16 +82,17 @@ function readOptions({ stale }: { readonly stale: boolean }): ReadOptions {
   return { consistency: stale ? 'stale' : 'linearizable' };
 }
 
-/** A client only writes: whoever could let time pass would end the leases of all others. */
+/** Clients may only send batches: a command that advances time could expire every lease. */
 function checkCommand(command: Uint8Array): void {
   if (decodeCommand(command)?.kind === 'batch') return;
-  const text = 'the command is no batch that this node can read: is the client of another version?';
+  const text =
+    'the command is not a valid batch: check that client and node run compatible versions';
   throw new KvError('KV_BAD_REQUEST', text);
 }
 
-/** What is not a KvError is a defect; a client learns that there was one, the log learns which. */
+/** Any other exception is a bug: log the details and send the client a generic error. */
 function toKvError(error: unknown): KvError {
   if (error instanceof KvError) return error;
-  console.error('a request failed in a way it should not:', error);
-  return new KvError('KV_FAILED', 'the server failed; see its log');
+  console.error('unexpected error while serving a request:', error);
+  return new KvError('KV_FAILED', "internal server error; see the node's log");
 }

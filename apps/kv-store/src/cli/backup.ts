@@ -1,8 +1,8 @@
 /**
- * A backup to a file and back.
+ * `dskv backup` and `dskv restore`.
  *
- * Invariants: a file of the given name is always a whole backup, read back and checked; nothing in
- * the store is changed before all of the file has been checked.
+ * Invariants: the target file is always a complete, verified backup. A restore changes nothing
+ * until the entire file is verified.
  */
 import { createReadStream, createWriteStream } from 'node:fs';
 import { realpath, rename, rm, stat } from 'node:fs/promises';
@@ -14,7 +14,7 @@ import { entryFromJson } from '../json-codec.ts';
 import { InputError } from './exit-codes.ts';
 import { writeOut } from './output.ts';
 
-/** What is written in one request; a larger value goes alone. As JSON it may take six times more. */
+/** Size of one batch; a larger value is sent alone. JSON encoding may expand it sixfold. */
 const BATCH_BYTES = 128 * 1024;
 const BATCH_OPERATIONS = 500;
 const BATCHES_IN_FLIGHT = 8;
@@ -28,23 +28,23 @@ export async function runBackup(
   const part = `${target}.part`;
   try {
     const lines = await client.backup({ signal });
-    // Other people on this machine have no business with the data.
+    // Make the backup readable only by its owner.
     await pipeline(lines, createWriteStream(part, { flush: true, mode: 0o600 }), { signal });
     const entries = await checkFile(part);
     await rename(part, target);
-    await writeOut(`${file} holds all ${entries} entries, and its digest matches\n`);
+    await writeOut(`${file} holds all ${entries} entries; digest verified\n`);
   } catch (error) {
     await rm(part, { force: true });
     throw asInputError(file, error);
   }
 }
 
-/** Where the file is. A backup takes its place, which must not happen to /dev/null. */
+/** Resolves symbolic links. The backup is renamed over its target, which must not be a device. */
 async function targetOf(file: string): Promise<string> {
   const there = await stat(file).catch(() => undefined);
   if (file === '-' || there?.isFile() === false) {
-    const text = 'a backup is read back and checked, so it goes to a file of its own';
-    throw new InputError(`${text}, and '${file}' is none`);
+    const text = 'a backup is read back for verification, so its target must be a regular file';
+    throw new InputError(`${text}, got '${file}'`);
   }
   return there === undefined ? file : realpath(file);
 }
@@ -61,29 +61,29 @@ export async function runRestore(
 ): Promise<void> {
   const entries = await checkFile(file);
   if (!replace && !(await isEmpty(client, signal))) {
-    const text = 'the store holds data, and nothing was changed';
-    throw new InputError(`${text}: with --replace it is made what ${file} holds, no more, no less`);
+    const text = 'the store is not empty, so nothing was changed';
+    throw new InputError(`${text}: pass --replace to replace its contents with ${file}`);
   }
   const all = (): AsyncGenerator<Difference> => differences(client, file, signal);
-  // First what is too much: a store at its quota takes nothing but deletions.
+  // Delete surplus keys first: a store at its quota accepts only deletes.
   if (replace) await writeAll(client, deletions(all(), 'others'), signal);
   try {
     await writeAll(client, all(), signal);
   } catch (error) {
     if (!(replace && error instanceof KvError && error.code === 'KV_QUOTA')) throw error;
-    // Larger values under the same keys take the room.
+    // Larger values under the same keys are using up the quota.
     await writeAll(client, deletions(all(), 'different'), signal);
     await writeAll(client, all(), signal);
   }
-  // Whatever is left to do now, somebody else has done meanwhile.
+  // Any remaining difference was caused by a concurrent writer.
   for await (const { key } of all()) {
-    const text = `'${Buffer.from(key)}' was written by somebody else during the restore`;
+    const text = `'${Buffer.from(key)}' was written by another client during the restore`;
     throw new KvError('KV_CONFLICT', `${text}: stop all writers, then run it again with --replace`);
   }
-  await writeOut(`the store holds the ${entries} entries of ${file}, no more and no less\n`);
+  await writeOut(`the store holds exactly the ${entries} entries of ${file}\n`);
 }
 
-/** How many entries a backup holds, all of which were read. */
+/** Verifies a backup file and returns its number of entries. */
 async function checkFile(file: string): Promise<number> {
   let entries = 0;
   try {
@@ -108,7 +108,7 @@ async function isEmpty(client: KvClient, signal: AbortSignal): Promise<boolean> 
 
 type Difference = KvOperation & { readonly isThere: boolean };
 
-/** Deletes keys that are not in the file, or also those that have another value there. */
+/** Deletes of keys absent from the file and, with `'different'`, of keys whose value differs. */
 async function* deletions(
   all: AsyncIterable<Difference>,
   which: 'others' | 'different',
@@ -119,8 +119,8 @@ async function* deletions(
 }
 
 /**
- * What has to be written for the store to hold what the file holds: both are in order. A key that
- * belongs to a lease is different also with the same value, since it would go with its owner.
+ * Merges the sorted file and store into the operations that make the store equal to the file. A
+ * leased key counts as different even with the same value, because it would expire.
  */
 async function* differences(
   client: KvClient,
@@ -151,7 +151,7 @@ async function* differences(
       if (order >= 0) theirs = await nextThere();
     }
   } finally {
-    // Its connection is free again.
+    // Release the backup's connection.
     await lasting.return();
   }
 }
@@ -159,8 +159,8 @@ async function* differences(
 const contentOf = ({ key, value }: KvEntry) => ({ key, value });
 
 /**
- * Says which keys are in a backup, when they are asked for in their order: in the store's own are
- * those that belong to no lease.
+ * Returns a membership test for keys queried in ascending order. Applied to the store's own backup,
+ * it identifies the keys without a lease.
  */
 function keysIn(backup: AsyncGenerator<Buffer>): (key: Uint8Array) => Promise<boolean> {
   let latest: Uint8Array | undefined = new Uint8Array(0);
@@ -173,13 +173,13 @@ function keysIn(backup: AsyncGenerator<Buffer>): (key: Uint8Array) => Promise<bo
   };
 }
 
-/** Whose key comes first; the end comes last. */
+/** Compares by key; an exhausted side sorts last. */
 function compare(ours: KvEntry | undefined, theirs: KvEntry | undefined): number {
   if (ours === undefined) return 1;
   return theirs === undefined ? -1 : Buffer.compare(ours.key, theirs.key);
 }
 
-/** Writes many at a time, and resolves with how many there were. */
+/** Writes in concurrent batches and resolves with the number of operations. */
 async function writeAll(
   client: KvClient,
   operations: AsyncIterable<KvOperation>,

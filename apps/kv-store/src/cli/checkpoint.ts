@@ -1,18 +1,18 @@
 /**
- * How far an import has come, in a small file beside its source, so that the next run goes on.
+ * Import progress, saved in a small file next to the source so that an interrupted import resumes.
  *
- * Invariant: all records before `done` are acknowledged. Those after it may be as well; writing
- * them again changes nothing but their version.
+ * Invariant: all records before `done` are acknowledged. Later ones may be too; rewriting them
+ * changes only their version.
  */
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 
 export interface Checkpoint {
-  /** What the import was of: another size or other options make it another import. */
+  /** Identifies the import by file size and options. */
   readonly identity: string;
   readonly done: number;
 }
 
-/** The place after the first `done` records that are all settled, in whatever order they settle. */
+/** Tracks the contiguous prefix of settled records, which may settle out of order. */
 export class Watermark {
   readonly #settled = new Set<number>();
   #done: number;
@@ -31,14 +31,14 @@ export class Watermark {
   }
 }
 
-/** How many records an earlier run of the same import has done; 0 when there was none. */
+/** The number of records that an earlier run of the same import completed, or 0. */
 export async function readCheckpoint(path: string, identity: string): Promise<number> {
   try {
     const checkpoint = JSON.parse(await readFile(path, 'utf8')) as Partial<Checkpoint>;
     const { done } = checkpoint;
     return checkpoint.identity === identity && Number.isSafeInteger(done) ? done! : 0;
   } catch {
-    // None, or an unreadable one: beginning at the first record is always right.
+    // Missing or unreadable: starting from the first record is always safe.
     return 0;
   }
 }

@@ -1,23 +1,23 @@
-/** What a failed command tells the person, and what it tells the script around it. */
+/** Maps a failed command to its error message and exit code. */
 import { CommanderError } from 'commander';
 import { KvError } from '../errors.ts';
 
-/** Raised by commands for input that cannot be used; exit code 2. */
+/** Invalid input; exit code 2. */
 export class InputError extends Error {
   override readonly name = 'InputError';
 }
 
-/** The output could not be written: who was to read it is gone, or the disk is full. */
+/** Standard output could not be written: a broken pipe or a full disk. */
 export class OutputError extends Error {
   override readonly name = 'OutputError';
 }
 
 export const EXIT_CODES = `Exit codes:
-  0  done
+  0  success
   1  the key was not found, or a condition (--if-version, --if-absent, --if-exists) did not hold
-  2  wrong arguments or unusable input
-  3  no node answered, or there is no leader; a write may or may not have taken effect
-  4  anything else that went wrong
+  2  invalid arguments or input
+  3  no node responded, or there is no leader; a write may or may not have taken effect
+  4  any other error
   130  interrupted`;
 
 const BY_CODE: Partial<Record<KvError['code'], number>> = {
@@ -36,7 +36,7 @@ const BY_CODE: Partial<Record<KvError['code'], number>> = {
 };
 
 export function explainCliError(error: unknown): { sentence: string; exitCode: number } {
-  // Commander has printed its own message, or the help that was asked for.
+  // Commander has already printed its message or the requested help.
   if (error instanceof CommanderError) {
     return { sentence: '', exitCode: error.exitCode === 0 ? 0 : 2 };
   }
@@ -48,7 +48,7 @@ export function explainCliError(error: unknown): { sentence: string; exitCode: n
     const isBrokenPipe = (error.cause as { code?: unknown }).code === 'EPIPE';
     return isBrokenPipe
       ? { sentence: '', exitCode: 0 }
-      : { sentence: `the output cannot be written: ${error.message}`, exitCode: 4 };
+      : { sentence: `cannot write the output: ${error.message}`, exitCode: 4 };
   }
   if ((error as { name?: unknown } | null)?.name === 'AbortError') {
     return { sentence: 'interrupted', exitCode: 130 };

@@ -1,7 +1,7 @@
 /**
- * Writes a file's records, many at a time, with a bar to watch and a checkpoint to resume from.
+ * `dskv import`: writes a file's records concurrently, with a progress bar and a checkpoint.
  *
- * Invariant: the checkpoint never runs ahead of what the cluster has acknowledged.
+ * Invariant: the checkpoint covers only acknowledged writes.
  */
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
@@ -14,15 +14,15 @@ import { Progress } from './progress.ts';
 import { type DataRecord, type RecordFormat, readRecords } from './records.ts';
 
 export interface ImportOptions {
-  /** `-` is the standard input. */
+  /** `-` means standard input. */
   readonly file: string;
-  /** The column or field that becomes the key; without it records are what `scan --json` prints. */
+  /** The column or field used as the key. Without it, the input must be `scan --json` output. */
   readonly key?: string;
-  /** The one that becomes the value. @default the whole record, as JSON */
+  /** The column or field used as the value. @default the entire record, as JSON */
   readonly value?: string;
   readonly prefix: string;
   readonly format?: RecordFormat;
-  /** Names separated by commas. */
+  /** Comma-separated column names. */
   readonly columns?: string;
   readonly concurrency: number;
   readonly restart?: true;
@@ -44,7 +44,7 @@ export async function runImport(
   const identity = identityOf(options, size);
   const isRestart = options.restart === true || !isFile;
   const skip = isRestart ? 0 : await readCheckpoint(checkpointPath, identity);
-  if (skip > 0) console.error(`going on after ${skip} records (--restart begins anew)`);
+  if (skip > 0) console.error(`resuming after ${skip} records (--restart starts over)`);
   const watermark = new Watermark(skip);
   const progress = new Progress(skip);
   const failure = new AbortController();
@@ -53,7 +53,7 @@ export async function runImport(
   let bytesRead = 0;
   let number = 0;
   const state = () => ({
-    // Of what was read, the part that is written.
+    // The fraction of bytes read, scaled by the fraction of those records acknowledged.
     fraction: size && number && (bytesRead / size) * Math.min(1, watermark.done / number),
     records: watermark.done,
     retries: client.counters.retries,
@@ -109,7 +109,7 @@ async function sizeOf(file: string): Promise<number> {
   throw new InputError(`${file} is a directory`);
 }
 
-/** The file's text; what is not UTF-8 is an error rather than replaced characters. */
+/** Decodes the file as UTF-8. Invalid bytes throw instead of being replaced. */
 async function* countedText(
   file: string,
   count: (bytes: number) => void,
@@ -119,7 +119,7 @@ async function* countedText(
     try {
       return decoder.decode(bytes, { stream: bytes !== undefined });
     } catch {
-      throw new InputError(`${file} is not in UTF-8: convert it first, as with iconv`);
+      throw new InputError(`${file} is not valid UTF-8: convert it first, for example with iconv`);
     }
   };
   let bytesRead = 0;
@@ -135,7 +135,7 @@ function checkOptions({ file, key, value, columns, format }: ImportOptions): voi
   if (key !== undefined) return;
   const usual = (format ?? formatOf(file)) === 'jsonl';
   if (usual && value === undefined && columns === undefined) return;
-  throw new InputError("--key is needed: it names the column that becomes the entry's key");
+  throw new InputError("--key is required: it names the column that becomes the entry's key");
 }
 
 function recordsOptions({ file, format, columns }: ImportOptions) {
@@ -145,7 +145,7 @@ function recordsOptions({ file, format, columns }: ImportOptions) {
 function formatOf(file: string): RecordFormat {
   if (file === STANDARD_INPUT) return 'jsonl';
   const ending = /\.(jsonl|ndjson|csv|tsv)$/i.exec(file)?.[1]?.toLowerCase();
-  if (ending === undefined) throw new InputError(`--format is needed for ${file}`);
+  if (ending === undefined) throw new InputError(`--format is required for ${file}`);
   return ending === 'ndjson' ? 'jsonl' : (ending as RecordFormat);
 }
 
@@ -170,7 +170,7 @@ function scannedEntry(record: DataRecord): Entry {
   try {
     return entryFromJson(record);
   } catch {
-    const text = "this is not what 'dskv scan --json' prints; for other records --key names the";
+    const text = "not the output of 'dskv scan --json'; for other records, --key must name the";
     throw new InputError(`${text} field that becomes the key`);
   }
 }
@@ -180,10 +180,10 @@ function fieldOf(record: DataRecord, name: string): string {
   if (typeof field === 'string') return field;
   if (typeof field === 'number' || typeof field === 'boolean') return String(field);
   const known = Object.keys(record).slice(0, 20).join(', ');
-  throw new InputError(`there is no '${name}'; there are: ${known}`);
+  throw new InputError(`there is no '${name}' field; the fields are: ${known}`);
 }
 
-/** Whether it is the record's fault, and not the cluster's. */
+/** Whether the record, rather than the cluster, caused the error. */
 function isUnusable(error: unknown): error is Error {
   if (error instanceof InputError) return true;
   return error instanceof KvError && ['KV_BAD_REQUEST', 'KV_TOO_LARGE'].includes(error.code);

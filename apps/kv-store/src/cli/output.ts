@@ -1,4 +1,4 @@
-/** Entries and status as text on standard output, at the pace of whoever reads it. */
+/** Prints entries and status tables to standard output, with backpressure. */
 import type { KvEntry, NodeStatus } from '../client.ts';
 import { KvError } from '../errors.ts';
 import { entryToJson } from '../json-codec.ts';
@@ -6,7 +6,7 @@ import { OutputError } from './exit-codes.ts';
 
 export type EntryForm = 'text' | 'keys' | 'json';
 
-/** One entry on one line; bytes that are not text appear escaped in the text forms. */
+/** Prints one entry per line. The text forms escape binary data. */
 export async function printEntry(entry: KvEntry, form: EntryForm): Promise<void> {
   if (form === 'json') return writeOut(`${JSON.stringify(entryToJson(entry))}\n`);
   const key = printable(entry.key);
@@ -14,8 +14,8 @@ export async function printEntry(entry: KvEntry, form: EntryForm): Promise<void>
 }
 
 /**
- * A table with one line per node.
- * @throws {KvError} `KV_NO_LEADER` after printing it, when no node leads.
+ * Prints a table with one row per node.
+ * @throws {KvError} `KV_NO_LEADER` after printing, if no node is the leader.
  */
 export async function printStatus(
   endpoints: readonly string[],
@@ -33,7 +33,7 @@ export async function printStatus(
     for (const status of statuses) await printProblems(status);
   }
   if (!statuses.some((status) => !(status instanceof Error) && status.role === 'leader')) {
-    throw new KvError('KV_NO_LEADER', 'no node says that it leads');
+    throw new KvError('KV_NO_LEADER', 'no node reports being the leader');
   }
 }
 
@@ -43,7 +43,9 @@ async function printProblems(status: NodeStatus | Error): Promise<void> {
     return;
   }
   if (status.isMember && !status.voters.includes(status.id)) {
-    await writeOut(`${status.id} has no vote: 'dskv add-node ${status.id}' gives it one\n`);
+    await writeOut(
+      `${status.id} is a learner: 'dskv add-node ${status.id}' promotes it to voter\n`,
+    );
   }
   for (const problem of status.problems) await writeOut(`${status.id}: ${problem}\n`);
 }
@@ -65,7 +67,7 @@ const HEADINGS = ['node', 'endpoint', 'role', 'term', 'commit', 'applied', 'log'
 function statusRow(endpoint: string, status: NodeStatus | Error): string[] {
   if (status instanceof Error) {
     const isRefused = status instanceof KvError && status.code === 'KV_UNAUTHORIZED';
-    const part = isRefused ? 'wants a token' : 'does not answer';
+    const part = isRefused ? 'unauthorized' : 'unreachable';
     return ['?', endpoint, part, '', '', '', '', ''];
   }
   const { id, term, commitIndex, appliedIndex, firstIndex, lastIndex, latency } = status;
@@ -83,8 +85,8 @@ function statusRow(endpoint: string, status: NodeStatus | Error): string[] {
 }
 
 function partOf({ id, role, isMember, voters, isolated }: NodeStatus): string {
-  const part = !isMember ? 'no member' : voters.includes(id) ? role : 'learner';
-  return isolated ? `${part}, cut off` : part;
+  const part = !isMember ? 'not a member' : voters.includes(id) ? role : 'learner';
+  return isolated ? `${part}, isolated` : part;
 }
 
 function table(headings: readonly string[], body: readonly (readonly string[])[]): string {
@@ -99,7 +101,7 @@ function table(headings: readonly string[], body: readonly (readonly string[])[]
 }
 
 /**
- * Writes, and waits when the reader is slower than we are.
+ * Writes to standard output and waits for a slow reader.
  * @throws {OutputError}
  */
 export function writeOut(data: string | Uint8Array): Promise<void> {
@@ -111,7 +113,7 @@ export function writeOut(data: string | Uint8Array): Promise<void> {
   });
 }
 
-/** UTF-8 without control characters as it is; everything else as a quoted, escaped string. */
+/** Returns UTF-8 without control characters unchanged, and anything else quoted and escaped. */
 function printable(bytes: Uint8Array): string {
   const text = Buffer.from(bytes).toString('utf8');
   // biome-ignore lint/suspicious/noControlCharactersInRegex: no terminal may get these.

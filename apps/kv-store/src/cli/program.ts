@@ -1,4 +1,4 @@
-/** The commands, their options and their help. What they do is in the files beside this one. */
+/** Defines the `dskv` commands, options and help. The sibling files implement the larger ones. */
 import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { Command, InvalidArgumentError, Option } from 'commander';
@@ -15,16 +15,16 @@ const EXAMPLES = `
 Examples:
   dskv put greeting hello                     write a value
   dskv get greeting                           read it back, from any node
-  dskv put greeting hi --if-version 12        only if nobody wrote it since version 12
-  dskv put lock mine --if-absent              only if nobody holds it
+  dskv put greeting hi --if-version 12        only if its version is still 12
+  dskv put lock mine --if-absent              only if the key does not exist
   cat photo.jpg | dskv put photos/1 -         a value from standard input, any bytes
-  dskv scan --prefix photos/ --keys-only      what is there
+  dskv scan --prefix photos/ --keys-only      list keys
   dskv import cities.tsv --key geonameid      one entry per line, with a progress bar
-  dskv backup monday.backup                   all of it, as it is at one moment
-  dskv restore monday.backup                  and back, into an empty store
-  dskv status                                 who leads, and how far everyone is
-  dskv add-node n4                            take in a node that was started with --join
-  dskv transfer n2                            have n2 lead, before you restart the leader
+  dskv backup monday.backup                   a point-in-time backup
+  dskv restore monday.backup                  restore it into an empty store
+  dskv status                                 roles and log positions of all nodes
+  dskv add-node n4                            add a node that was started with --join
+  dskv transfer n2                            transfer leadership to n2
   DSKV_ENDPOINTS=http://10.0.0.1:7101 dskv get greeting
 
 ${EXIT_CODES}`;
@@ -42,22 +42,22 @@ interface ConditionOptions {
   readonly ifAbsent?: true;
 }
 
-/** Every command; it throws what goes wrong and exits nowhere. */
+/** Builds the command tree. Errors are thrown; it never exits the process. */
 export function createProgram(): Command {
   const program = new Command('dskv')
     .description('Reads and writes a linearizable, replicated key-value store.')
     .addOption(
-      new Option('-e, --endpoints <urls>', 'the nodes, separated by commas; any of them will do')
+      new Option('-e, --endpoints <urls>', 'comma-separated node URLs; any node can serve')
         .env('DSKV_ENDPOINTS')
         .default(DEFAULT_ENDPOINTS),
     )
-    .addOption(new Option('--token <secret>', "a token of the nodes' token file").env('DSKV_TOKEN'))
     .addOption(
-      new Option('--ca <file>', 'who signs the certificates of https:// nodes').env('DSKV_CA'),
+      new Option('--token <secret>', "a secret from the nodes' token file").env('DSKV_TOKEN'),
     )
-    .option('--timeout <ms>', 'give up after this long, retries included', positive, 15_000)
+    .addOption(new Option('--ca <file>', 'CA certificate for https:// nodes').env('DSKV_CA'))
+    .option('--timeout <ms>', 'timeout per request, including retries', positive, 15_000)
     .addHelpText('after', EXAMPLES)
-    .showHelpAfterError('(dskv --help explains)')
+    .showHelpAfterError('(see dskv --help)')
     .exitOverride();
   addReads(program);
   addWrites(program);
@@ -66,7 +66,7 @@ export function createProgram(): Command {
   addStatus(program);
   addMembers(program);
   addTransfer(program);
-  // Commands made later inherit nothing: each must throw instead of exiting as well.
+  // Subcommands must also throw instead of exiting.
   for (const command of program.commands) command.exitOverride();
   return program;
 }
@@ -75,7 +75,7 @@ function addReads(program: Command): void {
   program
     .command('get <key>')
     .description('Prints the value, byte for byte.')
-    .option('--stale', 'take what the first node to answer has, without asking the others')
+    .option('--stale', "read one node's local state, without a quorum")
     .option('--json', 'print { key, value, version } instead')
     .addHelpText(
       'after',
@@ -85,25 +85,25 @@ function addReads(program: Command): void {
       await withClient(program, async (client, signal) => {
         const consistency = options.stale ? 'stale' : 'linearizable';
         const found = await client.get(key, { consistency, signal });
-        if (found === undefined) throw new KvError('KV_NOT_FOUND', `there is no key '${key}'`);
+        if (found === undefined) throw new KvError('KV_NOT_FOUND', `key '${key}' not found`);
         if (options.json) return printEntry({ key: Buffer.from(key), ...found }, 'json');
         await writeOut(found.value);
       });
     });
   program
     .command('scan')
-    .description('Lists entries in the order of their keys.')
-    .option('-p, --prefix <text>', 'only keys that start with this')
+    .description('Lists entries in key order.')
+    .option('-p, --prefix <text>', 'only keys with this prefix')
     .option('-a, --after <key>', 'only keys after this one')
-    .option('-n, --limit <count>', 'at most this many', positive)
-    .option('--stale', 'take what the first node to answer has')
-    .option('--keys-only', 'print keys alone')
+    .option('-n, --limit <count>', 'maximum number of entries', positive)
+    .option('--stale', "read one node's local state, without a quorum")
+    .option('--keys-only', 'print only the keys')
     .option('--json', 'print one JSON object per line')
     .addHelpText(
       'after',
       '\nExamples:\n  dskv scan -p user/ -n 10\n' +
         '  dskv scan -p user/ --json > users.jsonl      dskv import users.jsonl writes them back\n\n' +
-        "What is written meanwhile may be part of it or not; 'dskv backup' shows one moment.\n",
+        "Concurrent writes may or may not appear; 'dskv backup' takes a consistent snapshot.\n",
     )
     .action(async (options: ScanOptions) => {
       await withClient(program, async (client, signal) => {
@@ -144,11 +144,11 @@ function addWrites(program: Command): void {
       });
     });
   withConditions(program.command('delete <key>'))
-    .description('Deletes a key; exits with 1 when it was not there.')
+    .description('Deletes a key; exits with 1 if it did not exist.')
     .action(async (key: string, options: ConditionOptions) => {
       await withClient(program, async (client, signal) => {
         const { deleted } = await client.delete(key, { ...conditionOf(options), signal });
-        if (!deleted) throw new KvError('KV_NOT_FOUND', `there was no key '${key}'`);
+        if (!deleted) throw new KvError('KV_NOT_FOUND', `key '${key}' not found`);
       });
     });
 }
@@ -157,24 +157,20 @@ function addImport(program: Command): void {
   program
     .command('import <file>')
     .description(
-      "Writes back what 'dskv scan --json' printed, from a file or, as '-', the standard input.\n" +
-        'Or writes one entry per line of a JSON lines, CSV or TSV file: the key is the column or\n' +
-        'field named by --key; the value is the whole record as JSON, or the one named by --value.\n' +
-        'An import that was interrupted goes on where it stopped when it is started again.',
+      `Imports the output of 'dskv scan --json' from a file, or from standard input with '-'.\nAlso imports JSON lines, CSV or TSV, one entry per record: --key names the key column, and\nthe value is the record as JSON or the column named by --value.\nAn interrupted import resumes when it is run again.`,
     )
     .option('-k, --key <column>', 'the column or field that becomes the key')
-    .option('-v, --value <column>', 'store this column alone instead of the whole record')
-    .option('-p, --prefix <text>', 'put this before every key', '')
+    .option('-v, --value <column>', 'store only this column instead of the entire record')
+    .option('-p, --prefix <text>', 'prepend this to every key', '')
     .addOption(
-      new Option('-f, --format <format>', 'by default what the file name says').choices([
-        'jsonl',
-        'csv',
-        'tsv',
-      ]),
+      new Option(
+        '-f, --format <format>',
+        'input format (default: from the file extension)',
+      ).choices(['jsonl', 'csv', 'tsv']),
     )
-    .option('--columns <names>', 'column names, separated by commas, for a file without a header')
-    .option('-c, --concurrency <count>', 'writes under way at one time', positive, 64)
-    .option('--restart', 'begin at the first line even if an earlier import was interrupted')
+    .option('--columns <names>', 'comma-separated column names, for a file without a header')
+    .option('-c, --concurrency <count>', 'maximum concurrent writes', positive, 64)
+    .option('--restart', 'start from the first record instead of resuming')
     .addHelpText(
       'after',
       '\nExamples:\n  dskv import backup.jsonl\n' +
@@ -193,8 +189,7 @@ function addBackup(program: Command): void {
   program
     .command('backup <file>')
     .description(
-      'Writes the whole store to a file, as it is at one moment, while everybody goes on working.\n' +
-        'The file is read back and its digest checked before it gets its name.',
+      `Writes a point-in-time backup to a file while the store keeps serving.\nThe file is read back and its digest verified before it is renamed into place.`,
     )
     .addHelpText('after', '\nExample:\n  dskv backup monday.backup\n')
     .action(async (file: string) => {
@@ -203,10 +198,9 @@ function addBackup(program: Command): void {
   program
     .command('restore <file>')
     .description(
-      'Writes a backup into a running store, after its digest was checked, and reads all of it back.\n' +
-        'Keys get new versions. Stop those who write first.',
+      `Verifies a backup, writes it into a running store, and reads it back to compare.\nKeys get new versions. Stop all writers first.`,
     )
-    .option('--replace', 'the store may hold data: what is not in the backup is deleted')
+    .option('--replace', 'allow a non-empty store, and delete keys that are not in the backup')
     .addHelpText('after', '\nExample:\n  dskv restore monday.backup --replace\n')
     .action(async (file: string, options: RestoreOptions) => {
       await withClient(program, (client, signal) => runRestore(client, file, options, signal));
@@ -217,9 +211,9 @@ function addStatus(program: Command): void {
   program
     .command('status')
     .description(
-      'Shows every node: role, term, log positions, throughput. Exits with 3 without a leader.',
+      "Shows every node's role, term, log positions and latency. Exits with 3 without a leader.",
     )
-    .option('--json', 'print what the nodes said')
+    .option('--json', "print the nodes' status documents")
     .action(async (options: { json?: true }) => {
       await withClient(program, async (client, signal) => {
         const { endpoints } = program.opts<GlobalOptions>();
@@ -236,10 +230,9 @@ function addMembers(program: Command): void {
   program
     .command('add-node <name>')
     .description(
-      'Takes a node that was started with --join into the cluster: it is sent the data, then it\n' +
-        'votes. Prints the members. Doing it once more changes nothing.',
+      `Adds a node that was started with --join. It catches up, then becomes a voter.\nPrints the members. Idempotent.`,
     )
-    .option('--learner', 'it gets the data, but no vote')
+    .option('--learner', 'replicate to the node without giving it a vote')
     .addHelpText('after', '\nExample:\n  dskv add-node n4\n')
     .action(async (name: string, options: { learner?: true }) => {
       await withClient(program, async (client, signal) => {
@@ -249,7 +242,7 @@ function addMembers(program: Command): void {
     });
   program
     .command('remove-node <name>')
-    .description('Removes a node for good, and prints the members that are left.')
+    .description('Removes a node permanently and prints the remaining members.')
     .action(async (name: string) => {
       await withClient(program, async (client, signal) => {
         await printMembers(await client.changeMember(name, 'removed', { signal }));
@@ -261,19 +254,18 @@ function addTransfer(program: Command): void {
   program
     .command('transfer [name]')
     .description(
-      'Has another node lead, as before you restart the one that leads: the one you name, or the\n' +
-        'one that is furthest. Writes wait for a moment, and none is lost.',
+      `Transfers leadership to the named node or the most up-to-date follower, for example before\nrestarting the leader. Writes pause briefly and none is lost.`,
     )
     .addHelpText('after', '\nExample:\n  dskv transfer n2\n')
     .action(async (name: string | undefined) => {
       await withClient(program, async (client, signal) => {
         const leader = await client.transferLeadership(name, { signal });
-        await writeOut(`${leader ?? 'another node'} leads\n`);
+        await writeOut(`${leader ?? 'another node'} is the leader\n`);
       });
     });
 }
 
-/** Asks again for as long as the node is being sent the data: that may take longer than a request. */
+/** Retries while the node catches up, which may take longer than one request. */
 async function addMember(
   client: KvClient,
   name: string,
@@ -285,8 +277,8 @@ async function addMember(
       return await client.changeMember(name, as, { signal });
     } catch (error) {
       if (!(error instanceof KvError && error.code === 'KV_UNCERTAIN')) throw error;
-      const where = "'dskv status' shows how far it is, or what is wrong";
-      console.error(`${name} does not have all the data yet: ${where}. Ctrl-C stops waiting`);
+      const where = "'dskv status' shows its progress and any problem";
+      console.error(`${name} is still catching up: ${where}. Ctrl-C stops waiting`);
     }
   }
 }
@@ -306,7 +298,7 @@ function conditionOf({ ifVersion, ifExists, ifAbsent }: ConditionOptions): Write
   return { ifVersion, ifExists: ifExists ?? (ifAbsent ? false : undefined) };
 }
 
-/** Runs `work` with a client that is closed afterwards; Ctrl-C aborts it in good order. */
+/** Runs `work` with a client that is closed afterwards. Ctrl-C aborts the signal. */
 async function withClient(
   program: Command,
   work: (client: KvClient, signal: AbortSignal) => Promise<void>,
@@ -336,5 +328,5 @@ function openClient({ endpoints, timeout: timeoutMs, token, ca: file }: GlobalOp
 function positive(text: string): number {
   const number = Number(text);
   if (Number.isSafeInteger(number) && number >= 1) return number;
-  throw new InvalidArgumentError('It is a whole number of at least 1.');
+  throw new InvalidArgumentError('It must be a positive integer.');
 }

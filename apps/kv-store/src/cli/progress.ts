@@ -1,6 +1,6 @@
-/** A bar on a terminal, a line every few seconds elsewhere; always on standard error. */
+/** Import progress on stderr: a bar on a terminal, otherwise a line every few seconds. */
 export interface ProgressState {
-  /** Of the source's bytes, from 0 to 1; `undefined` when nobody knows how many there are. */
+  /** Fraction of the source's bytes, from 0 to 1; `undefined` if the size is unknown. */
   readonly fraction: number | undefined;
   readonly records: number;
   readonly retries: number;
@@ -21,7 +21,7 @@ export class Progress {
     this.#out = out;
   }
 
-  /** Shows `state`, unless something was shown a moment ago. */
+  /** Renders `state`, throttled. */
   update(state: ProgressState): void {
     const now = performance.now();
     const everyMs = this.#out.isTTY ? TERMINAL_EVERY_MS : LOG_EVERY_MS;
@@ -30,7 +30,7 @@ export class Progress {
     this.#show(state);
   }
 
-  /** Shows the last state, whenever the one before was shown. */
+  /** Renders the final state, unthrottled. */
   finish(state: ProgressState): void {
     this.#show(state);
     if (this.#out.isTTY) this.#out.write('\n');

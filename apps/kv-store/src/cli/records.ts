@@ -1,24 +1,24 @@
 /**
- * Records of a JSON lines, CSV or TSV file, one at a time, whatever the file's size.
+ * Streaming parsers for JSON lines, CSV and TSV.
  *
- * CSV is RFC 4180: quoted fields may hold commas, quotes (doubled) and line breaks. TSV has no
- * quoting: a tab ends a field, a line break a record. The first record names the columns unless
- * the caller does. Empty lines are skipped. Cost: one pass, one record in memory.
+ * CSV follows RFC 4180: quoted fields may contain commas, escaped quotes and line breaks. TSV has
+ * no quoting. The first record names the columns unless the caller does. Empty lines are skipped.
+ * Cost: one pass, one record in memory.
  */
 import { InputError } from './exit-codes.ts';
 
 export type RecordFormat = 'jsonl' | 'csv' | 'tsv';
 
-/** A record's fields by name; in JSON lines they may be anything. */
+/** A record's fields by name. In JSON lines they may have any type. */
 export type DataRecord = Readonly<Record<string, unknown>>;
 
 export interface RecordsOptions {
   readonly format: RecordFormat;
-  /** For files whose first record is data already. */
+  /** Column names, for files without a header. */
   readonly columns?: readonly string[] | undefined;
 }
 
-/** @throws {InputError} naming the record that is malformed, counted from 1. */
+/** @throws {InputError} with the 1-based number of the malformed record. */
 export async function* readRecords(
   text: AsyncIterable<string>,
   { format, columns }: RecordsOptions,
@@ -66,7 +66,7 @@ async function* readLines(text: AsyncIterable<string>): AsyncGenerator<string> {
   let rest = '';
   let first = true;
   for await (const chunk of text) {
-    // Joined without a look at it: a line may be megabytes long.
+    // Avoid rescanning the accumulated text: a line may be megabytes long.
     if (!first && !chunk.includes('\n')) {
       rest += chunk;
       continue;
@@ -82,7 +82,7 @@ async function* readLines(text: AsyncIterable<string>): AsyncGenerator<string> {
   if (rest.trim() !== '') yield rest.endsWith('\r') ? rest.slice(0, -1) : rest;
 }
 
-/** Where a CSV reader is: before a field, in a bare one, in quotes, or behind a quote in quotes. */
+/** Parser state: before a field, in an unquoted or quoted field, or after a quote inside one. */
 type CsvState = 'start' | 'bare' | 'quoted' | 'quote';
 
 async function* readCsvRows(text: AsyncIterable<string>): AsyncGenerator<string[]> {
@@ -119,7 +119,7 @@ async function* readCsvRows(text: AsyncIterable<string>): AsyncGenerator<string[
   if (field !== '' || row.length > 0) yield [...row, field];
 }
 
-/** Without the byte order mark that spreadsheets like to begin with. */
+/** Strips the byte order mark that spreadsheets often write. */
 function withoutBom(text: string): string {
   return text.startsWith('\ufeff') ? text.slice(1) : text;
 }

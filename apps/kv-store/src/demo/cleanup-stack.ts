@@ -1,8 +1,8 @@
 /**
- * What has to be given back at the end, in reverse order.
+ * Releases resources in reverse order of acquisition.
  *
- * Invariant: everything added is closed once, also what is added after the end has begun: an
- * interrupt may come while something is still being opened.
+ * Invariant: each resource is closed exactly once, even if it is added after cleanup has begun,
+ * because an interrupt can arrive while it is still opening.
  */
 type Close = () => Promise<void> | void;
 
@@ -10,7 +10,7 @@ export class CleanupStack {
   readonly #closes: Close[] = [];
   #ended = false;
 
-  /** Resolves at once, or, after the end, when `close` is done. */
+  /** Registers `close`, or runs it immediately if cleanup has begun. */
   async add(close: Close): Promise<void> {
     if (this.#ended) await close();
     else this.#closes.push(close);

@@ -1,12 +1,12 @@
 /**
- * The nodes of the demo, each a process of its own, and what the supervisor does to them.
+ * The demo's node processes, with fault injection and membership changes.
  *
- * What is known of a node comes from two sources only: whether its process lives, and what its
- * `GET /status` answers every `POLL_EVERY_MS`. The cluster has no other way in than its users have.
+ * A node is observed only through its process state and by polling `GET /status` every
+ * `POLL_EVERY_MS`, as any user could.
  *
  * Invariants: a node's state follows `starting -> running <-> cut off -> killed -> starting`, with
- * `joining` before it first runs and `leaving` at its end; two commands for one node never overlap,
- * nor do two changes of members; `close()` leaves no process behind.
+ * `joining` before it first runs and `leaving` at the end. Commands for one node are serialized, as
+ * are membership changes. `close()` leaves no process running.
  */
 import { rmSync } from 'node:fs';
 import { DemoError, freePorts } from '@ds/demo';
@@ -22,22 +22,22 @@ const POLL_EVERY_MS = 200;
 const STATUS_WITHIN_MS = 1_000;
 const START_WITHIN_MS = 20_000;
 const CHANGE_AGAIN_MS = 1_000;
-/** A poll asks every process that can be reached. */
+/** The states in which a node is polled. */
 const POLLED: ReadonlySet<NodeState> = new Set(['running', 'cut off', 'joining', 'leaving']);
 
 export interface ClusterOptions extends Omit<MemberOptions, 'onExit'> {
-  /** Of a new cluster. */
+  /** The number of nodes in a new cluster. */
   readonly size: number;
   readonly events: EventLog;
   /** Time since the demo started. */
   readonly elapsedMs: () => number;
-  /** Called when a node that had started ends by itself. */
+  /** Called when a running node exits unexpectedly. */
   readonly onFailure: (error: DemoError) => void;
 }
 
 export interface Kill {
   readonly id: string;
-  /** Whether it led when it was killed. */
+  /** Whether it was the leader when it was killed. */
   readonly led: boolean;
   readonly killedAtMs: number;
   readonly goneAtMs: number;
@@ -52,7 +52,7 @@ export class Cluster {
   readonly #closing = new AbortController();
   #polls: Promise<unknown> = Promise.resolve();
   #announcedTerm = 0;
-  /** Changes of members wait for each other here. */
+  /** Serializes membership changes. */
   #change: Promise<unknown> = Promise.resolve();
 
   constructor(options: ClusterOptions) {
@@ -65,17 +65,20 @@ export class Cluster {
     return this.#members.map((member) => member.id);
   }
 
-  /** Starts every node; resolves when one of them leads. */
+  /** Starts every node and resolves when a leader is elected. */
   async start(): Promise<void> {
     const { directory, size } = this.#options;
     const { ids, next, isNew } = readNodeList(directory, size);
     this.#nextNumber = next;
     const ports = await freePorts(ids.length * 2);
     const addresses = ids.map((id, index) => {
-      const [httpPort, doorPort] = ports.slice(index * 2);
-      return { id, httpPort: httpPort!, doorPort: doorPort! };
+      const [httpPort, peerPort] = ports.slice(index * 2);
+      return { id, httpPort: httpPort!, peerPort: peerPort! };
     });
-    const peers = addresses.map(({ id, doorPort }) => ({ id, doorUrl: `ws://127.0.0.1:${doorPort}` }));
+    const peers = addresses.map(({ id, peerPort }) => ({
+      id,
+      peerUrl: `ws://127.0.0.1:${peerPort}`,
+    }));
     this.#members = addresses.map((address) => {
       const others = peers.filter(({ id }) => id !== address.id);
       return createMember(address, others, !isNew, this.#memberOptions());
@@ -88,7 +91,7 @@ export class Cluster {
       'no leader was elected',
       START_WITHIN_MS,
     );
-    // An earlier run may have ended before a node that it started was a member.
+    // An earlier run may have ended before a node that it started had joined.
     if (!isNew) for (const id of ids) await this.#changeMember(id, 'voter');
   }
 
@@ -102,7 +105,7 @@ export class Cluster {
     }));
   }
 
-  /** Where clients may send requests: every node, dead or alive, since a dead one comes back. */
+  /** The URLs of all nodes, including dead ones, which will be restarted. */
   urls(): readonly string[] {
     return this.#members.map((member) => member.httpUrl);
   }
@@ -113,23 +116,23 @@ export class Cluster {
     return view;
   }
 
-  /** The reachable node that leads in the highest term, as far as is known. */
+  /** The reachable leader with the highest term, according to the last poll. */
   leader(): NodeView | undefined {
     return this.views()
       .filter((view) => view.state === 'running' && view.status?.role === 'leader')
       .sort((a, b) => b.status!.term - a.status!.term)[0];
   }
 
-  /** SIGKILL. Resolves when the process is gone; `undefined` when there was none. */
+  /** Sends SIGKILL and resolves after the exit; `undefined` if the node was not running. */
   async kill(id: string): Promise<Kill | undefined> {
     return this.#serializeForNode(id, async (member) => {
-      // Asked at the last moment, since leadership may have moved since the last poll.
+      // Query again, because leadership may have moved since the last poll.
       const led = member.process.alive && (await this.#fetchStatus(member))?.role === 'leader';
       return this.#kill(member, led);
     });
   }
 
-  /** Kills whichever node leads; `undefined` when none does. */
+  /** Kills the leader; `undefined` if there is none. */
   async killLeader(): Promise<Kill | undefined> {
     const id = this.leader()?.id;
     return id === undefined ? undefined : this.kill(id);
@@ -150,7 +153,7 @@ export class Cluster {
   async restart(id: string): Promise<void> {
     await this.#serializeForNode(id, async (member) => {
       if (member.process.alive) return;
-      this.#events.add('restart', `${id} is starting again on the data it had`, id);
+      this.#events.add('restart', `${id} is restarting with its data`, id);
       const sinceMs = this.#elapsedMs();
       await this.#startProcess(member);
       const from = member.status?.appliedIndex ?? 0;
@@ -158,13 +161,13 @@ export class Cluster {
     });
   }
 
-  /** Takes the network between this node and the others away; clients still reach it. */
+  /** Partitions this node from the others. Clients can still reach it. */
   async cut(id: string): Promise<void> {
     await this.#serializeForNode(id, async (member) => {
       if (member.state !== 'running') return;
       member.process.sendLine('isolate');
       member.state = 'cut off';
-      this.#events.add('cut', `${id} was cut off from the other nodes`, id);
+      this.#events.add('cut', `${id} was partitioned from the other nodes`, id);
     });
   }
 
@@ -179,23 +182,20 @@ export class Cluster {
     });
   }
 
-  /**
-   * Starts a node with an empty disk and has the cluster take it in; resolves with its name when it
-   * has a vote.
-   */
+  /** Starts a node with an empty disk and adds it. Resolves with its name when it is a voter. */
   add(): Promise<string> {
     return this.#serializeChange(async () => {
       if (this.#members.length >= MAX_NODES) {
         throw new DemoError(`The demo runs ${MAX_NODES} nodes at most.`);
       }
-      const [httpPort, doorPort] = await freePorts(2);
+      const [httpPort, peerPort] = await freePorts(2);
       const id = `n${this.#nextNumber}`;
-      const address = { id, httpPort: httpPort!, doorPort: doorPort! };
+      const address = { id, httpPort: httpPort!, peerPort: peerPort! };
       const member = createMember(address, this.#members, true, this.#memberOptions());
       this.#nextNumber += 1;
       this.#setMembers([...this.#members, member]);
       const sinceMs = this.#elapsedMs();
-      this.#events.add('join', `${id}, a new node with an empty disk, asks to join`, id);
+      this.#events.add('join', `${id}, a new node with an empty disk, is joining`, id);
       await this.#startProcess(member);
       member.state = 'joining';
       await this.#changeMember(id, 'voter');
@@ -211,12 +211,14 @@ export class Cluster {
     });
   }
 
-  /** Has the cluster let the node go, then ends its process and clears its disk. */
+  /** Removes the node from the cluster, then stops its process and deletes its data. */
   remove(id: string): Promise<void> {
     return this.#serializeChange(() =>
       this.#serializeForNode(id, async (member) => {
         if (this.#members.length <= MIN_NODES) {
-          throw new DemoError(`The demo keeps ${MIN_NODES} nodes: add one before you remove one.`);
+          throw new DemoError(
+            `The demo needs at least ${MIN_NODES} nodes: add one before you remove one.`,
+          );
         }
         const before = member.state;
         if (member.process.alive) member.state = 'leaving';
@@ -229,7 +231,7 @@ export class Cluster {
         await member.process.stop();
         this.#setMembers(this.#members.filter((other) => other !== member));
         rmSync(member.directory, { recursive: true, force: true });
-        this.#events.add('left', `${id} was removed: it is no member any more, and ended`, id);
+        this.#events.add('left', `${id} was removed from the cluster and has stopped`, id);
       }),
     );
   }
@@ -239,19 +241,19 @@ export class Cluster {
     return Math.max(0, ...this.#members.map((member) => member.status?.commitIndex ?? 0));
   }
 
-  /** Asks the nodes now, rather than trusting the last poll. */
+  /** Queries the nodes instead of using the last poll. */
   async freshCommitIndex(): Promise<number> {
     const answers = await Promise.all(this.#members.map((member) => this.#fetchStatus(member)));
     return Math.max(0, ...answers.map((status) => status?.commitIndex ?? 0));
   }
 
-  /** Whether the node runs and has applied what was committed when it came back. */
+  /** Whether the node is running and has applied all entries committed before its restart. */
   hasCaughtUp(id: string): boolean {
     const member = this.#members.find((candidate) => candidate.id === id);
     return member?.state === 'running' && member.catchUp === undefined;
   }
 
-  /** What strace counted, by node, once all processes have ended; `undefined` without strace. */
+  /** Sync counts by node, available after all processes exit; `undefined` without strace. */
   async syncs(): Promise<Record<string, Syncs> | undefined> {
     const counts: Record<string, Syncs> = {};
     for (const { id, syncs } of this.#members) {
@@ -276,9 +278,9 @@ export class Cluster {
     }
   }
 
-  /** Stops every process, politely first. Idempotent. */
+  /** Stops every process, with SIGTERM first. Idempotent. */
   async close(): Promise<void> {
-    this.#closing.abort(new DemoError('The demo is closing.'));
+    this.#closing.abort(new DemoError('The demo is shutting down.'));
     await this.#change;
     await Promise.all(this.#members.map((member) => member.process.stop()));
     await this.#polls;
@@ -295,7 +297,7 @@ export class Cluster {
     writeNodeList(this.#options.directory, { ids, next: this.#nextNumber });
   }
 
-  /** Asks until it is so: what is so already is not changed, so asking again does no harm. */
+  /** Retries until the change succeeds, which is safe because it is idempotent. */
   async #changeMember(id: string, as: 'voter' | 'removed'): Promise<void> {
     await using client = new KvClient({ endpoints: this.urls() });
     for (;;) {
@@ -305,7 +307,11 @@ export class Cluster {
       } catch (error) {
         this.#closing.signal.throwIfAborted();
         if (!(error instanceof KvError)) throw error;
-        this.#events.add('trouble', `the members could not be changed yet: ${error.message}`, id);
+        this.#events.add(
+          'trouble',
+          `the membership change failed and will be retried: ${error.message}`,
+          id,
+        );
         await wait(CHANGE_AGAIN_MS, this.#closing.signal);
       }
     }
@@ -326,7 +332,7 @@ export class Cluster {
         });
       }
       const status = await this.#fetchStatus(member);
-      // Another program could be answering on this port: only our own process counts.
+      // Check the pid: another program could be listening on this port.
       if (status?.pid === pid) {
         member.status = status;
         member.state = 'running';
@@ -334,19 +340,19 @@ export class Cluster {
       }
       if (performance.now() > deadline) {
         await server.kill();
-        const text = `Node ${id} did not answer within ${START_WITHIN_MS / 1_000} s of its start.`;
+        const text = `Node ${id} did not respond within ${START_WITHIN_MS / 1_000} s of starting.`;
         throw new DemoError(text, { output: server.lastLines });
       }
       await wait(50, this.#closing.signal);
     }
   }
 
-  /** Asks all nodes at the same moment, so that their positions can be compared. */
+  /** Polls all nodes concurrently, so that their log positions are comparable. */
   async #poll(): Promise<void> {
     const asking = new Map<Member, Promise<void>>();
     while (!this.#closing.signal.aborted) {
       for (const member of this.#members) {
-        // A node that hangs is left to its deadline; the others are asked without it.
+        // Skip a node whose previous poll is still pending.
         if (!POLLED.has(member.state) || asking.has(member)) continue;
         asking.set(
           member,
@@ -372,7 +378,7 @@ export class Cluster {
       member.state === 'running'
     ) {
       this.#announcedTerm = status.term;
-      this.#events.add('leader', `${id} leads in term ${status.term}`, id);
+      this.#events.add('leader', `${id} is the leader in term ${status.term}`, id);
     }
     if (catchUp === undefined || status.appliedIndex < catchUp.to) return;
     member.catchUp = undefined;
@@ -391,7 +397,7 @@ export class Cluster {
       const response = await fetch(`${member.httpUrl}/status`, { signal });
       return response.ok ? ((await response.json()) as NodeStatus) : undefined;
     } catch {
-      // Dead, starting or busy: all the same to a poll, the next one comes soon.
+      // The node is dead, starting or busy; the next poll retries.
       return undefined;
     }
   }
@@ -400,12 +406,12 @@ export class Cluster {
     const starting = member.state === 'starting';
     member.state = 'stopped';
     member.catchUp = undefined;
-    if (starting) return; // Whoever started it reports it.
+    if (starting) return; // `#startProcess` reports the failure.
     const last = member.process.lastLines.at(-1);
     const said = last === undefined ? '' : `: ${last.slice(0, 200)}`;
-    this.#events.add('trouble', `${member.id} ended by itself (${how})${said}`, member.id);
+    this.#events.add('trouble', `${member.id} exited unexpectedly (${how})${said}`, member.id);
     const output = member.process.lastLines;
-    onFailure(new DemoError(`Node ${member.id} ended by itself (${how}).`, { output }));
+    onFailure(new DemoError(`Node ${member.id} exited unexpectedly (${how}).`, { output }));
   }
 
   #serializeChange<T>(change: () => Promise<T>): Promise<T> {

@@ -1,10 +1,10 @@
-/** The dashboard: what it shows, and the commands behind its buttons. */
+/** The dashboard's HTTP API: state, event stream and commands. */
 import { PageServer, type Send } from '@ds/demo';
 import type { DemoState, DemoUpdate, Load } from './state.ts';
 
 const LOADS: readonly string[] = ['off', 'light', 'heavy'] satisfies Load[];
 
-/** The part of the supervisor that browsers may reach. */
+/** The part of the supervisor that is exposed to browsers. */
 export interface SupervisedDemo {
   state(): DemoState;
   update(afterSampleMs: number, afterEvent: number): DemoUpdate;
@@ -22,7 +22,7 @@ export interface SupervisedDemo {
   };
 }
 
-/** @param directory the built page. @param port 0 for a free one */
+/** Serves the built page in `directory`. Port 0 picks a free port. */
 export function openDashboard(
   supervisor: SupervisedDemo,
   directory: string,
@@ -51,7 +51,7 @@ function obey(supervisor: SupervisedDemo, path: string): Promise<unknown> | unde
   return undefined;
 }
 
-/** The whole state first, and then what is new. */
+/** Sends the full state, then incremental updates. */
 function follow(supervisor: SupervisedDemo, send: Send): () => void {
   const state = supervisor.state();
   let sampleMs = state.samples.at(-1)?.atMs ?? -1;
@@ -59,7 +59,7 @@ function follow(supervisor: SupervisedDemo, send: Send): () => void {
   send('state', state);
   return supervisor.onTick(() => {
     const update = supervisor.update(sampleMs, sequence);
-    // A page that does not read skips ticks; the next update holds them all.
+    // Under backpressure, skip this tick; the next update includes its data.
     if (!send('update', update)) return;
     sampleMs = update.samples.at(-1)?.atMs ?? sampleMs;
     sequence = update.events.at(-1)?.sequence ?? sequence;

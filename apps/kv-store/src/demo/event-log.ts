@@ -1,6 +1,6 @@
 /**
- * What happened, in order: the source of the printed story, of the dashboard's list and of the
- * marks on its charts. Bounded, since a demo may stay up for days.
+ * Ordered log of demo events, for the terminal, the dashboard's list and the chart markers.
+ * Bounded, because a demo may run for days.
  */
 import type { DemoEvent, EventKind } from './state.ts';
 
@@ -12,7 +12,7 @@ export class EventLog {
   readonly #elapsedMs: () => number;
   #sequence = 0;
 
-  /** `elapsedMs` tells the time since the demo started. */
+  /** `elapsedMs` returns the time since the demo started. */
   constructor(elapsedMs: () => number) {
     this.#elapsedMs = elapsedMs;
   }

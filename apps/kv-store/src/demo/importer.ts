@@ -1,11 +1,11 @@
 /**
- * Writes a data set through the cluster: batches of `BATCH_RECORDS`, `IN_FLIGHT` at a time.
+ * Imports a data set in batches of `BATCH_RECORDS`, with `IN_FLIGHT` concurrent batches.
  *
- * Invariant: `acknowledged` counts records whose batch the cluster has answered; a batch is sent
- * again (within its client session, so applied once) until that is so.
+ * Invariant: `acknowledged` counts only records whose batch was acknowledged. Batches are retried
+ * within a client session, which deduplicates them.
  *
- * `waitFor(records)` lets the kill plan strike at a chosen place; `limit` keeps the import from
- * running past a kill that is still to come, so that "in mid-import" holds on any machine.
+ * `waitFor` lets the kill plan act at a chosen record. `limit` keeps the import from overtaking a
+ * planned kill, so that faults occur mid-import on any hardware.
  */
 import type { SourceRecord } from './data-set.ts';
 import type { Meter } from './meter.ts';
@@ -39,14 +39,14 @@ export class Importer {
     return this.#acknowledged;
   }
 
-  /** Acknowledged records per second, over the whole import so far. */
+  /** Mean throughput of the import so far, in acknowledged records per second. */
   get perSecond(): number {
     if (this.#startedAt === undefined) return 0;
     const elapsedMs = (this.#endedAt ?? this.#meter.now()) - this.#startedAt;
     return elapsedMs > 0 ? Math.round((this.#acknowledged * 1_000) / elapsedMs) : 0;
   }
 
-  /** No record at or past this position is sent until the limit is moved. */
+  /** Pauses the import at this position until the limit is raised. */
   limit(records: number): void {
     this.#limit = records;
     for (const resume of this.#lifted.splice(0)) resume();
@@ -83,7 +83,7 @@ export class Importer {
     }
   }
 
-  /** The client tries for a minute; a user may leave a majority dead for longer than that. */
+  /** The client retries for a minute, but a user may keep a majority down for longer. */
   async #send(
     writer: BatchWriter,
     records: readonly SourceRecord[],
@@ -94,7 +94,7 @@ export class Importer {
         await writer.batch(records, signal);
         return;
       } catch (error) {
-        // Writing the same records once more changes nothing, so an unclear outcome is no harm.
+        // Rewriting the same records is idempotent, so an unknown outcome is harmless.
         if (signal.aborted || sends === MAX_SENDS) throw error;
       }
     }

@@ -1,8 +1,7 @@
 /**
- * The violence: while records come in, the leader is killed, a fresh node joins, a follower is
- * killed, another is removed for good, and the leader is killed again. Whoever is killed is left
- * dead for a while, started on the data it had, and must catch up before the next step, so that a
- * majority lives at all times and the import never has to give up.
+ * The fault schedule during the import: kill the leader, add a node, kill a follower, remove a
+ * follower, kill the leader again. Each killed node stays down briefly, restarts with its data and
+ * catches up before the next step, so a majority is always alive.
  */
 
 import { DemoError } from '@ds/demo';
@@ -20,14 +19,14 @@ const STEPS = [
   { at: 0.64, step: removeFollower },
   { at: 0.8, step: killLeader },
 ] as const satisfies readonly { at: number; step: Step }[];
-/** How far the import may run past a step before it has happened. */
+/** The fraction of the import that may run ahead of a pending step. */
 const SLACK = 0.1;
 const DEAD_FOR_MS = 1_500;
 const WITHIN_MS = 60_000;
 
 export interface KillPlanOptions {
   readonly cluster: Cluster;
-  /** Has a fresh node join; resolves with its name. */
+  /** Adds a new node and resolves with its name. */
   readonly add: () => Promise<string>;
   readonly remove: (id: string) => Promise<void>;
   readonly importer: Importer;
@@ -38,14 +37,14 @@ export interface KillPlanOptions {
   readonly signal: AbortSignal;
 }
 
-/** Runs the plan beside the import; resolves when the last victim is back and has caught up. */
+/** Runs the plan during the import. Resolves when the last killed node has caught up. */
 export async function runKillPlan(options: KillPlanOptions): Promise<void> {
   const { importer, total, signal } = options;
   for (const [index, { at, step }] of STEPS.entries()) {
     importer.limit(Math.floor(total * (at + SLACK)));
     await importer.waitFor(Math.floor(total * at));
     signal.throwIfAborted();
-    // Each next step sets its own limit; behind the last one there is none.
+    // Each step sets its own limit; the last one lifts it.
     const isLast = index === STEPS.length - 1;
     await step(options, () => {
       if (isLast) importer.limit(Number.POSITIVE_INFINITY);
@@ -53,13 +52,18 @@ export async function runKillPlan(options: KillPlanOptions): Promise<void> {
   }
 }
 
-/** Does it, calls `done` when the import may go on, and sees to what has to follow. */
+/** Injects a fault, calls `done` when the import may continue, and then recovers. */
 type Step = (options: KillPlanOptions, done: () => void) => Promise<void>;
 
 async function killLeader(options: KillPlanOptions, done: () => void): Promise<void> {
   const { cluster, meter, events, signal } = options;
   for (;;) {
-    await cluster.waitUntil(() => cluster.leader() !== undefined, 'no node led', WITHIN_MS, signal);
+    await cluster.waitUntil(
+      () => cluster.leader() !== undefined,
+      'no leader was elected',
+      WITHIN_MS,
+      signal,
+    );
     const kill = await cluster.killLeader();
     if (kill?.led) {
       await reportGap(kill, meter, events);
@@ -67,7 +71,7 @@ async function killLeader(options: KillPlanOptions, done: () => void): Promise<v
       done();
       return bringBack(kill, cluster, signal);
     }
-    // Leadership had just moved: that kill was of a follower, so bring it back and try again.
+    // Leadership had just moved, so a follower was killed. Restart it and retry.
     if (kill) await bringBack(kill, cluster, signal);
   }
 }
@@ -75,7 +79,7 @@ async function killLeader(options: KillPlanOptions, done: () => void): Promise<v
 async function killFollower(options: KillPlanOptions, done: () => void): Promise<void> {
   const { cluster, signal } = options;
   const kill = await cluster.kill(await aFollower(options));
-  if (kill === undefined) throw new DemoError('The follower to be killed was gone already.');
+  if (kill === undefined) throw new DemoError('The follower to be killed had already exited.');
   mark(options, kill.id, 'follower killed');
   done();
   await bringBack(kill, cluster, signal);
@@ -93,12 +97,17 @@ async function removeFollower(options: KillPlanOptions, done: () => void): Promi
   done();
 }
 
-/** The oldest node that runs and does not lead. */
+/** The oldest running follower. */
 async function aFollower({ cluster, signal }: KillPlanOptions): Promise<string> {
   const follower = (): string | undefined =>
     cluster.views().find((view) => view.state === 'running' && view.status?.role === 'follower')
       ?.id;
-  await cluster.waitUntil(() => follower() !== undefined, 'no node followed', WITHIN_MS, signal);
+  await cluster.waitUntil(
+    () => follower() !== undefined,
+    'no follower was running',
+    WITHIN_MS,
+    signal,
+  );
   return follower()!;
 }
 
@@ -106,10 +115,10 @@ function mark({ importer, onMark }: KillPlanOptions, node: string, what: PlanMar
   onMark({ records: importer.acknowledged, node, what });
 }
 
-/** Says when writes get through again after the leader's death. */
+/** Reports the failover time once writes succeed again. */
 export async function reportGap(kill: Kill, meter: Meter, events: EventLog): Promise<void> {
   const gapMs = await meter.leaderKilled(kill.killedAtMs, kill.goneAtMs);
-  events.add('resumed', `writes go on, ${Math.round(gapMs)} ms after the leader was killed`);
+  events.add('resumed', `writes resumed ${Math.round(gapMs)} ms after the leader was killed`);
 }
 
 async function bringBack({ id }: Kill, cluster: Cluster, signal: AbortSignal): Promise<void> {

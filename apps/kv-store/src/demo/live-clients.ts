@@ -1,10 +1,9 @@
 /**
- * Clients at work while everything else happens: each puts one key at a time, waits for the
- * acknowledgement (so for a disk sync on a majority), and reads the key back linearizably.
+ * Background load. Each client puts one key, waits for the acknowledgement (a sync on a majority),
+ * and reads the key back linearizably.
  *
- * Every client owns its keys, and the values it writes to a key only grow. So it knows what a
- * linearizable read must return (its last acknowledged value, or a later one), and so what any node
- * must hold once it has caught up.
+ * Each client owns its keys and writes increasing values. A linearizable read, and any node that
+ * has caught up, must therefore return at least the last acknowledged value.
  */
 import type { Meter } from './meter.ts';
 import type { Load } from './state.ts';
@@ -17,7 +16,7 @@ const PAUSE_MS: Record<Load, number> = { off: 0, light: 25, heavy: 0 };
 const PAUSE_AFTER_ERROR_MS = 100;
 
 export interface LiveClientsOptions {
-  /** The keys' prefix, of this run alone: an earlier run's values would pass for later ones. */
+  /** A key prefix unique to this run; an earlier run's values could pass as newer ones. */
   readonly prefix: string;
   readonly open: (client: number) => Store;
   readonly meter: Meter;
@@ -45,7 +44,7 @@ export class LiveClients {
     return this.#load;
   }
 
-  /** Linearizable reads older than the client's own last acknowledged write: must stay 0. */
+  /** Linearizable reads older than the client's last acknowledged write. Must stay 0. */
   get staleReads(): number {
     return this.#staleReads;
   }
@@ -58,7 +57,7 @@ export class LiveClients {
     return this.#stores;
   }
 
-  /** Key to the last value acknowledged for it. */
+  /** The last acknowledged value of each key. */
   acknowledged(): ReadonlyMap<string, number> {
     return new Map(this.#acknowledged);
   }
@@ -114,14 +113,14 @@ export class LiveClients {
     await store.put(key, String(value), signal);
     this.#acknowledged.set(key, value);
     meter.put(sentAtMs);
-    // The key just written, and one written a while ago.
+    // Read the key just written and an older one.
     const earlier = `${key.slice(0, key.lastIndexOf('/'))}/${(value + 1) % KEYS_PER_CLIENT}`;
     for (const each of [key, earlier]) {
       const expected = this.#acknowledged.get(each);
       if (expected === undefined) continue;
       const read = await store.get(each, signal);
       meter.read();
-      // Not equal: a put that was interrupted may have come through since.
+      // A greater value is valid: an interrupted put may have committed since.
       if (!(Number(read) >= expected)) this.#staleReads += 1;
     }
   }

@@ -1,23 +1,22 @@
 #!/usr/bin/env node
 /**
- * `npm run demo`: the program. Puts the parts together, and takes them apart again whatever
- * happens: an end, a failure, Ctrl-C or SIGTERM all go through the same `close`.
+ * Entry point of `npm run demo`. Normal exit, failure, Ctrl-C and SIGTERM share one cleanup path.
  *
- * Exit codes: 0 shown; 1 a record was lost; for the others see `play`.
+ * Exit codes: 0 on success, 1 if a record was lost; see `runDemo` for the others.
  */
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { DemoError, play, type Terminal } from '@ds/demo';
+import { DemoError, runDemo, type Terminal } from '@ds/demo';
 import { CleanupStack } from './cleanup-stack.ts';
 import { openDashboard } from './dashboard.ts';
 import { loadCities } from './data-set.ts';
 import { EventLog } from './event-log.ts';
+import { Narration } from './narration.ts';
 import { HELP, OPTIONS, type Options } from './options.ts';
 import { type Outcome, outcomeOf, succeeded } from './outcome.ts';
-import { Narration } from './narration.ts';
 import { Supervisor } from './supervisor.ts';
 import { requireStrace } from './sync-count.ts';
 
@@ -25,14 +24,14 @@ const NODES = 3;
 const NEEDED_BYTES = 400 * 2 ** 20;
 const here = fileURLToPath(new URL('.', import.meta.url));
 
-/** Also after a failure or a signal, all that was opened is closed before it resolves. */
+/** Closes all resources before it settles, also after a failure or a signal. */
 async function run(options: Options, terminal: Terminal): Promise<number> {
   const narration = new Narration(process.stdout);
   const cleanup = new CleanupStack();
   const interrupted = terminal.interrupted.then(() => Promise.reject(terminal.signal.reason));
   try {
     const outcome = await Promise.race([demo(options, narration, cleanup), interrupted]);
-    // From here on Ctrl-C is the normal end, and the verdict stands.
+    // From here on, Ctrl-C is a normal exit and does not change the result.
     if (staysUp(options)) await terminal.interrupted;
     return succeeded(outcome) ? 0 : 1;
   } finally {
@@ -41,12 +40,16 @@ async function run(options: Options, terminal: Terminal): Promise<number> {
   }
 }
 
-/** strace tells its counts when the processes end, so with `--count-syncs` nothing stays up. */
+/** strace reports its counts only when the processes exit, so `--count-syncs` always exits. */
 function staysUp(options: Options): boolean {
   return !options.headless && !options['count-syncs'];
 }
 
-async function demo(options: Options, narration: Narration, cleanup: CleanupStack): Promise<Outcome> {
+async function demo(
+  options: Options,
+  narration: Narration,
+  cleanup: CleanupStack,
+): Promise<Outcome> {
   if (options['count-syncs']) requireStrace();
   const startedAt = performance.now();
   const elapsedMs = (): number => performance.now() - startedAt;
@@ -83,7 +86,7 @@ async function demo(options: Options, narration: Narration, cleanup: CleanupStac
   return outcome;
 }
 
-/** A fresh temporary directory that `close` removes, or the one the user wants to keep. */
+/** Returns the `--data` directory, or a temporary one that is removed on exit. */
 async function openDirectory(options: Options, cleanup: CleanupStack): Promise<string> {
   const parent = options.data === undefined ? tmpdir() : resolve(options.data);
   mkdirSync(parent, { recursive: true });
@@ -92,8 +95,7 @@ async function openDirectory(options: Options, cleanup: CleanupStack): Promise<s
   if (freeBytes < NEEDED_BYTES) {
     const [needed, free] = [NEEDED_BYTES, freeBytes].map((bytes) => Math.round(bytes / 2 ** 20));
     throw new DemoError(
-      `The demo needs ${needed} MiB in ${parent}, where ${free} MiB are free: ` +
-        'choose another place with --data DIR.',
+      `The demo needs ${needed} MiB in ${parent}, but ${free} MiB are free: choose another directory with --data DIR.`,
     );
   }
   if (options.data !== undefined) return parent;
@@ -102,11 +104,11 @@ async function openDirectory(options: Options, cleanup: CleanupStack): Promise<s
   return directory;
 }
 
-/** The key by which the nodes know each other; new for each run, readable by this user alone. */
+/** Writes a new cluster key for this run, readable only by its owner. */
 function writeKey(directory: string): string {
   const path = join(directory, 'cluster.key');
   writeFileSync(path, `${randomBytes(32).toString('hex')}\n`, { mode: 0o600 });
   return path;
 }
 
-await play({ help: HELP, options: OPTIONS, run });
+await runDemo({ help: HELP, options: OPTIONS, run });

@@ -1,4 +1,4 @@
-/** One node of the demo: its process, where it is asked, and what is known of it. */
+/** One demo node: its process, addresses and last observed state. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { NodeProcess } from './node-process.ts';
@@ -6,8 +6,7 @@ import type { NodeState, NodeStatus } from './state.ts';
 import { SyncCount } from './sync-count.ts';
 
 /**
- * Logs are cut often, so that a demo of half a minute has what a year of writes would bring: a node
- * that comes late, or was away for long, is sent a snapshot.
+ * Compact the log often, so that even a 30-second demo sends snapshots to new and lagging nodes.
  */
 const SNAPSHOT_ENTRIES = 400;
 
@@ -23,7 +22,7 @@ export interface Member {
   status: NodeStatus | undefined;
   /** The commit index to reach before the node counts as caught up after a restart. */
   catchUp: { readonly to: number; readonly from: number; readonly sinceMs: number } | undefined;
-  /** Commands to this node wait for each other here. */
+  /** Serializes commands for this node. */
   commandQueue: Promise<unknown>;
 }
 
@@ -34,29 +33,29 @@ export interface MemberAddress {
 }
 
 export interface MemberOptions {
-  /** Holds a directory for each node. */
+  /** The parent of the nodes' data directories. */
   readonly directory: string;
-  /** The server's program, `dist/server.js`. */
+  /** The server's entry point, `dist/server.js`. */
   readonly serverFile: string;
   readonly keyFile: string;
-  /** Counts the node's fsync and fdatasync calls from outside, with strace. @default false */
+  /** Counts the node's fsync and fdatasync calls with strace. @default false */
   readonly countSyncs?: boolean;
-  /** Called when a node that had started ends by itself. */
+  /** Called when a running node exits unexpectedly. */
   readonly onExit: (member: Member, how: string) => void;
 }
 
 /**
- * A node that is not started yet. With `join` it begins as no member of any cluster; else `others`
- * and itself are one.
+ * Creates a node without starting it. With `join` it waits to be added; otherwise it bootstraps a
+ * cluster with `others`.
  */
 export function createMember(
-  { id, httpPort, peerPort: doorPort }: MemberAddress,
-  others: readonly Pick<Member, 'id' | 'doorUrl'>[],
+  { id, httpPort, peerPort }: MemberAddress,
+  others: readonly Pick<Member, 'id' | 'peerUrl'>[],
   join: boolean,
   options: MemberOptions,
 ): Member {
   const directory = makeDirectory(options.directory, id);
-  const listen = `127.0.0.1:${doorPort}`;
+  const listen = `127.0.0.1:${peerPort}`;
   const args = [
     options.serverFile,
     ...['--id', id, '--data', directory, '--http', `127.0.0.1:${httpPort}`, '--listen', listen],

@@ -1,23 +1,21 @@
 /**
- * Counts what clients experience: requests acknowledged per second, how long a put took, and how
- * long no write got through after a leader was killed.
+ * Measures client-side throughput, put latency and failover time.
  *
- * The write gap is measured as a user would: from the SIGKILL to the first acknowledgement of a
- * write that was *sent after the process was gone*. An answer that was already on its way when the
- * leader died does not end the gap, so detection, election and the client's own retry are all in
- * it.
+ * Failover time runs from the SIGKILL to the first acknowledged write that was *sent after the
+ * process exited*. A response that was already in flight does not count, so the figure includes
+ * failure detection, election and the client's retry.
  *
- * Cost: O(1) per request; a sort of one tick's latencies per tick.
+ * Cost: O(1) per request, and one sort of the tick's latencies per tick.
  */
 import type { Elections, Sample } from './state.ts';
 
-/** Long enough for steady figures, short enough for an election to show. */
+/** Long enough for stable figures, short enough to show an election. */
 export const SAMPLE_EVERY_MS = 500;
 /** Two minutes. */
 const MAX_SAMPLES = 240;
-/** Above this many puts per tick the percentiles are of a part of them. */
+/** Percentiles use at most this many puts per tick. */
 const MAX_LATENCIES = 10_000;
-/** Puts that the overall median is taken over, from the start. */
+/** The overall median uses at most this many puts, from the start. */
 const MAX_REMEMBERED = 100_000;
 
 interface Outage {
@@ -75,7 +73,7 @@ export class Meter {
     this.#wrote(sentAtMs);
   }
 
-  /** Opens a write gap; resolves with its length in ms when a write gets through again. */
+  /** Starts timing a failover; resolves with its duration in ms when a write succeeds. */
   leaderKilled(killedAtMs: number, goneAtMs: number): Promise<number> {
     return new Promise((resumed) => this.#outages.push({ killedAtMs, goneAtMs, resumed }));
   }
@@ -86,13 +84,13 @@ export class Meter {
     return { count: sorted.length, p50Ms, maxMs: Math.round(sorted.at(-1) ?? 0) };
   }
 
-  /** What half of the single puts took at most, outages included. */
+  /** Median latency of single puts, including outages. */
   medianPutMs(): number {
     const sorted = [...this.#allPutsMs].sort((a, b) => a - b);
     return rounded(percentile(sorted, 0.5)) ?? 0;
   }
 
-  /** Closes one tick: call it every {@link SAMPLE_EVERY_MS}. */
+  /** Ends the current sample. Call it every {@link SAMPLE_EVERY_MS}. */
   tick(): Sample {
     const now = this.now();
     const seconds = Math.max(1, now - this.#lastTick) / 1_000;

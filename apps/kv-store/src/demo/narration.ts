@@ -1,6 +1,6 @@
 /**
- * The demo as told in a terminal: what is about to happen, every event as it happens, and the sum
- * at the end, in words that need no knowledge of Raft.
+ * The demo's terminal output: introduction, live events and summary. It assumes no knowledge of
+ * Raft.
  */
 import pc from 'picocolors';
 import type { Outcome } from './outcome.ts';
@@ -38,10 +38,10 @@ export class Narration {
     this.#say('');
     this.#say(`  ${pc.bold('A key-value store that survives kill -9')}`);
     this.#say(
-      pc.dim('  Three nodes, three processes, three copies of the data on this disk. A write'),
+      pc.dim(`  Three nodes run as three processes, each with a replica on this disk. A write`),
     );
-    this.#say(pc.dim('  is acknowledged once two of them have synced it. Now we import'));
-    this.#say(pc.dim(`  ${count} ${source} (${licence}), kill nodes, add one and remove one.`));
+    this.#say(pc.dim(`  is acknowledged once two of them have synced it. The demo imports`));
+    this.#say(pc.dim(`  ${count} ${source} (${licence}) while it kills, adds and removes nodes.`));
     this.#say('');
   }
 
@@ -50,7 +50,7 @@ export class Narration {
     this.#say('');
   }
 
-  /** Tells everything that happens to the supervisor from now on. */
+  /** Prints the supervisor's events and progress from now on. */
   follow(supervisor: Supervisor): void {
     supervisor.events.onEvent((event) => this.#bar.line(eventLine(event)));
     supervisor.onTick(() => {
@@ -63,7 +63,7 @@ export class Narration {
           'reading back',
           progress.readBack,
           progress.copies,
-          'asking each node for what it holds itself',
+          "checking each node's own replica",
         );
       } else {
         this.#bar.clear();
@@ -79,8 +79,10 @@ export class Narration {
       ? pc.green(pc.bold('Nothing was lost.'))
       : pc.red(pc.bold(`${lost} records lost, ${wrong} wrong.`));
     this.#say('');
-    this.#say(`  ${verdict} Every node was asked for every record: ${number(records)} records,`);
-    this.#say(`  ${lost} lost, ${wrong} wrong, ${outcome.staleReads} reads out of date.`);
+    this.#say(
+      `  ${verdict} Every record was read back from every node: ${number(records)} records,`,
+    );
+    this.#say(`  ${lost} lost, ${wrong} wrong, ${outcome.staleReads} stale reads.`);
     this.#say('');
     this.#row(
       'Killed',
@@ -88,14 +90,14 @@ export class Narration {
     );
     const gap = `${number(elections.p50Ms)} ms median, ${number(elections.maxMs)} ms at most`;
     this.#row(
-      'Changed',
+      'Membership',
       `${outcome.joined} node joined with an empty disk, ${outcome.removed} was removed`,
     );
-    this.#row('No writes for', `${gap} (from kill to the next acknowledged write)`);
-    this.#row('Imported at', `${number(outcome.writesPerSecond)} records/s, durably`);
-    this.#row('Meanwhile', `${number(outcome.livePuts)} single puts, p50 ${outcome.putP50Ms} ms`);
+    this.#row('Failover', `${gap} (from kill to the next acknowledged write)`);
+    this.#row('Throughput', `${number(outcome.writesPerSecond)} records/s, durably`);
+    this.#row('Other load', `${number(outcome.livePuts)} single puts, p50 ${outcome.putP50Ms} ms`);
     this.#row('Retries', `${number(outcome.retries)}, each applied once`);
-    this.#row('Took', `${outcome.seconds} s`);
+    this.#row('Duration', `${outcome.seconds} s`);
     for (const [id, { fdatasync, fsync }] of Object.entries(outcome.syncs ?? {})) {
       this.#row(`Syncs of ${id}`, `${number(fdatasync)} fdatasync, ${number(fsync)} fsync`);
     }
@@ -103,12 +105,12 @@ export class Narration {
   }
 
   staying(url: string): void {
-    this.#say(`  The cluster stays up: open ${pc.bold(pc.cyan(url))} and kill something.`);
-    this.#say(pc.dim('  Ctrl-C stops everything and leaves nothing behind.'));
+    this.#say(`  The cluster is still running: open ${pc.bold(pc.cyan(url))} and kill a node.`);
+    this.#say(pc.dim(`  Ctrl-C stops all nodes and cleans up.`));
     this.#say('');
   }
 
-  /** Takes away the progress bar, so that others can write below. */
+  /** Erases the progress bar, so that other output can follow. */
   clear(): void {
     this.#bar.clear();
   }

@@ -1,7 +1,6 @@
 /**
- * Which nodes there are, in a file: a demo that goes on with what an earlier run left has to start
- * the nodes that were members at its end. Names are never used twice, since a node that comes back
- * empty under an old name could vote twice.
+ * Persists the member list, so that a run with `--data` restarts the previous run's members. Names
+ * are never reused, because an empty node under an old name could vote twice in a term.
  */
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,8 +12,11 @@ export interface NodeList {
   readonly next: number;
 }
 
-/** The roll in `directory`; where there is none, `size` new nodes. */
-export function readNodeList(directory: string, size: number): NodeList & { readonly isNew: boolean } {
+/** Reads the list in `directory`, or returns `size` new nodes if there is none. */
+export function readNodeList(
+  directory: string,
+  size: number,
+): NodeList & { readonly isNew: boolean } {
   const path = nodeListPath(directory);
   if (!existsSync(path)) {
     const ids = Array.from({ length: size }, (_, index) => `n${index + 1}`);

@@ -1,10 +1,9 @@
 /**
- * One server as an operating-system process: started, killed without warning, stopped politely.
+ * Runs one server as a child process that can be killed or stopped gracefully.
  *
- * Invariants: at most one process at a time; after `stop()` none is left, whatever it was doing.
- * The process gets a group of its own, so that a Ctrl-C in the terminal reaches the supervisor
- * alone, which then stops its nodes in order; and it holds a pipe to the supervisor as standard
- * input, whose end tells it that the supervisor is gone.
+ * Invariants: at most one process at a time, and none after `stop()`. The child has its own process
+ * group, so Ctrl-C reaches only the supervisor, which stops the nodes in order. The child's stdin
+ * is a pipe from the supervisor; it exits on EOF if the supervisor dies.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 
@@ -14,9 +13,9 @@ const STOP_WITHIN_MS = 5_000;
 export interface NodeProcessOptions {
   readonly command: string;
   readonly args: readonly string[];
-  /** Rewrites the command line of one start, to run it under another program. */
+  /** Wraps the command line of each start, for example in strace. */
   readonly wrap?: (argv: readonly string[]) => readonly string[];
-  /** Called when the process ends without having been asked to. */
+  /** Called when the process exits without being killed or stopped. */
   readonly onUnexpectedExit: (how: string) => void;
 }
 
@@ -41,19 +40,19 @@ export class NodeProcess {
     return this.#child !== undefined;
   }
 
-  /** The last lines it printed, this time. */
+  /** The last lines of output since the latest start. */
   get lastLines(): readonly string[] {
     return this.#lines;
   }
 
-  /** How it ended, once it has: `exit code 1`, `SIGKILL`. */
+  /** How the process ended, such as `exit code 1` or `SIGKILL`. */
   get exit(): string | undefined {
     return this.#exit;
   }
 
-  /** Starts the process; whether it came up is the caller's to find out. */
+  /** Spawns the process. The caller checks readiness. */
   start(): void {
-    if (this.#child !== undefined) throw new Error('the process is running already');
+    if (this.#child !== undefined) throw new Error('the process is already running');
     const { command, args, wrap, onUnexpectedExit } = this.#options;
     const [program, ...rest] = wrap?.([command, ...args]) ?? [command, ...args];
     const child = spawn(program!, rest, {
@@ -65,7 +64,7 @@ export class NodeProcess {
     this.#exit = undefined;
     this.#lines = [];
     this.#keepLines(child);
-    // A node that dies while it is being written to breaks the pipe; its exit says all there is.
+    // Ignore EPIPE from a dying node; its exit is reported separately.
     child.stdin?.on('error', () => {});
     this.#exited = new Promise((resolve) => {
       const ended = (how: string): void => {
@@ -77,26 +76,26 @@ export class NodeProcess {
       child.once('error', (error) => ended(error.message));
       child.once('exit', (code, signal) => ended(signal ?? `exit code ${code}`));
     });
-    // Its last words may arrive after its end, and they say why it ended.
+    // Wait for `close`: the output that explains an exit may arrive after it.
     this.#outputClosed = new Promise((resolve) => child.once('close', () => resolve()));
     void this.#outputClosed.then(() => {
       if (!this.#expected && this.#exit !== undefined) onUnexpectedExit(this.#exit);
     });
   }
 
-  /** Resolves when an ended process has been heard to the end. */
+  /** Resolves when the process has exited and its output is fully read. */
   get outputClosed(): Promise<void> {
     return this.#outputClosed;
   }
 
-  /** SIGKILL: no goodbye, no flush. Resolves when the process is gone. */
+  /** Sends SIGKILL and resolves after the exit. */
   async kill(): Promise<void> {
     this.#expected = true;
     this.#child?.kill('SIGKILL');
     await this.#exited;
   }
 
-  /** SIGTERM, and SIGKILL for one that does not go within five seconds. Idempotent. */
+  /** Sends SIGTERM, then SIGKILL after five seconds. Idempotent. */
   async stop(): Promise<void> {
     const child = this.#child;
     if (child === undefined) return;
@@ -107,7 +106,7 @@ export class NodeProcess {
     clearTimeout(timer);
   }
 
-  /** One line to its standard input. */
+  /** Writes one line to the process's stdin. */
   sendLine(line: string): void {
     this.#child?.stdin?.write(`${line}\n`);
   }

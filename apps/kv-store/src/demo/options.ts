@@ -2,19 +2,19 @@
 import type { DemoOptions } from '@ds/demo';
 
 export const HELP = `Runs a three-node key-value store on this machine, imports the world's cities
-while nodes are being killed, added and removed, and proves that nothing was lost.
+while nodes are being killed, added and removed, and verifies that nothing was lost.
 
 Usage: npm run demo -- [options]
        ds demo [options]
 
-  --headless       end with an exit code instead of staying up: 0 only if nothing was lost
+  --headless       exit when done, with code 0 only if nothing was lost
   --json           print the result as one JSON document, as the last line
   --port PORT      the dashboard's port (default: a free one)
-  --data DIR       keep the nodes' data in DIR, and go on with what an earlier run with the same
+  --data DIR       keep the nodes' data in DIR, and reuse the data that an earlier run with the same
                    --records left there (default: a temporary directory, removed at the end)
   --records N      import only the first N records (default: all)
-  --count-syncs    count every node's fsync and fdatasync calls from outside, with strace
-  --server FILE    run another server program than the built one
+  --count-syncs    count every node's fsync and fdatasync calls with strace
+  --server FILE    run this server instead of the built one
   --help           show this text
 `;
 

@@ -1,27 +1,27 @@
-/** The result of one run, as `--json` prints it and as the exit code judges it. */
+/** The result of one run, which `--json` prints and which determines the exit code. */
 import type { Elections, PlanMark } from './state.ts';
 import type { Supervisor } from './supervisor.ts';
 import type { Syncs } from './sync-count.ts';
 
 export interface Outcome {
   readonly records: number;
-  /** Records a node did not hold, summed over the nodes. */
+  /** Missing records, summed over the nodes. */
   readonly lost: number;
-  /** Records a node held with another value, summed over the nodes. */
+  /** Records with a wrong value, summed over the nodes. */
   readonly wrong: number;
   readonly leaderKills: number;
   readonly followerKills: number;
-  /** Nodes that joined with an empty disk, and nodes that were removed, in mid-import. */
+  /** The numbers of nodes added and removed during the import. */
   readonly joined: number;
   readonly removed: number;
-  /** The write gap: from the SIGKILL of a leader to the first acknowledged write sent after it. */
+  /** Failover time: from killing a leader to the first acknowledged write sent afterwards. */
   readonly elections: Elections;
-  /** Imported records acknowledged per second, outages included. */
+  /** Import throughput in records per second, including outages. */
   readonly writesPerSecond: number;
-  /** Requests the clients sent again. */
+  /** Requests that the clients retried. */
   readonly retries: number;
   readonly seconds: number;
-  /** Single puts acknowledged while the import ran, and what they took. */
+  /** The number and median latency of single puts acknowledged during the import. */
   readonly livePuts: number;
   readonly putP50Ms: number;
   /** Linearizable reads that missed the reader's own last write. */
@@ -54,7 +54,7 @@ export function outcomeOf(
   };
 }
 
-/** Whether the run showed what it set out to show. */
+/** Whether all planned faults occurred and no data was lost. */
 export function succeeded(outcome: Outcome): boolean {
   const { records, lost, wrong, staleReads, leaderKills, followerKills, elections } = outcome;
   return (

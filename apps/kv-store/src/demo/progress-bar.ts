@@ -1,6 +1,6 @@
 /**
- * One line at the bottom of a terminal that is redrawn in place, below lines that stay. Where the
- * output is not a terminal it becomes a plain line at every tenth.
+ * A progress bar redrawn in place below the permanent output. Without a terminal it prints a line
+ * for every 10%.
  */
 import pc from 'picocolors';
 
@@ -32,7 +32,7 @@ export class ProgressBar {
     this.#draw(`  ${label} ${bar} ${count}${tail}`);
   }
 
-  /** Prints a line that stays, above the bar. */
+  /** Prints a permanent line above the bar. */
   line(text: string): void {
     if (!this.#out.isTTY) {
       this.#out.write(`${text}\n`);
@@ -41,7 +41,7 @@ export class ProgressBar {
     this.#out.write(`\r\x1b[2K${text}\n${this.#shown}`);
   }
 
-  /** Takes the bar away. */
+  /** Erases the bar. */
   clear(): void {
     if (this.#out.isTTY && this.#shown !== '') this.#out.write('\r\x1b[2K');
     this.#shown = '';

@@ -1,9 +1,9 @@
 /**
- * The proof: every record is read back from each node's own state and compared with the source.
+ * Verification: reads every record from each node's replica and compares it with the source.
  *
- * Each node is asked with `?consistency=stale`, so it answers from what it holds itself, and only
- * once it has applied everything that was committed when the last write was acknowledged. What the
- * live clients wrote is checked too: a node must hold the last acknowledged value, or a later one.
+ * Each node is read with `?consistency=stale`, so that it serves its local state, after it has
+ * applied every entry committed by the last acknowledged write. The live clients' keys are checked
+ * too: a node must hold the last acknowledged value or a later one.
  */
 import type { DataSet } from './data-set.ts';
 import type { NodeView } from './state.ts';
@@ -12,13 +12,13 @@ import { scanNode } from './store.ts';
 const CATCH_UP_WITHIN_MS = 120_000;
 
 export interface Verdict {
-  /** Records and live keys that a node does not hold, summed over the nodes. */
+  /** Missing records and live keys, summed over the nodes. */
   readonly lost: number;
-  /** Those it holds with another value, and keys under the data set's prefix nobody wrote. */
+  /** Keys with a wrong value, plus unexpected keys under the data set's prefix. */
   readonly wrong: number;
 }
 
-/** What reading back needs of the cluster. */
+/** The part of the cluster that verification uses. */
 export interface ReadableCluster {
   readonly ids: readonly string[];
   view(id: string): NodeView;
@@ -72,7 +72,7 @@ async function readNode(
   let previous = '';
   for await (const { key, value } of scanNode(url, dataSet.prefix, signal)) {
     const source = expected.get(key);
-    // A scan that repeated itself could hide a missing record: keys must rise.
+    // Require ascending keys: a duplicate could otherwise hide a missing record.
     if (source !== undefined && key > previous) found += 1;
     if (source !== value || key <= previous) wrong += 1;
     previous = key;

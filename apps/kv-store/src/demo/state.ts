@@ -1,16 +1,15 @@
 /**
- * What the supervisor knows, in the shape in which it reaches the dashboard: plain data, no
- * behaviour, so that the page imports these names and nothing else of the supervisor.
+ * The supervisor's state as plain data, the only types shared with the dashboard.
  *
- * All times are milliseconds since the demo started (`atMs`), never wall time: a page that loads
- * late or sleeps for an hour draws the same picture.
+ * All times are milliseconds since the demo started (`atMs`), never wall time, so a page that loads
+ * late or sleeps renders the same charts.
  */
 
 export type NodeRole = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
 /**
- * `stopped` is a process that ended by itself, `killed` one that was ended from here. `joining` has
- * no vote yet, `leaving` soon none any more.
+ * `stopped` means an unexpected exit, `killed` an injected one. A `joining` node is not a voter
+ * yet; a `leaving` node is being removed.
  */
 export type NodeState =
   | 'starting'
@@ -21,9 +20,9 @@ export type NodeState =
   | 'stopped'
   | 'leaving';
 
-/** As many as the page has room for. */
+/** As many as fit on the page. */
 export const MAX_NODES = 5;
-/** The fewest of which one may fail. */
+/** The smallest cluster that tolerates one failure. */
 export const MIN_NODES = 3;
 
 /** The part of a server's `GET /status` that the demo reads. */
@@ -38,10 +37,10 @@ export interface NodeStatus {
   readonly lastIndex: number;
   readonly pid: number;
   readonly isolated?: boolean;
-  /** Those with a vote. */
+  /** The voting members. */
   readonly voters?: readonly string[];
   readonly snapshotsInstalled?: number;
-  /** Requests this process has answered to its own clients. */
+  /** Requests that this process has served to its own clients. */
   readonly counters?: { readonly writes: number; readonly reads: number };
 }
 
@@ -50,17 +49,17 @@ export interface NodeView {
   readonly state: NodeState;
   readonly httpUrl: string;
   readonly pid?: number;
-  /** The last answer; a dead node keeps the one from before its death. */
+  /** The last polled status, retained while the node is down. */
   readonly status?: NodeStatus;
 }
 
-/** One tick of the meter: requests per second by kind, and what a single put took. */
+/** One sample: throughput by request kind, and put latency. */
 export interface Sample {
   readonly atMs: number;
   readonly putsPerSecond: number;
   readonly readsPerSecond: number;
   readonly batchesPerSecond: number;
-  /** `null` when no put was acknowledged in this tick: a hole in the line, not a zero. */
+  /** `null` if no put was acknowledged in this sample, which the chart draws as a gap. */
   readonly putP50Ms: number | null;
   readonly putP99Ms: number | null;
 }
@@ -90,7 +89,7 @@ export interface DemoEvent {
 
 export type Phase = 'starting' | 'importing' | 'verifying' | 'ready' | 'failed';
 
-/** What was done to a node while records were coming in, at the record where it happened. */
+/** A fault or membership change, with the import position at which it happened. */
 export interface PlanMark {
   readonly records: number;
   readonly node: string;
@@ -104,13 +103,13 @@ export interface ImportView {
   readonly records: number;
   readonly perSecond: number;
   readonly marks: readonly PlanMark[];
-  /** Records read back so far, over all nodes, and how many there are to read. */
+  /** Records verified so far over all nodes, and the total to verify. */
   readonly readBack: number;
   readonly copies: number;
   readonly verdict?: { readonly lost: number; readonly wrong: number };
 }
 
-/** How hard the live clients work; not part of the import. */
+/** The level of background load, in addition to the import. */
 export type Load = 'off' | 'light' | 'heavy';
 
 export interface Elections {
@@ -136,7 +135,7 @@ export interface DemoState extends DemoTick {
   readonly events: readonly DemoEvent[];
 }
 
-/** The later events of `GET /api/events`: the tick, and what has come since the last one. */
+/** Later events of `GET /api/events`: the tick, plus new samples and events. */
 export interface DemoUpdate extends DemoTick {
   readonly samples: readonly Sample[];
   readonly events: readonly DemoEvent[];

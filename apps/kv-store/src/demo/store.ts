@@ -1,31 +1,30 @@
 /**
- * The demo's clients: the app's own client module, with what the demo needs of it. There is no
- * private way in; whatever holds for these clients holds for anybody's.
+ * The demo's wrapper around the public `KvClient`. The demo has no privileged access to the nodes.
  */
 import { KvClient } from '../client.ts';
 import type { SourceRecord } from './data-set.ts';
 import type { BatchWriter } from './importer.ts';
 
-/** A node that was killed breaks the connection at once; this is for one that hangs. */
+/** Covers a hanging node; a killed one resets the connection immediately. */
 const ATTEMPT_WITHIN_MS = 3_000;
-/** How long a user may leave a majority dead before a client reports it (and then goes on). */
+/** How long a majority may be down before a client reports an error and continues. */
 const CALL_WITHIN_MS = 60_000;
 const PAGE_RECORDS = 1_000;
-/** An election takes less than a second, so waiting long between attempts would only hide it. */
+/** An election takes under a second, so a long backoff would inflate the failover time. */
 const BACKOFF = { initialMs: 10, maxMs: 100 };
 
 export interface Store extends BatchWriter {
   put(key: string, value: string, signal: AbortSignal): Promise<void>;
   /** Linearizable. */
   get(key: string, signal: AbortSignal): Promise<string | undefined>;
-  /** Requests that were sent again. */
+  /** The number of retried requests. */
   readonly retries: number;
-  /** Asks these nodes from now on. */
+  /** Replaces the endpoints. */
   follow(urls: readonly string[]): void;
   close(): Promise<void>;
 }
 
-/** A client with a session of its own, that may ask any of the nodes, `first` before the others. */
+/** Opens a client with its own session. It tries node `first` before the others. */
 export function openStore(urls: readonly string[], first = 0): Store {
   const at = first % urls.length;
   const client = new KvClient({
@@ -58,7 +57,7 @@ export function openStore(urls: readonly string[], first = 0): Store {
   };
 }
 
-/** All records under `prefix` as one node holds them, without asking the others. */
+/** Scans one node's local state under `prefix`, with stale reads. */
 export async function* scanNode(
   url: string,
   prefix: string,

@@ -1,10 +1,9 @@
 /**
- * The demo's brain: owns the cluster, the clients, the meter and the event list, and tells anyone
- * who asks (the dashboard, the printed story) how things stand. It knows nothing of HTTP or
- * terminals.
+ * Orchestrates the demo: owns the cluster, clients, meter and event log, and exposes their state to
+ * the dashboard and the terminal narration.
  *
- * Lifetime: `Supervisor.open` starts the nodes, `close` ends everything it started; `close` also
- * works while `open` or `run` is still under way.
+ * `start` launches the nodes and `close` stops everything, even while `start` or `run` is in
+ * progress.
  */
 import { Cluster, type ClusterOptions, type Kill } from './cluster.ts';
 import type { DataSet } from './data-set.ts';
@@ -26,7 +25,7 @@ import type {
 import { openStore, type Store } from './store.ts';
 
 const IMPORT_CLIENTS = 4;
-/** Listeners hear of nodes and events more often than of figures. */
+/** Node state and events are published more often than samples. */
 const TICKS_PER_SAMPLE = 2;
 const ERRORS_REPORTED_EVERY_MS = 5_000;
 
@@ -103,8 +102,8 @@ export class Supervisor {
   }
 
   /**
-   * Import under fire, then proof. Resolves with the verdict over all nodes.
-   * @throws {DemoError} as soon as a node ends that was not killed from here.
+   * Runs the import with the kill plan, then verifies every node.
+   * @throws {DemoError} as soon as a node exits unexpectedly.
    */
   async run(): Promise<Verdict> {
     const signal = AbortSignal.any([this.#closing.signal, this.#failure.signal]);
@@ -125,7 +124,7 @@ export class Supervisor {
     const total = this.#dataSet.records.length;
     const urls = this.cluster.urls();
     for (let first = 0; first < IMPORT_CLIENTS; first++) this.#writers.push(openStore(urls, first));
-    // One failing must end the other, or the demo would wait for ever on half of its plan.
+    // If the import or the plan fails, abort the other, which would otherwise wait forever.
     const either = new AbortController();
     const both = AbortSignal.any([signal, either.signal]);
     const plan = runKillPlan({
@@ -163,14 +162,14 @@ export class Supervisor {
       },
       onNode: (id, { lost, wrong }) => {
         const text = `${id} holds every record: 0 lost, 0 wrong`;
-        const trouble = `${id} does not hold what was written: ${lost} lost, ${wrong} wrong`;
+        const trouble = `${id} failed verification: ${lost} lost, ${wrong} wrong`;
         const fine = lost + wrong === 0;
         this.events.add(fine ? 'verified' : 'trouble', fine ? text : trouble, id);
       },
     });
   }
 
-  /** A node more; clients ask it as well from then on. */
+  /** Adds a node and updates the clients' endpoints. */
   async add(): Promise<string> {
     const id = await this.cluster.add();
     this.#followMembers();
@@ -182,7 +181,7 @@ export class Supervisor {
     this.#followMembers();
   }
 
-  /** SIGKILL by hand; a leader's write gap is measured as in the plan. */
+  /** Kills a node on the user's request, and measures the failover if it was the leader. */
   async kill(id: string): Promise<void> {
     this.#measure(await this.cluster.kill(id));
   }
@@ -211,7 +210,7 @@ export class Supervisor {
     };
   }
 
-  /** What has come since a listener last looked. */
+  /** The current tick, with the samples and events after the given positions. */
   update(afterSampleMs: number, afterEvent: number): DemoUpdate {
     return {
       ...this.tick(),
@@ -224,14 +223,14 @@ export class Supervisor {
     return this.live.setLoad(load);
   }
 
-  /** Ends clients and nodes. Idempotent. */
+  /** Stops clients and nodes. Idempotent. */
   close(): Promise<void> {
     this.#closed ??= this.#close();
     return this.#closed;
   }
 
   async #close(): Promise<void> {
-    this.#closing.abort(new DOMException('the demo is closing', 'AbortError'));
+    this.#closing.abort(new DOMException('the demo is shutting down', 'AbortError'));
     clearInterval(this.#ticker);
     await this.live.close();
     await Promise.all(this.#writers.map((writer) => writer.close()));
@@ -257,7 +256,7 @@ export class Supervisor {
   }
 
   #measure(kill: Kill | undefined): void {
-    // Not awaited: writes may not get through for as long as the user leaves a majority dead.
+    // Not awaited: writes stall for as long as the user keeps a majority down.
     if (kill?.led) void reportGap(kill, this.meter, this.events);
   }
 
@@ -266,6 +265,6 @@ export class Supervisor {
     if (now - this.#lastErrorMs < ERRORS_REPORTED_EVERY_MS) return;
     this.#lastErrorMs = now;
     const message = error instanceof Error ? error.message : String(error);
-    this.events.add('trouble', `a client gave up on a request: ${message}`);
+    this.events.add('trouble', `a client request failed: ${message}`);
   }
 }

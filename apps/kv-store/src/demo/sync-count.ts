@@ -1,10 +1,10 @@
 /**
- * Counts a node's fsync and fdatasync calls from outside, with strace: the servers cannot know,
- * and so cannot flatter. Opt-in (`--count-syncs`), since it needs strace and the right to trace.
+ * Counts a node's fsync and fdatasync calls with strace, independently of the server's own metrics.
+ * Opt-in (`--count-syncs`), because it needs strace and ptrace permission.
  *
- * `-D` keeps the server itself as our child, so that it is the server that gets our signals;
- * `--seccomp-bpf` stops it at the two traced calls only, so that the others run at full speed.
- * strace writes its table when the traced process ends, SIGKILL included.
+ * `-D` keeps the server as our direct child, so that it receives our signals. `--seccomp-bpf` stops
+ * it only at the two traced calls. strace writes its table when the process exits, even after
+ * SIGKILL.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
@@ -29,7 +29,7 @@ export class SyncCount {
     this.#id = id;
   }
 
-  /** The command line that runs `argv` under strace; each start gets a table of its own. */
+  /** Wraps `argv` in strace. Each start writes its own table. */
   wrap(argv: readonly string[]): readonly string[] {
     this.#runs += 1;
     const filter = 'trace=fsync,fdatasync';
@@ -37,7 +37,7 @@ export class SyncCount {
     return ['strace', '-D', '-f', '--seccomp-bpf', '-c', '-e', filter, '-o', table, ...argv];
   }
 
-  /** The sum over all processes of this node. Call it when they have ended. */
+  /** The sum over all runs of this node. Call it after they have exited. */
   async total(): Promise<Syncs> {
     let fdatasync = 0;
     let fsync = 0;
@@ -49,7 +49,7 @@ export class SyncCount {
     return { fdatasync, fsync };
   }
 
-  /** strace writes its table just after the process it traced has ended. */
+  /** Polls, because strace writes its table shortly after the traced process exits. */
   async #read(run: number): Promise<string> {
     const path = this.#table(run);
     const deadline = performance.now() + TABLE_WITHIN_MS;
@@ -57,7 +57,7 @@ export class SyncCount {
       const table = existsSync(path) ? readFileSync(path, 'utf8') : '';
       if (table.trimEnd().endsWith('total')) return table;
       if (performance.now() > deadline) {
-        throw new DemoError(`strace left no table of the syncs of ${this.#id}.`);
+        throw new DemoError(`strace wrote no sync counts for ${this.#id}.`);
       }
       await wait(20);
     }
@@ -76,7 +76,7 @@ export function requireStrace(): void {
   if (probe.error) throw new DemoError('--count-syncs needs strace, which is not installed.');
   if (probe.status !== 0) {
     const output = probe.stderr.trim().split('\n');
-    throw new DemoError('--count-syncs needs strace 5.3 or newer and the right to trace.', {
+    throw new DemoError('--count-syncs needs strace 5.3 or newer and ptrace permission.', {
       output,
     });
   }

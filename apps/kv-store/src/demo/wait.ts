@@ -1,4 +1,4 @@
-/** Waiting, for a supervisor that must be able to stop at any moment. */
+/** An abortable sleep. */
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /** Resolves after `delayMs`. @throws the signal's reason as soon as it aborts. */

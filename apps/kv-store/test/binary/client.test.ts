@@ -1,13 +1,13 @@
-/** The store through its binary client: three nodes in this process, every door a real one. */
+/** The store through its binary client: three nodes in this process, every listener a real one. */
 import { systemClock } from '@ds/clock';
 import { encodeCommand } from '@ds/raft/coordination';
 import { Requests } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
-import { type ClientTransport, openClientDoor, openClientTransport } from '@ds/transport-ws';
+import { type ClientTransport, openClientListener, openClientTransport } from '@ds/transport-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { BinaryClient } from '../../src/binary/client.ts';
+import { BINARY_CHANNEL, decodeRequest, decodeResponse } from '../../src/binary/protocol.ts';
 import { serveBinaryClients } from '../../src/binary/server.ts';
-import { BINARY_CHANNEL, decodeResponse, decodeRequest } from '../../src/binary/protocol.ts';
 import { encodeBatch } from '../../src/commands.ts';
 import { KvError } from '../../src/errors.ts';
 import { Cluster } from '../cluster.ts';
@@ -29,17 +29,17 @@ describe('the binary client', () => {
   beforeAll(async () => {
     cluster = await Cluster.open();
     for (const { id, node } of cluster.nodes) {
-      const door = await openClientDoor({
+      const listener = await openClientListener({
         self: id,
         listen: { port: 0 },
         authenticate: (token) => (token === SECRET ? { id: 'importer' } : undefined),
       });
-      const stop = serveBinaryClients({ node, transport: door, clock: systemClock });
+      const stop = serveBinaryClients({ node, transport: listener, clock: systemClock });
       closers.push(async () => {
         stop();
-        await door.close();
+        await listener.close();
       });
-      urls[id] = `ws://127.0.0.1:${door.port}`;
+      urls[id] = `ws://127.0.0.1:${listener.port}`;
     }
     transport = openClientTransport({ self: 'importer/1', nodes: urls, token: SECRET });
     client = new BinaryClient({ nodes: ids, transport });

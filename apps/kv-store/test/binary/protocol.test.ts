@@ -2,17 +2,17 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
-  type BinaryResponse,
   type BinaryRequest,
-  decodeResponse,
+  type BinaryResponse,
   decodeFound,
   decodePage,
   decodeRequest,
+  decodeResponse,
   decodeSession,
-  encodeResponse,
   encodeFound,
   encodePage,
   encodeRequest,
+  encodeResponse,
 } from '../../src/binary/protocol.ts';
 import { KvError } from '../../src/errors.ts';
 
@@ -87,7 +87,13 @@ it('what nobody of ours says is refused, whatever it is', () => {
   );
   fc.assert(
     fc.property(plain, (said) => {
-      for (const decode of [decodeRequest, decodeResponse, decodeFound, decodePage, decodeSession]) {
+      for (const decode of [
+        decodeRequest,
+        decodeResponse,
+        decodeFound,
+        decodePage,
+        decodeSession,
+      ]) {
         try {
           decode(said);
         } catch (error) {

@@ -10,7 +10,7 @@ const tokens = new ClientTokens(`web ${LEAKED}\nops ${OTHER}`);
 let cluster: Cluster;
 let url: string;
 beforeAll(async () => {
-  const authenticate = (token: string) => tokens.ownerOf(token)?.revoked;
+  const authenticate = (token: string) => tokens.ownerOf(token)?.until;
   cluster = await Cluster.open({ http: { authenticate } });
   url = cluster.urls[0]!;
 });

@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { KvError } from '../../src/errors.ts';
 import {
-  decodeResponse,
   decodeRequest,
+  decodeResponse,
   failure,
   failureOf,
   tagOf,

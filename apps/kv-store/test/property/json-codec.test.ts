@@ -1,7 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { KvError } from '../../src/errors.ts';
-import { batchFromJson, entryFromJson, entryToJson, operationToJson } from '../../src/json-codec.ts';
+import {
+  batchFromJson,
+  entryFromJson,
+  entryToJson,
+  operationToJson,
+} from '../../src/json-codec.ts';
 import { percentDecode, percentEncode } from '../../src/percent-encoding.ts';
 
 const bytes = fc.oneof(

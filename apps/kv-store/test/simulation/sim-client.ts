@@ -12,7 +12,7 @@ export interface SimClientOptions {
   readonly keys: number;
   readonly thinkMs: number;
   readonly reads: number;
-  readonly patienceMs: number;
+  readonly clientTimeoutMs: number;
   /** When it asks another server: one client soon, another after long. */
   readonly attemptMs: { readonly min: number; readonly max: number };
   readonly valueBytes: number;
@@ -39,7 +39,7 @@ export class SimClient {
     this.#options = options;
     const { min, max } = options.attemptMs;
     this.#attemptMs = min + options.environment.random() * (max - min);
-    this.#client = this.#open(options.patienceMs);
+    this.#client = this.#open(options.clientTimeoutMs);
   }
 
   /** Requests that were sent again. */

@@ -21,7 +21,7 @@ export interface Swarm {
   /** How much of what clients do is reading. */
   readonly reads: number;
   /** How long a client tries before it leaves an operation's outcome open. */
-  readonly patienceMs: number;
+  readonly clientTimeoutMs: number;
   /** When it asks another server: each client has its own, between these. */
   readonly attemptMs: { readonly min: number; readonly max: number };
   readonly valueBytes: number;
@@ -82,7 +82,7 @@ export function drawSwarm(random: Random, needed: readonly FaultKind[] = []): Sw
     faultEveryMs: integer(150, 1_500),
     thinkMs: integer(1, 80),
     reads: random() < 0.7 ? 0.4 : random(),
-    patienceMs: random() < 0.5 ? 6_000 : integer(300, 3_000),
+    clientTimeoutMs: random() < 0.5 ? 6_000 : integer(300, 3_000),
     attemptMs: { min: 200, max: 1_500 },
     valueBytes: integer(4, 400),
     network: {

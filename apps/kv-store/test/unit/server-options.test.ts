@@ -2,7 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { parseServerOptions, UsageError } from '../../src/server-options.ts';
+import { UsageError } from '../../src/errors.ts';
+import { parseServerOptions } from '../../src/server-options.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'ds-kv-options-'));
 afterAll(() => rmSync(directory, { recursive: true }));

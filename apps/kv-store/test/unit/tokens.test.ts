@@ -28,7 +28,7 @@ it('a token file that was replaced is in force, and the log says so', {
   expect(known.ownerOf('another-secret-of-it')?.id).toBe('web');
   expect(known.ownerOf('the-former-secret')).toBeUndefined();
   await until('problem', 'nonsense');
-  expect(known.ownerOf('another-secret-of-it')?.revoked.aborted).toBe(false);
+  expect(known.ownerOf('another-secret-of-it')?.until.aborted).toBe(false);
   unwatch();
 });
 
@@ -36,7 +36,7 @@ it('a client may have many watches without a word of a leak', async () => {
   const warnings: Error[] = [];
   const note = (warning: Error): void => void warnings.push(warning);
   process.on('warning', note);
-  const { revoked: until } = new ClientTokens('web a-secret-of-20-bytes').ownerOf('a-secret-of-20-bytes')!;
+  const { until } = new ClientTokens('web a-secret-of-20-bytes').ownerOf('a-secret-of-20-bytes')!;
   for (let count = 0; count < 20; count += 1) until.addEventListener('abort', () => {});
   await new Promise((resolve) => setImmediate(resolve));
   process.off('warning', note);

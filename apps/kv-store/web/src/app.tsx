@@ -1,4 +1,4 @@
-/** The page: what is the matter, who is who, how it feels to clients, what happened. */
+/** The dashboard: cluster summary, nodes, import progress, charts and events. */
 import { useCallback, useState } from 'preact/hooks';
 import { type DemoState, type Load, MAX_NODES } from '../../src/demo/state.ts';
 import { ClusterPicture } from './cluster-picture.tsx';
@@ -26,7 +26,7 @@ export function App() {
     <>
       {!connected && (
         <p class="banner" role="alert">
-          The demo does not answer. This page goes on by itself when it is back.
+          The demo is not responding. This page reconnects automatically.
         </p>
       )}
       {trouble !== undefined && (
@@ -53,14 +53,14 @@ export function App() {
         </section>
       </main>
       <footer>
-        Each node is a process with its own disk directory. A write counts once a majority has
+        Each node is a process with its own disk directory. A write commits once a majority has
         synced it. Cities by GeoNames, CC BY 4.0.
       </footer>
     </>
   );
 }
 
-/** One change of members after the other. */
+/** Whether a membership change is in progress; only one may run at a time. */
 function isChanging({ nodes }: DemoState): boolean {
   return nodes.some(({ state }) => state === 'joining' || state === 'leaving');
 }

@@ -1,8 +1,8 @@
 /**
- * A time chart of the last two minutes, with kills and elections marked: uPlot, dressed in the
- * page's own colours (read from its custom properties, and read again when the scheme changes).
+ * A uPlot time series of the last two minutes, with markers for kills and elections. Colours come
+ * from the page's CSS custom properties.
  *
- * The chart is made once and fed; only a change of scheme makes it anew.
+ * The plot is created once and updated in place; only a change of colour scheme recreates it.
  */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
@@ -15,7 +15,7 @@ const HEIGHT = 240;
 
 export interface Line {
   readonly name: string;
-  /** A custom property of the page, `--accent`. */
+  /** A CSS custom property, such as `--accent`. */
   readonly colour: string;
   readonly filled?: boolean;
   readonly of: (sample: Sample) => number | null;
@@ -28,9 +28,9 @@ export interface ChartProps {
   readonly lines: readonly Line[];
   readonly scale: uPlot.Scale;
   readonly tick: (value: number) => string;
-  /** Where the lines of the grid go; left to the chart when absent. */
+  /** Grid line positions; automatic if absent. */
   readonly splits?: (least: number, most: number) => number[];
-  /** Pairs of line numbers (from 1) with the room between them shaded. */
+  /** Pairs of 1-based series indexes between which the area is shaded. */
   readonly bands?: readonly (readonly [number, number])[];
 }
 
@@ -164,7 +164,7 @@ const MARKED: Partial<Record<EventKind, { readonly text: string; readonly colour
   left: { text: '−', colour: '--warn' },
 };
 
-/** A line for each kill, new leader and change of members, with the node's name above the plot. */
+/** Draws a labelled marker for each kill, new leader and membership change. */
 function drawMarks(self: uPlot, events: readonly DemoEvent[]): void {
   const { ctx } = self;
   const { left, top, width, height } = self.bbox;
@@ -189,7 +189,7 @@ function drawMarks(self: uPlot, events: readonly DemoEvent[]): void {
     ctx.stroke();
     const label = `${sign.text} ${node ?? ''}`;
     const labelWidth = ctx.measureText(label).width;
-    // A kill and the election that follows are close: the second name moves aside.
+    // A kill and the following election are close together, so shift the second label.
     const rightmost = ctx.canvas.width - labelWidth / 2;
     const centre = Math.min(rightmost, Math.max(x, labelledUpTo + labelWidth / 2 + 4 * ratio));
     if (centre - x > labelWidth * 1.5 || centre - labelWidth / 2 < labelledUpTo) continue;

@@ -1,4 +1,4 @@
-/** The cluster as a ring: who leads, who is reachable, which links carry the log. */
+/** Draws the cluster as a ring, showing the leader, reachability and replication links. */
 import type { NodeView } from '../../src/demo/state.ts';
 
 const SIZE = 260;
@@ -17,8 +17,7 @@ export function ClusterPicture({ nodes }: { nodes: readonly NodeView[] }) {
     nodes.slice(a + 1).map((to, offset) => ({ from, to, a, b: a + 1 + offset })),
   );
   const leader = nodes.find((node) => leads(node));
-  const label =
-    leader === undefined ? 'No leader at the moment.' : `${leader.id} leads the cluster.`;
+  const label = leader === undefined ? 'No leader at the moment.' : `${leader.id} is the leader.`;
   return (
     <svg class="picture" viewBox={`0 0 ${SIZE} ${SIZE}`} role="img" aria-label={label}>
       {links.map(({ from, to, a, b }) => (
@@ -45,7 +44,7 @@ function Link({ from, to, a, b }: { from: NodeView; to: NodeView; a: Point; b: P
       </g>
     );
   }
-  // The log flows from the leader outwards, so the line is drawn from it.
+  // Replication flows from the leader, so the line starts there.
   if (leads(to)) return <Line class="link flow" from={end} to={start} />;
   return <Line class={leads(from) ? 'link flow' : 'link'} from={start} to={end} />;
 }
@@ -88,7 +87,7 @@ function isDown(node: NodeView): boolean {
 
 function place(index: number, total: number): Point {
   const angle = (index / total) * 2 * Math.PI - Math.PI / 2;
-  // Three on a ring look too high: their centre of gravity goes to the middle.
+  // Shift a triangle down, so that it looks vertically centred.
   const lower = total === 3 ? RING / 6 : 0;
   return { x: CENTRE + RING * Math.cos(angle), y: CENTRE + lower + RING * Math.sin(angle) };
 }

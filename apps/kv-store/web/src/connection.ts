@@ -1,8 +1,8 @@
 /**
- * The page's view of the supervisor: one stream of server-sent events, folded into one state.
+ * Folds the supervisor's server-sent events into one state.
  *
- * The first event carries everything, later ones what changed; after a broken connection the
- * browser connects again by itself and is sent everything anew, so there is nothing to repair.
+ * The first event carries the full state and later ones carry updates. After a disconnect the
+ * browser reconnects automatically and receives the full state again.
  */
 import { useEffect, useState } from 'preact/hooks';
 import type { DemoState, DemoUpdate } from '../../src/demo/state.ts';
@@ -46,13 +46,13 @@ function fold(state: DemoState, update: DemoUpdate): DemoState {
   };
 }
 
-/** Sends a command, and shows the user what went wrong, if something did. */
+/** Sends a command and displays any error. */
 export type Send = (path: string) => Promise<void>;
 
-/** Sends a command to the supervisor. @throws what it answers when the command failed. */
+/** Sends a command to the supervisor. @throws the supervisor's error if the command failed. */
 export async function command(path: string): Promise<void> {
   const response = await fetch(`api/${path}`, { method: 'POST' });
   if (response.ok) return;
   const { error } = (await response.json()) as { error?: string };
-  throw new Error(error ?? `the supervisor answered ${response.status}`);
+  throw new Error(error ?? `the supervisor returned status ${response.status}`);
 }

@@ -1,4 +1,4 @@
-/** What happened, newest first. */
+/** The event list, newest first. */
 import type { DemoEvent, EventKind } from '../../src/demo/state.ts';
 import { clock } from './format.ts';
 
@@ -24,7 +24,7 @@ export function EventList({ events }: { events: readonly DemoEvent[] }) {
   const shown = events.slice(-SHOWN).reverse();
   return (
     <section class="events">
-      <h2>What happened</h2>
+      <h2>Events</h2>
       <ol aria-live="polite" aria-label="Events">
         {shown.map(({ sequence, atMs, kind, text }) => (
           <li key={sequence} class={kind}>

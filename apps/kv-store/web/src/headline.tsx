@@ -1,4 +1,4 @@
-/** The state of the cluster in one sentence a newcomer understands, and four figures. */
+/** A one-sentence summary of the cluster's state, and four key figures. */
 import type { DemoState, NodeView } from '../../src/demo/state.ts';
 import { count, duration } from './format.ts';
 
@@ -28,7 +28,7 @@ export function Headline({ state }: { state: DemoState }) {
         />
         <Figure name="median put" value={latencies.length ? duration(median(latencies)) : '–'} />
         <Figure
-          name={elections.count > 1 ? 'median takeover' : 'takeover'}
+          name={elections.count > 1 ? 'median failover' : 'failover'}
           value={elections.count === 0 ? '–' : duration(elections.p50Ms)}
         />
       </dl>
@@ -63,21 +63,21 @@ function describe(state: DemoState): { title: string; detail: string; tone: stri
   if (up.length < majority) {
     return {
       title: 'No majority: writes wait',
-      detail: `${list(missing)}. Fewer than half can promise nothing, so they do not. Bring one back.`,
+      detail: `${list(missing)}. A write needs a majority of the nodes. Bring one back.`,
       tone: 'bad',
     };
   }
   if (leader === undefined) {
     return {
       title: 'Electing a new leader',
-      detail: 'Writes wait for a moment; clients try again by themselves.',
+      detail: 'Writes pause briefly; clients retry automatically.',
       tone: 'warn',
     };
   }
-  const term = `${leader.id} leads in term ${leader.status?.term}`;
+  const term = `${leader.id} is the leader in term ${leader.status?.term}`;
   if (missing.length > 0) {
     return {
-      title: `${sentence(missing)}, and writing goes on`,
+      title: `${sentence(missing)}, and writes continue`,
       detail: `${term}. ${up.length} of ${voters.length} nodes are a majority, so nothing is lost.`,
       tone: 'warn',
     };
@@ -85,7 +85,7 @@ function describe(state: DemoState): { title: string; detail: string; tone: stri
   if (joining !== undefined) {
     return {
       title: `${joining.id} is joining`,
-      detail: `${term}. The new node first gets what the others hold, then a vote.`,
+      detail: `${term}. The new node catches up first, then becomes a voter.`,
       tone: 'good',
     };
   }
@@ -93,20 +93,20 @@ function describe(state: DemoState): { title: string; detail: string; tone: stri
   if (leaving !== undefined) {
     return {
       title: `${leaving.id} is leaving`,
-      detail: `${term}. The others agree to go on without it.`,
+      detail: `${term}. The others are committing its removal.`,
       tone: 'good',
     };
   }
   return {
-    title: `All ${NUMBERS[nodes.length] ?? nodes.length} nodes are well`,
-    detail: `${term}. Kill it: another one takes over, and nothing is lost.`,
+    title: `All ${NUMBERS[nodes.length] ?? nodes.length} nodes are healthy`,
+    detail: `${term}. Kill it: the cluster fails over, and nothing is lost.`,
     tone: 'good',
   };
 }
 
 function sentence(nodes: readonly NodeView[]): string {
   const [first] = nodes;
-  if (nodes.length > 1 || first === undefined) return `${nodes.length} nodes are away`;
+  if (nodes.length > 1 || first === undefined) return `${nodes.length} nodes are unavailable`;
   if (first.state === 'cut off') return `${first.id} is cut off`;
   return first.state === 'starting' ? `${first.id} is starting` : `${first.id} is down`;
 }

@@ -1,4 +1,4 @@
-/** The import and its proof: the records, what was done to the nodes meanwhile, the verdict. */
+/** Progress of the import and its verification, with markers for the injected faults. */
 import type { ImportView, Phase, PlanMark } from '../../src/demo/state.ts';
 import { count } from './format.ts';
 
@@ -66,6 +66,6 @@ export function ImportStrip({ progress, phase }: ImportStripProps) {
 
 function proof(phase: Phase, verdict: ImportView['verdict']): string {
   if (verdict !== undefined) return `${count(verdict.lost)} lost, ${count(verdict.wrong)} wrong`;
-  if (phase === 'failed') return 'The run failed: see the list of events';
+  if (phase === 'failed') return 'The run failed: see the event list';
   return phase === 'verifying' ? 'Reading every record back' : 'Read every record back';
 }

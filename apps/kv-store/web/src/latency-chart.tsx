@@ -1,4 +1,4 @@
-/** What a single put took, from the client's side; an outage is a hole, then a spike. */
+/** Client-side put latency. An outage appears as a gap followed by a spike. */
 import type { DemoState } from '../../src/demo/state.ts';
 import { Chart, type Line } from './chart.tsx';
 import { duration } from './format.ts';

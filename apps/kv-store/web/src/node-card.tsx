@@ -1,4 +1,4 @@
-/** One node: its role, how far its log has come beside the furthest one, and what can be done. */
+/** One node: its role, its log positions relative to the longest log, and its controls. */
 import { MIN_NODES, type NodeState, type NodeView } from '../../src/demo/state.ts';
 import type { Send } from './connection.ts';
 import { count } from './format.ts';
@@ -71,7 +71,7 @@ interface PositionProps {
   readonly of: number;
 }
 
-/** A bar from the first entry still kept to the last one, on the scale of the longest log. */
+/** A bar from the first retained entry to the last, scaled to the longest log. */
 function Position({ name, at = 0, from = 0, of }: PositionProps) {
   const left = (Math.min(from, at) / of) * 100;
   const width = Math.max(0, (at / of) * 100 - left);
@@ -113,7 +113,7 @@ function Action({ id, verb, text, send, kind = '', disabled = false }: ActionPro
 
 const CHANGING: ReadonlySet<NodeState> = new Set(['joining', 'leaving']);
 
-/** What is worth more than where the process is. */
+/** A status line that replaces the pid and address, if there is one. */
 function fact({ state, status }: NodeView, longest: number): string | undefined {
   switch (state) {
     case 'killed':
@@ -122,15 +122,15 @@ function fact({ state, status }: NodeView, longest: number): string | undefined 
     case 'joining':
       return joining(status?.appliedIndex ?? 0, longest);
     case 'leaving':
-      return 'the others agree to go on without it';
+      return 'being removed from the cluster';
     default:
       return undefined;
   }
 }
 
-/** It has no vote before it holds what the others hold. */
+/** A joining node becomes a voter only after it has caught up. */
 function joining(applied: number, longest: number): string {
-  if (applied === 0) return 'empty, is being sent a snapshot';
+  if (applied === 0) return 'empty, receiving a snapshot';
   return `${count(longest - applied)} entries to go until it votes`;
 }
 
@@ -139,7 +139,7 @@ function behind(last: number | undefined, longest: number): string {
   return entries === 0 ? 'down, missing nothing yet' : `down, ${count(entries)} entries behind`;
 }
 
-/** It learns of its successor only when it can hear the others again. */
+/** A partitioned leader learns of its successor only after it reconnects. */
 function cutOff(role: string): string {
-  return role === 'leader' ? 'cut off, thinks it leads' : 'cut off';
+  return role === 'leader' ? 'cut off, stale leader' : 'cut off';
 }

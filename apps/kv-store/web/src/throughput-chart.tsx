@@ -1,4 +1,4 @@
-/** Requests that clients got answered, per second. A batch of the import counts as one. */
+/** Client-side throughput. An import batch counts as one request. */
 import type { DemoState } from '../../src/demo/state.ts';
 import { Chart, type Line } from './chart.tsx';
 import { count } from './format.ts';

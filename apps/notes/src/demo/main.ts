@@ -8,7 +8,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { play, type Terminal } from '@ds/demo';
+import { runDemo, type Terminal } from '@ds/demo';
 import colors from 'picocolors';
 import { type Notes, openNotes } from '../open-notes.ts';
 import { HELP, OPTIONS, type Options } from './options.ts';
@@ -75,4 +75,4 @@ function openDirectory(data: string | undefined): { path: string; remove(): void
   return { path, remove: () => rmSync(path, { recursive: true, force: true }) };
 }
 
-await play({ help: HELP, options: OPTIONS, run });
+await runDemo({ help: HELP, options: OPTIONS, run });

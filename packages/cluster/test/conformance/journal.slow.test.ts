@@ -17,13 +17,13 @@ const NAMES = ['a', 'b', 'c'];
 interface Machine {
   readonly disk: SimDisk;
   readonly transport: Transport;
-  readonly door: Transport;
+  readonly clientTransport: Transport;
   readonly member: Cluster;
 }
 
 class Subject {
   readonly #network = new MemoryNetwork();
-  readonly #doors = new MemoryNetwork();
+  readonly #clientNetwork = new MemoryNetwork();
   readonly #machines = new Map<string, Machine>();
   /** Whose journal is used. */
   #name = 'a';
@@ -36,17 +36,17 @@ class Subject {
 
   async #start(self: string, disk: SimDisk): Promise<void> {
     const transport = this.#network.join(self);
-    const door = this.#doors.join(self);
+    const clientTransport = this.#clientNetwork.join(self);
     const member = await openMember({
       ...{ name: 'tested', self, members: NAMES, directory: 'data', clock: systemClock },
-      ...{ transport, clientTransport: door, fileSystem: disk.fileSystem(), onProblem: () => {} },
+      ...{ transport, clientTransport, fileSystem: disk.fileSystem(), onProblem: () => {} },
       // An election takes most of the time of a test.
       raft: { electionTimeoutMs: 150, heartbeatIntervalMs: 30 },
       closeNetwork: async () => {
-        await Promise.all([transport.close(), door.close()]);
+        await Promise.all([transport.close(), clientTransport.close()]);
       },
     });
-    this.#machines.set(self, { disk, transport, door, member });
+    this.#machines.set(self, { disk, transport, clientTransport, member });
   }
 
   get journal(): ClusterJournal {
@@ -54,7 +54,7 @@ class Subject {
   }
 
   connect(): ClusterClient {
-    const transport = this.#doors.join('client');
+    const transport = this.#clientNetwork.join('client');
     return new RemoteClient({ servers: NAMES, transport, clock: systemClock, onProblem: () => {} });
   }
 
@@ -66,9 +66,9 @@ class Subject {
   }
 
   async crash(): Promise<ClusterJournal> {
-    const { disk, transport, door } = this.#machines.get(this.#name)!;
+    const { disk, transport, clientTransport } = this.#machines.get(this.#name)!;
     disk.crash();
-    await Promise.all([transport.close(), door.close()]);
+    await Promise.all([transport.close(), clientTransport.close()]);
     await this.#start(this.#name, disk);
     return this.journal;
   }

@@ -86,7 +86,7 @@ class Life {
       chaos(world, { ...this.#faults.chaos, ...pace, ...pauses, nodes, durationMs: CHAOS_MS });
       await world.runFor(CHAOS_MS);
       const { crashes, pauses: paused, partitions } = world.counts();
-      await this.#goesOn('nobody does the job after the faults', SETTLES_WITHIN_MS);
+      await this.#awaitProgress('nobody does the job after the faults', SETTLES_WITHIN_MS);
       const movedAfterLeaseMs = await this.#moves();
       this.#judge();
       return {
@@ -173,7 +173,7 @@ class Life {
   }
 
   /** Waits until somebody notes a run, and the watcher has heard of one. Returns how long it took. */
-  async #goesOn(otherwise: string, withinMs: number): Promise<number> {
+  async #awaitProgress(otherwise: string, withinMs: number): Promise<number> {
     const world = this.#world;
     const [beganMs, { length }, newest] = [world.now, this.#writes, this.#newest];
     const isDone = await world.reaches(() => this.#writes.length > length, { withinMs });
@@ -199,12 +199,18 @@ class Life {
     this.#working.delete(dead);
     world.crash(dead);
     const withinMs = this.#leaseMs + MOVES_AFTER_LEASE_MS;
-    const tookMs = await this.#goesOn(`the job of ${dead}, who is dead, stands still`, withinMs);
+    const tookMs = await this.#awaitProgress(
+      `the job of ${dead}, who is dead, stands still`,
+      withinMs,
+    );
     world.restart(dead);
     await world.runFor(200);
     const leaving = await this.#holder();
     await world.stop(leaving);
-    await this.#goesOn(`the job of ${leaving}, who has left, stands still`, CLOSES_WITHIN_MS);
+    await this.#awaitProgress(
+      `the job of ${leaving}, who has left, stands still`,
+      CLOSES_WITHIN_MS,
+    );
     return Math.max(0, tookMs - this.#leaseMs);
   }
 

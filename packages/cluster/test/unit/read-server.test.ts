@@ -14,7 +14,7 @@ async function member(self: string): Promise<ReadServer> {
 it('a member goes on only with a reading whose last page was its own', async () => {
   const [a, b] = [await member('a'), await member('b')];
   const ask = async (at: ReadServer, page: number, last: string) => {
-    const reading = { id: 'x', member: last, page, goesOn: true, prefix: '' };
+    const reading = { id: 'x', member: last, page, isWatch: true, prefix: '' };
     return decodePage(await at.answer(encodeQuery({ kind: 'page', ...reading })));
   };
   // The answer of b is lost on its way, and the client asks a.

@@ -9,17 +9,17 @@ import { openMember } from '../../src/open-member.ts';
 import { RemoteClient } from '../../src/remote-client.ts';
 
 it('a value that no member can read ends nobody, and is shown as its bytes', async () => {
-  const doors = new MemoryNetwork();
+  const clientNetwork = new MemoryNetwork();
   const member = await openMember({
     ...{ name: 'one', self: 'a', members: ['a'], clock: systemClock },
-    ...{ transport: new MemoryNetwork().join('a'), clientTransport: doors.join('a') },
+    ...{ transport: new MemoryNetwork().join('a'), clientTransports.join('a') },
     ...{ fileSystem: new MemoryFileSystem(), directory: 'data' },
   });
   const client = new RemoteClient({
-    ...{ servers: ['a'], transport: doors.join('client/1'), clock: systemClock },
+    ...{ servers: ['a'], transport: clientNetwork.join('client/1'), clock: systemClock },
     onProblem: () => {},
   });
-  const stranger = new RaftClient({ servers: ['a'], transport: doors.join('client/2') });
+  const stranger = new RaftClient({ servers: ['a'], transport: clientNetwork.join('client/2') });
   await member.put('first', 1);
   const watches = [member, client].map((one) => one.watch('')[Symbol.asyncIterator]());
   for (const watch of watches) expect((await watch.next()).value.key).toBe('first');

@@ -24,7 +24,8 @@ const served = await cluster.openCluster({
 afterAll(() => served.close());
 
 sweepValidation(cluster, {
-  ClusterError: 'made here, and only matched on elsewhere',
+  ClusterError: 'constructed only by the package',
+  continueAlone: 'a deprecated alias of forceNewCluster',
   forceNewCluster: {
     args: async () => {
       opened += 1;

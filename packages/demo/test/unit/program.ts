@@ -1,7 +1,7 @@
-/** A demo with nothing to show, for `play.test.ts`. */
-import { play } from '@ds/demo';
+/** A demo with nothing to show, for `run-demo.test.ts`. */
+import { runDemo } from '@ds/demo';
 
-await play({
+await runDemo({
   help: 'Try it.\n',
   options: { count: [1, 20], name: 'text', loud: 'switch' },
   async run(options, { say, signal, interrupted, impatience }) {
