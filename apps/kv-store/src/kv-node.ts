@@ -118,7 +118,7 @@ export class KvNode implements AsyncDisposable {
       clock,
       name: 'kv',
       decodeRequest,
-      decodeResponse: decodeResponse,
+      decodeResponse,
       maxPending: maxInFlight,
       maxServing: maxInFlight,
       ...(random === undefined ? {} : { random }),

@@ -1,4 +1,4 @@
-/** Certificates as an operator makes them: with openssl, signed by an authority of one's own. */
+/** Issues certificates with openssl and a private CA, as an operator would. */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';

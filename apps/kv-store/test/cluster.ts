@@ -1,4 +1,4 @@
-/** Three nodes in this process, each with its own HTTP server: everything real but disks and wires. */
+/** Three in-process nodes with real HTTP servers, and in-memory disks and peer network. */
 import { systemClock } from '@ds/clock';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
@@ -39,7 +39,7 @@ export class Cluster implements AsyncDisposable {
         clock: systemClock,
         fileSystem: new MemoryFileSystem(),
         directory: 'data',
-        // Long enough that a machine busy with other tests does not look like a dead leader.
+        // Long enough that a loaded test machine does not trigger elections.
         raft: { electionTimeoutMs: 400, heartbeatIntervalMs: 40 },
         limits,
         store,
@@ -62,7 +62,7 @@ export class Cluster implements AsyncDisposable {
     return this.nodes.map(({ http }) => http.url);
   }
 
-  /** The node that a majority takes for the leader; waits for it. */
+  /** Waits for a leader that a majority recognizes. */
   async leader(): Promise<ClusterNode> {
     for (;;) {
       const votes = this.nodes.map(({ node }) => node.status());

@@ -1,4 +1,4 @@
-/** `npm run soak -- kv-store`: many seeds of the whole store, and what they covered. */
+/** `npm run soak -- kv-store`: runs many seeds and reports their coverage. */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { runStore } from './simulation/run-store.ts';
 import { FAULT_KINDS } from './simulation/swarm.ts';

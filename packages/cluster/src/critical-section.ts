@@ -44,7 +44,7 @@ export async function runLocked<T>(
   options: CriticalSectionOptions,
   work: () => T | PromiseLike<T>,
 ): Promise<T> {
-  const { owner: session, lock, held, stop, abandoned, clock, stopTimeoutMs, onProblem } = options;
+  const { owner, lock, held, stop, abandoned, clock, stopTimeoutMs, onProblem } = options;
   let timer: Timer | undefined;
   const onStop = (): void => {
     timer = clock.setTimer(stopTimeoutMs, () => {
@@ -57,7 +57,7 @@ export async function runLocked<T>(
   else onAbort(stop, onStop);
   const doing = async (): Promise<T> => work();
   try {
-    const done = lockScope.run({ owner: session, lock, held, outer: lockScope.getStore() }, doing);
+    const done = lockScope.run({ owner, lock, held, outer: lockScope.getStore() }, doing);
     return await orAborted(done, abandoned);
   } finally {
     offAbort(stop, onStop);

@@ -83,11 +83,11 @@ export class CurrentRing {
     const { configuration, configurationIndex } = node.status();
     // The list of down members must be at least as recent as the configuration.
     if (configurationIndex > machine.appliedIndex) return;
-    const { down: away, version } = this.#readDownMembers();
+    const { down, version } = this.#readDownMembers();
     const epoch = Math.max(configurationIndex, version);
     if (epoch !== this.#ring?.epoch) {
       const voters = [...configuration.voters];
-      const there = voters.filter((voter) => !away.includes(voter));
+      const there = voters.filter((voter) => !down.includes(voter));
       this.#ring = new HashRing({ epoch, nodes: there.length > 0 ? there : voters });
     }
     this.#confirmedMs = sinceMs;
@@ -110,17 +110,17 @@ export class CurrentRing {
       this.#changedMs.clear();
       return;
     }
-    const { down: away, version } = this.#readDownMembers();
+    const { down, version } = this.#readDownMembers();
     const nowMs = clock.monotonic();
     const silent = [...configuration.voters].filter((voter) => {
       const isSilent = voter !== node.self && !peers[voter]?.active;
-      const wasSilent = away.includes(voter);
+      const wasSilent = down.includes(voter);
       if (isSilent === wasSilent) this.#changedMs.delete(voter);
       else if (!this.#changedMs.has(voter)) this.#changedMs.set(voter, nowMs);
       const isSure = nowMs - (this.#changedMs.get(voter) ?? nowMs) >= DEBOUNCE_MS;
       return isSure ? isSilent : wasSilent;
     });
-    if (silent.join() === away.join()) return;
+    if (silent.join() === down.join()) return;
     const value = encodeValue(silent);
     await node.propose(
       encodeCommand({ kind: 'put', key: DOWN_MEMBERS_KEY, value, ifVersion: version }),

@@ -1,4 +1,4 @@
-/** What an operator does to the directory of a member that is not running. */
+/** Copies and deletes the directory of a stopped member. */
 import type { FileSystem } from '@ds/storage';
 
 export async function removeDirectory(fileSystem: FileSystem, directory: string): Promise<void> {

@@ -1,4 +1,4 @@
-/** An address on this machine at which nobody listens. */
+/** An unused loopback address. */
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 

@@ -1,6 +1,6 @@
 /**
- * Members with one plausible mistake each: the simulation, which sees what is accepted and who
- * works, has to notice. `npm run planted -- cluster` prints the table.
+ * Mutants: members with one plausible bug each, which the simulation must detect from accepted
+ * writes and running jobs. `npm run planted -- cluster` prints the table.
  */
 import { deadline } from '@ds/clock';
 import { type CaughtBug, hunt, type SoakOptions } from '@ds/sim';
@@ -29,14 +29,14 @@ class NeverStopsWork extends ClusterMember {
   }
 }
 
-class ReadsWhatIsHere extends ClusterMember {
+class ReadsStaleState extends ClusterMember {
   constructor(parts: MemberParts) {
     const readIndex = async (): Promise<number> => parts.machine.appliedIndex;
     super({ ...parts, node: changed(parts.node, { readIndex }) });
   }
 }
 
-class LeavesWithoutAWord extends ClusterMember {
+class KeepsLocksOnClose extends ClusterMember {
   readonly #node: MemberParts['node'];
   constructor(parts: MemberParts) {
     super(parts);
@@ -54,7 +54,7 @@ class AppendsWithoutItsLock extends ClusterMember {
   }
 }
 
-class AsksAnew extends ClusterMember {
+class ResendsWithoutSession extends ClusterMember {
   readonly #clock: MemberParts['clock'];
   constructor(parts: MemberParts) {
     super(parts);
@@ -74,7 +74,7 @@ class AsksAnew extends ClusterMember {
   }
 }
 
-class WakesNobody extends ClusterMember {
+class MissesWakeUps extends ClusterMember {
   constructor(parts: MemberParts) {
     const onApplied = () => () => {};
     super({ ...parts, machine: changed(parts.machine, { onApplied }) });
@@ -91,7 +91,7 @@ class ChangesItsRingWithoutAnEpoch extends ClusterMember {
   }
 }
 
-/** The same with some methods replaced. */
+/** `sound` with some methods replaced. */
 function changed<T extends object>(sound: T, methods: Partial<T>): T {
   return new Proxy(sound, {
     get(target, name) {
@@ -102,13 +102,13 @@ function changed<T extends object>(sound: T, methods: Partial<T>): T {
   });
 }
 
-const neverHeardOfIt: Tell = ({ keptVersion, lostChanges }) => {
+const reportsNoLoss: Tell = ({ keptVersion, lostChanges }) => {
   return { lostChanges, keptVersion: lostChanges === 0 ? Number.MAX_SAFE_INTEGER : keptVersion };
 };
 
 type Run = (seed: number) => Promise<{ events: number }>;
 
-/** A simulation with a mistake in it, and the same without. */
+/** A simulation with a planted bug, and the same one without it. */
 export interface Plant {
   readonly spoiled: Run;
   readonly sound: Run;
@@ -120,15 +120,18 @@ function plant<T>(run: (seed: number, bug?: T) => Promise<{ events: number }>, b
 
 export const PLANTS: Readonly<Record<string, Plant>> = {
   'a late holder writes without its lock': plant(runCluster, WritesWithoutItsLock),
-  'work is not told that its lock is lost': plant(runCluster, NeverStopsWork),
-  'a read does not wait for what was written before': plant(runCluster, ReadsWhatIsHere),
-  'who closes keeps its locks until its lease ends': plant(runCluster, LeavesWithoutAWord),
+  'a callback is not aborted when its lock is lost': plant(runCluster, NeverStopsWork),
+  'a read does not wait for earlier writes': plant(runCluster, ReadsStaleState),
+  'close keeps its locks until the lease expires': plant(runCluster, KeepsLocksOnClose),
   'a late holder appends without its lock': plant(runJournal, AppendsWithoutItsLock),
-  'who has no answer appends anew': plant(runJournal, AsksAnew),
-  'a follower is not woken': plant(runJournal, WakesNobody),
-  'a follower reads what this member has': plant(runJournal, ReadsWhatIsHere),
-  'who is down leaves the ring, and its epoch stays': plant(runRing, ChangesItsRingWithoutAnEpoch),
-  'who has not heard of a loss says that nothing is lost': plant(runRecovery, neverHeardOfIt),
+  'an unacknowledged append is resent without deduplication': plant(
+    runJournal,
+    ResendsWithoutSession,
+  ),
+  'a follower is not woken': plant(runJournal, MissesWakeUps),
+  'a follower reads stale local state': plant(runJournal, ReadsStaleState),
+  'a down member leaves the ring without a new epoch': plant(runRing, ChangesItsRingWithoutAnEpoch),
+  'recovery reports no loss although the survivor was behind': plant(runRecovery, reportsNoLoss),
 };
 
 export async function run(options: SoakOptions): Promise<{ bugs: CaughtBug[] }> {
@@ -149,7 +152,7 @@ export function huntBug(
       await spoiled(seed);
       return undefined;
     } catch (error) {
-      // The same run without the mistake has to pass: else it says nothing about the mistake.
+      // The same run must pass without the bug, or its failure proves nothing.
       const { events } = await sound(seed);
       return { events, message: (error as Error).message };
     }

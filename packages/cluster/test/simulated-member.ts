@@ -1,4 +1,4 @@
-/** Members a, b and c of a cluster in a simulated world, and clients that are none. */
+/** Members a, b and c of a simulated cluster, and its clients. */
 import type { NodeEnvironment, World } from '@ds/sim';
 import type { Transport } from '@ds/transport';
 import type { Cluster, ClusterClient } from '../src/index.ts';
@@ -10,12 +10,12 @@ export const MEMBERS: readonly string[] = ['a', 'b', 'c'];
 
 const quiet = (): void => {};
 
-/** All of the world that there is now, also those that have crashed. */
+/** Every handle opened in the current world, including crashed ones. */
 const opened: ClusterClient[] = [];
 
 /**
- * Ends a world for good. Node keeps joined signals for as long as somebody listens to them, and who
- * has crashed listens for ever: without a word to them each world would stay in memory.
+ * Closes all handles of a world. Node retains composite signals while they have listeners, and a
+ * crashed node never removes its listeners, so each world would otherwise leak.
  */
 export async function endWorld(world: World): Promise<void> {
   for (const { id, state } of world.nodes) if (state === 'running') world.crash(id);
@@ -60,7 +60,7 @@ export function connectSimulated(
   return client;
 }
 
-/** Clients and members share one simulated network, and speak on channels of their own. */
+/** Clients and members share one simulated network but use separate channels. */
 function apart(transport: Transport): Transport {
   return {
     self: transport.self,

@@ -1,4 +1,4 @@
-/** The long simulations: `npm run soak -- cluster`. Each seed is four lives, one of each kind. */
+/** `npm run soak -- cluster`: each seed runs all four scenarios. */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { runJournal } from './simulation/journal-scenario.ts';
 import { runRecovery } from './simulation/recovery-scenario.ts';

@@ -1,4 +1,4 @@
-/** A demo as a user runs it: built from the sources as they are now, and started as a process. */
+/** Builds a demo from the current sources and runs it as a process. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,8 +10,8 @@ import program from '../../../scripts/build/program.ts';
 import { findChromium } from '../src/index.ts';
 
 /**
- * For tests of pages, which skip themselves where it is undefined.
- * @throws where there is no Chromium and `CI=true`
+ * The Chromium executable. Page tests skip themselves if it is undefined.
+ * @throws if Chromium is missing and `CI=true`
  */
 export function requireChromium(): string | undefined {
   const path = findChromium();
@@ -62,7 +62,7 @@ export class BuiltDemo {
   }
 }
 
-/** One run, with a temporary directory of its own to see what it leaves behind. */
+/** One run, with its own temporary directory to detect leaked files. */
 export class RunningDemo {
   readonly exited: Promise<number | NodeJS.Signals>;
   readonly #process: ChildProcess;
@@ -94,7 +94,7 @@ export class RunningDemo {
     return JSON.parse(this.#output.trim().split('\n').at(-1)!) as Result;
   }
 
-  /** What it has in the temporary directory, without what Node and Chromium keep there. */
+  /** Files left in the temporary directory, excluding those of Node and Chromium. */
   leftovers(): string[] {
     return readdirSync(this.#temporary).filter((name) => name.startsWith('ds-'));
   }
@@ -104,7 +104,7 @@ export class RunningDemo {
     return this.until(() => /http:\/\/127\.0\.0\.1:\d+\//.exec(this.#output)?.[0]);
   }
 
-  /** Asks until there is an answer; an ended demo ends the waiting with what it printed. */
+  /** Polls until `ask` returns a value. Throws with the demo's output if it exits first. */
   async until<T>(ask: () => T | undefined | Promise<T | undefined>): Promise<T> {
     for (;;) {
       if (this.#process.exitCode !== null || this.#process.signalCode !== null) {
@@ -120,7 +120,7 @@ export class RunningDemo {
     this.#process.kill(name);
   }
 
-  /** Ends it in order; also after it has ended by itself. Removes its temporary directory. */
+  /** Stops the demo gracefully if it is running, and removes its temporary directory. */
   async close(): Promise<number | NodeJS.Signals> {
     this.signal('SIGINT');
     const code = await this.exited;

@@ -130,7 +130,7 @@ export class BinaryClient implements AsyncDisposable {
       clock,
       name: BINARY_CHANNEL,
       decodeRequest,
-      decodeResponse: decodeResponse,
+      decodeResponse,
       maxPending,
       ...randomOption,
     });

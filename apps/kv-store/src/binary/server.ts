@@ -46,7 +46,7 @@ export function serveBinaryClients({
     clock,
     name: BINARY_CHANNEL,
     decodeRequest,
-    decodeResponse: decodeResponse,
+    decodeResponse,
     maxServing: maxInFlight,
     ...(random && { random }),
   });

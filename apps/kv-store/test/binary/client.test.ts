@@ -1,4 +1,4 @@
-/** The store through its binary client: three nodes in this process, every listener a real one. */
+/** The binary client against three in-process nodes with real listeners. */
 import { systemClock } from '@ds/clock';
 import { encodeCommand } from '@ds/raft/coordination';
 import { Requests } from '@ds/transport';
@@ -51,7 +51,7 @@ describe('the binary client', () => {
     await cluster[Symbol.asyncDispose]();
   });
 
-  /** Asks one node, without any of the client's wisdom. */
+  /** Sends a raw request to one node, without retries or failover. */
   async function askOnly(node: string, request: readonly unknown[]): Promise<unknown> {
     const only = openClientTransport({ self: 'importer/2', nodes: urls, token: SECRET });
     const up = new Promise<void>((resolve) => {
@@ -75,20 +75,20 @@ describe('the binary client', () => {
     }
   }
 
-  it('reads what it wrote, whichever node it asked first', async () => {
+  it('reads its own writes, whichever node it contacts first', async () => {
     const { version } = await client.put(bytes('a'), bytes('1'));
     const read = await client.get(bytes('a'));
     expect([text(read?.value), read?.version]).toEqual(['1', version]);
     expect(await client.get(bytes('nowhere'))).toBeUndefined();
   });
 
-  it('a stale read answers from a node that has seen the write', async () => {
+  it('a stale read is served by a node that has applied the write', async () => {
     await client.put(bytes('stale'), bytes('x'));
     const read = await client.get(bytes('stale'), { consistency: 'stale' });
     expect(text(read?.value)).toBe('x');
   });
 
-  it('compares and sets: what does not hold changes nothing and tells the version', async () => {
+  it('a failed compare-and-set changes nothing and reports the current version', async () => {
     const { version } = await client.put(bytes('counter'), bytes('1'));
     const condition = { type: 'version', version } as const;
     const next = await client.put(bytes('counter'), bytes('2'), { condition });
@@ -100,7 +100,7 @@ describe('the binary client', () => {
     expect(text((await client.get(bytes('counter')))?.value)).toBe('2');
   });
 
-  it('a batch takes effect whole or not at all', async () => {
+  it('a batch is atomic', async () => {
     const { found } = await client.batch([
       { type: 'put', key: bytes('b/1'), value: bytes('1') },
       { type: 'check', key: bytes('b/2'), condition: { type: 'absent' } },
@@ -116,7 +116,7 @@ describe('the binary client', () => {
     expect(await client.delete(bytes('b/1'))).toEqual({ deleted: false });
   });
 
-  it('scans page after page, in the order of the keys', async () => {
+  it('scans page by page in key order', async () => {
     const names = Array.from({ length: 25 }, (_, i) => `scan/${String(i).padStart(2, '0')}`);
     await Promise.all(names.map((name) => client.put(bytes(name), bytes(name))));
     const seen: (string | undefined)[] = [];
@@ -126,14 +126,14 @@ describe('the binary client', () => {
     expect(seen).toEqual(names);
   });
 
-  it('many calls at one time all get their own answer', async () => {
+  it('concurrent calls each get their own response', async () => {
     const values = Array.from({ length: 500 }, (_, i) => `${i}`);
     await Promise.all(values.map((value) => client.put(bytes(`many/${value}`), bytes(value))));
     const read = await Promise.all(values.map((value) => client.get(bytes(`many/${value}`))));
     expect(read.map((found) => text(found?.value))).toEqual(values);
   });
 
-  it('what no client should send is refused with a code, and nothing else suffers', async () => {
+  it('invalid requests are rejected with a code and affect no other request', async () => {
     const { id } = await cluster.leader();
     const bad = await askOnly(id, [2, Uint8Array.of(1, 9, 9)]);
     expect(bad).toMatchObject({ kind: 'error', error: { code: 'KV_BAD_REQUEST' } });
@@ -149,7 +149,7 @@ describe('the binary client', () => {
     expect(await client.get(bytes('long'))).toBeUndefined();
   });
 
-  it('a follower serves as well, and says who leads', async () => {
+  it('a follower serves requests and returns a leader hint', async () => {
     const leader = await cluster.leader();
     const follower = await cluster.follower();
     const command = encodeBatch([{ type: 'put', key: bytes('via'), value: bytes('follower') }]);
@@ -157,14 +157,14 @@ describe('the binary client', () => {
     expect(await askOnly(leader.id, [2, command])).toMatchObject({ leader: undefined });
   });
 
-  it('lets no client end the leases of others, by saying that time has passed', async () => {
+  it('a client cannot expire leases by sending a command that advances time', async () => {
     const { id } = await cluster.leader();
     const advance = encodeCommand({ kind: 'advance', elapsedMs: 1_000 });
     const refused = { kind: 'error', error: { code: 'KV_BAD_REQUEST' } };
     expect(await askOnly(id, [2, advance])).toMatchObject(refused);
   });
 
-  it('a write sent twice under one number is applied once', async () => {
+  it('a write sent twice with one sequence number is applied once', async () => {
     const { id } = await cluster.leader();
     const opened = (await askOnly(id, [3])) as { result: number };
     const command = encodeBatch([
@@ -184,7 +184,7 @@ describe('the binary client', () => {
     await expect(client.put(bytes('a'), bytes('x'), { signal })).rejects.toBe(reason);
   });
 
-  it('who has no token, or not any more, is told so instead of waiting', async () => {
+  it('a client with an unknown or revoked token fails instead of waiting', async () => {
     const name = 'importer/10';
     const stranger = openClientTransport({ self: name, nodes: urls, token: 'x', onProblem });
     const refused = new BinaryClient({ nodes: ids, transport: stranger });
@@ -195,7 +195,7 @@ describe('the binary client', () => {
     await stranger.close();
   });
 
-  it('without a node in reach a write says that nothing was written', async () => {
+  it('with no reachable node, a write reports that it had no effect', async () => {
     const alone = new MemoryNetwork().join('importer/9');
     const lost = new BinaryClient({ nodes: ['n1'], transport: alone, timeoutMs: 60 });
     await expect(lost.put(bytes('a'), bytes('1'))).rejects.toMatchObject({

@@ -1,4 +1,4 @@
-/** What travels between binary clients and nodes arrives as it was sent, and nothing else does. */
+/** Binary protocol messages round-trip, and malformed ones are rejected. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
@@ -39,7 +39,7 @@ const request: fc.Arbitrary<BinaryRequest> = fc.oneof(
   }),
 );
 
-it('a request arrives as it was sent', () => {
+it('a request round-trips', () => {
   fc.assert(
     fc.property(request, (sent) => {
       expect(decodeRequest(encodeRequest(sent))).toEqual(sent);
@@ -47,7 +47,7 @@ it('a request arrives as it was sent', () => {
   );
 });
 
-it('an answer arrives as it was sent, an error with all its facts', () => {
+it('a response round-trips, including all fields of an error', () => {
   const leader = fc.option(fc.string(), { nil: undefined });
   const fact = fc.option(whole, { nil: undefined });
   fc.assert(
@@ -66,7 +66,7 @@ it('an answer arrives as it was sent, an error with all its facts', () => {
   );
 });
 
-it('values and pages arrive as they were sent', () => {
+it('values and pages round-trip', () => {
   fc.assert(
     fc.property(fc.array(entry, { maxLength: 5 }), fc.boolean(), (entries, more) => {
       expect(decodePage(encodePage({ entries, more }))).toEqual({ entries, more });
@@ -78,8 +78,8 @@ it('values and pages arrive as they were sent', () => {
   );
 });
 
-it('what nobody of ours says is refused, whatever it is', () => {
-  // Nearly right is the hard case: the right kind, and anything after it.
+it('arbitrary malformed input is rejected', () => {
+  // Near misses are the hard case: a valid kind followed by arbitrary fields.
   const near = fc.tuple(fc.integer({ min: 0, max: 5 }), fc.array(fc.anything(), { maxLength: 5 }));
   const plain = fc.oneof(
     fc.anything(),

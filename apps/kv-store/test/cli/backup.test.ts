@@ -1,4 +1,4 @@
-/** Backups of a cluster that goes on working, and what becomes of damaged ones. */
+/** Backup and restore under load, and the handling of corrupt backups. */
 import {
   lstatSync,
   mkdtempSync,
@@ -45,7 +45,7 @@ async function content(): Promise<Map<string, string>> {
   return found;
 }
 
-it('a backup shows one moment, though everybody goes on writing', {
+it('a backup is a consistent snapshot despite concurrent writes', {
   timeout: 120_000,
 }, async () => {
   const filler = Array.from({ length: 1_000 }, (_, i) => text(`m/${i}`));
@@ -57,7 +57,7 @@ it('a backup shows one moment, though everybody goes on writing', {
   const write = async (): Promise<void> => {
     while (!stopping) {
       const value = text(String(number + 1));
-      // At both ends of what is read: pages of different moments would show different numbers.
+      // Write to both ends of the key range: inconsistent pages would show different numbers.
       await client.batch([
         { type: 'put', key: text('a'), value },
         { type: 'put', key: text('z'), value },
@@ -81,7 +81,7 @@ it('a backup shows one moment, though everybody goes on writing', {
   expect(readdirSync(directory)).toEqual(['backup']);
 });
 
-it('restoring makes the store what it was, any bytes', { timeout: 120_000 }, async () => {
+it('a restore reproduces the store, including binary data', { timeout: 120_000 }, async () => {
   const filler = Array.from({ length: 1_000 }, (_, i) => text(`m/${i}`));
   await client.batch(filler.map((key) => ({ type: 'delete', key })));
   const every = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
@@ -89,7 +89,7 @@ it('restoring makes the store what it was, any bytes', { timeout: 120_000 }, asy
   await client.put('empty', '');
   await client.put('large', Buffer.alloc(900_000));
   const before = await content();
-  // What goes with its owner does not come back.
+  // Leased keys are not restored.
   const [url] = cluster.urls;
   const { lease } = (await ask(url!, 'POST', '/leases?ttl=60000')).json();
   await ask(url!, 'PUT', '/kv/mine', { body: 'x', headers: { 'DS-Lease': String(lease) } });
@@ -103,7 +103,7 @@ it('restoring makes the store what it was, any bytes', { timeout: 120_000 }, asy
   expect(await content()).toEqual(before);
 });
 
-it('what a lease has taken over stays when it is restored, also with the same value', async () => {
+it('a restore detaches a key from its lease, even if the value is unchanged', async () => {
   await client.put('leader', 'host-7');
   await runBackup(client, file, signal);
   const [url] = cluster.urls;
@@ -115,13 +115,13 @@ it('what a lease has taken over stays when it is restored, also with the same va
   expect((await client.get('leader'))?.value.toString()).toBe('host-7');
 });
 
-it('a store that is full can be made what a backup holds', { timeout: 120_000 }, async () => {
+it('a backup can be restored into a store that is at its quota', { timeout: 120_000 }, async () => {
   await using full = await Cluster.open({ quotaBytes: 100_000 });
   await using own = new KvClient({ endpoints: full.urls });
   const small = Buffer.alloc(1_000, 'a');
   for (let i = 0; i < 10; i += 1) await own.put(`k/${i}`, small);
   await runBackup(own, file, signal);
-  // Some keys are too many, and others have become too large.
+  // Some keys are surplus, and others have grown.
   await own.put('other', 'b');
   for (let i = 1; i < 10; i += 1) await own.put(`k/${i}`, Buffer.alloc(12_000, 'b'));
   await own.delete('k/0');
@@ -134,7 +134,7 @@ it('a store that is full can be made what a backup holds', { timeout: 120_000 },
   expect(found).toEqual(Array.from({ length: 10 }, (_, i) => `k/${i}`));
 });
 
-it('a backup that was cut or changed anywhere is no backup', async () => {
+it('truncation or corruption at any position is detected', async () => {
   const record = { value: text('2'), version: 1, lease: undefined };
   const store = {
     index: 9,
@@ -155,13 +155,17 @@ it('a backup that was cut or changed anywhere is no backup', async () => {
     const changed = Buffer.from(whole);
     changed[place]! ^= 1;
     for (const bytes of [changed, whole.subarray(0, place)]) {
-      await expect(linesOf(bytes), `at ${place}`).rejects.toThrow(/no (whole )?backup/);
+      await expect(linesOf(bytes), `at ${place}`).rejects.toThrow(
+        /not a backup|backup is truncated or corrupt/,
+      );
     }
   }
-  await expect(linesOf(Buffer.concat([whole, Buffer.from('{}\n')]))).rejects.toThrow('no whole');
+  await expect(linesOf(Buffer.concat([whole, Buffer.from('{}\n')]))).rejects.toThrow(
+    'truncated or corrupt',
+  );
 });
 
-it('a backup replaces a file, also behind a link, and nothing else', async () => {
+it('a backup replaces only regular files, and follows symbolic links', async () => {
   const link = join(directory, 'latest');
   symlinkSync(file, link);
   writeFileSync(file, 'the one before');
@@ -173,13 +177,13 @@ it('a backup replaces a file, also behind a link, and nothing else', async () =>
   for (const other of ['-', directory, device]) {
     await expect(runBackup(client, other, signal)).rejects.toMatchObject({
       name: 'InputError',
-      message: expect.stringContaining(`'${other}' is none`),
+      message: expect.stringContaining(`must be a regular file, got '${other}'`),
     });
   }
   expect(lstatSync(device).isSymbolicLink()).toBe(true);
 });
 
-it('a damaged file changes nothing', async () => {
+it('restoring a corrupt file changes nothing', async () => {
   await runBackup(client, file, signal);
   truncateSync(file, statSync(file).size - 100);
   await client.put('a', 'after the backup');
@@ -189,7 +193,7 @@ it('a damaged file changes nothing', async () => {
   await expect(runRestore(client, join(directory, 'none'), {}, signal)).rejects.toThrow(/ENOENT/);
 });
 
-it('no more is read of the store than the client takes', async () => {
+it('a backup reads the store only as fast as the client consumes it', async () => {
   let read = 0;
   const record = { value: new Uint8Array(10_000).fill(120), version: 1, lease: undefined };
   const endless = {

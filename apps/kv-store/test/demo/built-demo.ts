@@ -9,12 +9,12 @@ export function buildDemo(): Promise<BuiltDemo> {
   return BuiltDemo.build({ root, programs: PROGRAMS });
 }
 
-/** Runs it; programs of the tests find the built server by `DS_TEST_SERVER`. */
+/** Starts the demo. Stub servers find the built server through `DS_TEST_SERVER`. */
 export function run(built: BuiltDemo, args: readonly string[]): RunningDemo {
   return built.run(args, { DS_TEST_SERVER: join(built.directory, 'server.js') });
 }
 
-/** What the dashboard shows, as soon as it is as wanted. */
+/** Polls the dashboard until its state satisfies the condition. */
 export async function untilState(
   demo: RunningDemo,
   isWanted: (state: DemoState) => boolean,

@@ -1,4 +1,4 @@
-/** Whatever ends the demo, it leaves no process, no directory and no port behind. */
+/** However the demo ends, it leaks no process, directory or port. */
 import { createServer } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import type { BuiltDemo, RunningDemo } from '@ds/demo/built';
@@ -27,7 +27,7 @@ function run(...args: string[]): RunningDemo {
   return demo;
 }
 
-describe('a demo that is interrupted while records come in', () => {
+describe('a demo that is interrupted during the import', () => {
   for (const [signal, code] of [
     ['SIGINT', 130],
     ['SIGTERM', 143],
@@ -59,11 +59,11 @@ describe('a supervisor that is itself killed with SIGKILL', () => {
   }, 60_000);
 });
 
-describe('a demo whose node ends by itself', () => {
-  it('ends too, with what the node said last, and leaves nothing behind', async () => {
+describe('a demo whose node exits unexpectedly', () => {
+  it("exits with the node's last output and leaks nothing", async () => {
     const subject = run('--headless', '--server', program('full-disk-server'));
     expect(await subject.exited).toBe(1);
-    expect(subject.output).toContain('Node n2 ended by itself (exit code 5).');
+    expect(subject.output).toContain('Node n2 exited unexpectedly (exit code 5).');
     expect(subject.output).toContain('The disk is full: free some space and start again.');
     expect(subject.output).not.toContain('    at ');
     expect(subject.leftovers()).toEqual([]);
@@ -71,7 +71,7 @@ describe('a demo whose node ends by itself', () => {
 });
 
 describe('a demo that cannot start', () => {
-  it('shows what a node that does not start said last', async () => {
+  it('shows the last output of a node that fails to start', async () => {
     const subject = run('--headless', '--server', program('broken-server'));
     expect(await subject.exited).toBe(1);
     expect(subject.output).toMatch(/Node n\d did not start \(exit code 7\)\./);
@@ -80,7 +80,7 @@ describe('a demo that cannot start', () => {
     expect(subject.leftovers()).toEqual([]);
   });
 
-  it('says in one sentence that the port of the dashboard is taken', async () => {
+  it("reports in one line that the dashboard's port is in use", async () => {
     const blocker = createServer();
     const port = await new Promise<number>((resolve) => {
       blocker.listen(0, '127.0.0.1', () => resolve((blocker.address() as { port: number }).port));
@@ -88,13 +88,13 @@ describe('a demo that cannot start', () => {
     const subject = run('--headless', '--port', String(port));
     expect(await subject.exited).toBe(1);
     expect(subject.output.trim()).toBe(
-      `The demo failed: Port ${port} is taken: choose another one with --port, or none for a free one.`,
+      `The demo failed: Port ${port} is in use: choose another with --port, or omit it to use a free port.`,
     );
     expect(subject.leftovers()).toEqual([]);
     blocker.close();
   });
 
-  it('says in one sentence which option it does not understand', async () => {
+  it('reports an invalid option in one line', async () => {
     const unknown = run('--fast');
     expect(await unknown.exited).toBe(2);
     expect(unknown.output.trim()).toBe("The demo failed: Unknown option '--fast'; see --help.");
@@ -102,12 +102,12 @@ describe('a demo that cannot start', () => {
     const odd = run('--records', 'many');
     expect(await odd.exited).toBe(2);
     expect(odd.output.trim()).toBe(
-      "The demo failed: --records takes a whole number from 1000 to 10000000, not 'many'.",
+      "The demo failed: --records must be an integer from 1000 to 10000000, got 'many'.",
     );
   });
 });
 
-/** Listens on the port for a moment: nobody else does any more. */
+/** Binds the port briefly to prove that it is free. */
 async function canListen(port: number): Promise<void> {
   const server = createServer();
   await new Promise<void>((resolve, reject) => {

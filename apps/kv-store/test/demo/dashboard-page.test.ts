@@ -55,7 +55,7 @@ const post = async (path: string): Promise<number> =>
   (await fetch(`${page.url}api/${path}`, { method: 'POST' })).status;
 
 describe('the dashboard', () => {
-  it('does what its buttons say', async () => {
+  it('runs the commands behind its buttons', async () => {
     for (const path of [
       ...['nodes/n1/kill', 'nodes/n2/restart', 'nodes/n1/cut', 'nodes/n1/rejoin', 'kill-leader'],
       ...['load/heavy', 'nodes', 'nodes/n1/remove'],
@@ -66,14 +66,14 @@ describe('the dashboard', () => {
     expect(commands).toEqual([...expected, 'add', 'remove n1']);
   });
 
-  it('knows no other nodes, verbs and loads', async () => {
+  it('rejects unknown nodes, verbs and loads', async () => {
     for (const path of ['nodes/n9/kill', 'nodes/n1/melt', 'load/extreme', 'nodes/__proto__/kill']) {
       expect(await post(path)).toBe(404);
     }
     expect(commands).toEqual([]);
   });
 
-  it('streams the whole state first, then updates, until the page goes away', async () => {
+  it('streams the full state, then updates, until the client disconnects', async () => {
     const stop = new AbortController();
     const response = await fetch(`${page.url}api/events`, { signal: stop.signal });
     const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();

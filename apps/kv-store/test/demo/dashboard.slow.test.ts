@@ -1,6 +1,6 @@
 /**
- * The dashboard in a real Chromium over a real cluster: click "Kill leader", see a new leader,
- * without the page ever being loaded again.
+ * The dashboard in Chromium against a real cluster: "Kill leader" shows a new leader without a page
+ * reload.
  */
 import { type BuiltDemo, type RunningDemo, requireChromium } from '@ds/demo/built';
 import { type Browser, chromium, type Page } from 'playwright-core';
@@ -54,10 +54,10 @@ describe.skipIf(executablePath === undefined)('the dashboard, in Chromium', () =
     expect(await text('.import')).toContain('2,000 records');
     expect(await page.locator('.mark.leader-killed').count()).toBe(2);
     expect(await page.locator('.mark').count()).toBe(5);
-    // One node came, another went for good.
+    // One node was added and another removed.
     expect(await card('n4').count()).toBe(1);
     expect(await page.locator('[data-node]').count()).toBe(3);
-    await expect.poll(() => text('h1'), WITHIN).toBe('All three nodes are well');
+    await expect.poll(() => text('h1'), WITHIN).toBe('All three nodes are healthy');
   }, 90_000);
 
   it('shows a new leader in a higher term after "Kill leader"', async () => {
@@ -70,15 +70,15 @@ describe.skipIf(executablePath === undefined)('the dashboard, in Chromium', () =
     const after = await leader().getAttribute('data-node');
     expect(after).not.toBe(before);
     expect(await termOf(after!)).toBeGreaterThan(term);
-    await expect.poll(() => text('h1'), WITHIN).toBe(`${before} is down, and writing goes on`);
-    await expect.poll(() => text('.events'), WITHIN).toContain(`${after} leads in term`);
+    await expect.poll(() => text('h1'), WITHIN).toBe(`${before} is down, and writes continue`);
+    await expect.poll(() => text('.events'), WITHIN).toContain(`${after} is the leader in term`);
 
     await page.getByRole('button', { name: `Restart ${before}` }).click();
     await expect.poll(() => text('.events'), WITHIN).toContain(`${before} is back after`);
-    await expect.poll(() => text('h1'), WITHIN).toBe('All three nodes are well');
+    await expect.poll(() => text('h1'), WITHIN).toBe('All three nodes are healthy');
   }, 60_000);
 
-  it('cuts the leader off, shows its successor, and lets it rejoin', async () => {
+  it('partitions the leader, shows its successor, and lets it rejoin', async () => {
     const before = (await leader().getAttribute('data-node'))!;
     await page.getByRole('button', { name: `Cut off ${before}` }).click();
     await expect.poll(() => saysOf(before), WITHIN).toContain('cut off');
@@ -90,20 +90,20 @@ describe.skipIf(executablePath === undefined)('the dashboard, in Chromium', () =
       .toMatch(new RegExp(`^n[^${before.slice(1)}]$`));
     await page.getByRole('button', { name: `Rejoin ${before}` }).click();
     await expect.poll(() => saysOf(before), WITHIN).toContain('follower');
-    await expect.poll(() => text('h1'), WITHIN).toBe('All three nodes are well');
+    await expect.poll(() => text('h1'), WITHIN).toBe('All three nodes are healthy');
   }, 60_000);
 
-  it('adds a node, which gets the data and a vote, and removes another', async () => {
+  it('adds a node, which catches up and votes, and removes another', async () => {
     await page.getByRole('button', { name: 'Add node' }).click();
     await expect.poll(() => text('.events'), WITHIN).toContain('n5 is a member after');
-    await expect.poll(() => text('h1'), WITHIN).toBe('All four nodes are well');
+    await expect.poll(() => text('h1'), WITHIN).toBe('All four nodes are healthy');
     await page.getByRole('button', { name: 'Remove n4' }).click();
     await expect.poll(() => text('.events'), WITHIN).toContain('n4 was removed');
     await expect.poll(() => card('n4').count(), WITHIN).toBe(0);
-    await expect.poll(() => text('h1'), WITHIN).toBe('All three nodes are well');
+    await expect.poll(() => text('h1'), WITHIN).toBe('All three nodes are healthy');
   }, 60_000);
 
-  it('can be worked by keyboard alone', async () => {
+  it('can be operated by keyboard alone', async () => {
     const before = (await leader().getAttribute('data-node'))!;
     await page.getByRole('radio', { name: 'light' }).focus();
     await page.keyboard.press('Tab');
@@ -112,10 +112,10 @@ describe.skipIf(executablePath === undefined)('the dashboard, in Chromium', () =
     await expect.poll(() => saysOf(before), WITHIN).toContain('killed');
     await page.getByRole('button', { name: `Restart ${before}` }).focus();
     await page.keyboard.press('Enter');
-    await expect.poll(() => text('h1'), WITHIN).toBe('All three nodes are well');
+    await expect.poll(() => text('h1'), WITHIN).toBe('All three nodes are healthy');
   }, 60_000);
 
-  it('was loaded once, asked nobody but its supervisor, and met no error', async () => {
+  it('loaded once, contacted only its supervisor, and logged no error', async () => {
     expect(await page.evaluate(() => 'loadedOnce' in globalThis)).toBe(true);
     const origin = new URL(await demo.url()).origin;
     const outside = requested.filter((url) => new URL(url).origin !== origin);

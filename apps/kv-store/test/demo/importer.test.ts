@@ -23,7 +23,7 @@ function importer(): Importer {
 }
 
 describe('the import', () => {
-  it('writes each record once and counts what was acknowledged', async () => {
+  it('writes each record once and counts acknowledged records', async () => {
     const [one, two] = [collector(), collector()];
     const subject = importer();
     await subject.run([one, two], never);
@@ -33,7 +33,7 @@ describe('the import', () => {
     expect(subject.acknowledged).toBe(records.length);
   });
 
-  it('does not pass its limit, so that a kill planned for later still finds it under way', async () => {
+  it('pauses at its limit, so that a planned kill happens mid-import', async () => {
     const writer = collector();
     const subject = importer();
     subject.limit(500);
@@ -45,7 +45,7 @@ describe('the import', () => {
     expect(subject.acknowledged).toBe(records.length);
   });
 
-  it('sends a batch again whose outcome is unclear, and does not count it before its answer', async () => {
+  it('retries a batch with an unknown outcome, and counts it only when acknowledged', async () => {
     const writer = collector();
     let failures = 3;
     const flaky: BatchWriter = {
@@ -60,7 +60,7 @@ describe('the import', () => {
     expect(subject.acknowledged).toBe(records.length);
   });
 
-  it('ends with the reason of its signal, also while it is held at its limit', async () => {
+  it("rejects with its signal's reason, even while paused at its limit", async () => {
     const stop = new AbortController();
     const subject = importer();
     subject.limit(100);

@@ -11,7 +11,7 @@ function meterAt(start = 0): { meter: Meter; at(ms: number): void } {
   };
 }
 
-describe('the write gap after a leader was killed', () => {
+describe('the failover time', () => {
   it('runs from the SIGKILL to the first acknowledged write sent after the process was gone', async () => {
     const { meter, at } = meterAt();
     const gap = meter.leaderKilled(1_000, 1_010);
@@ -21,7 +21,7 @@ describe('the write gap after a leader was killed', () => {
     expect(meter.elections()).toEqual({ count: 1, p50Ms: 400, maxMs: 400 });
   });
 
-  it('is not ended by an answer that was under way when the leader died', async () => {
+  it('is not ended by a response that was in flight when the leader died', async () => {
     const { meter, at } = meterAt();
     const gap = meter.leaderKilled(1_000, 1_010);
     at(1_011);
@@ -33,7 +33,7 @@ describe('the write gap after a leader was killed', () => {
     expect(await gap).toBe(700);
   });
 
-  it('counts each of two leaders killed before writes went on', async () => {
+  it('is recorded for each of two leaders killed before writes resumed', async () => {
     const { meter, at } = meterAt();
     const gaps = [meter.leaderKilled(1_000, 1_001), meter.leaderKilled(1_500, 1_501)];
     at(2_000);

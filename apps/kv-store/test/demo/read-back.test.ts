@@ -1,4 +1,4 @@
-/** The judge is judged: every way in which a node could hold something else must be seen. */
+/** Tests the verifier: it must detect every way in which a replica can differ. */
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -19,7 +19,7 @@ afterEach(() => {
   for (const server of servers.splice(0)) server.close();
 });
 
-/** A node that answers scans with the given entries, in the given order, two to a page. */
+/** A stub node that serves the given entries in order, two per page. */
 async function node(cities: readonly [string, string][], keys = live): Promise<string> {
   const server = createServer((request, response) => {
     const { searchParams } = new URL(request.url ?? '', 'http://node');
@@ -61,24 +61,24 @@ async function judge(...urls: string[]): Promise<Verdict> {
 }
 
 describe('reading back', () => {
-  it('finds nothing to complain about where every node holds every record', async () => {
+  it('passes when every node holds every record', async () => {
     expect(await judge(await node(held), await node(held))).toEqual({ lost: 0, wrong: 0 });
   });
 
-  it('sees a record that one node of several does not hold', async () => {
+  it('detects a record that one node lacks', async () => {
     expect(await judge(await node(held), await node(held.slice(1)))).toEqual({ lost: 1, wrong: 0 });
   });
 
-  it('sees a node that holds nothing', async () => {
+  it('detects an empty node', async () => {
     expect(await judge(await node([], []))).toEqual({ lost: 4, wrong: 0 });
   });
 
-  it('sees a record with another value', async () => {
+  it('detects a wrong value', async () => {
     const changed = held.with(1, ['city/AD/000001', 'El  Tarter']);
     expect(await judge(await node(changed))).toEqual({ lost: 0, wrong: 1 });
   });
 
-  it('sees a record that nobody wrote', async () => {
+  it('detects a record that was never written', async () => {
     const more: [string, string][] = [...held, ['city/ZZ/999999', 'Atlantis']];
     expect(await judge(await node(more))).toEqual({ lost: 0, wrong: 1 });
   });
@@ -88,7 +88,7 @@ describe('reading back', () => {
     expect(await judge(await node(repeated))).toEqual({ lost: 1, wrong: 1 });
   });
 
-  it('sees an acknowledged live put that was lost, and one that was undone', async () => {
+  it('detects an acknowledged live put that was lost or rolled back', async () => {
     expect(await judge(await node(held, []))).toEqual({ lost: 1, wrong: 0 });
     expect(await judge(await node(held, [['live/0/1', '6']]))).toEqual({ lost: 0, wrong: 1 });
   });

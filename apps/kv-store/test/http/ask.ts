@@ -1,4 +1,4 @@
-/** One HTTP request with nothing on top: the tests see what is on the wire. */
+/** Sends one raw HTTP request, so that tests see the exact wire behaviour. */
 import { type IncomingHttpHeaders, request } from 'node:http';
 
 export interface Answer {
@@ -18,7 +18,7 @@ export function ask(
 ): Promise<Answer> {
   const { hostname, port } = new URL(url);
   return new Promise((resolve, reject) => {
-    // A path as it is: `fetch` would tidy it up.
+    // `fetch` would normalize the path.
     const outgoing = request({ hostname, port, method, path, headers }, (response) => {
       const chunks: Buffer[] = [];
       response.on('data', (chunk: Buffer) => chunks.push(chunk));

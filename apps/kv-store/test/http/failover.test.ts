@@ -3,7 +3,7 @@ import { KvClient } from '../../src/client.ts';
 import { Cluster } from '../cluster.ts';
 import { ask } from './ask.ts';
 
-it('a node that is cut off refuses linearizable reads and writes, and still answers stale ones', async () => {
+it('a partitioned node rejects writes and linearizable reads, but serves stale reads', async () => {
   await using cluster = await Cluster.open({ limits: { timeoutMs: 400 } });
   const old = await cluster.leader();
   await ask(old.http.url, 'PUT', '/kv/a', { body: 'before' });
@@ -34,7 +34,7 @@ it('a write that was sent twice under one session number is applied once', async
   const twice = await ask(second, 'PUT', '/kv/a', { body: 'mine', headers });
   expect([twice.status, twice.headers.etag]).toEqual([201, once.headers.etag]);
   expect((await ask(first, 'GET', '/kv/a')).text).toBe('theirs');
-  // What the client has acknowledged may be forgotten, and must not be applied again either.
+  // An acknowledged sequence number's result may be discarded, but it must not be reapplied.
   const later = { ...headers, 'DS-Sequence': '2', 'DS-Acknowledged': '1' };
   await ask(first, 'PUT', '/kv/b', { body: 'x', headers: later });
   const stale = await ask(first, 'PUT', '/kv/a', { body: 'mine', headers });
@@ -42,7 +42,7 @@ it('a write that was sent twice under one session number is applied once', async
   expect((await ask(first, 'GET', '/kv/a')).text).toBe('theirs');
 });
 
-it('a conditional write that is retried hears its first answer', async () => {
+it('a retried conditional write gets its original result', async () => {
   await using cluster = await Cluster.open();
   const [url] = cluster.urls as [string];
   const session = (await ask(url, 'POST', '/sessions')).json().session;
@@ -51,7 +51,7 @@ it('a conditional write that is retried hears its first answer', async () => {
   expect((await ask(url, 'PUT', '/kv/lock', { body: 'me', headers })).status).toBe(201);
 });
 
-it('beyond its limits a server refuses instead of queueing', async () => {
+it('an overloaded server rejects requests instead of queueing them', async () => {
   await using cluster = await Cluster.open({ http: { maxBodyBytes: 1_000, maxInFlight: 1 } });
   const leader = await cluster.leader();
   const { url } = leader.http;
@@ -69,7 +69,7 @@ it('beyond its limits a server refuses instead of queueing', async () => {
   expect(refused.headers['retry-after']).toBe('1');
 });
 
-it('the client goes on through changes of the leader, and applies each write once', async () => {
+it('the client survives leader changes, and each write is applied once', async () => {
   await using cluster = await Cluster.open({ limits: { timeoutMs: 400 } });
   await using client = new KvClient({ endpoints: cluster.urls, timeoutMs: 20_000 });
   let version: number | undefined;
@@ -111,7 +111,7 @@ it('the client reads its own batches, scans and deletions', async () => {
   await expect(client.get('a', { signal: aborted })).rejects.toThrow('changed my mind');
 });
 
-it('a client that reaches nobody says so', async () => {
+it('a client that reaches no node reports it', async () => {
   await using client = new KvClient({ endpoints: ['http://127.0.0.1:9'], timeoutMs: 50 });
   await expect(client.get('a')).rejects.toMatchObject({ code: 'KV_UNREACHABLE' });
   await expect(client.put('a', 'b')).rejects.toMatchObject({ code: 'KV_UNREACHABLE' });

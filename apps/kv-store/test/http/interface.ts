@@ -1,4 +1,4 @@
-/** What the interface promises, on a cluster whose maps are kept by one engine or the other. */
+/** The HTTP interface's contract, run against each storage engine. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { EngineOptions } from '../../src/open-engine.ts';
 import { Cluster } from '../cluster.ts';
@@ -18,7 +18,7 @@ export function interfaceSuite(store: EngineOptions): void {
   const etagOf = (answer: Answer): string => answer.headers.etag!;
 
   describe('keys and values', () => {
-    it('what is written through any node is read from every node', async () => {
+    it('a write through any node is readable from every node', async () => {
       const written = await ask(follower, 'PUT', '/kv/greeting', { body: 'hello' });
       expect([written.status, written.text]).toEqual([201, '']);
       for (const url of cluster.urls) {
@@ -28,7 +28,7 @@ export function interfaceSuite(store: EngineOptions): void {
       }
     });
 
-    it('both are any bytes', async () => {
+    it('may contain any bytes', async () => {
       const every = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
       const path = `/kv/${every.toString('hex').replaceAll(/../g, '%$&')}`;
       expect((await ask(leader, 'PUT', path, { body: every })).status).toBe(201);
@@ -42,7 +42,7 @@ export function interfaceSuite(store: EngineOptions): void {
       expect(await ask(leader, 'GET', '/kv/empty')).toMatchObject({ status: 200, text: '' });
     });
 
-    it('a key that is gone is not found, and deleting says whether it was there', async () => {
+    it('a deleted key is not found, and a delete reports whether the key existed', async () => {
       await ask(leader, 'PUT', '/kv/short-lived', { body: 'x' });
       const first = await ask(follower, 'DELETE', '/kv/short-lived');
       expect([first.status, first.headers['ds-deleted']]).toEqual([204, 'true']);
@@ -53,7 +53,7 @@ export function interfaceSuite(store: EngineOptions): void {
       expect(read.headers['content-type']).toBe('application/problem+json');
     });
 
-    it('HEAD and If-None-Match spare the value', async () => {
+    it('HEAD and If-None-Match omit the value', async () => {
       const written = await ask(leader, 'PUT', '/kv/cached', { body: 'value' });
       const head = await ask(leader, 'HEAD', '/kv/cached');
       expect([head.status, head.headers['content-length'], head.text]).toEqual([200, '5', '']);
@@ -71,7 +71,7 @@ export function interfaceSuite(store: EngineOptions): void {
       expect(await put()).toBe(201);
     });
 
-    it('a body that is too large is answered, though the client has not sent all of it', async () => {
+    it('an oversized body gets a response before the client has finished sending', async () => {
       const body = Buffer.alloc(8 * 1024 * 1024);
       for (const headers of [{}, { Expect: '100-continue' }, { 'Transfer-Encoding': 'chunked' }]) {
         const answer = await ask(leader, 'PUT', '/kv/large', { body, headers });
@@ -81,7 +81,7 @@ export function interfaceSuite(store: EngineOptions): void {
   });
 
   describe('conditions', () => {
-    it('a write with a stale version changes nothing and tells the current one', async () => {
+    it('a write with a stale version changes nothing and reports the current one', async () => {
       const first = await ask(leader, 'PUT', '/kv/counter', { body: '1' });
       const headers = { 'If-Match': etagOf(first) };
       const second = await ask(follower, 'PUT', '/kv/counter', { body: '2', headers });
@@ -132,7 +132,7 @@ export function interfaceSuite(store: EngineOptions): void {
       const text = value.replace('OURS', ours);
       expect(await read(name, text)).toEqual([status, status === 200 ? 'it' : '']);
       expect((await read(name, text, 'HEAD'))[0]).toBe(status);
-      // There is nothing to hold a condition against.
+      // Conditions do not apply to a missing key.
       if (status !== 400) expect((await read(name, text, 'GET', '/kv/unknown'))[0]).toBe(404);
     });
   });
@@ -165,7 +165,7 @@ export function interfaceSuite(store: EngineOptions): void {
     const batch = (operations: unknown[], headers = { 'Content-Type': 'application/json' }) =>
       ask(follower, 'POST', '/kv', { headers, body: JSON.stringify({ operations }) });
 
-    it('take effect whole, under one version', async () => {
+    it('apply atomically, under one version', async () => {
       await ask(leader, 'PUT', '/kv/batch-old', { body: 'x' });
       const answer = await batch([
         { op: 'put', key: 'batch-a', value: 'text' },
@@ -180,7 +180,7 @@ export function interfaceSuite(store: EngineOptions): void {
       expect((await ask(leader, 'GET', '/kv/batch-old')).status).toBe(404);
     });
 
-    it('or not at all, naming the operation that did not hold', async () => {
+    it('change nothing if a condition fails, and name that operation', async () => {
       const answer = await batch([
         { op: 'put', key: 'batch-never', value: 'x' },
         { op: 'check', key: 'batch-none', ifExists: true },
@@ -190,13 +190,13 @@ export function interfaceSuite(store: EngineOptions): void {
       expect((await ask(leader, 'GET', '/kv/batch-never')).status).toBe(404);
     });
 
-    it('are refused as a form of a web page could send them', async () => {
+    it('are rejected with a content type that an HTML form could send', async () => {
       const answer = await batch([{ op: 'delete', key: 'x' }], { 'Content-Type': 'text/plain' });
       expect([answer.status, answer.json().code]).toEqual([400, 'KV_BAD_REQUEST']);
     });
   });
 
-  describe('bad input is refused with its reason, and harms nothing else', () => {
+  describe('bad input is rejected with a reason and has no other effect', () => {
     const json = { 'Content-Type': 'application/json' };
     it.each([
       ['PUT', '/kv/%zz', {}, 400, 'KV_BAD_REQUEST'],
@@ -261,8 +261,8 @@ export function interfaceSuite(store: EngineOptions): void {
     });
   });
 
-  describe('what a node tells of itself', () => {
-    /** Another one may lead by now, where the machine is busy. */
+  describe('monitoring endpoints', () => {
+    /** On a loaded machine, leadership may have moved. */
     const askLeader = async (path: string): Promise<Answer> => {
       const { url } = (await cluster.leader()).http;
       await ask(url, 'PUT', '/kv/told', { body: 'x' });
@@ -296,7 +296,7 @@ export function interfaceSuite(store: EngineOptions): void {
       }
     });
 
-    it('metrics are what Prometheus reads', async () => {
+    it('metrics use the Prometheus format', async () => {
       const { headers, text } = await askLeader('/metrics');
       expect(headers['content-type']).toContain('text/plain');
       expect(text).toMatch(/^ds_raft_leader 1$/m);
@@ -308,7 +308,7 @@ export function interfaceSuite(store: EngineOptions): void {
       expect(text).toMatch(/^ds_kv_request_seconds_count\{kind="write"\} [1-9]/m);
     });
 
-    it('ready says whether clients are served', async () => {
+    it('readiness reflects whether clients can be served', async () => {
       expect(await ask(follower, 'GET', '/health/ready')).toMatchObject({ status: 200 });
     });
   });

@@ -1,4 +1,4 @@
-/** What operators ask of a running cluster: who leads, who has left, what changes, when it is full. */
+/** Watches, leases, the quota, leadership transfer and removal on a running cluster. */
 import { request } from 'node:http';
 import { setTimeout as wait } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -18,7 +18,7 @@ afterAll(async () => {
   await cluster[Symbol.asyncDispose]();
 });
 
-/** The map as a watcher knows it, kept up to date until it is closed. */
+/** A copy of the store that a watch keeps up to date. */
 class View {
   readonly map = new Map<string, string>();
   readonly versions: number[] = [];
@@ -52,7 +52,7 @@ class View {
   }
 }
 
-it('a watcher knows all that is there and misses no change, on whichever node', {
+it('a watch on any node delivers the current keys and misses no change', {
   timeout: 120_000,
 }, async () => {
   let stopping = false;
@@ -86,7 +86,7 @@ it('a watcher knows all that is there and misses no change, on whichever node', 
   }
 });
 
-it('keys go with their lease, unless somebody else has written them since', {
+it('keys expire with their lease, unless they were overwritten without it', {
   timeout: 60_000,
 }, async () => {
   const url = (await cluster.follower()).http.url;
@@ -108,7 +108,7 @@ it('keys go with their lease, unless somebody else has written them since', {
   expect(batch.status).toBe(200);
   await client.put('taken', 'by another');
   const view = new View(url, '');
-  // One is kept alive, also by those who lead next.
+  // Keep one lease alive across leader changes.
   let rounds = 0;
   for (; (await client.get('mine')) !== undefined; rounds += 1) {
     expect((await ask(url, 'PUT', `/leases/${kept}`)).status).toBe(200);
@@ -124,7 +124,7 @@ it('keys go with their lease, unless somebody else has written them since', {
   for (const answer of [await put('late', left), await ask(url, 'PUT', `/leases/${left}`)]) {
     expect([answer.status, answer.json().code]).toEqual([410, 'KV_NO_LEASE']);
   }
-  // Another cluster may have granted a lease at the same place of its log.
+  // Another cluster may have granted a lease at the same log index.
   for (const stranger of [kept.replace(/^.*-/, 'other-'), kept.replace(/^.*-/, ''), '0']) {
     const answers = [await put('late', stranger), await ask(url, 'DELETE', `/leases/${stranger}`)];
     for (const answer of answers) expect(answer.json().code).toBe('KV_NO_LEASE');
@@ -137,11 +137,11 @@ it('keys go with their lease, unless somebody else has written them since', {
   const wrong = await ask(url, 'POST', '/leases?ttl=5s');
   expect([wrong.status, wrong.json().detail]).toEqual([
     400,
-    "a lease is for 1000 to 86400000 ms, as in ?ttl=10000; got '5s'",
+    "ttl must be 1000 to 86400000 ms, as in ?ttl=10000; got '5s'",
   ]);
 });
 
-it('a full store takes reads and deletes, and writes as soon as there is room', async () => {
+it('a store at its quota serves reads and deletes, and accepts puts once below it', async () => {
   const value = 'x'.repeat(100_000);
   let written = 0;
   const full = await (async () => {
@@ -153,7 +153,7 @@ it('a full store takes reads and deletes, and writes as soon as there is room', 
   const refused = await ask(follower.http.url, 'PUT', '/kv/more', { body: 'x' });
   expect([refused.status, refused.json().code]).toEqual([507, 'KV_QUOTA']);
   const { node, http } = await cluster.leader();
-  expect(node.parts.quota?.problem).toContain('delete something first');
+  expect(node.parts.quota?.problem).toContain('delete some keys');
   expect((await ask(http.url, 'GET', '/metrics')).text).toMatch(/^ds_kv_quota_used_ratio 1/m);
   expect((await client.get('full/0'))?.value.toString()).toBe(value);
   expect(await client.delete('full/0')).toEqual({ deleted: true });
@@ -161,14 +161,14 @@ it('a full store takes reads and deletes, and writes as soon as there is room', 
   for (let i = 0; i < written; i += 1) await client.delete(`full/${i}`);
 });
 
-it('leadership goes to whom it is given, and to nobody without a vote', async () => {
+it('leadership is transferred to the named node, and never to a non-voter', async () => {
   const { id } = await cluster.follower();
   expect(await client.transferLeadership(id)).toBe(id);
   expect((await cluster.leader()).id).toBe(id);
   await expect(client.transferLeadership('n9')).rejects.toMatchObject({ code: 'KV_BAD_REQUEST' });
 });
 
-it('a removed node knows that it has left; one that is cut off has not', {
+it('a removed node detects its removal; a partitioned node does not consider itself removed', {
   timeout: 60_000,
 }, async () => {
   const left = ({ node }: ClusterNode): boolean => node.wasRemoved;
@@ -181,7 +181,7 @@ it('a removed node knows that it has left; one that is cut off has not', {
   await client.changeMember(follower.id, 'removed');
   while (!left(follower)) await wait(10);
   expect(cluster.nodes.filter(left)).toEqual([follower]);
-  // One that leads until its own removal is complete learns it in another way.
+  // A leader that removes itself learns of it by another path.
   const leader = await cluster.leader();
   await client.changeMember(leader.id, 'removed');
   while (!left(leader)) await wait(10);

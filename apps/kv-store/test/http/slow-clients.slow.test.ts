@@ -1,4 +1,4 @@
-/** What one client leaves unread, unsent or unacknowledged is no burden to the node or the others. */
+/** A client that stalls reading, sending or acknowledging cannot harm the node or other clients. */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -24,7 +24,7 @@ async function connection(): Promise<Socket> {
   return socket;
 }
 
-it('a client that asks on and on and reads nothing has one answer kept for it', async () => {
+it('at most one response is buffered for a client that pipelines and never reads', async () => {
   const reads = () => leader.node.status().counters.reads;
   const before = reads();
   const socket = await connection();
@@ -34,9 +34,9 @@ it('a client that asks on and on and reads nothing has one answer kept for it', 
   for (let i = 0; i < others; i += 1) {
     expect((await ask(leader.http.url, 'GET', '/kv/none')).status).toBe(404);
   }
-  // Some megabytes are on their way, in the system's hands.
+  // The kernel's socket buffers hold a few megabytes.
   expect(reads() - before - others).toBeLessThan(100);
-  // When it reads after all, every answer is there.
+  // Once the client reads, every response arrives.
   let bytes = 0;
   for await (const chunk of socket) {
     bytes += chunk.length;
@@ -45,7 +45,7 @@ it('a client that asks on and on and reads nothing has one answer kept for it', 
   expect(reads() - before - others).toBe(300);
 });
 
-it('what a connection asks for sees what it wrote before, without waiting for answers', async () => {
+it('a pipelined read sees the preceding write', async () => {
   const socket = await connection();
   const text = [
     'PUT /kv/own HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\nnew',
@@ -57,7 +57,7 @@ it('what a connection asks for sees what it wrote before, without waiting for an
   expect(answers).toMatch(/^HTTP\/1.1 201 .*HTTP\/1.1 200 .*new$/s);
 });
 
-it('clients that never end their bodies do not keep others from writing', async () => {
+it('clients that never finish their bodies do not block other writers', async () => {
   const head = `PUT /kv/slow HTTP/1.1\r\nHost: x\r\nContent-Length: ${LARGE}\r\n\r\n`;
   const put = async (): Promise<number> => {
     const body = Buffer.alloc(LARGE);
@@ -73,7 +73,7 @@ it('clients that never end their bodies do not keep others from writing', async 
   for (const socket of slow) socket.destroy();
 });
 
-it('writes that wait for a leader are bounded by what they weigh', async () => {
+it('writes that wait for a leader are bounded in bytes', async () => {
   await using cut = await Cluster.open({ limits: { timeoutMs: 400, maxInFlightBytes: 3 * MIB } });
   const alone = await cut.leader();
   alone.transport.isolate();
@@ -87,7 +87,7 @@ it('writes that wait for a leader are bounded by what they weigh', async () => {
   expect(codes.filter((code) => code === 'KV_NO_LEADER')).toHaveLength(3);
 });
 
-it('a session whose client acknowledges nothing keeps a bounded number of answers', async () => {
+it('a session without acknowledgements retains a bounded number of results', async () => {
   const session = await leader.node.registerSession();
   const send = async (sequence: number): Promise<void> => {
     const tag = { session, sequence, acknowledged: 0 };
@@ -104,7 +104,7 @@ it('a session whose client acknowledges nothing keeps a bounded number of answer
   const headers = { 'DS-Session': `${session}`, 'DS-Sequence': '9000' };
   const kept = await ask(leader.http.url, 'PUT', '/kv/s', { body: 'again', headers });
   expect(kept.status).toBe(204);
-  // The first answer is forgotten; the write is not done a second time.
+  // The first result was discarded, but the write is not reapplied.
   headers['DS-Sequence'] = '1';
   const forgotten = await ask(leader.http.url, 'PUT', '/kv/s', { body: 'again', headers });
   expect([forgotten.status, forgotten.json().code]).toEqual([409, 'KV_SESSION_STALE']);

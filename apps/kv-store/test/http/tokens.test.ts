@@ -1,4 +1,4 @@
-/** What a client has opened with its token ends when the token is taken away. */
+/** Revoking a token ends the streams that were opened with it. */
 import { type IncomingMessage, request } from 'node:http';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ClientTokens } from '../../src/client-tokens.ts';
@@ -18,7 +18,7 @@ afterAll(() => cluster[Symbol.asyncDispose]());
 
 const bearing = (token: string) => ({ Authorization: `Bearer ${token}` });
 
-/** A response that is read when the test wants. */
+/** Opens a response without reading it. */
 function open(path: string, token: string): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     request(`${url}${path}`, { headers: bearing(token) }, resolve)
@@ -36,9 +36,9 @@ async function readUntil(response: IncomingMessage, text: string): Promise<strin
   throw new Error(`it ended without ${text}`);
 }
 
-it('watches and backups end with their token, and those of others go on', async () => {
+it('revoking a token ends its watches and backups, and no others', async () => {
   const headers = bearing(OTHER);
-  // Sent in so many turns that it is under way when its head arrives.
+  // Large enough that the backup is still streaming when its headers arrive.
   const body = Buffer.alloc(1_000_000, 'x');
   for (let i = 0; i < 16; i += 1) await ask(url, 'PUT', `/kv/large/${i}`, { headers, body });
   const watch = await open('/watch?prefix=small', LEAKED);

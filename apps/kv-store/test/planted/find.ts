@@ -1,4 +1,4 @@
-/** Looks for the first seed that gives a planted bug away to users. */
+/** Finds the first seed in which a planted bug becomes visible to users. */
 import { type RunResult, runStore } from '../simulation/run-store.ts';
 import type { Plant } from './plants.ts';
 
@@ -9,7 +9,7 @@ export interface Finding {
   readonly seeds: number;
   /** Events of the run that caught it. */
   readonly events: number;
-  /** How it showed. */
+  /** The kind of violation. */
   readonly by: RunResult['violation'];
 }
 

@@ -1,4 +1,4 @@
-/** Opens a node as open-kv-node.ts does, with one part of it exchanged: where planted bugs live. */
+/** Opens a node like open-kv-node.ts, with one component replaced by a mutant. */
 import { openRaftLog, type RaftLog, type RaftNode, type StateMachine } from '@ds/raft';
 import { type CoordinationMachine, openCoordinationMachine } from '@ds/raft/coordination';
 // @boundaries-ignore as above
@@ -63,7 +63,7 @@ export async function openPlanted(
   return new KvNode({ ...options.limits, ...parts });
 }
 
-/** `target` with some of its members replaced; the others work on `target` itself. */
+/** `target` with some members replaced; the others delegate to `target`. */
 export function replaced<T extends object>(target: T, members: Partial<T>): T {
   return new Proxy(target, {
     get: (_target, name) => {

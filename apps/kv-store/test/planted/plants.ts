@@ -1,6 +1,6 @@
 /**
- * Bugs that real replicated stores have had, each one replaced decision. Nothing but what clients
- * see, and what nodes hold in the end, may give them away.
+ * Mutants modelled on bugs in real replicated stores, each changing one decision. They must be
+ * detected only from client histories and the nodes' final state.
  */
 import type { CommittedEntry, RaftLog } from '@ds/raft';
 import type { OpenNode } from '../simulation/run-store.ts';
@@ -12,7 +12,7 @@ export interface Plant {
   readonly open: OpenNode;
   /** Faults that this bug needs, so that seeds are not spent on runs without them. */
   readonly faults: readonly FaultKind[];
-  /** And the circumstances in which it shows most often. */
+  /** Adjusts the run to the conditions that expose the bug most often. */
   readonly shape: (swarm: Swarm) => Swarm;
 }
 
@@ -50,7 +50,7 @@ export const PLANTS: readonly Plant[] = [
     'writes are acknowledged before the log is on disk',
     { faults: ['power-cut', 'cluster-power-cut'], shape: slowDisks },
     {
-      log: syncedBehindOurBack,
+      log: withUnawaitedSyncs,
     },
   ),
   plant(
@@ -78,8 +78,8 @@ export const PLANTS: readonly Plant[] = [
   ),
 ];
 
-/** The log's real syncs go on, one after the other as ever, but nobody waits for them. */
-function syncedBehindOurBack(log: RaftLog): RaftLog {
+/** Syncs still run in order, but callers do not wait for them. */
+function withUnawaitedSyncs(log: RaftLog): RaftLog {
   let isDue = false;
   let syncing = Promise.resolve();
   const sync = async (): Promise<void> => {
@@ -87,7 +87,7 @@ function syncedBehindOurBack(log: RaftLog): RaftLog {
     isDue = true;
     syncing = syncing.then(() => {
       isDue = false;
-      // Its failure interests nobody any more.
+      // No caller is waiting for this sync's failure.
       return log.sync().catch(() => {});
     });
   };
@@ -104,8 +104,8 @@ function busyClients(swarm: Swarm): Swarm {
 }
 
 /**
- * The voter is back before the one that was held up gives up asking. What two leaders of one term
- * have written differently stays in sight to the end: there are keys enough, and no snapshots.
+ * The voter restarts before the delayed candidate times out. With many keys and no snapshots, the
+ * conflicting writes of two leaders in one term stay visible until the end.
  */
 function quickVoter(swarm: Swarm): Swarm {
   const delay = { minMs: 1, meanMs: 3, maxMs: 10 };
@@ -118,8 +118,8 @@ function quickVoter(swarm: Swarm): Swarm {
 }
 
 /**
- * A leader that is cut off and whose clock is slow believes in itself longer than the others do:
- * clients with it ask, and those on the other side have already found its successor and written.
+ * A partitioned leader with a slow clock outlives its lease: it serves reads while the other side
+ * has already elected a successor and written.
  */
 function twoLeaders(swarm: Swarm): Swarm {
   const delay = { minMs: 0.1, meanMs: 1, maxMs: 10 };

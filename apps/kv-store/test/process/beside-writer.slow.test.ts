@@ -1,4 +1,4 @@
-/** Opening a store for reading only while another process writes to it without a rest. */
+/** Opens a store read-only while another process writes to it continuously. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -15,7 +15,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import program from '../../../../scripts/build/program.ts';
 
 const OPENINGS = 60;
-/** Openings from which all could be read, each at another moment. */
+/** The minimum number of successful reads, each of a different state. */
 const LEAST_SEEN = 10;
 
 let folder: string;
@@ -31,7 +31,7 @@ afterAll(() => {
 });
 
 it.each(['lsm', 'btree'] as const)(
-  'a reader of a store (%s) opens each time, sees one moment, and never takes change for damage',
+  'a reader of a store (%s) always opens, sees a consistent state, and never reports corruption',
   async (engine) => {
     const directory = join(folder, engine);
     const child = spawn(process.execPath, [join(folder, 'writer.mjs'), engine, directory], {
@@ -41,7 +41,7 @@ it.each(['lsm', 'btree'] as const)(
     await once(child.stdout, 'data');
     const options = { directory, fileSystem: nodeFileSystem(), readOnly: true } as const;
     const seen = new Set<number>();
-    // How many meet a change on the way depends on the machine.
+    // How many reads race with a write depends on the machine.
     for (let i = 0; i < OPENINGS || seen.size < LEAST_SEEN; i += 1) {
       const store: KeyValueStore = await (engine === 'lsm'
         ? openLsmStore(options)
@@ -54,7 +54,7 @@ it.each(['lsm', 'btree'] as const)(
         expect(new Set(numbers).size).toBe(1);
         seen.add(numbers[0]!);
       } catch (error) {
-        // A B+tree's pages may have been written over since it was opened.
+        // A B+tree's pages may have been overwritten since it was opened.
         expect((error as StorageError).code, String(error)).toBe('STORAGE_CHANGED');
         expect(engine).toBe('btree');
       }

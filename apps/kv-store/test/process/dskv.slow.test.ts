@@ -27,7 +27,7 @@ it('writes, reads, compares and deletes, with exit codes to match on', async () 
   const { code, out } = await run(['put', 'a', 'one']);
   expect([code, out]).toEqual([0, expect.stringMatching(/^\d+\n$/)]);
   expect(await run(['get', 'a'])).toMatchObject({ code: 0, out: 'one' });
-  // People add what they forgot at the end of the line.
+  // Global options are also accepted after the command.
   expect(await run(['get', 'a', '--timeout', '20000'])).toMatchObject({ code: 0, out: 'one' });
   const stale = await run(['put', 'a', 'two', '--if-version', String(Number(out) + 1)]);
   expect([stale.code, stale.error]).toEqual([1, expect.stringContaining('KV_CONFLICT')]);
@@ -48,7 +48,7 @@ it('values are bytes, from standard input to standard output', async () => {
   expect((await run(['get', 'bytes', '--json'])).out).toContain('"valueBase64":"AP8K"');
 });
 
-it('imports a file, lists what is there, and resumes after a bad record', async () => {
+it('imports a file, lists its keys, and resumes after a bad record', async () => {
   const file = join(directory, 'cities.csv');
   const rows = Array.from({ length: 500 }, (_, i) => `${i},"City, ${i}"`);
   writeFileSync(file, ['id,name', ...rows, 'broken'].join('\n'));
@@ -59,12 +59,12 @@ it('imports a file, lists what is there, and resumes after a bad record', async 
     expect.stringContaining('record 501 has 1 fields'),
   ]);
   expect(existsSync(`${file}.dskv-import`)).toBe(true);
-  // The same length, so that it is the same import, now with a whole last record.
+  // The same size, so that it counts as the same import, but with a valid last record.
   writeFileSync(file, ['id,name', ...rows, '500,""'].join('\n'));
   const resumed = await run(args);
   expect([resumed.code, resumed.error]).toEqual([
     0,
-    expect.stringContaining('going on after 500 records'),
+    expect.stringContaining('resuming after 500 records'),
   ]);
   expect(resumed.error).toContain('501 records');
   expect(resumed.error).not.toContain('Warning');
@@ -77,7 +77,7 @@ it('imports a file, lists what is there, and resumes after a bad record', async 
   );
 });
 
-it('what scan prints, import takes: any bytes, from a file or another dskv', {
+it('import accepts the output of scan, with any bytes, from a file or a pipe', {
   timeout: 120_000,
 }, async () => {
   const put = (key: Uint8Array, value: Uint8Array) => client.put(key, value);
@@ -106,12 +106,17 @@ it('what scan prints, import takes: any bytes, from a file or another dskv', {
 });
 
 it.each([
-  ["this is not what 'dskv scan --json' prints", 'a.jsonl', '{"id":1}\n', []],
-  ['--key is needed', 'a.csv', 'id\n1\n', []],
-  ["record 1: there is no 'name'; there are: id", 'a.csv', 'id\n1\n', ['--key', 'name']],
-  ['record 2: a key has 1 to 1024 bytes', 'a.csv', `id\n1\n${'k'.repeat(2_000)}`, ['--key', 'id']],
-  ['is not in UTF-8', 'a.csv', Buffer.from('id\nJ\xfcrgen\n', 'latin1'), ['--key', 'id']],
-] as const)('an import that cannot be is told in a sentence: %s', async (...what) => {
+  ["not the output of 'dskv scan --json'", 'a.jsonl', '{"id":1}\n', []],
+  ['--key is required', 'a.csv', 'id\n1\n', []],
+  ["record 1: there is no 'name' field; the fields are: id", 'a.csv', 'id\n1\n', ['--key', 'name']],
+  [
+    'record 2: a key must have 1 to 1024 bytes',
+    'a.csv',
+    `id\n1\n${'k'.repeat(2_000)}`,
+    ['--key', 'id'],
+  ],
+  ['is not valid UTF-8', 'a.csv', Buffer.from('id\nJ\xfcrgen\n', 'latin1'), ['--key', 'id']],
+] as const)('an invalid import is reported in one line: %s', async (...what) => {
   const [sentence, name, text, options] = what;
   const file = join(directory, name);
   writeFileSync(file, text);
@@ -120,7 +125,7 @@ it.each([
   expect(error).not.toMatch(/^ +at /m);
 });
 
-it('whoever reads the output may stop early', async () => {
+it('a broken output pipe is not an error', async () => {
   await using client = new KvClient({ endpoints: cluster.urls });
   for (let i = 0; i < 8; i += 1) await client.put(`long/${i}`, 'x'.repeat(100_000));
   const program = new Program('dskv', ['scan', '--prefix', 'long/'], env);
@@ -128,7 +133,7 @@ it('whoever reads the output may stop early', async () => {
   expect(await program.ended).toMatchObject({ code: 0, error: '' });
 });
 
-it('status names the leader; without one it says so', async () => {
+it('status names the leader, or reports that there is none', async () => {
   const { code, out } = await run(['status']);
   expect(code).toBe(0);
   expect(out).toMatch(/^node +endpoint +role/);
@@ -137,10 +142,10 @@ it('status names the leader; without one it says so', async () => {
   expect([nobody.code, nobody.error]).toEqual([3, expect.stringContaining('KV_NO_LEADER')]);
 });
 
-it('help teaches by examples; wrong arguments are exit code 2', async () => {
+it('help has examples; invalid arguments exit with code 2', async () => {
   const help = await dskv(['--help']);
   expect([help.code, help.out]).toEqual([0, expect.stringContaining('dskv put greeting hello')]);
-  expect((await dskv(['import', '--help'])).out).toContain('goes on where it stopped');
+  expect((await dskv(['import', '--help'])).out).toContain('An interrupted import resumes');
   for (const args of [
     ['get'],
     ['put', 'a'],

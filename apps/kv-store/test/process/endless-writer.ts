@@ -1,6 +1,6 @@
 /**
- * Writes to a store without a rest until it is killed. Every batch puts the same number under all
- * keys, so that whoever reads two different ones has not seen the store of one moment.
+ * Writes continuously until killed. Each batch puts the same number under all keys, so a reader
+ * that sees two different numbers has read an inconsistent state.
  */
 import { nodeFileSystem } from '@ds/storage/node';
 import { openEngine } from '../../src/open-engine.ts';

@@ -1,4 +1,4 @@
-/** Disks that were lost and keys that are wrong, with real processes. */
+/** Lost disks and wrong keys, with real processes. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -14,8 +14,8 @@ beforeAll(async () => {
 }, 120_000);
 afterAll(() => servers[Symbol.asyncDispose]());
 
-describe('a cluster knows its own', () => {
-  it('a node that lost its disk begins no second cluster, whatever it is started with', {
+describe('cluster identity', () => {
+  it('a node that lost its disk never bootstraps a second cluster, whatever its flags', {
     timeout: 120_000,
   }, async () => {
     await using client = new KvClient({ token: ThreeServers.token, endpoints: servers.endpoints });
@@ -23,7 +23,7 @@ describe('a cluster knows its own', () => {
     const lost = await servers.leader();
     await servers.kill(lost, 'SIGKILL');
     rmSync(servers.dataOf(lost), { recursive: true });
-    // Its first command: that of a cluster of one.
+    // Its original command, for a single-node cluster.
     const first = servers.argsOf(lost).filter((arg, i, all) => {
       return arg !== '--peer' && all[i - 1] !== '--peer';
     });
@@ -35,12 +35,12 @@ describe('a cluster knows its own', () => {
     const known = `the cluster has recorded another disk for '${lost}'`;
     let status = await dskv(['--endpoints', endpoint, 'status']);
     while (!status.out.includes(known)) status = await dskv(['--endpoints', endpoint, 'status']);
-    expect(status.out).toContain('no member');
+    expect(status.out).toContain('not a member');
     expect(await ask(endpoint, 'GET', '/kv/precious', { headers })).toMatchObject({
       status: expect.toSatisfy((status: number) => status >= 500),
     });
     expect((await ask(endpoint, 'GET', '/health/ready')).status).toBe(503);
-    // What the README says to do.
+    // The procedure from docs/operations.md.
     const endpoints = ['--endpoints', servers.endpoints.join(',')];
     expect(await dskv([...endpoints, 'remove-node', lost])).toMatchObject({ code: 0 });
     expect(await dskv([...endpoints, 'add-node', lost])).toMatchObject({ code: 0 });
@@ -48,7 +48,7 @@ describe('a cluster knows its own', () => {
     await alone.kill('SIGKILL');
   });
 
-  it('a wrong key is named where people look: in the log, by status, and to who waits', {
+  it('a wrong key is reported in the log, in the status and to waiting clients', {
     timeout: 120_000,
   }, async () => {
     const [http, door] = await freePorts(2);
@@ -70,7 +70,9 @@ describe('a cluster knows its own', () => {
     ]);
     await stranger.says('n8 is ready');
     const endpoint = `http://127.0.0.1:${http}`;
-    const why = expect.stringContaining(`the two hold different keys; this one's is in ${key}`);
+    const why = expect.stringContaining(
+      `the two hold different keys; this node's key is in ${key}`,
+    );
     let status = await dskv(['--endpoints', endpoint, 'status']);
     while (!status.out.includes('keys')) status = await dskv(['--endpoints', endpoint, 'status']);
     expect(status.out).toEqual(why);

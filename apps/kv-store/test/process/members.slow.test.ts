@@ -1,4 +1,4 @@
-/** Binary clients, and members that come and go, with real processes, sockets and disks. */
+/** Binary clients and membership changes, with real processes, sockets and disks. */
 import { join } from 'node:path';
 import { openClientTransport } from '@ds/transport-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -15,12 +15,12 @@ beforeAll(async () => {
 }, 120_000);
 afterAll(() => servers[Symbol.asyncDispose]());
 
-describe('three processes with doors for binary clients', () => {
-  it('lose no write that was acknowledged over them when the leader is killed', {
+describe('three processes with listeners for binary clients', () => {
+  it('lose no acknowledged write when the leader is killed', {
     timeout: 120_000,
   }, async () => {
     await using client = openBinaryClient({
-      nodes: servers.doors,
+      nodes: servers.binaryUrls,
       name: 'test/1',
       token: ThreeServers.token,
     });
@@ -53,10 +53,10 @@ describe('three processes with doors for binary clients', () => {
     expect([...acknowledged].filter((key) => !found.has(key))).toEqual([]);
   });
 
-  it('let nobody in whose token they do not know', async () => {
+  it('reject unknown tokens', async () => {
     const stranger = openClientTransport({
       self: 'test/2',
-      nodes: servers.doors,
+      nodes: servers.binaryUrls,
       token: 'not-the-token-of-the-test',
       backoff: { initialMs: 5, maxMs: 20 },
     });
@@ -68,13 +68,13 @@ describe('three processes with doors for binary clients', () => {
     expect([...stranger.peers()]).toEqual([]);
     await stranger.close();
     const status = await dskv(['-e', servers.endpoints[0]!, '--token', 'another', 'status']);
-    expect(status.out).toContain('wants a token');
+    expect(status.out).toContain('unauthorized');
     expect(status.out).toContain('Authorization: Bearer SECRET');
   });
 });
 
 describe('a cluster whose members change', () => {
-  it('takes an empty node in by a snapshot, and goes on without one that is removed', {
+  it('adds an empty node by snapshot, and continues after removing another', {
     timeout: 120_000,
   }, async () => {
     await using client = new KvClient({ token: ThreeServers.token, endpoints: servers.endpoints });

@@ -1,18 +1,18 @@
 /**
- * An operator's day, with real processes and TLS, while clients write: every command is one of the
- * README's section about running a cluster, and `--help` explains each of its words.
+ * Runs the procedures of docs/operations.md with real processes and TLS while clients write, and
+ * checks that `--help` covers every flag that they use.
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import { connect } from 'node:tls';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { KvClient } from '../../src/client.ts';
-import { ReadmeOperator } from './readme-operator.ts';
+import { ManualOperator } from './manual-operator.ts';
 
-let operator: ReadmeOperator;
+let operator: ManualOperator;
 let client: KvClient;
 beforeAll(async () => {
-  operator = await ReadmeOperator.open();
+  operator = await ManualOperator.open();
   operator.shell(operator.example('> key').command);
   const { endpoints, ca } = operator;
   client = new KvClient({ endpoints, ca, timeoutMs: 60_000 });
@@ -22,23 +22,23 @@ afterAll(async () => {
   await operator[Symbol.asyncDispose]();
 });
 
-const FIRST = ['--id n1', '--begin'];
+const FIRST = ['--id n1', '--bootstrap'];
 const JOINS = ['--id n2', '--peer n1=ws://127.0.0.1:7201'];
-const ALONE = ['--id n2', '--continue-alone'];
+const ALONE = ['--id n2', '--force-new-cluster'];
 
-/** A text of the README about one node, as one about another. */
+/** Rewrites a documented example for another node. */
 function about(node: number, text: string, instead = 2): string {
   const ports = new RegExp(`(7[12]0)${instead}`, 'g');
   return text.replaceAll(`n${instead}`, `n${node}`).replaceAll(ports, `$1${node}`);
 }
 
-/** The command of a node that joins, and asks another one than the README's. */
+/** The documented join command, for another node and seed. */
 function joining(node: number, asks: number): string {
   const [own, peer] = operator.example(...JOINS).command.split(' --peer ') as [string, string];
   return `${about(node, own)} --peer ${about(asks, peer, 1)}`;
 }
 
-/** Runs a command of the README about `node`; returns what it printed. */
+/** Runs a documented command for `node` and returns its output. */
 async function dskv(words: string, node: number, instead: number): Promise<string> {
   const { code, out, error } = await operator.run(
     about(node, operator.example(words).command, instead),
@@ -50,7 +50,7 @@ async function dskv(words: string, node: number, instead: number): Promise<strin
 const add = (node: number): Promise<string> => dskv('add-node n2', node, 2);
 const remove = (node: number): Promise<string> => dskv('remove-node n1', node, 1);
 
-/** Clients that write without a rest. */
+/** Clients that write continuously. */
 class Writers {
   readonly acknowledged = new Map<string, string>();
   #stopping = false;
@@ -71,7 +71,7 @@ class Writers {
       const key = `w${worker}/${i}`;
       await client.put(key, `value ${i}`);
       this.acknowledged.set(key, `value ${i}`);
-      // So that the day is not spent on these.
+      // Throttle, so that the writers do not dominate the test's CPU time.
       await wait(5);
     }
   }
@@ -85,7 +85,7 @@ async function content(): Promise<Map<string, string>> {
   return found;
 }
 
-/** Of the certificate that a node shows. */
+/** The serial number of the certificate that a node presents. */
 function serialAt(url: string): Promise<string> {
   const { hostname: host, port } = new URL(url);
   return new Promise((resolve, reject) => {
@@ -97,7 +97,7 @@ function serialAt(url: string): Promise<string> {
   });
 }
 
-it('goes by without a lost write', { timeout: 300_000 }, async () => {
+it('the documented procedures lose no write', { timeout: 300_000 }, async () => {
   // One node becomes three.
   const first = operator.example(...FIRST);
   expect(await operator.start(first.command)).toBe(first.prints);
@@ -116,7 +116,7 @@ it('goes by without a lost write', { timeout: 300_000 }, async () => {
   const backup = new Map<string, string>(entries.map(({ key, value }) => [key, value]));
   expect([...before].filter(([key, value]) => backup.get(key) !== value)).toEqual([]);
 
-  // Every machine becomes another one.
+  // Replace every node.
   await Promise.all([4, 5, 6].map((node) => operator.start(joining(node, 3))));
   for (const node of [4, 5, 6]) {
     await add(node);
@@ -129,7 +129,7 @@ it('goes by without a lost write', { timeout: 300_000 }, async () => {
     expect([code, out]).toEqual([0, expect.stringContaining('removed from its cluster')]);
   }
 
-  // A certificate is replaced, and nobody restarts anything.
+  // Rotate a certificate without a restart.
   const url = operator.endpoints[3]!;
   const serial = await serialAt(url);
   operator.certify('n4');
@@ -138,7 +138,7 @@ it('goes by without a lost write', { timeout: 300_000 }, async () => {
   await writers.stop();
   expect(await content()).toEqual(writers.acknowledged);
 
-  // Two of three are lost for good. The third had heard of everything.
+  // Two of three nodes are lost permanently. The third was up to date.
   await using own = new KvClient({ endpoints: [url], ca: operator.ca });
   await own.get('anything');
   for (const id of ['n5', 'n6', 'n4']) await operator.stop(id, 'SIGKILL');
@@ -146,17 +146,17 @@ it('goes by without a lost write', { timeout: 300_000 }, async () => {
   const alone = operator.example(...ALONE);
   const { out } = await operator.run(about(4, alone.command));
   expect(out.replace(/version \d+/, 'version 4711')).toBe(about(4, alone.prints));
-  await operator.start(about(4, alone.command).replace(' --continue-alone', ''));
+  await operator.start(about(4, alone.command).replace(' --force-new-cluster', ''));
   expect(await content()).toEqual(writers.acknowledged);
   await operator.start(joining(5, 4));
   await add(5);
 
-  // Back to Monday.
+  // Restore the backup.
   await dskv('monday.backup --replace', 1, 1);
   expect(await content()).toEqual(backup);
 });
 
-it('needs no word that --help does not explain', async () => {
+it('--help covers every documented flag and command', async () => {
   const help = {
     server: (await operator.run('node dist/server.js --help')).out,
     dskv: (await operator.run('node dist/dskv.js --help')).out,

@@ -1,6 +1,6 @@
 /**
- * The server and the command line as they run in production: bundled from the sources, so that the
- * tests need no build before them, and started as processes of their own.
+ * Runs the server and the CLI as separate processes, bundled from source so that the tests need no
+ * prior build.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
@@ -31,7 +31,7 @@ export function buildPrograms(): Promise<void> {
   return built;
 }
 
-/** Takes the bundles away; call it after the last test of a file. */
+/** Deletes the bundles; call it after a file's last test. */
 export function removePrograms(): void {
   built = undefined;
   rmSync(join(OUT, String(process.pid)), { recursive: true, force: true });
@@ -48,7 +48,7 @@ export interface Ended {
   readonly error: string;
 }
 
-/** A process, its output, and its end. */
+/** A child process with its captured output. */
 export class Program {
   readonly child: ChildProcess;
   readonly ended: Promise<Ended>;
@@ -82,7 +82,7 @@ export class Program {
     });
   }
 
-  /** What it has written to its standard output. */
+  /** Its standard output so far. */
   get out(): string {
     return this.#out;
   }
@@ -116,7 +116,7 @@ export async function dskv(
   return program.ended;
 }
 
-/** Ports that are free now, below the range that outgoing connections are given. */
+/** Free ports below the ephemeral range. */
 export async function freePorts(count: number): Promise<number[]> {
   const servers: { port: number; close(): void }[] = [];
   while (servers.length < count) {

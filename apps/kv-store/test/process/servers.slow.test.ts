@@ -15,7 +15,7 @@ beforeAll(async () => {
 afterAll(() => servers[Symbol.asyncDispose]());
 
 describe('three processes with data on disk', () => {
-  it('lose no acknowledged write when the leader is killed, again and again', {
+  it('lose no acknowledged write when the leader is killed repeatedly', {
     timeout: 120_000,
   }, async () => {
     await using client = new KvClient({
@@ -64,16 +64,16 @@ describe('three processes with data on disk', () => {
     }
   });
 
-  it('SIGTERM hands leadership over and leaves no lock behind', async () => {
+  it('SIGTERM transfers leadership and releases the lock', async () => {
     const leader = await servers.leader();
     const { code, error } = await servers.kill(leader, 'SIGTERM');
     expect(code).toBe(0);
-    // It tells of elections, members and connections, and of nothing else.
-    expect(error).toMatch(/^\S+Z n\d: 'n\d' leads, in term \d+$/m);
+    // The log contains only elections, membership and connection events.
+    expect(error).toMatch(/^\S+Z n\d: 'n\d' is the leader in term \d+$/m);
     const events =
       /^\S+ n\d: (('n\d'|no) lead|asks for votes|members: |connected |(no|lost the) con)/;
     expect(error.split('\n').filter((line) => line !== '' && !events.test(line))).toEqual([]);
-    // The lock's files stay; that nobody holds it shows by taking it.
+    // The lock's files remain, so acquire it to prove that it is free.
     nodeFileSystem()
       .lock(join(servers.dataOf(leader), 'lock'))
       .release();
@@ -82,7 +82,7 @@ describe('three processes with data on disk', () => {
     await servers.start(leader);
   });
 
-  it('a node that is cut off by its supervisor is not ready, and comes back by it', async () => {
+  it('a node that its supervisor isolates is not ready until it rejoins', async () => {
     const leader = await servers.leader();
     await servers.kill(leader, 'SIGTERM');
     const program = await servers.start(leader, ['--supervised']);
@@ -101,23 +101,23 @@ describe('three processes with data on disk', () => {
     await isolated(false);
     program.child.stdin!.write('isolate\n');
     await isolated(true);
-    // It may still know who leads: what counts is whether a read comes through.
+    // It may still know a leader; readiness depends on a successful read.
     const ready = await ask(endpoint, 'GET', '/health/ready');
     expect([ready.status, ready.json()]).toEqual([503, { ready: false, why: expect.any(String) }]);
     program.child.stdin!.write('rejoin\n');
     await isolated(false);
     expect(await own.get('w0/0')).toBeDefined();
-    // The end of its supervisor is the end of the node, in good order.
+    // The node shuts down gracefully when its supervisor exits.
     program.child.stdin!.end();
     expect(await program.ended).toMatchObject({ code: 0 });
     await servers.start(leader);
   });
 
-  it('nobody else on the machine can read its data', () => {
+  it("only the owner can read a node's data", () => {
     const data = servers.dataOf('n1');
     const files = readdirSync(data, { recursive: true, encoding: 'utf8' });
     const open = ['.', ...files].filter((name) => {
-      // What the engine has merged meanwhile is gone.
+      // Compaction may have deleted the file meanwhile.
       const there = statSync(join(data, name), { throwIfNoEntry: false });
       return ((there?.mode ?? 0) & 0o077) !== 0;
     });
@@ -125,7 +125,7 @@ describe('three processes with data on disk', () => {
     expect(open).toEqual([]);
   });
 
-  it('what keeps a server from starting is told in one sentence', async () => {
+  it('a startup failure is reported in one line', async () => {
     const run = (args: readonly string[]) => new Program('server', args).ended;
     const args = servers.argsOf('n1');
     const inUse = await run(args);
@@ -136,7 +136,7 @@ describe('three processes with data on disk', () => {
     const own = args.map((arg) => (arg === servers.dataOf('n1') ? elsewhere : arg));
     const taken = await run(own);
     expect(taken.code).toBe(3);
-    expect(taken.error).toMatch(/^Port \d+ of 127\.0\.0\.1 is taken: .*\.$/m);
+    expect(taken.error).toMatch(/^Port \d+ of 127\.0\.0\.1 is in use: .*\.$/m);
 
     const server = createServer();
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -146,7 +146,7 @@ describe('three processes with data on disk', () => {
     expect([httpTaken.code, httpTaken.error]).toEqual([
       3,
       expect.stringContaining(
-        `\nPort ${port} of 127.0.0.1 is taken: stop what listens there, or choose another port.\n`,
+        `\nPort ${port} of 127.0.0.1 is in use: stop the process that uses it, or choose another port.\n`,
       ),
     ]);
     server.close();
@@ -155,7 +155,7 @@ describe('three processes with data on disk', () => {
     expect(stranger.code).toBe(6);
     expect(stranger.error).toMatch(/^The data belongs to another node or cluster/);
 
-    // A member that no other can reach would be ready, and wait for a leader for ever.
+    // Without a peer listener, a member would report ready and never find a leader.
     await servers.kill('n3', 'SIGTERM');
     const closed = ['--id', 'n3', '--data', servers.dataOf('n3'), '--http', '127.0.0.1:0'];
     const unreachable = await run(closed);
@@ -166,7 +166,7 @@ describe('three processes with data on disk', () => {
     await servers.start('n3');
 
     const wrong = await run(['--id', 'n1']);
-    expect([wrong.code, wrong.error]).toEqual([2, '--data is needed.\nTry --help.\n']);
+    expect([wrong.code, wrong.error]).toEqual([2, `--data is required.\nTry --help.\n`]);
     expect((await run(['--help'])).out).toContain('Exit codes');
   });
 });

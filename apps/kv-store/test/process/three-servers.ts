@@ -6,7 +6,9 @@ import { KvClient } from '../../src/client.ts';
 import { buildPrograms, type Ended, freePorts, Program, removePrograms } from './programs.ts';
 
 export class ThreeServers implements AsyncDisposable {
-  /** Of the client `test`, over HTTP and WebSockets; `dskv` has it from its environment. */
+  /**
+   * The token of the client `test`, for HTTP and WebSockets. `dskv` gets it from the environment.
+   */
   static readonly token: string = 'a-token-of-the-test';
   readonly directory: string;
   readonly #ports: readonly number[];
@@ -34,14 +36,14 @@ export class ThreeServers implements AsyncDisposable {
     return this.ids.map((_, i) => `http://127.0.0.1:${this.#ports[i]}`);
   }
 
-  /** The doors for binary clients. */
-  get doors(): Record<string, string> {
+  /** The URLs for binary clients. */
+  get binaryUrls(): Record<string, string> {
     return Object.fromEntries(
       this.ids.map((id, i) => [id, `ws://127.0.0.1:${this.#ports[6 + i]}`]),
     );
   }
 
-  /** What a node that is to join is told of the others. */
+  /** The `--peer` flags for a joining node. */
   get peerArgs(): string[] {
     const peers = this.ids.flatMap((id, i) => [
       '--peer',
@@ -68,7 +70,7 @@ export class ThreeServers implements AsyncDisposable {
     ];
   }
 
-  /** Starts a node and waits until it says that it is ready. */
+  /** Starts a node and waits for its ready line. */
   async start(id: string, extra: readonly string[] = []): Promise<Program> {
     const program = new Program('server', [...this.argsOf(id), ...extra]);
     this.#programs.set(id, program);
@@ -84,7 +86,7 @@ export class ThreeServers implements AsyncDisposable {
     return this.program(id).kill(signal);
   }
 
-  /** Who leads; waits until somebody does. */
+  /** Waits for a leader and returns its name. */
   async leader(): Promise<string> {
     await using client = new KvClient({ token: ThreeServers.token, endpoints: this.endpoints });
     for (;;) {

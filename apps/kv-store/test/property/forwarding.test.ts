@@ -13,8 +13,8 @@ import {
 const anything = fc.anything({ withBigInt: true, withTypedArray: true, withNullPrototype: true });
 const nearly = fc.tuple(fc.constantFrom(0, 1, 2), anything, anything, anything, anything);
 
-describe('what a peer sends', () => {
-  it('is a request or an answer, or is refused by a TypeError, whatever it is', () => {
+describe('a forwarding message', () => {
+  it('decodes as a request or response, or throws a TypeError', () => {
     fc.assert(
       fc.property(fc.oneof(anything, fc.array(anything), nearly), (plain) => {
         for (const decode of [decodeRequest, decodeResponse]) {

@@ -15,7 +15,7 @@ const bytes = fc.oneof(
 );
 
 describe('bytes in JSON and in URLs', () => {
-  it('come back as they were, UTF-8 or not', () => {
+  it('round-trip, UTF-8 or not', () => {
     fc.assert(
       fc.property(bytes, bytes, fc.nat(), (key, value, version) => {
         const entry = entryFromJson(
@@ -52,7 +52,7 @@ describe('bytes in JSON and in URLs', () => {
     );
   });
 
-  it('are refused with KV_BAD_REQUEST when malformed, whatever the JSON', () => {
+  it('are rejected with KV_BAD_REQUEST when malformed', () => {
     fc.assert(
       fc.property(fc.jsonValue(), (json) => {
         try {

@@ -1,4 +1,4 @@
-/** Makes things go wrong until it is told to stop, then lets everything work again. */
+/** Injects faults until stopped, then heals everything. */
 import type { RaftStatus } from '@ds/raft';
 import type { NodeHandle, Random, World } from '@ds/sim';
 import { KvError } from '../../src/errors.ts';
@@ -6,16 +6,16 @@ import type { KvNode } from '../../src/kv-node.ts';
 import type { Operator } from './operator.ts';
 import { FAULT_KINDS, type FaultKind, type Swarm } from './swarm.ts';
 
-/** What a server's factory returns. */
+/** The handle that a server's factory returns. */
 export interface ServerHandle extends NodeHandle {
   readonly node: KvNode;
 }
 
-/** Longer than a leader stays without a majority, and than others wait before they stand. */
+/** Longer than a leader lasts without a quorum, and than the election timeout. */
 const UNSEAT_MS = 350;
-/** A group of three goes on when it loses one; smaller ones are not worth a simulation. */
+/** The smallest cluster that tolerates a failure. */
 const LEAST_VOTERS = 3;
-/** Shorter than a candidate waits before it stands once more. */
+/** Shorter than a candidate's election timeout. */
 const HELD_UP_MS = 140;
 
 export class FaultInjector {
@@ -26,7 +26,7 @@ export class FaultInjector {
   readonly #clients: readonly string[];
   readonly #operator: Operator;
   readonly counts: Record<FaultKind, number>;
-  /** Changes of members that were completed. */
+  /** Completed membership changes. */
   memberChanges = 0;
   #stopped = false;
 
@@ -66,7 +66,7 @@ export class FaultInjector {
     });
   }
 
-  /** Ends all faults: the network is whole and loses nothing, every server runs. */
+  /** Ends all faults: heals the network, stops message loss and restarts every server. */
   stop(): void {
     this.#stopped = true;
     this.#world.heal();
@@ -98,15 +98,15 @@ export class FaultInjector {
 
   #crash(id: string, disk: 'random' | 'process'): void {
     this.#world.crash(id, { disk });
-    // Half of them come back at once: what matters may be what they remember of a moment ago.
+    // Half restart almost immediately, to test the recovery of their most recent state.
     const downMs = this.#random() < 0.5 ? this.#random() * 40 : this.#random() * 1_500;
     this.#world.after(downMs, () => this.#bringBack(id));
   }
 
   /**
-   * A voter between two halves that cannot hear one another is asked by both for its vote in the
-   * same term, and stumbles between the two: what the first to stand asks of it is held up on the
-   * way, the other is elected, the voter restarts, and only then it is asked again.
+   * Two sides of a partition request one voter's vote in the same term. The first candidate's
+   * request is delayed, the second is elected, the voter restarts, and then the first request
+   * arrives.
    */
   #swingVoter(): void {
     const voter = this.#draw(this.#servers);
@@ -132,7 +132,7 @@ export class FaultInjector {
         first = { term: this.#statusOf(candidate)!.term, untilMs: now + HELD_UP_MS };
         this.#world.link(candidate, voter).clog(HELD_UP_MS);
       } else if ((elected ?? this.#leader()) !== undefined && now - unseatedMs > 2 * UNSEAT_MS) {
-        // Without the voter neither half is a majority, and whoever leads gives up.
+        // Without the voter neither side has a majority, so the leader steps down.
         unseatedMs = now;
         this.#world.crash(voter, { disk: 'process' });
         this.#world.after(UNSEAT_MS, () => this.#bringBack(voter));
@@ -142,9 +142,8 @@ export class FaultInjector {
   }
 
   /**
-   * Figure 8 of the Raft paper, as far as a script can have it: a leader (a) appends alone and
-   * goes; the next one (b) gets no further than its own first entry; (a) comes back, and goes again
-   * as soon as it commits anything; then (b) comes back.
+   * Approximates Figure 8 of the Raft paper: leader (a) appends locally and crashes; leader (b)
+   * appends only its first entry; (a) returns and crashes as soon as it commits; then (b) returns.
    */
   #figureEight(): void {
     const first = this.#leader();
@@ -177,10 +176,10 @@ export class FaultInjector {
     });
   }
 
-  /** Asks the leader to take a server in, or to let one go, itself perhaps. */
+  /** Asks the leader to add or remove a server, possibly itself. */
   #changeMembers(): void {
     const leader = this.#leader();
-    // The operator would be surprised.
+    // Do not interfere with the operator's changes.
     if (leader === undefined || !this.#operator.isIdle) return;
     const id = this.#draw(this.#servers);
     const { voters } = this.#statusOf(leader)!.configuration;
@@ -198,7 +197,7 @@ export class FaultInjector {
     );
   }
 
-  /** Looks every half a millisecond while that is of use: for `forMs`, or until faults end. */
+  /** Polls every 0.5 ms, for at most `forMs` or until faults end. */
   #watch(forMs: number, look: () => boolean): void {
     if (forMs <= 0 || this.#stopped || !look()) return;
     this.#world.after(0.5, () => this.#watch(forMs - 0.5, look));
@@ -220,7 +219,7 @@ export class FaultInjector {
     this.#resumeLater(id);
   }
 
-  /** As a pause, but the machine's monotonic clock stands still as well. */
+  /** Like a pause, but the monotonic clock stops too. */
   #suspend(id: string): void {
     if (this.#world.node(id).state !== 'running') return;
     this.#world.suspend(id);
@@ -233,7 +232,7 @@ export class FaultInjector {
     });
   }
 
-  /** No sync ends for a while. */
+  /** Stalls all syncs for a while. */
   #hangDisk(id: string): void {
     const { disk } = this.#world.node(id);
     const hangMs = 150 + this.#random() * 2_000;
@@ -242,8 +241,8 @@ export class FaultInjector {
   }
 
   /**
-   * A machine comes back with an empty disk, and is removed and taken in again. What a majority has
-   * acknowledged survives one such loss, and the next only when the first is made good.
+   * Restarts a server with an empty disk, then removes and re-adds it. Acknowledged writes survive
+   * one such loss at a time, so the next waits until this one is repaired.
    */
   #loseDisk(id: string): void {
     const leader = this.#leader();
@@ -262,7 +261,7 @@ export class FaultInjector {
     this.#world.partition(groups);
   }
 
-  /** Leaves some clients with a leader that the other servers are about to depose. */
+  /** Partitions the leader together with some clients. */
   #cutOff(leader: string | undefined): void {
     if (leader === undefined) return;
     const with_ = this.#clients.filter(() => this.#random() < 0.5);

@@ -1,9 +1,9 @@
 /**
- * Somebody who holds a lease while everything goes wrong: keeps it alive through whichever node
- * answers, and counts its time from when the answered request was sent.
+ * A client keeps a lease alive under faults through any responsive node, and measures its validity
+ * from the send time of the last acknowledged renewal.
  *
- * The verdict: no node deletes the lease's key while the holder may rely on it, and once the holder
- * is silent the key goes.
+ * Checks: no node deletes the leased key while the holder may rely on it, and the key is deleted
+ * after the holder stops renewing.
  */
 import { encodeCommand } from '@ds/raft/coordination';
 import { SimulationError, World } from '@ds/sim';
@@ -20,9 +20,9 @@ const ANSWER_WITHIN_MS = 400;
 const CALM_WITHIN_MS = 60_000;
 
 export interface LeaseStory {
-  /** What went wrong, if anything. */
+  /** The failure, if any. */
   readonly failure: string | undefined;
-  /** Times that the holder was told that the lease goes on. */
+  /** Acknowledged renewals. */
   readonly kept: number;
 }
 
@@ -71,7 +71,7 @@ export async function runLeaseStory(
 class Holder {
   isSilent = false;
   kept = 0;
-  /** The lease has not ended before. */
+  /** The lease is guaranteed until this time. */
   reliesUntilMs = 0;
   readonly #world: World;
   readonly #servers: readonly string[];
@@ -138,7 +138,7 @@ class Holder {
       .map(({ handle }) => handle);
   }
 
-  /** Asks the next node that runs. It may die with the answer. */
+  /** Sends to the next running node, which may crash before responding. */
   async #ask(work: (node: ServerHandle['node']) => Promise<void>): Promise<void> {
     const running = this.#running();
     const next = running[this.#turn++ % Math.max(1, running.length)];

@@ -7,7 +7,7 @@ const { DS_SEEDS = '1', DS_FIRST_SEED } = process.env;
 const SEEDS = Math.ceil(6 * Number(DS_SEEDS));
 const first = Number(DS_FIRST_SEED ?? 1);
 
-it('a lease never ends before its time, and always after it, whatever fails', {
+it('under faults, a lease never expires early and always expires eventually', {
   timeout: 3_600_000,
 }, async () => {
   let kept = 0;

@@ -1,12 +1,12 @@
 /**
- * Whoever runs the cluster, and does what the README says while everything goes wrong: takes nodes
- * in, lets others go, and asks again until it is done.
+ * A simulated operator that adds and removes nodes under faults, retrying until each change
+ * completes.
  */
 import type { MemberChange } from '@ds/raft';
 import type { World } from '@ds/sim';
 import type { ServerHandle } from './fault-injector.ts';
 
-/** A leader that dies takes its answer with it. */
+/** The response is lost if the leader crashes. */
 const ANSWER_WITHIN_MS = 3_000;
 const PAUSE_MS = 50;
 
@@ -15,7 +15,7 @@ export class Operator {
   readonly #servers: readonly string[];
   #work: Promise<void> = Promise.resolve();
   #tasks = 0;
-  /** Changes of members that were completed. */
+  /** Completed membership changes. */
   done = 0;
 
   constructor(world: World, servers: readonly string[]) {
@@ -27,7 +27,7 @@ export class Operator {
     return this.#tasks === 0;
   }
 
-  /** Has these changes made, one after the other, after all that was asked before. */
+  /** Queues membership changes, to be made in order. */
   change(...changes: readonly MemberChange[]): void {
     this.#tasks += 1;
     this.#work = this.#work.then(async () => {

@@ -1,9 +1,9 @@
 /**
- * One simulated life of the whole store: servers as in production but for their ports, clients,
- * faults, then calm, then judgement.
+ * One simulation run of the store: production servers on simulated ports, clients, a fault phase, a
+ * recovery phase and the checks.
  *
- * The verdict rests on what clients saw (linearizability of the history, final reads included, so a
- * lost acknowledged write shows) and on what each node holds in the end (all the same).
+ * It checks that the client history is linearizable, including final reads that expose lost writes,
+ * and that all replicas converge.
  */
 import { RaftError, type RaftStatus } from '@ds/raft';
 import {
@@ -38,28 +38,27 @@ export interface RunOptions {
   readonly trace?: boolean;
   /** Faults that must be part of the mix. */
   readonly faults?: readonly FaultKind[];
-  /** Changes to what was drawn. */
+  /** Adjusts the generated fault mix. */
   readonly shape?: ((swarm: Swarm) => Swarm) | undefined;
 }
 
 export interface RunResult {
   readonly seed: number;
-  /** Why the run is not as it should be; `undefined` when it is. */
+  /** The failure; `undefined` if the run passed. */
   readonly failure: string | undefined;
   readonly traceHash: string;
   readonly swarm: Swarm;
   /**
-   * What users could have noticed: answers that contradict one another, nodes that hold different
-   * data, a node that finds its own data impossible and refuses to go on, or one that never again
-   * catches up although nothing is wrong any more.
+   * The user-visible symptom: a non-linearizable history, diverged replicas, a node that stops
+   * after detecting inconsistent data, or one that never catches up after the faults end.
    */
   readonly violation: 'history' | 'divergence' | 'refusal' | 'stuck' | undefined;
-  /** Whether the checker gave up before it knew. */
+  /** Whether the checker exhausted its budget. */
   readonly undecided: boolean;
   readonly operations: number;
   readonly unknownOutcomes: number;
   readonly maxConcurrency: number;
-  /** Requests that clients sent again. */
+  /** Requests that clients retried. */
   readonly retries: number;
   readonly memberChanges: number;
   readonly faults: Readonly<Record<FaultKind, number>>;
@@ -95,7 +94,7 @@ export async function runStore({
     for (const id of servers) {
       let isBegun = false;
       world.addNode(id, async (environment) => {
-        // As the README says: the first node alone is started with --join from the second time on.
+        // As documented: after its first start, the bootstrap node is restarted with --join.
         const isOver = isBegun && members.length === 1;
         const known = members.includes(id) && !isOver ? members : [];
         const server = await openServer(environment, { members: known, swarm, open });
@@ -148,9 +147,9 @@ export async function runStore({
 }
 
 /**
- * Operations of unknown outcome double the search each, and most of them never happened. A history
- * that is linearizable without those nobody saw is linearizable with them; only one that is not
- * needs the search over all.
+ * Each operation with an unknown outcome doubles the search, and most never took effect. A history
+ * that is linearizable without the unobserved ones is linearizable with them, so the full search is
+ * needed only if that check fails.
  */
 function judge(
   operations: readonly Operation<VersionedInput, VersionedOutput>[],
@@ -184,7 +183,7 @@ async function live(
   injector.stop();
   await world.runUntil(() => operator.isIdle, { withinMs: CALM_WITHIN_MS });
   const clients = clientIds.map((id) => world.node<SimClient>(id).handle);
-  // Liveness: once faults have ended, everybody gets answers again.
+  // Liveness: after the faults end, every client gets responses again.
   const before = clients.map(({ answered }) => answered);
   await world.runUntil(() => clients.every(({ answered }, i) => answered > before[i]!), {
     withinMs: CALM_WITHIN_MS,
@@ -197,7 +196,7 @@ async function live(
   return compareNodes(world, servers);
 }
 
-/** One node becomes a cluster, or every machine of a cluster another. */
+/** Grows a single node into a cluster, or replaces every member. */
 function operate(operator: Operator, swarm: Swarm, servers: readonly string[]): void {
   const first = servers.slice(0, swarm.servers);
   if (swarm.operation === 'grow') {
@@ -210,7 +209,7 @@ function operate(operator: Operator, swarm: Swarm, servers: readonly string[]): 
   }
 }
 
-/** Once all members have applied all, all hold the same. */
+/** Checks that the replicas are equal once all members have caught up. */
 async function compareNodes(world: World, servers: readonly string[]): Promise<string | undefined> {
   const node = (id: string): KvNode => world.node<ServerHandle>(id).handle.node;
   const status = (id: string): RaftStatus => node(id).raftStatus();
@@ -236,7 +235,7 @@ async function compareNodes(world: World, servers: readonly string[]): Promise<s
   return `${held[differing]} ${DIVERGED} ${held[0]}:\n${dumps[differing]}\n${dumps[0]}`;
 }
 
-/** All that a node itself holds. */
+/** A node's entire local state. */
 async function dump(node: KvNode): Promise<string> {
   const { entries } = await node.scan({ limit: 1_000 }, { consistency: 'stale' });
   return JSON.stringify(
@@ -248,7 +247,7 @@ async function dump(node: KvNode): Promise<string> {
   );
 }
 
-/** Why a node that runs no longer takes part: disks do not fail here, so it found a contradiction. */
+/** Why a running node has failed. Disks do not fail here, so it detected an inconsistency. */
 function brokenNode(world: World, id: string): string | undefined {
   const server = world.node<ServerHandle>(id);
   const why = server.state === 'running' ? server.handle.node.failure : undefined;

@@ -1,7 +1,4 @@
-/**
- * A client as a program has it: the binary client itself, one operation after the other. All it
- * sees goes into a history.
- */
+/** A sequential client that uses the production binary client and records a history. */
 import { sleep } from '@ds/clock';
 import type { History, NodeEnvironment, VersionedInput, VersionedOutput } from '@ds/sim';
 import { BinaryClient, type Condition, KvError } from '../../src/binary/client.ts';
@@ -13,13 +10,13 @@ export interface SimClientOptions {
   readonly thinkMs: number;
   readonly reads: number;
   readonly clientTimeoutMs: number;
-  /** When it asks another server: one client soon, another after long. */
+  /** The range from which each client's attempt timeout is sampled. */
   readonly attemptMs: { readonly min: number; readonly max: number };
   readonly valueBytes: number;
   readonly history: History<VersionedInput, VersionedOutput>;
 }
 
-/** Each open outcome doubles what the checker has to consider, so a client leaves few. */
+/** Each unknown outcome doubles the checker's search, so a client leaves few. */
 const MAX_OPEN_OUTCOMES = 2;
 const PATIENT_MS = 20_000;
 
@@ -42,12 +39,12 @@ export class SimClient {
     this.#client = this.#open(options.clientTimeoutMs);
   }
 
-  /** Requests that were sent again. */
+  /** The number of retried requests. */
   get retries(): number {
     return this.#earlierRetries + this.#client.retries;
   }
 
-  /** Works until it is told to stop. */
+  /** Runs operations until stopped. */
   async run(): Promise<void> {
     const { clock, random } = this.#options.environment;
     while (!this.stopping) {
@@ -88,7 +85,7 @@ export class SimClient {
     return { kind: 'delete', key, version: dice < 0.9 ? version : undefined };
   }
 
-  /** Unique, so that a read tells which write it saw. */
+  /** Unique, so that a read identifies the write that it observed. */
   #newValue(): string {
     this.#writes += 1;
     const { environment, valueBytes } = this.#options;
@@ -133,7 +130,7 @@ export class SimClient {
     }
   }
 
-  /** After too many it waits for its answers, as another client of the same program. */
+  /** After too many unknown outcomes, continues as a new client that waits for its responses. */
   async #leaveOpen(): Promise<void> {
     this.#openOutcomes += 1;
     if (this.#openOutcomes !== MAX_OPEN_OUTCOMES) return;

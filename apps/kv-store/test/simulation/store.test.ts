@@ -20,7 +20,7 @@ describe('the whole store under faults', () => {
     }
   }, 3_600_000);
 
-  it('the same seed is the same run', async () => {
+  it('a seed reproduces its run', async () => {
     for (const seed of [1, 2, 3]) {
       const [one, two] = [await runStore({ seed }), await runStore({ seed })];
       expect(two.traceHash).toBe(one.traceHash);
@@ -31,7 +31,7 @@ describe('the whole store under faults', () => {
     );
   });
 
-  it('the same seed is the same run in another process, and another seed is another', async () => {
+  it('a seed reproduces its run in another process, and another seed differs', async () => {
     await buildPrograms();
     const elsewhere = await new Program('trace-hash', ['1']).ended;
     const [one, two] = [await runStore({ seed: 1 }), await runStore({ seed: 2 })];

@@ -1,42 +1,42 @@
 /**
- * What goes wrong in a run, drawn from its seed: each run has another mix of faults, so that some
- * find what only one kind alone would show (Groce et al., "Swarm testing", 2012).
+ * Generates a run's fault mix from its seed. Varying the mix exposes bugs that show only when other
+ * fault kinds are absent (Groce et al., "Swarm testing", 2012).
  */
 import type { ClockFaults, Random, WorldOptions } from '@ds/sim';
 import type { EngineOptions } from '../../src/open-engine.ts';
 import type { OpenKvNodeOptions } from '../../src/open-kv-node.ts';
 
 export interface Swarm {
-  /** The members to begin with. */
+  /** The number of initial members. */
   readonly servers: number;
-  /** Servers that wait to be taken in. */
+  /** Spare servers that can be added. */
   readonly spares: number;
   readonly clients: number;
   readonly keys: number;
   /** How long faults happen, in virtual ms. */
   readonly chaosMs: number;
-  /** Between one fault and the next, on average. */
+  /** Mean interval between faults. */
   readonly faultEveryMs: number;
   readonly thinkMs: number;
-  /** How much of what clients do is reading. */
+  /** The fraction of operations that are reads. */
   readonly reads: number;
-  /** How long a client tries before it leaves an operation's outcome open. */
+  /** The client's timeout, after which an operation's outcome is unknown. */
   readonly clientTimeoutMs: number;
-  /** When it asks another server: each client has its own, between these. */
+  /** The range from which each client's attempt timeout is sampled. */
   readonly attemptMs: { readonly min: number; readonly max: number };
   readonly valueBytes: number;
   readonly network: NonNullable<WorldOptions['network']>;
   readonly disk: NonNullable<WorldOptions['disk']>;
-  /** Without leases reads ask a majority, so that no clock can make them stale. */
+  /** Without lease reads, reads contact a quorum and no clock fault can make them stale. */
   readonly clocks: ClockFaults;
   /** How likely each kind of fault is, relative to the others. */
   readonly faults: Readonly<Record<FaultKind, number>>;
   readonly raft: NonNullable<OpenKvNodeOptions['raft']>;
   readonly store: NonNullable<OpenKvNodeOptions['store']>;
   readonly segmentBytes: number;
-  /** What the operator does meanwhile: begin with one node, or put another in place of each. */
+  /** The operator's task: grow from one node, or replace every node. */
   readonly operation: 'none' | 'grow' | 'replace';
-  /** Whether somebody sends what no decoder takes. */
+  /** Whether a client sends malformed requests. */
   readonly vandal: boolean;
 }
 
@@ -62,10 +62,10 @@ export const FAULT_KINDS = [
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
 const KIB = 1024;
-/** Clocks drift by up to so much, either way, and leases allow for it. */
+/** Maximum clock drift in either direction, which leases are configured to tolerate. */
 const MAX_DRIFT = 0.1;
 
-/** With `needed`, those faults are part of the mix whatever is drawn. */
+/** The faults in `needed` are always included. */
 export function drawSwarm(random: Random, needed: readonly FaultKind[] = []): Swarm {
   const integer = (low: number, high: number): number =>
     low + Math.floor(random() * (high - low + 1));

@@ -1,6 +1,6 @@
 /**
- * A client that sends what no decoder takes, and what no client should ask for. Its own requests
- * fail; no node stops for them, and nobody else notices.
+ * A client that sends malformed and forbidden requests. They must fail without stopping a node or
+ * affecting other clients.
  */
 import { sleep } from '@ds/clock';
 import { encodeCommand, MAX_KEY_BYTES } from '@ds/raft/coordination';

@@ -22,12 +22,12 @@ afterAll(() => {
   rmSync(directory, { recursive: true });
 });
 
-/** The serial number of what the server shows; or why there is no connection. */
+/** The serial number of the server's certificate, or the connection error. */
 function serialAt(server: Server, options: ConnectionOptions): Promise<string> {
   const { port } = server.address() as AddressInfo;
   return new Promise((resolve) => {
     const socket = connect({ port, host: '127.0.0.1', ...options }, () => {
-      // A client is refused after its own handshake is over, so only an answer tells.
+      // The server rejects a client after the client's handshake ends, so wait for a response.
       socket.write('GET / HTTP/1.1\r\nHost: x\r\n\r\n');
       socket.once('data', () => {
         resolve(socket.getPeerCertificate().serialNumber);
@@ -39,7 +39,7 @@ function serialAt(server: Server, options: ConnectionOptions): Promise<string> {
   });
 }
 
-it('a replaced certificate is shown from then on, and only nodes get in', async () => {
+it('a rotated certificate is used for new connections, and only nodes are accepted', async () => {
   const files = authority.issue('n1');
   const lines: string[] = [];
   const write = (line: string): void => void lines.push(line);
@@ -72,11 +72,11 @@ it('a replaced certificate is shown from then on, and only nodes get in', async 
     })),
   );
 
-  // Half a pair is no certificate.
+  // A certificate without its matching key is not used.
   copyFileSync(authority.issue('other').cert, files.cert);
-  await said('the former one stays');
+  await said('the previous one stays');
   expect(await serialAt(server, certificate.pem)).toBe(first);
-  // Neither is a file that somebody has begun to write.
+  // Neither is a partly written file.
   const whole = readFileSync(authority.file);
   const others = new Authority(join(directory, 'others')).issue('n1');
   for (const kind of ['cert', 'key', 'ca'] as const) {
@@ -89,7 +89,7 @@ it('a replaced certificate is shown from then on, and only nodes get in', async 
   }
   lines.length = 0;
   writeFileSync(files.ca, '');
-  await said('the former one stays');
+  await said('the previous one stays');
   expect(await serialAt(server, { ...certificate.pem, ca })).toBe(first);
   writeFileSync(files.ca, whole);
   authority.issue('n1');
@@ -99,18 +99,18 @@ it('a replaced certificate is shown from then on, and only nodes get in', async 
   expect(second).not.toBe(first);
 });
 
-it('files that do not go together are named to whoever starts the node', () => {
+it('mismatched files are named at startup', () => {
   const log = new NodeLog({ id: 'n1', clock: systemClock, format: 'json', write: () => {} });
   const files = { ...authority.issue('one'), key: authority.issue('two').key };
   expect(() => new Certificate(files, log)).toThrow(
     expect.objectContaining({
       name: 'UsageError',
-      message: expect.stringContaining(`${files.cert}, ${files.key} and ${files.ca} do not go`),
+      message: expect.stringContaining(`${files.cert}, ${files.key} and ${files.ca} do not match`),
     }),
   );
 });
 
-it('a certificate that everybody would refuse for its time starts no node', () => {
+it('a node does not start with an expired or not yet valid certificate', () => {
   const log = new NodeLog({ id: 'n1', clock: systemClock, format: 'json', write: () => {} });
   const files = authority.issue('late');
   const yearMs = 366 * 86_400_000;
@@ -120,7 +120,7 @@ it('a certificate that everybody would refuse for its time starts no node', () =
   }
 });
 
-it('a client that trusts no server, or finds no TLS, has sent nothing and says so', async () => {
+it('a client reports that nothing was sent to an untrusted or plaintext server', async () => {
   const pem = authority.issue('n2');
   const served: string[] = [];
   const answer: RequestListener = ({ url = '' }, response) => {
@@ -134,7 +134,7 @@ it('a client that trusts no server, or finds no TLS, has sent nothing and says s
   const plain = createServer(answer);
   for (const [server, why] of [
     [secure, 'certificate'],
-    [plain, 'it speaks no TLS: ask at http://'],
+    [plain, 'the server does not use TLS: connect with http://'],
   ] as const) {
     await listen(server, 0, '127.0.0.1');
     closers.push(() => server.close());

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { ClientRetries } from '../../src/client-retries.ts';
 import { KvError } from '../../src/errors.ts';
 
-it('who gives up hears what a node said, not that the last one asked was down', async () => {
+it("a timeout reports a live node's error, not that the last node tried was down", async () => {
   const clock = new ManualClock();
   const retries = new ClientRetries({
     clock,
@@ -32,7 +32,7 @@ it('who gives up hears what a node said, not that the last one asked was down', 
 });
 
 it.each(['KV_UNAUTHORIZED', 'KV_QUOTA'] as const)(
-  'a write that was perhaps done is not said to be refused: %s',
+  'a write that may have taken effect is not reported as rejected: %s',
   async (code) => {
     const retries = new ClientRetries({
       clock: systemClock,

@@ -23,7 +23,7 @@ it('each operation ends at its own deadline, and one timer serves them all', asy
   expect([deadlines.size, clock.pendingTimers]).toEqual([0, 0]);
 });
 
-it('what settles in time is left alone and forgotten', async () => {
+it('an operation that settles in time is removed and does not expire', async () => {
   const clock = new ManualClock();
   const deadlines = new Deadlines({ clock, timeoutMs: 100 }, () => new Error('late'));
   const operation = deadlines.begin<number>();

@@ -5,8 +5,8 @@ import { IsolatingTransport } from '../../src/isolating-transport.ts';
 
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-describe('a node that is cut off', () => {
-  it('neither hears nor is heard, and sees its peers go and come back', async () => {
+describe('an isolated node', () => {
+  it('neither sends nor receives, and sees its peers go down and up', async () => {
     const network = new MemoryNetwork();
     const a = new IsolatingTransport(network.join('a'));
     const b = network.join('b');
@@ -32,7 +32,7 @@ describe('a node that is cut off', () => {
   });
 });
 
-it('passes on that what was sent should leave now', async () => {
+it('forwards flush to the inner transport', async () => {
   let flushes = 0;
   const inner = Object.assign(new MemoryNetwork().join('a'), { flush: () => (flushes += 1) });
   await using transport = new IsolatingTransport(inner);

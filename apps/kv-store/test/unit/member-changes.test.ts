@@ -1,4 +1,4 @@
-/** The latest word on a node counts, and one that nobody hears of is not added. */
+/** The latest request for a node wins, and a node that is not connected is not added. */
 
 import { ManualClock } from '@ds/clock/memory';
 import { type Configuration, type MemberChange, RaftError, type RaftStatus } from '@ds/raft';
@@ -9,7 +9,7 @@ import { MemberChanges } from '../../src/member-changes.ts';
 const voter = (id: string): MemberChange => ({ type: 'voter', id });
 const remove = (id: string): MemberChange => ({ type: 'remove', id });
 
-/** A leader whose changes wait until they are told to go on. */
+/** A stub leader whose changes block until the test releases them. */
 function leader() {
   const asked: MemberChange['type'][] = [];
   const goOn: (() => void)[] = [];
@@ -46,14 +46,14 @@ it('a node that is removed while it is being added is not added after all', asyn
   const removing = changes.change([remove('n9')], undefined);
   await expect(adding).rejects.toMatchObject({
     code: 'KV_UNSAFE_CHANGE',
-    message: expect.stringContaining("'n9' was to be removed meanwhile"),
+    message: expect.stringContaining("superseded by a later request for 'n9' to be removed"),
   });
   expect(asked).toEqual(['voter', 'remove']);
   goOn[1]!();
   await removing;
 });
 
-it('without any leader, who would remove the lost members hears how to go on', async () => {
+it('without a leader, a removal points to --force-new-cluster', async () => {
   const raft = {
     status: () => ({ role: 'follower', members: ['n1', 'n2'] }) as unknown as RaftStatus,
     transferLeadership: async () => {},
@@ -65,11 +65,11 @@ it('without any leader, who would remove the lost members hears how to go on', a
   const changes = new MemberChanges({ raft, clock: new ManualClock(), transport });
   await expect(changes.change([remove('n2')], undefined)).rejects.toMatchObject({
     code: 'KV_NOT_LEADER',
-    message: expect.stringContaining('--continue-alone'),
+    message: expect.stringContaining('--force-new-cluster'),
   });
 });
 
-it('asking twice for the same does not disturb the first', async () => {
+it('a duplicate request does not cancel the first', async () => {
   const { changes, goOn, network } = leader();
   network.join('n9');
   await settled();
@@ -79,7 +79,7 @@ it('asking twice for the same does not disturb the first', async () => {
   await Promise.all(both);
 });
 
-it('a name that nobody bears is not added, and a node that comes in time is', async () => {
+it('an unknown node is not added, and one that connects in time is', async () => {
   const { changes, asked, goOn, clock, network } = leader();
   const typo = changes.change([voter('n99')], undefined);
   typo.catch(() => {});
@@ -95,7 +95,7 @@ it('a name that nobody bears is not added, and a node that comes in time is', as
   expect(asked).toEqual(['voter']);
 });
 
-it('what waits ends when the node closes', async () => {
+it('pending changes reject when the node closes', async () => {
   const { changes } = leader();
   const adding = changes.change([voter('n9')], undefined);
   changes.close();

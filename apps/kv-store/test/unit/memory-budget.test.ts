@@ -1,4 +1,4 @@
-/** Clients that dawdle do not keep others out. */
+/** Slow clients cannot lock out others. */
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
 import { MemoryBudget } from '../../src/memory-budget.ts';
@@ -10,7 +10,7 @@ class Connection {
   }
 }
 
-it('takes no more than there is room for, and again when some is given back', () => {
+it('reserves up to its limit, and again after a release', () => {
   const memory = new MemoryBudget(new ManualClock(), 10);
   const [one, other] = [new Connection(), new Connection()];
   expect([memory.reserve(one, 4), memory.reserve(one, 4), memory.reserve(other, 4)]).toEqual([
@@ -23,7 +23,7 @@ it('takes no more than there is room for, and again when some is given back', ()
   expect([memory.bytes, one.isCut, other.isCut]).toEqual([10, false, false]);
 });
 
-it('cuts the slowest, and no more of them than it must, when somebody else comes', () => {
+it('evicts the slowest clients, and no more than a new reservation needs', () => {
   const clock = new ManualClock();
   const memory = new MemoryBudget(clock, 10);
   const [first, second, quick, newcomer] = Array.from({ length: 4 }, () => new Connection());

@@ -1,4 +1,4 @@
-/** Several that keep files, and people with files of their own, given the same directory. */
+/** Stores, logs and unrelated user files that end up in the same directory. */
 import { spawnSync } from 'node:child_process';
 import {
   cpSync,
@@ -35,7 +35,7 @@ afterEach(() => {
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-/** What was opened: it can write, tell how much it holds, and end. */
+/** An open store or log. */
 interface Opened {
   write(name: string, length?: number): Promise<void>;
   count(): number;
@@ -103,7 +103,7 @@ describe('a directory has one owner', () => {
     await again.close();
   });
 
-  it.each(kinds)('%s is not begun in the database of somebody else', async (kind) => {
+  it.each(kinds)("%s is not created inside another product's database", async (kind) => {
     for (const files of [
       { CURRENT: 'MANIFEST-000002\n', '000003.log': '', LOCK: '', 'MANIFEST-000002': 'x' },
       { 'data.mdb': 'pages', 'lock.mdb': '' },
@@ -130,13 +130,13 @@ const STRANGERS = [
   ...['tree-log-000900', 'tree-new-000901', 'raft-log-zz-part', 'raft-snapshot-part'],
 ];
 
-describe('what merely lies in the directory', () => {
+describe('unrelated files in the directory', () => {
   it.each(kinds)('is left alone by %s, and does no harm', async (kind) => {
     const put = (names: readonly string[]): void => {
       for (const name of names) writeFileSync(join(directory, name), 'mine\n'.repeat(500));
     };
     put(STRANGERS.slice(0, 9));
-    // Whoever opened it to look inside would wait for ever.
+    // Opening a FIFO to inspect it would block forever.
     spawnSync('mkfifo', [join(directory, 'pipe')]);
     let opened = await KINDS[kind]!(directory);
     for (let i = 0; i < 4; i += 1) await opened.write(`k${i}`, 5_000);
@@ -155,8 +155,8 @@ describe('what merely lies in the directory', () => {
   });
 });
 
-describe('a directory that changes its place', () => {
-  it.each(kinds)('%s stays where it was opened, wherever the process goes', async (kind) => {
+describe('a directory that is moved', () => {
+  it.each(kinds)('%s keeps its directory when the working directory changes', async (kind) => {
     const [here, there] = ['here', 'there'].map((name) => join(root, name)) as [string, string];
     for (const place of [here, there]) mkdirSync(place);
     process.chdir(there);
@@ -176,42 +176,42 @@ describe('a directory that changes its place', () => {
     await again.close();
   });
 
-  it.each(kinds)('%s goes on when it is renamed, and harms nobody in its place', async (kind) => {
-    const moved = join(root, 'moved');
-    const mine = await KINDS[kind]!(directory);
-    await mine.write('before');
-    renameSync(directory, moved);
-    const other = await KINDS[kind]!(directory);
-    await other.write('other');
-    await other.close();
-    const before = filesIn(directory);
-    for (let i = 0; i < 20; i += 1) await mine.write(`k${i}`, 1_000_000);
-    await mine.close();
-    expect(filesIn(directory)).toEqual(before);
-    const again = await KINDS[kind]!(moved);
-    expect(again.count()).toBe(21);
-    await again.close();
-  });
-
   it.each(kinds)(
-    '%s may be copied while it is open, and the copy is one of its own',
+    '%s survives a rename, and does not touch a new directory at the old path',
     async (kind) => {
-      const copy = join(root, 'copy');
-      const original = await KINDS[kind]!(directory);
-      await original.write('a');
-      cpSync(directory, copy, { recursive: true });
-      const second = await KINDS[kind]!(copy);
-      expect(second.count()).toBe(1);
-      await second.write('b');
-      await expect(KINDS[kind]!(directory)).rejects.toMatchObject({ code: 'STORAGE_LOCKED' });
-      await second.close();
-      expect(original.count()).toBe(1);
-      await original.close();
+      const moved = join(root, 'moved');
+      const mine = await KINDS[kind]!(directory);
+      await mine.write('before');
+      renameSync(directory, moved);
+      const other = await KINDS[kind]!(directory);
+      await other.write('other');
+      await other.close();
+      const before = filesIn(directory);
+      for (let i = 0; i < 20; i += 1) await mine.write(`k${i}`, 1_000_000);
+      await mine.close();
+      expect(filesIn(directory)).toEqual(before);
+      const again = await KINDS[kind]!(moved);
+      expect(again.count()).toBe(21);
+      await again.close();
     },
   );
+
+  it.each(kinds)('%s can be copied while open, and the copy is independent', async (kind) => {
+    const copy = join(root, 'copy');
+    const original = await KINDS[kind]!(directory);
+    await original.write('a');
+    cpSync(directory, copy, { recursive: true });
+    const second = await KINDS[kind]!(copy);
+    expect(second.count()).toBe(1);
+    await second.write('b');
+    await expect(KINDS[kind]!(directory)).rejects.toMatchObject({ code: 'STORAGE_LOCKED' });
+    await second.close();
+    expect(original.count()).toBe(1);
+    await original.close();
+  });
 });
 
-it('names no file as version control, backups and log rotation pass over', async () => {
+it('uses no file names that version control, backups or log rotation skip', async () => {
   for (const [i, kind] of kinds.entries()) {
     const place = join(root, String(i));
     const opened = await KINDS[kind]!(place);
@@ -223,7 +223,7 @@ it('names no file as version control, backups and log rotation pass over', async
   }
 });
 
-it('the data file of a closed B+tree is a store alone, and missed when it is missing', async () => {
+it("a closed B+tree's data file is a complete store, and its absence is detected", async () => {
   const store = await KINDS['a B+tree store']!(directory);
   await store.write('a');
   await store.close();

@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 import { encodeBatch } from '../../src/commands.ts';
 import { Quota } from '../../src/quota.ts';
 
-it('a write that had to be computed again after a shortage counts once', async () => {
+it('a write that is reapplied after resource exhaustion counts once', async () => {
   const store = new MemoryStore();
   const machine = await openCoordinationMachine({ store, countsBytes: true });
   const quota = new Quota(10_000, machine, systemClock);
@@ -31,7 +31,7 @@ it('a write that had to be computed again after a shortage counts once', async (
   expect([used, used]).toEqual([quota.usedBytes, 3 + 300 + 200 + 400]);
 });
 
-it('a store that is full is told once, and again after there was room', async () => {
+it('the quota alert fires once, and again only after usage has fallen', async () => {
   const machine = await openCoordinationMachine({ store: new MemoryStore(), countsBytes: true });
   const told: string[] = [];
   const quota = new Quota(1_000, machine, systemClock, (problem) => told.push(problem));
@@ -45,7 +45,7 @@ it('a store that is full is told once, and again after there was room', async ()
   };
   expect([await put(998), await put(999), await put(950), await put(999)]).toEqual([0, 1, 1, 1]);
   expect([await put(500), await put(2_000), await put(3_000)]).toEqual([1, 2, 2]);
-  expect(told[0]).toContain('its quota is 1000: delete something first');
+  expect(told[0]).toContain('its quota is 1000: delete some keys');
   await quota.count();
   expect(told).toHaveLength(2);
 });

@@ -1,11 +1,11 @@
-/** Large values are read a few in a turn; small ones do not wait. */
+/** Large reads are spread over ticks; small ones are not delayed. */
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
 import { ReadThrottle } from '../../src/read-throttle.ts';
 
 const MIB = 2 ** 20;
 
-it('reads some megabytes in a turn, in the order in which they were asked for', () => {
+it('reads a few megabytes per tick, in FIFO order', () => {
   const clock = new ManualClock();
   const pace = new ReadThrottle(clock);
   const read: number[] = [];

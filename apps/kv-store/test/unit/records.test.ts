@@ -12,7 +12,7 @@ async function read(text: string, options: RecordsOptions, pieceLength = text.le
 }
 
 describe('records of a file', () => {
-  it('CSV: quotes, commas and line breaks in fields, wherever the pieces are cut', async () => {
+  it('CSV: quotes, commas and line breaks in fields, at any chunk boundary', async () => {
     const text = '\ufeffid,text\r\n1,"a, ""b""\nc"\r\n\r\n2,plain\r\n3,""\n4,end';
     const expected = [
       { id: '1', text: 'a, "b"\nc' },
@@ -46,12 +46,9 @@ describe('records of a file', () => {
     ['csv', 'a,b\n"1', 'inside a quoted field'],
     ['jsonl', '{"a":1}\n{', 'record 2 is not JSON'],
     ['jsonl', '[1]', 'record 1 is not a JSON object'],
-  ] as const)(
-    '%s that is malformed is refused with its place: %j',
-    async (format, text, message) => {
-      await expect(read(text, { format })).rejects.toThrow(message);
-    },
-  );
+  ] as const)('malformed %s is rejected with its position: %j', async (format, text, message) => {
+    await expect(read(text, { format })).rejects.toThrow(message);
+  });
 });
 
 it('a checkpoint never runs ahead of the first record that is not written', () => {

@@ -1,10 +1,10 @@
-/** A journal that a group keeps together: `@ds/journal` as the machine of raft. */
+/** A replicated journal: `@ds/journal` as a Raft state machine. */
 import type { Recorded, StreamWrite } from '@ds/journal';
 import { applyJournal, openReplicatedJournal } from '@ds/journal/machine';
 import { openMemoryCluster } from '@ds/raft/memory';
 import { expect, it } from 'vitest';
 
-it('every member of a group has the same journal, in which each record is once', async () => {
+it('every member has the same journal, without duplicates', async () => {
   await using cluster = await openMemoryCluster({ apply: applyJournal });
   let nowMs = 1_000;
   const journals = [...cluster.nodes].map(([id, node]) =>

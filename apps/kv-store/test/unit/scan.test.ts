@@ -47,7 +47,7 @@ describe('a page of a scan', () => {
   it('has at most 1,000 entries', async () => {
     const store = await storeOf({});
     for (const limit of [0, -1, 1_001, 1.5, Number.NaN]) {
-      expect(() => readPage(store, { limit })).toThrow('limit is 1 to 1000');
+      expect(() => readPage(store, { limit })).toThrow('limit must be 1 to 1000');
     }
   });
 });

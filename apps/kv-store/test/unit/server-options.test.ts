@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { UsageError } from '../../src/errors.ts';
-import { parseServerOptions } from '../../src/server-options.ts';
+import { parseServerOptions, SERVER_USAGE } from '../../src/server-options.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'ds-kv-options-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -58,11 +58,11 @@ it('binary clients are those that the token file names', () => {
 
 it.each([
   ['', '1 to 1000 clients'],
-  ['importer', 'line 1 is not a name'],
-  ['a/b 0123456789abcdef', 'line 1 is not a name'],
-  ['importer short', 'less than 16 bytes'],
-  ['web 0123456789abcdef\nweb fedcba9876543210', "line 2 names 'web' a second time"],
-])('a token file that makes no sense is told by its line: %j', (text, message) => {
+  ['importer', 'line 1 must be a name'],
+  ['a/b 0123456789abcdef', 'line 1 must be a name'],
+  ['importer short', 'shorter than 16 bytes'],
+  ['web 0123456789abcdef\nweb fedcba9876543210', "line 2 repeats the name 'web'"],
+])('an invalid token file is reported with its line number: %j', (text, message) => {
   const tokens = join(directory, 'bad-tokens');
   writeFileSync(tokens, text);
   const args = [...alone, '--binary', '127.0.0.1:1', '--token-file', tokens];
@@ -75,23 +75,23 @@ it('help is not an error', () => {
 });
 
 it.each([
-  [[], '--id is needed'],
-  [['--id', 'n1', '--data', 'd'], '--http is needed'],
+  [[], '--id is required'],
+  [['--id', 'n1', '--data', 'd'], '--http is required'],
   [[...alone.slice(0, 4), '--http', '7101'], 'HOST:PORT'],
   [[...alone, '--peer', 'n2'], 'NAME=URL'],
   [[...alone, '--peer', 'n2=http://x'], 'ws:// URL'],
-  [[...alone, '--peer', 'n2=ws://x:1'], '--listen is needed'],
-  [[...alone, '--peer', 'n2=ws://x:1', '--listen', '127.0.0.1:1'], '--key-file is needed'],
-  [[...alone, '--peer', 'n1=ws://x:1'], 'is this one'],
-  [[...alone, '--listen', '127.0.0.1:1'], '--key-file is needed'],
-  [[...alone, '--listen', '0.0.0.0:1', '--key-file', 'x'], 'say where they reach this node'],
+  [[...alone, '--peer', 'n2=ws://x:1'], '--listen is required'],
+  [[...alone, '--peer', 'n2=ws://x:1', '--listen', '127.0.0.1:1'], '--key-file is required'],
+  [[...alone, '--peer', 'n1=ws://x:1'], 'is this node'],
+  [[...alone, '--listen', '127.0.0.1:1'], '--key-file is required'],
+  [[...alone, '--listen', '0.0.0.0:1', '--key-file', 'x'], 'advertise one with --address'],
   [[...alone, '--address', 'x:1'], 'ws:// URL'],
-  [[...alone, '--join'], '--peer is needed'],
+  [[...alone, '--join'], '--peer is required'],
   [[...alone, '--key-file', '/nowhere/key'], 'cannot be read'],
   [[...alone, '--election-timeout', '1'], '10 to 60000'],
   [[...alone, '--engine', 'paper'], 'lsm or btree'],
-  [[...alone, '--binary', '127.0.0.1:1'], '--token-file is needed'],
-  [[...alone, '--cert', 'x'], 'go together'],
+  [[...alone, '--binary', '127.0.0.1:1'], '--token-file is required'],
+  [[...alone, '--cert', 'x'], 'must be given together'],
   [
     [...alone, '--listen', '127.0.0.1:1', '--key-file', 'x', '--peer', 'n2=ws://x:1'].concat([
       '--cert',
@@ -107,7 +107,19 @@ it.each([
   [[...alone, '--binary', '127.0.0.1:1', '--token-file', '/nowhere/tokens'], 'cannot be read'],
   [[...alone, '--snapshot-entries', '1'], '100 to 100000000'],
   [[...alone, '--surprise'], 'surprise'],
-])('wrong options are told: %j', (args, message) => {
+])('invalid options are reported: %j', (args, message) => {
   expect(() => parseServerOptions(args)).toThrow(UsageError);
   expect(() => parseServerOptions(args)).toThrow(message);
+});
+
+it.each([
+  ['--bootstrap', '--begin', 'bootstrap'],
+  ['--force-new-cluster', '--continue-alone', 'forceNewCluster'],
+] as const)('%s also works under its former name, which the help omits', (flag, former, field) => {
+  const node = ['--id', 'n1', '--data', 'd', '--http', '127.0.0.1:0'];
+  expect(parseServerOptions(node)?.[field]).toBe(false);
+  expect(parseServerOptions([...node, flag])?.[field]).toBe(true);
+  expect(parseServerOptions([...node, former])?.[field]).toBe(true);
+  expect(SERVER_USAGE).toContain(flag);
+  expect(SERVER_USAGE).not.toContain(former);
 });

@@ -1,21 +1,21 @@
-/** What one turn asks for starts together; what is alone does not wait. */
+/** Requests of one tick start together; a lone request is not delayed. */
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
 import { TickBatcher } from '../../src/tick-batcher.ts';
 
-it('a request that is alone starts at once', () => {
+it('a lone request starts immediately', () => {
   const batch = new TickBatcher(new ManualClock());
   const started: number[] = [];
   batch.add(() => started.push(1), true);
   expect(started).toEqual([1]);
 });
 
-it('requests of one turn start together, in the order in which they came', () => {
+it('requests of one tick start together, in arrival order', () => {
   const clock = new ManualClock();
   const batch = new TickBatcher(clock);
   const started: number[] = [];
   batch.add(() => started.push(1), false);
-  // Alone by now, but not to overtake those that wait.
+  // Alone now, but it must not overtake the waiting requests.
   batch.add(() => started.push(2), true);
   expect(started).toEqual([]);
   clock.advance(0);
@@ -25,7 +25,7 @@ it('requests of one turn start together, in the order in which they came', () =>
   expect(started).toEqual([1, 2, 3]);
 });
 
-it('nothing starts after the end', () => {
+it('nothing starts after close', () => {
   const clock = new ManualClock();
   const batch = new TickBatcher(clock);
   const started: number[] = [];

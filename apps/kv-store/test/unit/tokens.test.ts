@@ -8,7 +8,7 @@ import { watchTokens } from '../../src/start-server.ts';
 const directory = mkdtempSync(join(tmpdir(), 'ds-kv-tokens-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-it('a token file that was replaced is in force, and the log says so', {
+it('a replaced token file takes effect and is logged', {
   timeout: 60_000,
 }, async () => {
   const file = join(directory, 'tokens');
@@ -18,7 +18,7 @@ it('a token file that was replaced is in force, and the log says so', {
   const said: string[] = [];
   const unwatch = watchTokens({ tokens: { file, known } }, { say: (event) => said.push(event) });
   const until = async (event: string, text: string): Promise<void> => {
-    // Its time may be the same as before, on a file system that knows only seconds.
+    // With one-second timestamps, the modification time may be unchanged.
     for (let turn = 0; !said.includes(event); turn += 1) {
       writeFileSync(file, text + '\n'.repeat(turn % 2));
       await new Promise((resolve) => setTimeout(resolve, 1_500));
@@ -32,7 +32,7 @@ it('a token file that was replaced is in force, and the log says so', {
   unwatch();
 });
 
-it('a client may have many watches without a word of a leak', async () => {
+it('a client can have many watches without a listener leak warning', async () => {
   const warnings: Error[] = [];
   const note = (warning: Error): void => void warnings.push(warning);
   process.on('warning', note);

@@ -1,4 +1,4 @@
-/** What a watcher may do to its node: nothing, be it slow, silent, or there when others end. */
+/** Slow, stalled or disconnected watchers cannot harm their node. */
 import { EventEmitter, once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import { type AddressInfo, connect, type Socket } from 'node:net';
@@ -21,7 +21,7 @@ function put(value: Uint8Array, version: number): CoordinationEvent {
   return { type: 'put', key: KEY, record, grownBytes: undefined };
 }
 
-/** A watch of a store with `entries` of a megabyte, and its client, which reads nothing yet. */
+/** A watch of a store with `entries` one-megabyte values, whose client is not reading yet. */
 async function watched(entries: number, clock: Clock = systemClock, get?: () => Promise<void>) {
   const listeners = new Set<Listener>();
   let snapshots = 0;
@@ -75,7 +75,7 @@ async function watched(entries: number, clock: Clock = systemClock, get?: () => 
   };
 }
 
-it('a client that takes nothing does not have every later change kept for it', async () => {
+it('changes are not buffered without bound for a client that never reads', async () => {
   const { tell, ended, left, close } = await watched(40);
   await new Promise((resolve) => setTimeout(resolve, 100));
   for (let version = 2; version < 100; version += 1) tell(put(VALUE, version));
@@ -99,7 +99,7 @@ it.each(['a snapshot comes', 'the node closes'])(
   },
 );
 
-it('a watch ends when its node is cut off: it would hear of no change, and look current', async () => {
+it('a watch ends when its node is partitioned, instead of silently going stale', async () => {
   const clock = new ManualClock();
   let reads = 0;
   const get = async (): Promise<void> => {
@@ -120,7 +120,7 @@ it('a watch ends when its node is cut off: it would hear of no change, and look 
   close();
 });
 
-/** A client whose connection takes nothing, or all at once. */
+/** A stub client that either reads nothing or drains immediately. */
 class Client extends EventEmitter {
   readonly #reads: boolean;
   text = '';
@@ -144,7 +144,7 @@ class Client extends EventEmitter {
   }
 }
 
-/** A sender whose store is empty at version 1, and says what happens. */
+/** A sender on an empty store at version 1, whose events the test emits. */
 function emptyStore() {
   const listeners = new Set<Listener>();
   const watch = (listener: Listener) => {
@@ -156,7 +156,7 @@ function emptyStore() {
   return { listeners, sender: new WatchSender(node, systemClock) };
 }
 
-it('a change that the beginning has shown already is not told again', async () => {
+it('a change included in the initial state is not sent again', async () => {
   const { listeners, sender } = emptyStore();
   const client = new Client(true);
   const sent = sender.send(client as unknown as ServerResponse, new Uint8Array(0));
@@ -167,7 +167,7 @@ it('a change that the beginning has shown already is not told again', async () =
   await sent;
 });
 
-it('many slow clients together have a bound, and those who read stay', async () => {
+it('the total buffer of slow clients is bounded, and fast clients stay connected', async () => {
   const { listeners, sender } = emptyStore();
   const clients = Array.from({ length: 30 }, (_, i) => new Client(i % 3 === 0));
   const sent = clients.map((client) =>

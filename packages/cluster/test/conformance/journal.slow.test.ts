@@ -1,7 +1,4 @@
-/**
- * The journal of a cluster, on whichever member, also when the machine of that one has crashed; and
- * for clients, that ask whichever member answers.
- */
+/** Runs the journal conformance suite on members, across crashes, and on clients. */
 import { systemClock } from '@ds/clock';
 import { journalConformance } from '@ds/journal/conformance';
 import { SimDisk, seededRandom } from '@ds/sim';
@@ -25,7 +22,7 @@ class Subject {
   readonly #network = new MemoryNetwork();
   readonly #clientNetwork = new MemoryNetwork();
   readonly #machines = new Map<string, Machine>();
-  /** Whose journal is used. */
+  /** The member whose journal is under test. */
   #name = 'a';
 
   async open(): Promise<this> {
@@ -58,7 +55,7 @@ class Subject {
     return new RemoteClient({ servers: NAMES, transport, clock: systemClock, onProblem: () => {} });
   }
 
-  /** The next member has the same journal. */
+  /** Switches to the next member, which has the same journal. */
   async reopen(): Promise<ClusterJournal> {
     await this.journal.close();
     this.#name = NAMES[(NAMES.indexOf(this.#name) + 1) % NAMES.length]!;
@@ -86,7 +83,7 @@ const { uncovered } = journalConformance<Subject, never>({
   steps: 200,
 });
 
-/** What a client has, whose first member crashes. */
+/** The journal of a client whose first member crashes. */
 class ClientSubject {
   readonly #members = new Subject();
   #client: ClusterClient | undefined;
@@ -128,7 +125,7 @@ describe('of a client', () => {
   });
 });
 
-it('is put through all but what needs own data, or a slow with', () => {
+it('runs every rule except those that need user data or a slow `with`', () => {
   expect(uncovered.map((title) => title.split(':')[0])).toEqual([
     'rule 6',
     'rule 6',

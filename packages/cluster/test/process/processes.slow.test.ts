@@ -1,6 +1,6 @@
 /**
- * The first program of the README in three processes, with real sockets and disks, and SIGKILL for
- * whoever does the job. A client that is no member looks on.
+ * Runs the README's first program in three processes with real sockets and disks, and kills the
+ * job's holder with SIGKILL while a client observes.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -60,7 +60,7 @@ function start(self: string): void {
   running.set(self, child);
 }
 
-it('the job moves when its process is killed, and clients go on', async () => {
+it('the job fails over when its process is killed, and clients continue', async () => {
   for (const name of Object.keys(members)) start(name);
   await using client = await connectCluster({ members, token, onProblem: () => {} });
   let killed = '';

@@ -3,13 +3,13 @@ import { expect } from 'vitest';
 import { type ClusterRun, runCluster } from './scenario.ts';
 
 simulation(
-  'a job is done by one at a time, moves when that one dies, and nobody late can write',
-  { seeds: 20, evidence: metEnough },
+  'a job has one holder at a time, fails over, and fences former holders',
+  { seeds: 20, evidence: checkCoverage },
   (seed) => runCluster(seed),
 );
 
-/** A search that met nothing proves nothing. */
-function metEnough(runs: readonly ClusterRun[]): void {
+/** Checks that the runs covered the interesting cases. */
+function checkCoverage(runs: readonly ClusterRun[]): void {
   const sum = (count: (run: ClusterRun) => number): number =>
     runs.reduce((total, run) => total + count(run), 0);
   expect(sum(({ holders }) => holders)).toBeGreaterThan(2 * runs.length);

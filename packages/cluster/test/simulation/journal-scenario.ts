@@ -1,20 +1,18 @@
 /**
- * One seeded life of a cluster's journal, through crashes, partitions, pauses, lost messages and
- * changes of leaders, while clients append on every member and followers read. One of the processes
- * is no member.
+ * One seeded run of the replicated journal under crashes, partitions, pauses, message loss and
+ * leader changes, with appends on every member and on one client.
  *
- * Clients and followers live outside of the machines. A client repeats an append by the ids of its
- * records until it has an answer. One follower reads on at whichever member comes first, and one on
- * each member waits for what is new. In the end all members have one journal, and it is judged by
- * what clients and followers were told:
- *  1. What was acknowledged is there, once, where the client was told; what was refused is not.
- *  2. A follower has seen each record once, in order, and skipped none.
- *  3. Whoever has lost a lock appends nothing under it after its next holder. What is appended
- *     without an id is there once as well.
- *  4. What retention has removed was handled by the follower with a checkpoint.
+ * Writers and consumers live outside the simulated hosts. A writer retries an append with the same
+ * record ids until it gets a response. One consumer polls whichever member responds first, and one
+ * per member tails the journal. At the end all members must have the same journal, and:
+ *  1. Acknowledged records appear once, at the reported position; rejected ones do not appear.
+ *  2. Each consumer saw every record exactly once, in order.
+ *  3. A former lock holder appends nothing after its successor. Records without an id also
+ *     appear once.
+ *  4. Retention removed only records that the checkpointed consumer had handled.
  */
 import { sleep } from '@ds/clock';
-import type { Appended, Recorded, StreamWrite } from '@ds/journal';
+import type { Appended, JournalRecord, StreamWrite } from '@ds/journal';
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, skewClocks, World } from '@ds/sim';
 import type { Cluster, ClusterClient, ClusterJournal } from '../../src/index.ts';
 import type { ClusterMember } from '../../src/member.ts';
@@ -24,7 +22,7 @@ const NO_MEMBER = 'client';
 const NODES = [...MEMBERS, NO_MEMBER];
 const CHAOS_MS = 5_000;
 const SETTLES_WITHIN_MS = 60_000;
-/** What retention keeps of its stream. */
+/** The number of records that retention keeps in its stream. */
 const KEPT = 5;
 const KEEPER = 'keeper';
 
@@ -48,7 +46,7 @@ interface Client {
 
 interface Answered {
   readonly write: StreamWrite;
-  /** `undefined`: it was refused. */
+  /** `undefined` if the append was rejected. */
   readonly appended: Appended | undefined;
 }
 
@@ -63,11 +61,11 @@ class Life {
     return { name, made: 0, pending: undefined };
   });
   readonly #answers: Answered[] = [];
-  /** By follower: the members' own, and the one that goes from member to member. */
-  readonly #seen = new Map<string, Recorded[]>();
-  /** What the follower with a checkpoint has handled, by id. */
+  /** By consumer: one per member, and the one that polls all members. */
+  readonly #seen = new Map<string, JournalRecord[]>();
+  /** Ids of the records that the checkpointed consumer has handled. */
   readonly #handled = new Set<string | undefined>();
-  /** Who appends under the lock, or still tries to: what comes late is what would be wrong. */
+  /** Processes that are still appending under the lock, including former holders. */
   readonly #holding = new Set<string>();
   #isCalm = false;
   #repeated = 0;
@@ -107,9 +105,9 @@ class Life {
         this.#clients.every(({ pending }) => pending === undefined) &&
         this.#holding.size === 0;
       await this.#reaches(isAtRest, 'an append has no answer after the faults');
-      const all = await this.#judgeMembers();
+      const all = await this.#checkMembers();
       await this.#reaches(() => this.#haveSeen(all), 'a follower is not told of what is new');
-      this.#judge(all);
+      this.#check(all);
       const { crashes, partitions, events } = world.counts();
       const conflicts = this.#answers.filter(({ appended }) => appended === undefined).length;
       return {
@@ -119,7 +117,7 @@ class Life {
         ...{ crashes, partitions, events },
       };
     } catch (error) {
-      // What is wrong first is what matters.
+      // Report the first violation.
       throw this.#violation ?? error;
     } finally {
       await endWorld(world);
@@ -137,8 +135,8 @@ class Life {
     const { journal, self } = cluster;
     const client = this.#clients.find(({ name }) => name === self)!;
     this.#holding.delete(self);
-    // Time that passes costs nothing, and calls do. Most faults last longer than these pauses, so
-    // that each of them still meets calls of every kind.
+    // Idle virtual time is free, unlike calls. Most faults outlast these pauses, so each still
+    // meets every kind of call.
     this.#repeat(environment, 250, () => this.#append(client, journal, environment));
     this.#repeat(environment, 500, () => this.#poll(journal));
     this.#repeat(environment, 100, () => this.#follow(self, journal));
@@ -146,15 +144,15 @@ class Life {
     this.#repeat(environment, 250, () => this.#appendFenced(cluster, environment));
   }
 
-  /** Again and again, with pauses of `pauseMs` on average, while this life of the machine lasts. */
+  /** Repeats `step` with a mean pause of `pauseMs` until this incarnation ends. */
   #repeat({ clock, random }: NodeEnvironment, pauseMs: number, step: () => Promise<void>): void {
     const run = async (): Promise<void> => {
       for (;;) {
         await step().catch((error: unknown) => {
           const { code = '' } = error as { code?: string };
-          // Nobody knows what became of it, or somebody else was faster.
-          if (PASSING.has(code)) return;
-          // The machine went down while it read.
+          // The outcome is unknown, or another writer won.
+          if (TRANSIENT.has(code)) return;
+          // The host crashed during the read.
           if (code.startsWith('STORAGE_')) return;
           this.#violation ??= error as Error;
         });
@@ -188,11 +186,11 @@ class Life {
     client.pending = undefined;
   }
 
-  /** Whoever comes first adds what is new to what one follower has seen. */
+  /** Extends the polling consumer's history from whichever member responds first. */
   async #poll(journal: ClusterJournal): Promise<void> {
     const seen = this.#seenBy('poll');
     const last = seen.at(-1);
-    const news: Recorded[] = [];
+    const news: JournalRecord[] = [];
     const options = { category: 's', after: last?.position ?? 0 };
     for await (const page of journal.read(options)) news.push(...page);
     if (seen.at(-1) === last) seen.push(...news);
@@ -204,7 +202,7 @@ class Life {
     for await (const page of journal.read(options)) seen.push(...page);
   }
 
-  /** Handles records under a checkpoint, and removes those that were handled. */
+  /** Handles records under a checkpoint, then removes the handled ones. */
   async #keepLess(journal: ClusterJournal): Promise<void> {
     const from = await journal.checkpoint(KEEPER);
     try {
@@ -214,10 +212,10 @@ class Life {
         await journal.moveCheckpoint(KEEPER, { from, to, category: 'kept' });
       }
     } catch (error) {
-      // Another member has handled them meanwhile, under the same name.
+      // Another member has handled them meanwhile under the same consumer name.
       if ((error as { code?: string }).code !== 'JOURNAL_REMOVED') throw error;
     }
-    // Only what a follower has to read is kept for it, and this one has to be known first.
+    // Retention protects only known consumers, so wait for the first checkpoint.
     if (from > 0) this.#removed += await journal.retain('kept/1', { maxRecords: KEPT });
   }
 
@@ -226,7 +224,7 @@ class Life {
     await cluster.lock('writer', async (held) => {
       this.#holding.add(cluster.self);
       try {
-        // It goes on for a while after it was told to stop, as programs do.
+        // Keeps writing briefly after the abort, as real programs do.
         for (let turn = 0; turn < 5 && !this.#isCalm; turn += 1) {
           const records = [{ type: 'noted', data: held.token * 10 + turn }];
           await cluster.journal.append([{ stream: 'fenced', records }], { fence: held });
@@ -238,22 +236,22 @@ class Life {
     });
   }
 
-  #seenBy(follower: string): Recorded[] {
+  #seenBy(follower: string): JournalRecord[] {
     const seen = this.#seen.get(follower) ?? [];
     this.#seen.set(follower, seen);
     return seen;
   }
 
-  #haveSeen(all: readonly Recorded[]): boolean {
+  #haveSeen(all: readonly JournalRecord[]): boolean {
     const last = all.filter(({ stream }) => stream.startsWith('s/')).at(-1);
     return [...this.#seen.values()].every((seen) => seen.at(-1)?.position === last?.position);
   }
 
-  /** All members have the same journal; this is it. */
-  async #judgeMembers(): Promise<readonly Recorded[]> {
-    const journals: Recorded[][] = [];
+  /** Checks that all members have the same journal, and returns it. */
+  async #checkMembers(): Promise<readonly JournalRecord[]> {
+    const journals: JournalRecord[][] = [];
     const read = async ({ journal }: Cluster): Promise<void> => {
-      const all: Recorded[] = [];
+      const all: JournalRecord[] = [];
       for await (const page of journal.read()) all.push(...page);
       journals.push(all);
     };
@@ -263,77 +261,77 @@ class Life {
     }
     await this.#reaches(() => journals.length === MEMBERS.length, 'a member cannot be read');
     const [first = [], ...others] = journals.map((all) => {
-      // What is still being removed may be gone on one and not yet on another.
+      // Retention may have progressed further on some members.
       return all.filter(({ stream }) => stream !== 'kept/1');
     });
     for (const other of others) {
-      // Who had the lock may still append, and who was read later shows more.
+      // A former holder may still append, so a member that was read later can have more records.
       const length = Math.min(first.length, other.length);
       const [one, two] = [first, other].map((all) => JSON.stringify(all.slice(0, length)));
-      this.#insist(one === two, 'members have other journals');
+      this.#assert(one === two, 'members have other journals');
     }
     return journals[0]!;
   }
 
-  #judge(all: readonly Recorded[]): void {
-    const places = new Map<string | undefined, Recorded>();
+  #check(all: readonly JournalRecord[]): void {
+    const places = new Map<string | undefined, JournalRecord>();
     for (const record of all) {
       const { id, stream } = record;
-      this.#insist(id === undefined || !places.has(id), `${id} is there twice, in ${stream}`);
+      this.#assert(id === undefined || !places.has(id), `${id} is there twice, in ${stream}`);
       places.set(id, record);
     }
-    for (const { write, appended } of this.#answers) this.#judgeAnswer(write, appended, places);
+    for (const { write, appended } of this.#answers) this.#checkAnswer(write, appended, places);
     const wanted = all.filter(({ stream }) => stream.startsWith('s/')).map(place);
     for (const [follower, seen] of this.#seen) {
       const text = `the follower ${follower} has seen other records than there are`;
-      this.#insist(JSON.stringify(seen.map(place)) === JSON.stringify(wanted), text);
+      this.#assert(JSON.stringify(seen.map(place)) === JSON.stringify(wanted), text);
     }
     let last = 0;
     for (const { data } of all.filter(({ stream }) => stream === 'fenced')) {
       const turn = data as number;
       const text = `turn ${turn % 10} under token ${Math.floor(turn / 10)} was appended after ${last}`;
-      this.#insist(turn > last, text);
+      this.#assert(turn > last, text);
       last = turn;
     }
   }
 
-  #judgeAnswer(
+  #checkAnswer(
     { stream, records }: StreamWrite,
     appended: Appended | undefined,
-    places: ReadonlyMap<string | undefined, Recorded>,
+    places: ReadonlyMap<string | undefined, JournalRecord>,
   ): void {
-    // Retention has removed the first of them before the client asked again: so some were new, and
-    // the version was not the one expected.
+    // Retention removed the first record before the retry, so the batch was partly new and failed
+    // its version check.
     const isCut = stream === 'kept/1' && !places.has(records[0]!.id);
     for (const [i, { id }] of records.entries()) {
       const record = places.get(id);
       if (appended === undefined) {
         if (isCut) continue;
-        this.#insist(record === undefined, `${id} was refused, and is in ${stream}`);
+        this.#assert(record === undefined, `${id} was refused, and is in ${stream}`);
         continue;
       }
       const version = appended.versions[0]! - records.length + 1 + i;
       if (record !== undefined) {
-        // What was removed before its client asked again comes anew, in another place.
+        // A record that was removed before the retry is appended again, at another position.
         const isThere = stream === 'kept/1' || record.version === version;
-        this.#insist(isThere, `${id} is not where its client was told`);
+        this.#assert(isThere, `${id} is not where its client was told`);
         continue;
       }
       const text = `${id} was acknowledged, and is not in ${stream}`;
-      this.#insist(stream === 'kept/1' && this.#handled.has(id), text);
+      this.#assert(stream === 'kept/1' && this.#handled.has(id), text);
     }
   }
 
-  #insist(holds: boolean, otherwise: string): void {
+  #assert(holds: boolean, otherwise: string): void {
     if (!holds) throw this.#world.violated('journal', otherwise);
   }
 }
 
-const PASSING = new Set([
+const TRANSIENT = new Set([
   'JOURNAL_FAILED',
   'JOURNAL_CLOSED',
   'JOURNAL_CONFLICT',
   'CLUSTER_LOCK_LOST',
 ]);
 
-const place = ({ position, id }: Recorded): string => `${position} ${id}`;
+const place = ({ position, id }: JournalRecord): string => `${position} ${id}`;

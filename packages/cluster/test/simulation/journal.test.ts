@@ -3,13 +3,13 @@ import { expect } from 'vitest';
 import { type JournalRun, runJournal } from './journal-scenario.ts';
 
 simulation(
-  'nothing that the journal has acknowledged is lost, doubled or skipped, whoever leads',
-  { seeds: 20, evidence: metEnough },
+  'no acknowledged record is lost, duplicated or skipped across leader changes',
+  { seeds: 20, evidence: checkCoverage },
   (seed) => runJournal(seed),
 );
 
-/** A search that met nothing proves nothing. */
-function metEnough(runs: readonly JournalRun[]): void {
+/** Checks that the runs covered the interesting cases. */
+function checkCoverage(runs: readonly JournalRun[]): void {
   const sum = (count: (run: JournalRun) => number): number =>
     runs.reduce((total, run) => total + count(run), 0);
   expect(sum(({ appends }) => appends)).toBeGreaterThan(runs.length * 20);

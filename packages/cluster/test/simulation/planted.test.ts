@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { huntBug, PLANTS } from '../planted.ts';
 
 const OPTIONS = {
-  // Some mistakes show in one run of fifty; from here on each of them shows soon.
+  // Some bugs show in one run of fifty; from this seed on, each shows soon.
   firstSeed: 90,
   seeds: 60,
   signal: new AbortController().signal,

@@ -1,7 +1,7 @@
 /**
- * One seeded life of a cluster that loses its majority for good: two of three disks, or all of them
- * but a copy of one. An operator has what is left go on alone, the others join with empty disks.
- * Then everything has to be there that the operator was told is kept.
+ * One seeded run in which a cluster permanently loses two of three disks, or all of them except a
+ * backup of one. The survivor forces a new cluster and the others rejoin empty. Every write up to
+ * the reported `keptVersion` must survive.
  */
 import { sleep } from '@ds/clock';
 import type { RaftError } from '@ds/raft';
@@ -15,10 +15,10 @@ const CHAOS_MS = 4_000;
 const SETTLES_WITHIN_MS = 60_000;
 
 export interface RecoveryRun {
-  /** Whether a copy was all that was left. */
+  /** Runs in which only a backup survived. */
   readonly copies: number;
   readonly kept: number;
-  /** Of those that the operator was told about. */
+  /** Lost writes that were reported to the operator. */
   readonly certain: number;
   readonly lost: number;
   readonly events: number;
@@ -30,7 +30,7 @@ interface Written {
   readonly version: number;
 }
 
-/** What is told to the operator; a planted bug tells something else. */
+/** Transforms the result reported to the operator; a planted bug falsifies it. */
 export type Tell = (told: ForceNewClusterResult) => ForceNewClusterResult;
 
 export async function runRecovery(seed: number, tell: Tell = (told) => told): Promise<RecoveryRun> {
@@ -50,7 +50,7 @@ class Life {
   readonly #written: Written[] = [];
   #made = 0;
   #told: ForceNewClusterResult | undefined;
-  /** What is left is of a member that had no vote yet: nobody can go on from that. */
+  /** The survivor was not yet a voter, so recovery is impossible. */
   #isHopeless = false;
 
   constructor(world: World, random: () => number, tell: Tell) {
@@ -69,9 +69,9 @@ class Life {
     storm.stop();
     const isCopy = this.#random() < 0.5;
     const left = MEMBERS[Math.floor(this.#random() * MEMBERS.length)]!;
-    // A copy of it is made while it is not running, and the others go on.
+    // Back it up while it is stopped and the others continue.
     if (isCopy) world.restart(left);
-    // What is left may not have heard of the latest writes.
+    // The survivor may lack the latest writes.
     else if (this.#random() < 0.5) {
       world.partition([[left], MEMBERS.filter((id) => id !== left)]);
     }
@@ -88,7 +88,7 @@ class Life {
     }
     await this.#reaches(() => this.#written.length > before + 5, 'the members do not go on');
     const written = this.#written.slice(0, before);
-    const lost = await this.#judge(left, written);
+    const lost = await this.#check(left, written);
     const certain = written.filter(({ version }) => version <= this.#told!.keptVersion).length;
     const { events } = world.counts();
     return { copies: isCopy ? 1 : 0, kept: before - lost, certain, lost, events };
@@ -113,7 +113,7 @@ class Life {
         await sleep(clock, random() * 300);
       }
     };
-    // An append that has no answer ends it; the next life goes on.
+    // A failed append ends the loop; the next incarnation resumes it.
     write().catch(() => {});
     return { cluster };
   }
@@ -133,7 +133,7 @@ class Life {
   }
 
   /** @returns how many acknowledged writes are lost */
-  async #judge(member: string, written: readonly Written[]): Promise<number> {
+  async #check(member: string, written: readonly Written[]): Promise<number> {
     const { cluster } = this.#world.node<{ cluster: Cluster }>(member).handle;
     let found: ReadonlySet<string> | undefined;
     const read = async (): Promise<void> => {

@@ -3,13 +3,13 @@ import { expect } from 'vitest';
 import { type RecoveryRun, runRecovery } from './recovery-scenario.ts';
 
 simulation(
-  'who goes on alone, also from a copy, has lost no more than the operator was told',
-  { seeds: 20, evidence: metEnough },
+  'forceNewCluster, also from a backup, retains every write up to keptVersion',
+  { seeds: 20, evidence: checkCoverage },
   (seed) => runRecovery(seed),
 );
 
-/** A search that met nothing proves nothing. */
-function metEnough(runs: readonly RecoveryRun[]): void {
+/** Checks that the runs covered the interesting cases. */
+function checkCoverage(runs: readonly RecoveryRun[]): void {
   const sum = (count: (run: RecoveryRun) => number): number =>
     runs.reduce((total, run) => total + count(run), 0);
   expect(sum(({ kept }) => kept)).toBeGreaterThan(runs.length * 5);

@@ -1,9 +1,8 @@
 /**
- * One seeded life of members that share out keys by their ring, through crashes, partitions, pauses
- * and members that stay away for long. It is judged by what they show:
- *  1. Two rings with one epoch are the same.
- *  2. Epochs of one process only grow.
- *  3. When the faults are over, keys leave a member that is down, and it owns some when it is back.
+ * One seeded run of the ring under crashes, partitions, pauses and long outages. It checks:
+ *  1. Two rings with the same epoch are equal.
+ *  2. A process's epochs only increase.
+ *  3. After the faults, a down member loses its keys and regains some when it returns.
  */
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, World } from '@ds/sim';
 import type { Cluster } from '../../src/index.ts';
@@ -11,14 +10,14 @@ import type { ClusterMember } from '../../src/member.ts';
 import { endWorld, MEMBERS, openSimulated } from '../simulated-member.ts';
 
 const CHAOS_MS = 12_000;
-/** Mostly after some four seconds; links that lose or delay much take longer. */
+/** Usually about four seconds; lossy or slow links take longer. */
 const SETTLES_WITHIN_MS = 60_000;
 const LOOK_EVERY_MS = 50;
 
 export interface RingRun {
   /** How many different rings were shown. */
   readonly rings: number;
-  /** How often somebody was left out. */
+  /** How often a member was excluded. */
   readonly away: number;
   readonly events: number;
 }
@@ -34,7 +33,7 @@ export async function runRing(seed: number, Member?: typeof ClusterMember): Prom
   const open = async (environment: NodeEnvironment): Promise<Handle> => {
     return { cluster: await openSimulated(environment, {}, Member), epoch: 0 };
   };
-  /** Of each epoch, who owns keys. */
+  /** The ring's members, by epoch. */
   const shown = new Map<number, string>();
   let violation: Error | undefined;
 
@@ -83,7 +82,7 @@ export async function runRing(seed: number, Member?: typeof ClusterMember): Prom
     const away = [...shown.values()].filter((nodes) => nodes !== MEMBERS.join()).length;
     return { rings: shown.size, away, events: world.counts().events };
   } catch (error) {
-    // What is wrong first is what matters.
+    // Report the first violation.
     throw violation ?? error;
   } finally {
     await endWorld(world);

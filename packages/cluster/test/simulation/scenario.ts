@@ -1,14 +1,13 @@
 /**
- * One seeded life of a job that moves between the members of a cluster and a client, through
- * crashes, partitions, pauses, lost messages and clocks that run apart.
+ * One seeded run of a job that fails over between three members and a client, under crashes,
+ * partitions, pauses, message loss and clock drift.
  *
- * Each of them is a candidate for the same job. Whoever has it notes each run under its lock. It is
- * judged by what was accepted:
+ * All four are candidates for the job. The holder records each run with a fenced write. It checks:
  *  1. An earlier holder never writes after a later one.
- *  2. Nobody begins while another may still work: while its `held.signal` says so.
- *  3. Whoever reads sees what was written before, and a watcher is told the newest value.
- *  4. When the faults are over and the holder dies, another one begins within the stated time; when
- *     it closes, at once.
+ *  2. No process starts while another's `held.signal` is still unaborted.
+ *  3. Reads see all earlier writes, and a watcher receives the latest value.
+ *  4. After the faults, the job fails over within the documented time when its holder dies, and
+ *     immediately when it closes.
  */
 import { sleep } from '@ds/clock';
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, skewClocks, World } from '@ds/sim';
@@ -18,9 +17,9 @@ import { connectSimulated, endWorld, MEMBERS, openSimulated } from '../simulated
 
 const CLIENT = 'client';
 const CHAOS_MS = 5_000;
-/** Long enough for an election and for whoever came back, whatever the network is like. */
+/** Long enough for an election and for catch-up on any simulated network. */
 const SETTLES_WITHIN_MS = 30_000;
-/** What is stated: the lease, the second that every lease is given, and an election. */
+/** The documented bound beyond the lease TTL: one second of grace, plus an election. */
 const MOVES_AFTER_LEASE_MS = 3_000;
 const CLOSES_WITHIN_MS = 1_000;
 
@@ -31,7 +30,7 @@ export interface ClusterRun {
   readonly crashes: number;
   readonly pauses: number;
   readonly partitions: number;
-  /** How long the job stood still when its holder died, without the lease. */
+  /** Failover time after the holder's death, minus the lease TTL. */
   readonly movedAfterLeaseMs: number;
   readonly events: number;
 }
@@ -44,11 +43,11 @@ class Life {
   readonly #world: World;
   readonly #faults: ReturnType<typeof drawFaults>;
   readonly #leaseMs: number;
-  /** What was accepted. */
+  /** Accepted writes. */
   readonly #writes: { readonly version: number; readonly token: number }[] = [];
   readonly #working = new Map<string, LockHandle>();
   readonly #tokens = new Set<number>();
-  /** The newest version that the watcher was told, and the newest that was written. */
+  /** The latest version that the watcher received, and the latest written. */
   #watched = 0;
   #newest = 0;
   #lateWrites = 0;
@@ -58,7 +57,7 @@ class Life {
     const random = seededRandom(seed, 'faults');
     this.#faults = drawFaults(random);
     const { network, disk, clocks } = this.#faults;
-    // Mostly shorter than in the product: what takes less time costs less.
+    // Usually shorter than in production, to make runs cheaper.
     const leaseMs = random() < 0.1 ? 5_000 : 1_000;
     this.#leaseMs = leaseMs;
     this.#world = new World({ seed, network, disk });
@@ -73,7 +72,7 @@ class Life {
       this.#go(this.#watch(client));
       return this.#takePart(client, environment);
     });
-    // Beyond what clocks do: the stated bound is a fifth.
+    // More drift than real clocks have; the documented bound is 20%.
     skewClocks(this.#world, { ...clocks, maxDriftPpm: 50 * clocks.maxDriftPpm });
   }
 
@@ -88,7 +87,7 @@ class Life {
       const { crashes, pauses: paused, partitions } = world.counts();
       await this.#awaitProgress('nobody does the job after the faults', SETTLES_WITHIN_MS);
       const movedAfterLeaseMs = await this.#moves();
-      this.#judge();
+      this.#check();
       return {
         runs: this.#writes.length,
         holders: this.#tokens.size,
@@ -97,7 +96,7 @@ class Life {
         events: world.counts().events,
       };
     } catch (error) {
-      // What is wrong first is what matters.
+      // Report the first violation.
       throw this.#violation ?? error;
     } finally {
       await endWorld(world);
@@ -110,7 +109,7 @@ class Life {
     return { stop: () => cluster.close() };
   }
 
-  /** What ends with its cluster ends well. */
+  /** Runs a background task, ignoring errors caused by closing the cluster. */
   #go(work: Promise<void>): void {
     work.catch((error) => {
       if (codeOf(error) !== 'CLUSTER_CLOSED') throw error;
@@ -132,7 +131,7 @@ class Life {
     this.#tokens.add(held.token);
     try {
       await this.#read(cluster);
-      // It goes on for a while after it was told to stop, as programs do.
+      // Keeps writing briefly after the abort, as real programs do.
       for (let extra = 0; extra < 10; ) {
         if (held.signal.aborted) extra += 1;
         const version = await cluster.put('last-run', held.token, { fence: held });
@@ -148,7 +147,7 @@ class Life {
     }
   }
 
-  /** Kept, since work that throws is told that it lost its lock, if it has. */
+  /** Records the violation, because `lock` may replace a thrown error with `CLUSTER_LOCK_LOST`. */
   #violated(property: string, text: string, node: string): void {
     this.#violation ??= this.#world.violated(property, text, node);
   }
@@ -172,7 +171,7 @@ class Life {
     }
   }
 
-  /** Waits until somebody notes a run, and the watcher has heard of one. Returns how long it took. */
+  /** Waits until a run is recorded and the watcher has seen one. Returns the elapsed time. */
   async #awaitProgress(otherwise: string, withinMs: number): Promise<number> {
     const world = this.#world;
     const [beganMs, { length }, newest] = [world.now, this.#writes, this.#newest];
@@ -185,7 +184,7 @@ class Life {
     return tookMs;
   }
 
-  /** On a sound network the holder dies, comes back, and the next one closes. */
+  /** On a healthy network, crashes and restarts the holder, then closes its successor. */
   async #moves(): Promise<number> {
     const world = this.#world;
     world.configureNetwork({
@@ -214,7 +213,7 @@ class Life {
     return Math.max(0, tookMs - this.#leaseMs);
   }
 
-  /** Who has the job; the faults may have cost somebody his lease just now. */
+  /** The current holder. The faults may have just expired a lease, so it waits for one. */
   async #holder(): Promise<string> {
     const held = (): string | undefined =>
       [...this.#working].find(([, { signal }]) => !signal.aborted)?.[0];
@@ -225,7 +224,7 @@ class Life {
     return holder;
   }
 
-  #judge(): void {
+  #check(): void {
     if (this.#violation) throw this.#violation;
     let newest = 0;
     for (const { version, token } of [...this.#writes].sort((a, b) => a.version - b.version)) {

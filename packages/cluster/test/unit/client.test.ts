@@ -1,4 +1,4 @@
-/** Who is no member can do the same as one, through any member. */
+/** A client supports the same operations as a member, through any member. */
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Change, Cluster, ClusterClient, LockHandle } from '../../src/index.ts';
 import { openMemoryCluster } from '../../src/memory.ts';
@@ -8,7 +8,7 @@ const { a, b } = group.members as Readonly<Record<'a' | 'b' | 'c', Cluster>>;
 const client = group.connect();
 afterAll(() => group.close());
 
-/** The next `count` changes that a watch tells, in order of their versions. */
+/** The next `count` changes of a watch, in version order. */
 async function take(changes: AsyncIterator<Change>, count: number): Promise<string[]> {
   const told: Change[] = [];
   while (told.length < count) told.push((await changes.next()).value);
@@ -17,7 +17,7 @@ async function take(changes: AsyncIterator<Change>, count: number): Promise<stri
 }
 
 describe('a client', () => {
-  it('reads what members wrote, and they what it wrote, on condition of versions', async () => {
+  it('shares reads, writes and version conditions with members', async () => {
     const version = await client.put('shared', { hour: 3 }, { ifVersion: 0 });
     expect(await a.entry('shared')).toEqual({ key: 'shared', value: { hour: 3 }, version });
     await b.put('shared', Uint8Array.of(1, 2));
@@ -28,7 +28,7 @@ describe('a client', () => {
     expect([await a.get('shared'), await client.get('shared')]).toEqual([undefined, undefined]);
   });
 
-  it('reads keys as a member does, in the same order and in more than one message', async () => {
+  it('scans keys in the same order as a member, across several messages', async () => {
     const large = 'x'.repeat(150_000);
     const keys = ['z', 'b', '\u{1f600}', '\uffee', '\ufeffa', 'a'];
     await Promise.all(keys.map((key) => b.put(`many/${key}`, large + key)));
@@ -38,14 +38,14 @@ describe('a client', () => {
     expect(entries.map(({ key }) => key.slice(5))).toEqual(inOrder);
   });
 
-  it('takes no key for another that differs in an invisible character', async () => {
+  it('distinguishes keys that differ in an invisible character', async () => {
     await client.put('\ufeffname', 1);
     expect(await client.get('name')).toBe(undefined);
     expect(await client.get('\ufeffname')).toBe(1);
     expect((await a.entries('\ufeff')).map(({ key }) => key)).toEqual(['\ufeffname']);
   });
 
-  it('has its turn with members at a lock, and is fenced as they are', async () => {
+  it('competes with members for a lock, and is fenced like them', async () => {
     let holders = 0;
     let earlier: LockHandle | undefined;
     const work = async (held: LockHandle): Promise<void> => {
@@ -62,7 +62,7 @@ describe('a client', () => {
     await expect(late).rejects.toMatchObject({ code: 'CLUSTER_LOCK_LOST' });
   });
 
-  it('watches: first what is there, then what changes, each once', async () => {
+  it('watches the current keys, then each change once', async () => {
     await a.put('config/one', 1);
     const changes = client.watch('config/')[Symbol.asyncIterator]();
     expect(await take(changes, 1)).toEqual(['config/one=1']);
@@ -75,7 +75,7 @@ describe('a client', () => {
   });
 });
 
-it('follows the journal on at another member, and is refused what members are', async () => {
+it('follows the journal across a failover, with the same validation as members', async () => {
   const cluster = await openMemoryCluster();
   const [first, second] = Object.values(cluster.members) as [Cluster, Cluster];
   const { journal } = cluster.connect();
@@ -84,7 +84,7 @@ it('follows the journal on at another member, and is refused what members are', 
   const pages = journal.read({ category: 'order', follow: true })[Symbol.asyncIterator]();
   expect((await pages.next()).value[0]).toMatchObject({ stream: 'order/1', ...placed });
   const next = pages.next();
-  // The client asks this one until it is gone.
+  // The client uses this member until it closes.
   await first.close();
   await second.journal.append([{ stream: 'order/2', records: [placed] }]);
   expect((await next).value).toMatchObject([{ stream: 'order/2', version: 1 }]);
@@ -125,14 +125,14 @@ it('reads all records of an append that is larger than a message', async () => {
   expect(read).toEqual(records.map((_, i) => i));
 });
 
-it('a watch goes on at another member, and tells what changed meanwhile', async () => {
+it('a watch fails over to another member and delivers the changes made meanwhile', async () => {
   const cluster = await openMemoryCluster();
   const [first, second] = Object.values(cluster.members) as [Cluster, Cluster];
   const watcher = cluster.connect();
   for (const key of ['changed', 'gone', 'kept']) await second.put(`k/${key}`, 1);
   const changes = watcher.watch('k/')[Symbol.asyncIterator]();
   expect(await take(changes, 3)).toEqual(['k/changed=1', 'k/gone=1', 'k/kept=1']);
-  // The client asks this one until it is gone.
+  // The client uses this member until it closes.
   await first.close();
   await second.put('k/changed', 2);
   await second.put('k/new', 1);
@@ -145,7 +145,7 @@ it('a watch goes on at another member, and tells what changed meanwhile', async 
   await cluster.close();
 });
 
-it('a watch that goes on at another member takes no key for gone before it has read all', async () => {
+it('after a failover, a watch reports no deletion until it has reread all keys', async () => {
   const cluster = await openMemoryCluster();
   const [first, second] = Object.values(cluster.members) as [Cluster, Cluster];
   const watcher = cluster.connect();

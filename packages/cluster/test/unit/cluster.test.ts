@@ -34,47 +34,50 @@ describe('keys', () => {
     expect(await a.get('counter')).toBe(2);
   });
 
-  it('are written many at once, without a word about a leak', async () => {
+  it('are written concurrently without a listener leak warning', async () => {
     const group = await memory.openMemoryCluster({ members: ['a'] });
     const warned: string[] = [];
     const note = ({ name }: Error): void => void warned.push(name);
     process.on('warning', note);
     await Promise.all(Array.from({ length: 50 }, (_, i) => group.members.a!.put(`many/${i}`, i)));
-    // Warnings come a turn later.
+    // Warnings are emitted in the next tick.
     await new Promise((resolve) => setImmediate(resolve));
     process.off('warning', note);
     await group.close();
     expect(warned).toEqual([]);
   });
 
-  it('refuse what would not be read as it was written', async () => {
+  it('reject values that would not round-trip', async () => {
     await expect(a.put('at', new Date())).rejects.toThrow('what JSON can hold');
     await expect(a.put('at', undefined)).rejects.toThrow('what JSON can hold');
     const ring: Record<string, unknown> = {};
     ring.next = ring;
-    // Short enough to be read to its end.
+    // The message stays short.
     await expect(a.put('at', ring)).rejects.toThrow(/^.{0,130}or holds itself$/);
   });
 
-  it('and values that not every member could take are refused before they are sent', async () => {
+  it('and values that exceed a limit are rejected before they are sent', async () => {
     for (const name of ['k'.repeat(1_001), '\ud800', '']) {
       const kind = 'a string of 1 to 1000 bytes, of whole characters';
-      await expect(a.put(name, 1)).rejects.toThrow(`put: the key has to be ${kind}`);
-      await expect(b.get(name)).rejects.toThrow(`get: the key has to be ${kind}`);
-      await expect(c.lock(name, () => 1)).rejects.toThrow(`lock: the name has to be ${kind}`);
-      if (name !== '') expect(() => a.watch(name)).toThrow('with which keys can begin');
+      await expect(a.put(name, 1)).rejects.toThrow(`put: the key must be ${kind}`);
+      await expect(b.get(name)).rejects.toThrow(`get: the key must be ${kind}`);
+      await expect(c.lock(name, () => 1)).rejects.toThrow(`lock: the name must be ${kind}`);
+      if (name !== '')
+        expect(() => a.watch(name)).toThrow('a well-formed string of up to 1000 bytes');
     }
     const longest = '\u{1f600}'.repeat(250);
     await a.put(longest, new Uint8Array(1_000_000));
     expect(await group.connect().get(longest)).toHaveLength(1_000_000);
     await a.delete(longest);
     const large = { text: 'x'.repeat(1_000_000) };
-    await expect(a.put('large', large)).rejects.toThrow('takes 1000011 bytes, and at most 1000000');
+    await expect(a.put('large', large)).rejects.toThrow(
+      '1000011 bytes exceed the limit of 1000000',
+    );
     const event = { stream: 'large', records: [{ type: 'read', data: large }] };
-    await expect(b.journal.append([event])).rejects.toThrow('append less at once');
+    await expect(b.journal.append([event])).rejects.toThrow('split it into several appends');
   });
 
-  it('are watched: first those that are there, then each that changes', async () => {
+  it('are watched: the current ones first, then each change', async () => {
     await a.put('config/one', 1);
     const seen: Change[] = [];
     const controller = new AbortController();
@@ -95,7 +98,7 @@ describe('keys', () => {
   });
 });
 
-it('a watch ends at once when its iterator is closed while it waits', async () => {
+it("closing a waiting watch's iterator ends it immediately", async () => {
   const watching = a.watch('nothing/')[Symbol.asyncIterator]();
   const next = watching.next();
   await a.get('nothing/');
@@ -104,7 +107,7 @@ it('a watch ends at once when its iterator is closed while it waits', async () =
 });
 
 describe('a lock', () => {
-  it('is held by one at a time, whoever asks', async () => {
+  it('has one holder at a time across members', async () => {
     let holders = 0;
     let most = 0;
     const work = async (): Promise<void> => {
@@ -118,14 +121,14 @@ describe('a lock', () => {
     expect(await a.lock('charge/7', () => 'the result')).toBe('the result');
   });
 
-  it('has names of its own, apart from those of keys', async () => {
+  it('has a separate namespace from keys', async () => {
     await a.lock('shared', async () => {
       await b.put('shared', 'a key');
       expect(await c.get('shared')).toBe('a key');
     });
   });
 
-  it('protects what is written under it from earlier holders', async () => {
+  it('fences writes from earlier holders', async () => {
     let earlier: LockHandle | undefined;
     await a.lock('cron', async (held) => {
       earlier = held;
@@ -143,7 +146,7 @@ describe('a lock', () => {
     expect(await c.get('last-run')).toBe(2);
   });
 
-  it('passes on what the work throws, and is free again', async () => {
+  it("propagates the callback's error and is released", async () => {
     const failing = a.lock('job', () => Promise.reject(new Error('a bug')));
     await expect(failing).rejects.toThrow('a bug');
     expect(await b.lock('job', () => 'free')).toBe('free');
@@ -175,8 +178,8 @@ it.each(['x', 'y', 'z'])(
   },
 );
 
-describe('a member that is cut off for longer than its lease', () => {
-  it('gives up waiting for a lock when its caller does', async () => {
+describe('a member that is partitioned for longer than its lease', () => {
+  it('stops waiting for a lock when its caller aborts', async () => {
     const { cluster, clock } = await timed();
     const { y } = cluster.members as Readonly<Record<string, Cluster>>;
     for (const other of ['x', 'z']) cluster.network.cut('y', other);
@@ -189,7 +192,7 @@ describe('a member that is cut off for longer than its lease', () => {
     await closed(cluster, clock);
   });
 
-  it('is a candidate again when it is back', async () => {
+  it('campaigns again after the partition heals', async () => {
     const { cluster, clock } = await timed();
     const { x, y } = cluster.members as Readonly<Record<string, Cluster>>;
     let free = (): void => {};
@@ -209,7 +212,7 @@ describe('a member that is cut off for longer than its lease', () => {
     await closed(cluster, clock);
   });
 
-  it('learns that its work was done without the lock, also when the work does not look', async () => {
+  it('reports the lost lock even if the callback ignores its signal', async () => {
     const { cluster, clock } = await timed();
     const { y } = cluster.members as Readonly<Record<string, Cluster>>;
     let finish = (): void => {};
@@ -225,7 +228,7 @@ describe('a member that is cut off for longer than its lease', () => {
     await closed(cluster, clock);
   });
 
-  it('sees at once that it was suspended, before any timer fires', async () => {
+  it('detects a suspend immediately, before any timer fires', async () => {
     const { cluster, clock } = await timed();
     const { y } = cluster.members as Readonly<Record<string, Cluster>>;
     let isLost = false;
@@ -240,7 +243,7 @@ describe('a member that is cut off for longer than its lease', () => {
     await closed(cluster, clock);
   });
 
-  it('begins no work under a lock that came too late', async () => {
+  it('does not run the callback if the lock was granted too late', async () => {
     const { cluster, clock } = await timed();
     const { y } = cluster.members as Readonly<Record<string, Cluster>>;
     for (const other of ['x', 'z']) cluster.network.cut('y', other);
@@ -254,7 +257,7 @@ describe('a member that is cut off for longer than its lease', () => {
     await closed(cluster, clock);
   });
 
-  it('is left by a client that watches through it', async () => {
+  it('is abandoned by a client that watches through it', async () => {
     const { cluster, clock } = await timed();
     const { x } = cluster.members as Readonly<Record<string, Cluster>>;
     const changes = cluster.connect().watch('')[Symbol.asyncIterator]();
@@ -262,7 +265,7 @@ describe('a member that is cut off for longer than its lease', () => {
     const written = x!.put('before', 1);
     await pass(clock, 2_000);
     expect([(await first).value.key, await written]).toEqual(['before', expect.any(Number)]);
-    // The client asked this one, and still reaches it.
+    // The client uses this member and can still reach it.
     for (const other of ['y', 'z']) cluster.network.cut('x', other);
     const next = changes.next();
     await pass(clock, 5_000);
@@ -294,7 +297,7 @@ async function pass(clock: ManualClock, ms: number): Promise<void> {
   }
 }
 
-it('a job moves when the member that does it closes, and others go on', async () => {
+it('a job fails over when its member closes, and the others continue', async () => {
   const cluster = await memory.openMemoryCluster({ members: ['x', 'y', 'z'] });
   const began: string[] = [];
   let next = (): void => {};
@@ -315,7 +318,7 @@ it('a job moves when the member that does it closes, and others go on', async ()
   expect(new Set(began).size).toBe(began.length);
 });
 
-it('members are let out and in, asked on any of them', async () => {
+it('any member can remove and add members', async () => {
   const cluster = await memory.openMemoryCluster({ members: ['x', 'y', 'z'] });
   const { x, y } = cluster.members as Readonly<Record<string, Cluster>>;
   await x!.put('k', 1);
@@ -328,13 +331,13 @@ it('members are let out and in, asked on any of them', async () => {
   await cluster.close();
 });
 
-it('a member that is closed asks nobody who owns a key, for as long as the process lives', async () => {
+it('ring() on a closed member starts no refresh loop', async () => {
   const clock = new ManualClock();
   const cluster = await memory.openMemoryCluster({ members: ['x'], clock });
   await cluster.close();
   const { x } = cluster.members;
   expect(x!.ring()).toBeUndefined();
-  // A timer that is set again and again would keep the process from ending.
+  // A recurring timer would keep the process alive.
   await new Promise((resolve) => setImmediate(resolve));
   expect(clock.pendingTimers).toBe(0);
 });
@@ -347,7 +350,7 @@ sweepValidation(memory, {
 });
 
 describe('the journal', () => {
-  it('takes nothing from who has lost the lock, and is there again for who has closed it', async () => {
+  it('rejects appends from a former lock holder, and reopens after being closed', async () => {
     const write = { stream: 'runs', records: [{ type: 'done' }] };
     const late = await a.lock('runs', async (held) => {
       await b.journal.append([write], { fence: held });
@@ -359,7 +362,7 @@ describe('the journal', () => {
     expect(await c.journal.head('runs')).toBe(1);
   });
 
-  it('has followers that go on at another member', async () => {
+  it('has consumers that resume on another member', async () => {
     const handled: unknown[] = [];
     for (const member of [a, b, c]) {
       const records = [{ type: 'mail', data: member.self }];
@@ -376,7 +379,7 @@ describe('the journal', () => {
     expect(handled).toEqual(['a', 'b', 'c']);
   });
 
-  it('ends with the cluster, also for who follows it', async () => {
+  it('closes with the cluster, ending its consumers', async () => {
     const cluster = await memory.openMemoryCluster({ members: ['a'] });
     const { journal } = cluster.members.a!;
     const next = journal.read({ follow: true })[Symbol.asyncIterator]().next();

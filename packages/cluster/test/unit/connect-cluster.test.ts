@@ -1,4 +1,4 @@
-/** What people get wrong when they connect, with real sockets. */
+/** Connection errors and their messages, with real sockets. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,7 +19,7 @@ afterAll(async () => {
   rmSync(data, { recursive: true, force: true });
 });
 
-/** A cluster of one at an address of its own. */
+/** Opens a single-member cluster on a free port. */
 async function open(token?: string | readonly string[]): Promise<string> {
   const address = await freeAddress();
   const directory = join(data, String(opened.length));
@@ -28,7 +28,7 @@ async function open(token?: string | readonly string[]): Promise<string> {
   return address;
 }
 
-it('a client uses the cluster by its token, also while another replaces it', async () => {
+it('a client authenticates with its token, also during rotation', async () => {
   const members = { a: await open([TOKEN, NEXT]) };
   for (const token of [TOKEN, NEXT]) {
     await using client = await connectCluster({ members, token });
@@ -37,7 +37,7 @@ it('a client uses the cluster by its token, also while another replaces it', asy
   }
 });
 
-it('who is refused learns at once why, and what to do', async () => {
+it('a rejected client immediately gets the cause and the remedy', async () => {
   const members = { a: await open(TOKEN) };
   const refused = async (options: Parameters<typeof connectCluster>[0]): Promise<string> => {
     const error = await connectCluster(options).catch((thrown) => thrown);
@@ -53,7 +53,7 @@ it('who is refused learns at once why, and what to do', async () => {
   expect(noDoor).toContain('opened with the same token');
 });
 
-it('who finds no member up is told so after 10 seconds', async () => {
+it('connecting times out after 10 seconds if no member is up', async () => {
   const clock = new ManualClock();
   const members = { a: await freeAddress(), b: await freeAddress() };
   const failed = connectWithClock(clock, { members, token: TOKEN }).catch((error) => error);
@@ -66,20 +66,20 @@ it('who finds no member up is told so after 10 seconds', async () => {
   }
   expect(error).toMatchObject({ code: 'CLUSTER_NOT_CONNECTED' });
   expect(error.message).toContain('"a" at');
-  expect(error.message).toContain('Members have to be up');
+  expect(error.message).toContain('Members must be running');
 });
 
-it('a key is no token, and clients need a member with an address', async () => {
+it('the token must differ from the key, and requires an address', async () => {
   const members = { a: 'ws://127.0.0.1:7100' };
   const common = { name: 'shop', directory: join(data, 'refused'), self: 'a' };
   const same = openCluster({ ...common, members, key: KEY, token: KEY });
-  await expect(same).rejects.toThrow('another secret than key');
-  await expect(openCluster({ ...common, token: TOKEN })).rejects.toThrow('need an address');
+  await expect(same).rejects.toThrow('token must differ from key');
+  await expect(openCluster({ ...common, token: TOKEN })).rejects.toThrow('requires an address');
   await expect(connectCluster({ members: {}, token: TOKEN })).rejects.toThrow('at least one');
   await expect(connectCluster({ members, token: 'short' })).rejects.toThrow('32');
 });
 
-it('a secret that is refused is not shown, since errors end up in logs', async () => {
+it('a rejected secret is not included in the error, which may be logged', async () => {
   const members = { a: 'ws://127.0.0.1:7100' };
   const common = { name: 'shop', directory: join(data, 'refused'), self: 'a', members };
   const wrong = [

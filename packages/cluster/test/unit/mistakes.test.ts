@@ -1,4 +1,4 @@
-/** What busy people do, and what tells them. */
+/** Common programming mistakes and the errors that they produce. */
 import { ClusterCache } from '@ds/cache/cluster';
 import { ManualClock } from '@ds/clock/memory';
 import { afterAll, describe, expect, it, vi } from 'vitest';
@@ -9,17 +9,17 @@ const cluster = await openMemoryCluster({ members: ['a'] });
 const a = cluster.members.a as Cluster;
 afterAll(() => cluster.close());
 
-describe('work that asks for the lock that it has', () => {
+describe('a callback that requests the lock that it holds', () => {
   const refusal = { code: 'CLUSTER_REENTRANT', message: expect.stringContaining("lock 'job'") };
 
-  it('is told so, since it would wait for itself', async () => {
+  it('is rejected instead of deadlocking', async () => {
     const again = (): Promise<void> => a.lead('job', () => 'never');
     await expect(a.lock('job', again)).rejects.toMatchObject(refusal);
     const further = a.lead('job', () => a.lock('another', again));
     await expect(further).rejects.toMatchObject(refusal);
   });
 
-  it('may have it once more when it has ended, and others wait as ever', async () => {
+  it('can reacquire the lock after it returns, while other callers wait as usual', async () => {
     let next: Promise<string> | undefined;
     let go = (): void => {};
     const ended = new Promise<void>((resolve) => (go = resolve));
@@ -38,21 +38,27 @@ describe('work that asks for the lock that it has', () => {
   });
 });
 
-it('a condition that is undefined is refused: it would protect nothing', async () => {
+it('an undefined condition is rejected, because it would protect nothing', async () => {
   const missing = await a.entry('missing');
-  // As a program in plain JavaScript does it, or one with lenient types.
+  // Possible in plain JavaScript or with lenient types.
   const guarded = { ifVersion: missing?.version as number };
-  const advice = 'leave it out to write in any case, or give 0 for a key that is not there';
+  const advice = 'omit it to write unconditionally, or pass 0 to require that the key is absent';
   await expect(a.put('missing', 1, guarded)).rejects.toThrow(advice);
-  await expect(a.delete('missing', guarded)).rejects.toThrow('delete: ifVersion is undefined');
+  await expect(a.delete('missing', guarded)).rejects.toThrow(
+    'delete: the condition ifVersion is undefined',
+  );
   const fenced = { fence: undefined as unknown as LockHandle };
-  await expect(a.put('missing', 1, fenced)).rejects.toThrow('put: fence is undefined');
+  await expect(a.put('missing', 1, fenced)).rejects.toThrow(
+    'put: the condition fence is undefined',
+  );
   const write = { stream: 'order/2', records: [{ type: 'placed' }] };
-  await expect(a.journal.append([write], fenced)).rejects.toThrow('append: fence is undefined');
+  await expect(a.journal.append([write], fenced)).rejects.toThrow(
+    'append: the condition fence is undefined',
+  );
   expect(await a.get('missing')).toBeUndefined();
 });
 
-it('what was written when the cluster closes is written, also if nobody awaits it', async () => {
+it('close completes pending writes, even unawaited ones', async () => {
   const client = cluster.connect();
   const placed = { stream: 'order/1', records: [{ type: 'placed' }] };
   const written = [client.put('late', 1), client.journal.append([placed])];
@@ -63,7 +69,7 @@ it('what was written when the cluster closes is written, also if nobody awaits i
   await expect(client.lead('job', () => 'never')).rejects.toMatchObject({ code: 'CLUSTER_CLOSED' });
 });
 
-it('work that does not stop is reported, and keeps neither its caller nor the process', async () => {
+it('a callback that ignores its signal is reported, and blocks neither its caller nor exit', async () => {
   const clock = new ManualClock();
   const problems: string[] = [];
   const { members, close } = await openMemoryCluster({ members: ['a'], clock });
@@ -91,11 +97,11 @@ async function pass(clock: ManualClock, ms: number): Promise<void> {
   }
 }
 
-it('its journal says that nothing can be changed together with it', () => {
+it('the journal declares that it has no transactions with user data', () => {
   for (const { journal } of [a, cluster.connect()]) expect(journal.store).toBeNull();
 });
 
-it('its ring may be handed on alone, as the view of a cache', async () => {
+it('ring can be passed unbound, as the view of a cache', async () => {
   const beside = await openMemoryCluster({ members: ['a'] });
   const { transport, ring } = beside.members.a as Cluster;
   await using cache = new ClusterCache<number>({ transport, view: ring, maxEntries: 10 });

@@ -1,4 +1,4 @@
-/** What people get wrong when they open a member, with real files and sockets. */
+/** Configuration errors of `openCluster`, with real files and sockets. */
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -29,29 +29,34 @@ async function listen(port = 0): Promise<number> {
   return taken;
 }
 
-it('one of several members has to say which of them it is', async () => {
+it('self is required with several members', async () => {
   const members = { a: 'ws://10.0.0.1:7100', b: 'ws://10.0.0.2:7100' };
-  await expect(open({ members, self: undefined })).rejects.toThrow('self has to be one of a, b');
-  await expect(open({ members, self: 'A' })).rejects.toThrow("self has to be one of a, b, got 'A'");
+  await expect(open({ members, self: undefined })).rejects.toThrow('self must be one of a, b');
+  await expect(open({ members, self: 'A' })).rejects.toThrow("self must be one of a, b, got 'A'");
 });
 
-it('an address that is no URL of a WebSocket is refused, and an example given', async () => {
+it('an address that is not a WebSocket URL is rejected with an example', async () => {
   for (const address of ['10.0.0.1:7100', 'localhost:7100', 'http://10.0.0.1:7100']) {
     const opening = open({ self: 'a', members: { a: address } });
-    await expect(opening).rejects.toThrow(`'a' is like ws://10.0.0.1:7100, got '${address}'`);
+    await expect(opening).rejects.toThrow(
+      `'a' must be a URL like ws://10.0.0.1:7100, got '${address}'`,
+    );
   }
 });
 
-it('a list of members that names nobody, or two at one address, is refused', async () => {
-  await expect(open({ members: {} })).rejects.toThrow('name all, or leave it out to be alone');
-  await expect(open({ key })).rejects.toThrow('name all in members, or leave them out');
+it('an empty member list or a duplicate address is rejected', async () => {
+  await expect(open({ members: {} })).rejects.toThrow(
+    'list all members, or omit it for a single node',
+  );
+  await expect(open({ key })).rejects.toThrow('list all members, or omit both options');
   const members = { a: 'ws://10.0.0.1:7100', b: 'ws://10.0.0.1:7100/' };
-  const advice = "'a' and 'b' have the same address, 'ws://10.0.0.1:7100/': give each its own";
+  const advice =
+    "'a' and 'b' have the same address, 'ws://10.0.0.1:7100/': addresses must be unique";
   await expect(open({ members, self: 'a' })).rejects.toThrow(advice);
-  await expect(open({ token: [] })).rejects.toThrow('token has to be a secret');
+  await expect(open({ token: [] })).rejects.toThrow('token must be a secret');
 });
 
-it('a member that cannot open leaves neither its port nor its files taken', async () => {
+it('a failed open releases the port and the files', async () => {
   const directory = join(data, 'once');
   const first = await open({ directory });
   const port = await listen();

@@ -1,4 +1,4 @@
-/** What members share over the cluster's own transport: a cache, and a limit. */
+/** A cache and a rate limiter that run over the cluster's transport and ring. */
 import { ClusterCache } from '@ds/cache/cluster';
 import { DistributedLimiter } from '@ds/ratelimit/distributed';
 import { type NodeEnvironment, World } from '@ds/sim';
@@ -33,7 +33,7 @@ for (const id of MEMBERS) world.addNode(id, openMember);
 afterAll(() => world.close());
 await pass(5_000);
 for (const { cluster } of members()) cluster.ring();
-// Owners hand nothing out until every member can have heard of them.
+// Owners grant nothing until every member can have seen the ring.
 await pass(10_000);
 
 function members(): Member[] {
@@ -60,7 +60,7 @@ async function done<T>(given: T | Promise<T>): Promise<T> {
   return work;
 }
 
-it('every member names the same owner for a key, unless it is cut off', async () => {
+it('every member that is not partitioned names the same owner for a key', async () => {
   const [a, ...others] = members() as [Member, ...Member[]];
   for (const key of ['user 7', 'user 8', 'user 9']) {
     const owner = a.cluster.ring()!.ownerOf(key);
@@ -74,7 +74,7 @@ it('every member names the same owner for a key, unless it is cut off', async ()
   await pass(10_000);
 });
 
-it('a cache loads a value once for all members, and forgets it on all', async () => {
+it('a cache loads a value once for all members, and invalidates it on all', async () => {
   let loads = 0;
   const load = async (): Promise<number> => ++loads;
   const fetchAll = () => done(Promise.all(members().map(({ cache }) => cache.fetch('k', load))));
@@ -87,7 +87,7 @@ it('a limit holds for all members together', async () => {
   let allowed = 0;
   const ask = async (): Promise<void> => {
     for (const { limiter } of members()) {
-      // At first the owner lends nothing, until every member can have heard of it.
+      // The owner grants no leases until every member can have seen the ring.
       const decision = await done(limiter.decide('user 7')).catch(() => undefined);
       if (decision?.allowed) allowed += 1;
     }
@@ -96,7 +96,7 @@ it('a limit holds for all members together', async () => {
   expect(allowed).toBe(30);
 });
 
-it('a cache goes on without a member that is down, also with the keys that it owned', async () => {
+it('a cache keeps serving all keys when a member is down', async () => {
   const [a, b] = members() as [Member, Member];
   const keys = Array.from({ length: 20 }, (_, index) => `user ${index}`);
   const owned = keys.filter((key) => a.cluster.ring()!.ownerOf(key).node === 'c');

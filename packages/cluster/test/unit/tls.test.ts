@@ -1,4 +1,4 @@
-/** Members and clients that speak TLS, over real sockets, with certificates as people make them. */
+/** TLS between members and clients, with real sockets and openssl certificates. */
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +18,7 @@ const directory = mkdtempSync(join(tmpdir(), 'ds-cluster-tls-'));
 const at = (file: string): string => join(directory, file);
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-/** As the README says. */
+/** The commands from docs/operations.md. */
 function make(name: string, more: string): void {
   const key = '-newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes';
   const files = `-keyout ${name}.key -out ${name}.crt`;
@@ -39,7 +39,7 @@ const tlsOf = (name: string) => ({
 });
 const encrypted = async (): Promise<string> => (await freeAddress()).replace('ws:', 'wss:');
 
-/** The serial number of the certificate that a member shows. */
+/** The serial number of the certificate that a member presents. */
 function serialAt(address: string): Promise<string> {
   const { hostname: host, port } = new URL(address);
   const ca = readFileSync(at('ca.crt'));
@@ -52,7 +52,7 @@ function serialAt(address: string): Promise<string> {
   });
 }
 
-it('members and clients meet by wss://, and a certificate is replaced meanwhile', async () => {
+it('members and clients connect over wss://, and a certificate is rotated', async () => {
   const members = { a: await encrypted(), b: await encrypted() };
   const opened = await Promise.all(
     (['a', 'b'] as const).map((self) => {
@@ -66,7 +66,7 @@ it('members and clients meet by wss://, and a certificate is replaced meanwhile'
   const text = readFileSync(at('ca.crt'), 'utf8');
   await using client = await connectCluster({ members, token: TOKEN, tls: { ca: text } });
   expect(await client.get('colour')).toBe('green');
-  // At once, not when its patience is at its end.
+  // It fails immediately, not at the connect timeout.
   const others = { members, token: TOKEN, tls: { ca: at('other.crt') }, onProblem: () => {} };
   const failed = await connectWithClock(new ManualClock(), others).catch((error) => error);
   expect(failed).toMatchObject({ code: 'CLUSTER_NOT_CONNECTED' });
@@ -77,7 +77,7 @@ it('members and clients meet by wss://, and a certificate is replaced meanwhile'
   await Promise.all(opened.map((cluster) => cluster.close()));
 });
 
-describe('what cannot work is refused, and what to do is said:', () => {
+describe('an unusable configuration is rejected with a remedy:', () => {
   const address = 'wss://127.0.0.1:7100';
   const open = (tls: object | undefined, given = address) =>
     openCluster({
@@ -87,35 +87,35 @@ describe('what cannot work is refused, and what to do is said:', () => {
   const files = { ...tlsOf('a') };
 
   it.each<[why: string, tls: object | undefined, address: string, message: string]>([
-    ['wss without tls', undefined, address, 'needs tls: { cert, key, ca }'],
+    ['wss without tls', undefined, address, 'requires tls: { cert, key, ca }'],
     ['tls without wss', files, 'ws://127.0.0.1:7100', 'begin with wss://'],
-    ['no file', { ...files, cert: at('none') }, address, 'tls.cert is a file in PEM, or its text'],
+    ['no file', { ...files, cert: at('none') }, address, 'tls.cert must be a PEM file or PEM text'],
     [
       'no file, or a key that is not shown',
       { ...files, key: 'x' },
       address,
-      'no such file to read',
+      'the file cannot be read',
     ],
     ['no PEM', { ...files, key: at('notes') }, address, 'tls.key: the file'],
-    ['another key', { ...files, key: at('b.key') }, address, 'give the two of a pair'],
-    ['another authority', { ...files, ca: at('other.crt') }, address, 'tls.ca has not signed'],
-    ['another host', files, 'wss://10.0.0.1:7100', 'make one with subjectAltName=IP:10.0.0.1'],
-    ['a name', files, 'wss://a.example:7100', 'make one with subjectAltName=DNS:a.example'],
+    ['another key', { ...files, key: at('b.key') }, address, 'pass a matching pair'],
+    ['another authority', { ...files, ca: at('other.crt') }, address, 'not signed by tls.ca'],
+    ['another host', files, 'wss://10.0.0.1:7100', 'issue one with subjectAltName=IP:10.0.0.1'],
+    ['a name', files, 'wss://a.example:7100', 'issue one with subjectAltName=DNS:a.example'],
     ['a part is missing', { cert: files.cert }, address, '{ cert, key, ca }'],
   ])('%s', async (_, tls, given, message) => {
     writeFileSync(at('notes'), 'my notes');
     await expect(open(tls, given)).rejects.toThrow(message);
   });
 
-  it('a client that trusts somebody and does not encrypt', async () => {
+  it('a client with a CA but ws:// addresses', async () => {
     const members = { a: 'ws://127.0.0.1:7100' };
     const connecting = connectCluster({ members, token: TOKEN, tls: { ca: at('ca.crt') } });
     await expect(connecting).rejects.toThrow('begin with wss://');
     const asMember = connectCluster({ members, token: TOKEN, tls: tlsOf('a') });
-    await expect(asMember).rejects.toThrow('tls has to be { ca }');
+    await expect(asMember).rejects.toThrow('tls must be { ca }');
   });
 
-  it('a certificate whose time is over, or has not come', () => {
+  it('an expired or not yet valid certificate', () => {
     const problems: string[] = [];
     const fileSystem = nodeFileSystem();
     const read = (clock: ManualClock): Certificates => {
@@ -123,9 +123,11 @@ describe('what cannot work is refused, and what to do is said:', () => {
       return new Certificates({ tls: tlsOf('b'), fileSystem, clock, address, onProblem });
     };
     const [day, year] = [86_400_000, 365 * 86_400_000];
-    expect(() => read(new ManualClock({ wallMs: Date.now() + year }))).toThrow('has expired on');
-    expect(() => read(new ManualClock({ wallMs: Date.now() - year }))).toThrow('set the clock');
-    // One that is replaced by another that cannot work is shown on.
+    expect(() => read(new ManualClock({ wallMs: Date.now() + year }))).toThrow('expired on');
+    expect(() => read(new ManualClock({ wallMs: Date.now() - year }))).toThrow(
+      'correct the system clock',
+    );
+    // If the replacement is unusable, the previous certificate stays in use.
     const clock = new ManualClock({ wallMs: Date.now() + day });
     const certificates = read(clock);
     const former = certificates.pem;
@@ -134,6 +136,6 @@ describe('what cannot work is refused, and what to do is said:', () => {
       clock.advance(2_000);
       expect(certificates.pem).toEqual(former);
     }
-    expect(problems).toEqual([expect.stringContaining('until then the former one is shown')]);
+    expect(problems).toEqual([expect.stringContaining('the previous certificate stays in use')]);
   });
 });

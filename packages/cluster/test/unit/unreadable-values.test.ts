@@ -1,4 +1,4 @@
-/** Whoever has a token speaks the protocol as he likes: members have to live with what he writes. */
+/** A client with a token can write arbitrary bytes, which members must tolerate. */
 import { systemClock } from '@ds/clock';
 import { RaftClient } from '@ds/raft';
 import { encodeCommand } from '@ds/raft/coordination';
@@ -8,11 +8,11 @@ import { expect, it } from 'vitest';
 import { openMember } from '../../src/open-member.ts';
 import { RemoteClient } from '../../src/remote-client.ts';
 
-it('a value that no member can read ends nobody, and is shown as its bytes', async () => {
+it('an undecodable value crashes no reader and is returned as bytes', async () => {
   const clientNetwork = new MemoryNetwork();
   const member = await openMember({
     ...{ name: 'one', self: 'a', members: ['a'], clock: systemClock },
-    ...{ transport: new MemoryNetwork().join('a'), clientTransports.join('a') },
+    ...{ transport: new MemoryNetwork().join('a'), clientTransport: clientNetwork.join('a') },
     ...{ fileSystem: new MemoryFileSystem(), directory: 'data' },
   });
   const client = new RemoteClient({
@@ -44,7 +44,7 @@ it('a value that no member can read ends nobody, and is shown as its bytes', asy
     }
     expect(await client.entries('odd')).toEqual(await member.entries('odd'));
   }
-  // Where the members note who is down: the ring goes on without that.
+  // Overwrite the list of down members; the ring must ignore it.
   await stranger.propose(encodeCommand({ kind: 'put', key: 'away', value: text('1') }));
   await expect.poll(() => member.ring()?.ownerOf('x').node, { timeout: 20_000 }).toBe('a');
   stranger.close();

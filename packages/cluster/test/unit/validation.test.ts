@@ -8,7 +8,7 @@ import { freeAddress } from '../free-address.ts';
 
 const data = mkdtempSync(join(tmpdir(), 'ds-cluster-'));
 const started = process.cwd();
-// Some of the wrong arguments are directories, and relative ones: they are made here.
+// Some invalid arguments are relative directories, which get created here.
 process.chdir(data);
 afterAll(() => {
   process.chdir(started);

@@ -4,7 +4,7 @@ import type { Change } from '../../src/index.ts';
 import { encodeValue } from '../../src/values.ts';
 import { Watcher } from '../../src/watcher.ts';
 
-it('tells nothing that is older than what was seen, and after a snapshot only what has changed', async () => {
+it('delivers no outdated change, and after a snapshot only the differences', async () => {
   const records = new Map([
     ['kept', { value: encodeValue(1), version: 1, lease: 0 }],
     ['changed', { value: encodeValue(1), version: 2, lease: 0 }],
@@ -31,7 +31,7 @@ it('tells nothing that is older than what was seen, and after a snapshot only wh
     'changed=1@2',
     'gone=1@3',
   ]);
-  // As of a batch that the keys showed before its events came.
+  // An event for a batch that the resync has already seen.
   const late = { value: encodeValue(0), version: 1, lease: undefined };
   tell({ type: 'put', key: nameOf('changed'), record: late, grownBytes: undefined });
   index = 9;
@@ -42,7 +42,7 @@ it('tells nothing that is older than what was seen, and after a snapshot only wh
   await changes.return(undefined);
 });
 
-it('leaves nothing behind at a machine that cannot be read yet', () => {
+it('leaks no subscription if the state machine is being restored', () => {
   let watchers = 0;
   const machine = {
     snapshot: () => ({

@@ -53,7 +53,7 @@ function ask(path: string, options: { method?: string; headers?: object } = {}):
   const { hostname, port } = new URL(page.url);
   return new Promise((resolve, reject) => {
     const { method = 'GET', headers = {} } = options;
-    // `path` goes out as it is, dots and all.
+    // `path` is sent without normalization.
     const asked = request({ hostname, port, path, method, headers: { ...headers } }, (response) => {
       let body = '';
       response.setEncoding('utf8').on('data', (text: string) => {
@@ -70,7 +70,7 @@ function ask(path: string, options: { method?: string; headers?: object } = {}):
 const statusOf = async (path: string, method: string, headers: object): Promise<number> =>
   (await ask(path, { method, headers })).status;
 
-it('serves the page with a policy that allows nothing from elsewhere', async () => {
+it('serves the page with a same-origin content security policy', async () => {
   const { status, headers, body } = await ask('/');
   expect([status, body]).toEqual([200, '<!doctype html>the page']);
   expect(headers['content-security-policy']).toContain("default-src 'none'");
@@ -89,7 +89,7 @@ it.each([
   expect(body).not.toContain('not yours');
 });
 
-it('obeys its own page, and says why something did not work', async () => {
+it('runs commands from its own page and reports their failures', async () => {
   const { origin } = new URL(page.url);
   const headers = { origin, 'sec-fetch-site': 'same-origin', 'sec-fetch-mode': 'cors' };
   expect(await statusOf('/kill', 'POST', headers)).toBe(200);
@@ -99,7 +99,7 @@ it('obeys its own page, and says why something did not work', async () => {
   expect(JSON.parse(failed.body)).toEqual({ error: 'It does not melt.', output: ['hot'] });
 });
 
-it('refuses every request with a Host that is not a loopback name on its own port', async () => {
+it('rejects a Host that is not a loopback name with its own port', async () => {
   const { port } = new URL(page.url);
   const strangers = ['evil.example', `evil.example:${port}`, '127.0.0.1:1', `127.0.0.1.e:${port}`];
   for (const host of strangers) {
@@ -110,7 +110,7 @@ it('refuses every request with a Host that is not a loopback name on its own por
   expect(obeyed).toEqual([]);
 });
 
-it('refuses commands and state to pages of other origins', async () => {
+it('rejects cross-origin commands and state requests', async () => {
   const { port } = new URL(page.url);
   const others = ['http://evil.example', 'null', `http://localhost:${port}`, 'http://127.0.0.1:1'];
   for (const origin of others) {
@@ -123,14 +123,14 @@ it('refuses commands and state to pages of other origins', async () => {
   expect(obeyed).toEqual([]);
 });
 
-it('changes nothing by GET, and knows no other commands and methods', async () => {
+it('changes nothing on GET, and rejects unknown commands and methods', async () => {
   expect(await statusOf('/kill', 'GET', {})).toBe(404);
   expect(await statusOf('/state', 'POST', {})).toBe(404);
   expect(await statusOf('/state', 'DELETE', {})).toBe(405);
   expect(obeyed).toEqual([]);
 });
 
-it('sends events until the page goes away', async () => {
+it('sends events until the client disconnects', async () => {
   const stop = new AbortController();
   const { body } = await fetch(`${page.url}events`, { signal: stop.signal });
   const reader = body!.pipeThrough(new TextDecoderStream()).getReader();
@@ -141,7 +141,7 @@ it('sends events until the page goes away', async () => {
   await expect.poll(() => send).toBeUndefined();
 });
 
-it('says that a page is not built', async () => {
+it('reports a page that is not built', async () => {
   const options = { directory, obey: () => undefined };
   await expect(PageServer.listen(options)).rejects.toThrow(/not built/);
 });

@@ -1,4 +1,4 @@
-/** A demo with nothing to show, for `run-demo.test.ts`. */
+/** A minimal demo for `run-demo.test.ts`. */
 import { runDemo } from '@ds/demo';
 
 await runDemo({

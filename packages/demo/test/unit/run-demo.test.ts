@@ -1,4 +1,4 @@
-/** The frame of a demo, as a process. */
+/** Tests `runDemo` in a child process. */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -32,7 +32,7 @@ function run(args: readonly string[], signals: readonly NodeJS.Signals[] = []) {
   return new Promise((resolve) => child.once('close', (code) => resolve({ code, ...heard })));
 }
 
-it('gives the options that a demo has, and its exit code', async () => {
+it('passes the parsed options to the demo and uses its exit code', async () => {
   const options = { headless: true, json: false, port: 0, count: 12, name: 'x', loud: false };
   const out = expect.stringContaining(JSON.stringify(options));
   expect(await run(['--headless', '--count', '12', '--name', 'x'])).toEqual({
@@ -45,20 +45,20 @@ it('prints its help', async () => {
 });
 
 it.each([
-  [['--count', 'many'], "--count takes a whole number from 1 to 20, not 'many'."],
-  [['--count', ''], "--count takes a whole number from 1 to 20, not ''."],
-  [['--port', '70000'], "--port takes a whole number from 0 to 65535, not '70000'."],
+  [['--count', 'many'], "--count must be an integer from 1 to 20, got 'many'."],
+  [['--count', ''], "--count must be an integer from 1 to 20, got ''."],
+  [['--port', '70000'], "--port must be an integer from 0 to 65535, got '70000'."],
   [['--fast'], "Unknown option '--fast'; see --help."],
-])('ends with 2 and a sentence for %j', async (args, sentence) => {
+])('exits with 2 and a one-line error for %j', async (args, sentence) => {
   expect(await run(args)).toEqual({ code: 2, out: '', error: `The demo failed: ${sentence}\n` });
 });
 
-it('ends with the code of the signal that ended it, and closes what is open', async () => {
+it("exits with the signal's code after cleaning up", async () => {
   const { code, out } = (await run(['--loud'], ['SIGTERM'])) as { code: number; out: string };
   expect([code, out]).toEqual([143, 'waits\nclosed\n']);
 });
 
-it('tells a demo that has something left to do about a second signal', async () => {
+it('notifies the demo of a second signal', async () => {
   const { code, out } = (await run(['--loud', '--name', 'slow'], ['SIGINT', 'SIGINT'])) as {
     code: number;
     out: string;
@@ -66,10 +66,10 @@ it('tells a demo that has something left to do about a second signal', async () 
   expect([code, out]).toEqual([130, 'waits\nlast words\nclosed\n']);
 });
 
-it('explains errors of the system, and keeps the stack of a defect', async () => {
+it('explains system errors, and prints the stack of a bug', async () => {
   expect(await run(['--name', 'taken'])).toMatchObject({
     code: 1,
-    error: expect.stringContaining('Port 80 is taken'),
+    error: expect.stringContaining('Port 80 is in use'),
   });
   expect(await run(['--name', 'defect'])).toMatchObject({
     code: 1,

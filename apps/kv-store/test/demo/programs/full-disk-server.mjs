@@ -1,4 +1,4 @@
-// The real server; node n2 gives up as on a full disk once it has some of the import.
+// The real server, except that n2 exits mid-import as if its disk were full.
 const option = (name) => process.argv[process.argv.indexOf(name) + 1];
 
 async function committed() {
@@ -10,7 +10,7 @@ await import(process.env.DS_TEST_SERVER);
 
 if (option('--id') === 'n2') {
   setInterval(async () => {
-    // Until it listens there is nothing to know.
+    // The status is unavailable until the server listens.
     if ((await committed().catch(() => 0)) < 100) return;
     console.error('The disk is full: free some space and start again.');
     process.exit(5);

@@ -1,6 +1,6 @@
 /**
- * Somebody who runs a cluster by the README: takes the commands that stand there, with other ports,
- * another directory and TLS, and compares what they print.
+ * Runs the commands in docs/operations.md with other ports, another directory and TLS, and maps
+ * their output back for comparison.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -9,18 +9,18 @@ import { join } from 'node:path';
 import { Authority } from '../certificates.ts';
 import { buildPrograms, type Ended, freePorts, Program, removePrograms } from './programs.ts';
 
-const README = join(import.meta.dirname, '../../README.md');
-/** The directory in which the README's commands were given. */
+const MANUAL = join(import.meta.dirname, '../../docs/operations.md');
+/** The working directory in the documented output. */
 const DIRECTORY = '/srv';
 const NODES = 6;
 
-/** A command, and what the README says it prints. */
+/** A command and its documented output. */
 export interface Example {
   readonly command: string;
   readonly prints: string;
 }
 
-export class ReadmeOperator implements AsyncDisposable {
+export class ManualOperator implements AsyncDisposable {
   readonly #directory = mkdtempSync(join(tmpdir(), 'ds-kv-readme-'));
   readonly #examples: readonly Example[];
   readonly #ports: readonly number[];
@@ -33,12 +33,12 @@ export class ReadmeOperator implements AsyncDisposable {
     this.#authority = new Authority(this.#directory);
   }
 
-  /** Who signs the certificates, in PEM. */
+  /** The CA certificate, in PEM. */
   get ca(): string {
     return readFileSync(this.#authority.file, 'utf8');
   }
 
-  /** Makes a certificate for a node, or a new one in the place of the old. */
+  /** Issues or replaces a node's certificate. */
   certify(id: string): void {
     this.#authority.issue(id);
   }
@@ -47,17 +47,17 @@ export class ReadmeOperator implements AsyncDisposable {
     return join(this.#directory, name);
   }
 
-  static async open(): Promise<ReadmeOperator> {
+  static async open(): Promise<ManualOperator> {
     await buildPrograms();
-    return new ReadmeOperator(readExamples(), await freePorts(2 * NODES));
+    return new ManualOperator(readExamples(), await freePorts(2 * NODES));
   }
 
-  /** The nodes' doors for clients, running or not. */
+  /** The HTTP URLs of all nodes, running or not. */
   get endpoints(): string[] {
     return this.#ports.slice(0, NODES).map((port) => `https://127.0.0.1:${port}`);
   }
 
-  /** All that stand in that section. */
+  /** All documented commands. */
   get commands(): string[] {
     return this.#examples.map(({ command }) => command);
   }
@@ -68,35 +68,35 @@ export class ReadmeOperator implements AsyncDisposable {
       ({ command }) =>
         words.every((word) => command.includes(word)) && command.endsWith(words.at(-1)!),
     );
-    if (found === undefined) throw new Error(`the README has no command with ${words.join(' ')}`);
+    if (found === undefined) throw new Error(`the manual has no command with ${words.join(' ')}`);
     return found;
   }
 
-  /** Runs a command that ends, and resolves with what it printed. */
+  /** Runs a command to completion and resolves with its output. */
   async run(command: string): Promise<Ended> {
     const ended = await this.#program(command).ended;
-    return { ...ended, out: this.#asInReadme(ended.out) };
+    return { ...ended, out: this.#asDocumented(ended.out) };
   }
 
-  /** Starts a server, and resolves with what it printed when it was ready. */
+  /** Starts a server and resolves with its output once it is ready. */
   async start(command: string): Promise<string> {
     const [, id = ''] = /--id (\S+)/.exec(command) ?? [];
     this.certify(id);
     const server = this.#program(command);
     this.#servers.set(id, server);
     await server.says(`data/${id}\n`);
-    if (command.includes('--join')) await server.says('lets it in\n');
-    return this.#asInReadme(server.out);
+    if (command.includes('--join')) await server.says(`to add it\n`);
+    return this.#asDocumented(server.out);
   }
 
-  /** In good order, or not. */
+  /** Stops a server with the given signal. */
   async stop(id: string, signal: NodeJS.Signals = 'SIGTERM'): Promise<Ended> {
     const ended = await this.#servers.get(id)!.kill(signal);
     this.#servers.delete(id);
     return ended;
   }
 
-  /** Waits until a node has ended by itself. */
+  /** Waits for a node to exit on its own. */
   async ended(id: string): Promise<Ended> {
     const ended = await this.#servers.get(id)!.ended;
     this.#servers.delete(id);
@@ -107,7 +107,7 @@ export class ReadmeOperator implements AsyncDisposable {
     rmSync(join(this.#directory, 'data', id), { recursive: true });
   }
 
-  /** What a person's shell does. */
+  /** Runs a shell command. */
   shell(command: string): void {
     execFileSync('sh', ['-c', command], { cwd: this.#directory });
   }
@@ -131,7 +131,7 @@ export class ReadmeOperator implements AsyncDisposable {
     return new Program(name as 'server' | 'dskv', all, env, this.#directory);
   }
 
-  #asInReadme(text: string): string {
+  #asDocumented(text: string): string {
     const ports = this.#ports.map((port, i): [string, string] => [
       String(port),
       `7${i < NODES ? 1 : 2}0${(i % NODES) + 1}`,
@@ -141,9 +141,9 @@ export class ReadmeOperator implements AsyncDisposable {
   }
 }
 
-/** Every command of the section about clusters; the last of a block prints what the next block says. */
+/** The commands under "Run a cluster". A `text` block is the output of the command before it. */
 function readExamples(): Example[] {
-  const [, section = ''] = readFileSync(README, 'utf8').split('\n## Run a cluster\n');
+  const [, section = ''] = readFileSync(MANUAL, 'utf8').split('\n## Run a cluster\n');
   const [text = ''] = section.split('\n## ');
   const blocks = text.matchAll(/```sh\n(.*?)```(?:\n\n```text\n(.*?)```)?/gs);
   return [...blocks].flatMap(([, commands = '', prints = '']) => {
