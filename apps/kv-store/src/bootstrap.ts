@@ -39,7 +39,8 @@ export function initialMembersOf({
   // A node without `--listen` cannot have been part of a larger cluster.
   if (isEmpty && others.length === 0 && listen !== undefined && !bootstrap) {
     throw new UsageError(
-      `${data} is empty: to create a cluster, start '${id}' once with --bootstrap; to join an existing one, use --join and --peer`,
+      `${data} is empty: to create a cluster, start '${id}' once with --bootstrap; ` +
+        'to join an existing one, use --join and --peer',
     );
   }
   return [id, ...others].sort();

@@ -83,7 +83,7 @@ export class Quota {
   /** The operator alert, while the quota is exceeded. */
   get problem(): string | undefined {
     if (this.#usedBytes < this.maxBytes) return undefined;
-    const text = `quota exceeded: the store holds ${this.#usedBytes} bytes, and its quota is ${this.maxBytes}`;
+    const text = `the store holds ${this.#usedBytes} bytes, and its quota is ${this.maxBytes}`;
     return `${text}: delete some keys, or raise --quota`;
   }
 

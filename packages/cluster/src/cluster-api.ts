@@ -141,7 +141,7 @@ export abstract class ClusterApi implements ClusterClient {
     argument('lock: the work', work, callable);
     const callSignal = this.callSignal(checkOptions('lock', options, WAIT).signal);
     if (holdsLock(this, lock)) {
-      const message = `lock '${lock}' was requested inside its own critical section: locks are not reentrant`;
+      const message = `lock '${lock}' is not reentrant, but its own callback requested it`;
       throw new ClusterError('CLUSTER_REENTRANT', message);
     }
     const held = await this.#acquire(lock, callSignal);
@@ -245,7 +245,7 @@ export abstract class ClusterApi implements ClusterClient {
     const timeout = deadline(clock, leaseMs);
     await orAborted(Promise.allSettled(this.#inFlight), timeout.signal).catch(() => {});
     timeout[Symbol.dispose]();
-    const message = `the cluster was closed in this process, and the operation was still pending after ${leaseMs / 1_000} s`;
+    const message = `still pending ${leaseMs / 1_000} s after the cluster was closed`;
     this.#abandon.abort(new ClusterError('CLUSTER_CLOSED', message));
     await this.#lease?.then((lease) => lease.release()).catch(() => {});
     client.close();

@@ -109,7 +109,9 @@ export async function connectWithClock(
     const why = names.map((member) => transport.problemWith(member)?.message).join('; ');
     await transport.close();
     signal?.throwIfAborted();
-    const message = `no member accepted this client: ${why}. Members must be running and opened with the same token; with TLS, their addresses must begin with wss://`;
+    const message =
+      `no member accepted this client: ${why}. Members must be running and opened with the ` +
+      'same token; with TLS, their addresses must begin with wss://';
     throw new ClusterError('CLUSTER_NOT_CONNECTED', message, { cause });
   }
   const servers = [...names.slice(first), ...names.slice(0, first)];

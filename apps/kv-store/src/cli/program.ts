@@ -157,7 +157,10 @@ function addImport(program: Command): void {
   program
     .command('import <file>')
     .description(
-      `Imports the output of 'dskv scan --json' from a file, or from standard input with '-'.\nAlso imports JSON lines, CSV or TSV, one entry per record: --key names the key column, and\nthe value is the record as JSON or the column named by --value.\nAn interrupted import resumes when it is run again.`,
+      "Imports the output of 'dskv scan --json' from a file, or from standard input with '-'.\n" +
+        'Also imports JSON lines, CSV or TSV, one entry per record: --key names the key column, and\n' +
+        'the value is the record as JSON or the column named by --value.\n' +
+        'An interrupted import resumes when it is run again.',
     )
     .option('-k, --key <column>', 'the column or field that becomes the key')
     .option('-v, --value <column>', 'store only this column instead of the entire record')
@@ -189,7 +192,8 @@ function addBackup(program: Command): void {
   program
     .command('backup <file>')
     .description(
-      `Writes a point-in-time backup to a file while the store keeps serving.\nThe file is read back and its digest verified before it is renamed into place.`,
+      'Writes a point-in-time backup to a file while the store keeps serving.\n' +
+        'The file is read back and its digest verified before it is renamed into place.',
     )
     .addHelpText('after', '\nExample:\n  dskv backup monday.backup\n')
     .action(async (file: string) => {
@@ -198,7 +202,8 @@ function addBackup(program: Command): void {
   program
     .command('restore <file>')
     .description(
-      `Verifies a backup, writes it into a running store, and reads it back to compare.\nKeys get new versions. Stop all writers first.`,
+      'Verifies a backup, writes it into a running store, and reads it back to compare.\n' +
+        'Keys get new versions. Stop all writers first.',
     )
     .option('--replace', 'allow a non-empty store, and delete keys that are not in the backup')
     .addHelpText('after', '\nExample:\n  dskv restore monday.backup --replace\n')
@@ -230,7 +235,8 @@ function addMembers(program: Command): void {
   program
     .command('add-node <name>')
     .description(
-      `Adds a node that was started with --join. It catches up, then becomes a voter.\nPrints the members. Idempotent.`,
+      'Adds a node that was started with --join. It catches up, then becomes a voter.\n' +
+        'Prints the members. Idempotent.',
     )
     .option('--learner', 'replicate to the node without giving it a vote')
     .addHelpText('after', '\nExample:\n  dskv add-node n4\n')
@@ -254,7 +260,8 @@ function addTransfer(program: Command): void {
   program
     .command('transfer [name]')
     .description(
-      `Transfers leadership to the named node or the most up-to-date follower, for example before\nrestarting the leader. Writes pause briefly and none is lost.`,
+      'Transfers leadership to the named node or the most up-to-date follower, for example before\n' +
+        'restarting the leader. Writes pause briefly and none is lost.',
     )
     .addHelpText('after', '\nExample:\n  dskv transfer n2\n')
     .action(async (name: string | undefined) => {

@@ -95,7 +95,8 @@ async function openDirectory(options: Options, cleanup: CleanupStack): Promise<s
   if (freeBytes < NEEDED_BYTES) {
     const [needed, free] = [NEEDED_BYTES, freeBytes].map((bytes) => Math.round(bytes / 2 ** 20));
     throw new DemoError(
-      `The demo needs ${needed} MiB in ${parent}, but ${free} MiB are free: choose another directory with --data DIR.`,
+      `The demo needs ${needed} MiB in ${parent}, but ${free} MiB are free: ` +
+        'choose another directory with --data DIR.',
     );
   }
   if (options.data !== undefined) return parent;

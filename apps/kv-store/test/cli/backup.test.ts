@@ -97,7 +97,7 @@ it('a restore reproduces the store, including binary data', { timeout: 120_000 }
   await client.put('later', 'x');
   await client.put('a', 'changed');
   await client.delete(every);
-  await expect(runRestore(client, file, {}, signal)).rejects.toThrow(/holds data.*--replace/);
+  await expect(runRestore(client, file, {}, signal)).rejects.toThrow(/not empty.*--replace/);
   expect((await client.get('later'))?.value.toString()).toBe('x');
   await runRestore(client, file, { replace: true }, signal);
   expect(await content()).toEqual(before);
@@ -188,7 +188,7 @@ it('restoring a corrupt file changes nothing', async () => {
   truncateSync(file, statSync(file).size - 100);
   await client.put('a', 'after the backup');
   const restored = runRestore(client, file, { replace: true }, signal);
-  await expect(restored).rejects.toThrow(/^\/.*backup: this is no whole backup/);
+  await expect(restored).rejects.toThrow(/^\/.*backup: the backup is truncated or corrupt/);
   expect((await client.get('a'))?.value.toString()).toBe('after the backup');
   await expect(runRestore(client, join(directory, 'none'), {}, signal)).rejects.toThrow(/ENOENT/);
 });
