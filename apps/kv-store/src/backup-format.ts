@@ -81,7 +81,7 @@ function checkHeader(line: Buffer): void {
   const { backup, format } = fieldsOf(line);
   if (backup !== 'dskv') throw new KvError('KV_PROTOCOL', "not a backup written by 'dskv backup'");
   if (format === FORMAT) return;
-  throw new KvError('KV_PROTOCOL', `unsupported backup format ${format}: use a newer dskv`);
+  throw new KvError('KV_PROTOCOL', `backup format ${format} is corrupt or too new`);
 }
 
 function fieldsOf(line: Buffer | undefined): Readonly<Record<string, unknown>> {

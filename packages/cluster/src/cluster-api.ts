@@ -365,7 +365,7 @@ export abstract class ClusterApi implements ClusterClient {
 /** Validates keys and lock names, identically on members and clients, before anything is sent. */
 const NAME = word(1_000);
 const PREFIX = validator<string>(
-  'a well-formed string of up to 1000 bytes',
+  'a well-formed string of up to 1000 bytes without a NUL character',
   (value) => value === '' || NAME.accepts(value),
   'string',
 );

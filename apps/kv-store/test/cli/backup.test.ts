@@ -156,7 +156,7 @@ it('truncation or corruption at any position is detected', async () => {
     changed[place]! ^= 1;
     for (const bytes of [changed, whole.subarray(0, place)]) {
       await expect(linesOf(bytes), `at ${place}`).rejects.toThrow(
-        /not a backup|backup is truncated or corrupt/,
+        /not a backup|truncated or corrupt|corrupt or too new/,
       );
     }
   }

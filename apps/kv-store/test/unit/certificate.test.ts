@@ -68,7 +68,7 @@ it('a rotated certificate is used for new connections, and only nodes are accept
       time: expect.stringMatching(/Z$/),
       node: 'n1',
       event: 'refused',
-      message: expect.stringMatching(/^refused a connection: its certificate is not of our nodes/),
+      message: expect.stringMatching(/^rejected a connection: the peer's certificate is not trusted/),
     })),
   );
 

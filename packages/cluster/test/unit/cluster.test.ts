@@ -58,7 +58,7 @@ describe('keys', () => {
 
   it('and values that exceed a limit are rejected before they are sent', async () => {
     for (const name of ['k'.repeat(1_001), '\ud800', '']) {
-      const kind = 'a string of 1 to 1000 bytes, of whole characters';
+      const kind = 'a well-formed string of 1 to 1000 bytes without a NUL character';
       await expect(a.put(name, 1)).rejects.toThrow(`put: the key must be ${kind}`);
       await expect(b.get(name)).rejects.toThrow(`get: the key must be ${kind}`);
       await expect(c.lock(name, () => 1)).rejects.toThrow(`lock: the name must be ${kind}`);
