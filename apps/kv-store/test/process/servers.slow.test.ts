@@ -71,7 +71,7 @@ describe('three processes with data on disk', () => {
     // The log contains only elections, membership and connection events.
     expect(error).toMatch(/^\S+Z n\d: 'n\d' is the leader in term \d+$/m);
     const events =
-      /^\S+ n\d: (('n\d'|no) lead|asks for votes|members: |connected |(no|lost the) con)/;
+      /^\S+ n\d: (('n\d' is the|no) leader|starting an election|members: |connected |(no|lost the) con)/;
     expect(error.split('\n').filter((line) => line !== '' && !events.test(line))).toEqual([]);
     // The lock's files remain, so acquire it to prove that it is free.
     nodeFileSystem()

@@ -68,7 +68,9 @@ it('a rotated certificate is used for new connections, and only nodes are accept
       time: expect.stringMatching(/Z$/),
       node: 'n1',
       event: 'refused',
-      message: expect.stringMatching(/^rejected a connection: the peer's certificate is not trusted/),
+      message: expect.stringMatching(
+        /^rejected a connection: the peer's certificate is not trusted/,
+      ),
     })),
   );
 

@@ -114,7 +114,9 @@ describe('a directory has one owner', () => {
         writeFileSync(join(directory, name), content);
       }
       const before = filesIn(directory);
-      await expect(KINDS[kind]!(directory)).rejects.toThrow(/holds .*nothing in it was touched/);
+      const isOldStore = '000001.log' in files;
+      const message = isOldStore ? /in format 1.*ds-migrate/ : /holds .*nothing in it was touched/;
+      await expect(KINDS[kind]!(directory)).rejects.toThrow(message);
       expect(filesIn(directory)).toEqual(before);
       for (const name of Object.keys(files)) rmSync(join(directory, name));
     }

@@ -87,7 +87,9 @@ it('a callback that ignores its signal is reported, and blocks neither its calle
   await pass(clock, 20_000);
   await Promise.all([closing, refused, leading]);
   warn.mockRestore();
-  expect(problems).toContainEqual(expect.stringMatching(/'job' is still running 5 s .* must return when/));
+  expect(problems).toContainEqual(
+    expect.stringMatching(/'job' is still running 5 s .* must return when/),
+  );
 });
 
 async function pass(clock: ManualClock, ms: number): Promise<void> {
