@@ -93,7 +93,7 @@ describe('a directory has one owner', () => {
   it.each(pairs)('%s keeps %s out, closed and open, and nothing is touched', async (own, other) => {
     const first = await KINDS[own]!(directory);
     await first.write('a');
-    await expect(KINDS[other]!(directory)).rejects.toThrow(/holds .* an empty directory beside it/);
+    await expect(KINDS[other]!(directory)).rejects.toThrow(/holds .* an empty directory instead/);
     await first.close();
     const before = filesIn(directory);
     await expect(KINDS[other]!(directory)).rejects.toMatchObject({ code: 'STORAGE_FORMAT' });
