@@ -32,7 +32,7 @@ export function isLeaderLost(error: unknown): boolean {
 export function translate(error: unknown): unknown {
   if (error instanceof RaftError) return translateRaft(error);
   if (!(error instanceof TransportError)) return error;
-  return new KvError('KV_UNCERTAIN', `the leader's response was lost: ${error.message}`, {
+  return new KvError('KV_UNCERTAIN', `the leader's answer was lost: ${error.message}`, {
     cause: error,
   });
 }
@@ -41,7 +41,7 @@ function translateRaft(error: RaftError): KvError {
   const options = { cause: error, retryAfterMs: error.retryAfterMs };
   switch (error.code) {
     case 'RAFT_NOT_LEADER':
-      return new KvError('KV_NO_LEADER', 'there is currently no leader', options);
+      return new KvError('KV_NO_LEADER', 'there is no leader at the moment', options);
     case 'RAFT_OVERLOADED':
       return new KvError('KV_OVERLOADED', error.message, options);
     case 'RAFT_SESSION_EXPIRED':
@@ -67,13 +67,13 @@ export function expired(
   trouble: string | undefined,
 ): KvError {
   if (operation.uncertain) {
-    const text = `no response within ${timeoutMs} ms; the write may or may not take effect`;
+    const text = `no answer within ${timeoutMs} ms; the write may or may not take effect`;
     return new KvError('KV_UNCERTAIN', text);
   }
   const options = { retryAfterMs: 1_000 };
   const why = trouble === undefined ? '' : ` (${trouble})`;
   if (leader !== undefined) {
-    const text = `leader '${leader}' did not respond within ${timeoutMs} ms; nothing was written`;
+    const text = `'${leader}' leads, but did not answer within ${timeoutMs} ms; nothing was written`;
     return new KvError('KV_TIMED_OUT', text + why, options);
   }
   const text = `no leader was found within ${timeoutMs} ms; nothing was written`;
@@ -83,6 +83,6 @@ export function expired(
 /** The error for an operation that is in flight at shutdown. */
 export function shuttingDown(operation: Operation<unknown>): KvError {
   return operation.uncertain
-    ? new KvError('KV_UNCERTAIN', 'this node shut down before the write was acknowledged')
+    ? new KvError('KV_UNCERTAIN', 'this node shut down before the write was answered')
     : new KvError('KV_CLOSED', 'this node is shutting down');
 }
