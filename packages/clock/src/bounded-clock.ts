@@ -7,7 +7,8 @@
  * only once, so later steps have no effect.
  *
  * Invariants, provided that the measurements are correct and the drift is within its bound: `now()`
- * contains the true time, and after `commitWait(t)` the true time is past `t`. Cost: O(1).
+ * contains the true time, and after `commitWait(t)` the true time is past `t` on every machine.
+ * Cost: O(1).
  *
  * Sources: J. Corbett et al., "Spanner: Google's Globally-Distributed Database", 2012, sections 3
  * and 4.1.2; F. Cristian, 1989, for measurement over a network.

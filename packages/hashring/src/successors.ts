@@ -1,6 +1,6 @@
 /**
  * Chooses the successor of a removed range owner: the next node on a ring of hashed ids. The order
- * of the other nodes is unchanged, so no replica has to move.
+ * of the other nodes is unchanged, so no replica moves.
  */
 import { murmur3 } from './hash/murmur3.ts';
 import type { IsOut, View } from './view.ts';

@@ -108,7 +108,7 @@ export interface DirectoryState {
   readonly manifestNumber: number | undefined;
   readonly logs: readonly number[];
   readonly replay: LogReplay;
-  /** The first unused file number. */
+  /** All file numbers from this one upward are unused. */
   readonly freeNumber: number;
 }
 

@@ -71,7 +71,7 @@ export function nodeFileSystem(): FileSystem {
 }
 
 function memoryBytes(): number {
-  // Absent before Node 20.12. Without a limit it returns 0, or more than the host's memory.
+  // Without a limit it returns 0, or more than the host's memory.
   const limit = process.constrainedMemory?.() ?? 0;
   return limit > 0 ? Math.min(limit, totalmem()) : totalmem();
 }

@@ -101,7 +101,7 @@ function sendRules(rule: Rule, { expect }: TransportConformance): void {
 
   rule('rule 2: an unknown peer is unreachable', async (fixture) => {
     const { a } = await fixture.pair();
-    expect(a.channel('any', asIs).send('nobody', 1)).toBe('unreachable');
+    expect(a.channel('any', asIs).send('unknown-peer', 1)).toBe('unreachable');
   });
 
   rule(
@@ -357,7 +357,7 @@ function connectionRules(rule: Rule, { expect }: TransportConformance): void {
       await fixture.until(() => down.length === 1);
       expect(down).toEqual(['a']);
       expect(codeOf(() => fromA.send('b', 1))).toBe('TRANSPORT_CLOSED');
-      expect(codeOf(() => fromA.send('nobody', 1))).toBe('TRANSPORT_CLOSED');
+      expect(codeOf(() => fromA.send('unknown-peer', 1))).toBe('TRANSPORT_CLOSED');
       expect(codeOf(() => a.channel('new', asIs))).toBe('TRANSPORT_CLOSED');
       expect(fromB.send('a', 1)).toBe('unreachable');
       const seen = late.length;

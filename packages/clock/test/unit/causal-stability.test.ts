@@ -18,7 +18,7 @@ describe('causal stability', () => {
   it('ignores removed members and non-members', () => {
     const stability = new CausalStability(['a', 'b']);
     stability.observe('a', vector({ a: 4 }));
-    expect(stability.observe('stranger', vector({ a: 9 }))).toBe(false);
+    expect(stability.observe('non-member', vector({ a: 9 }))).toBe(false);
     expect(stability.stable.size).toBe(0);
     stability.remove('b');
     expect(stability.stable.toJSON()).toEqual({ a: 4 });

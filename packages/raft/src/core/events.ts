@@ -96,7 +96,7 @@ export interface Load {
 export interface Apply {
   readonly firstIndex: number;
   readonly lastIndex: number;
-  /** The entries, or `undefined` when they have to be read from the log. */
+  /** The entries, or `undefined` when they must be read from the log. */
   readonly entries: readonly LogEntry[] | undefined;
   /** The entries are not shared, so the state machine may mutate their bytes. */
   readonly areOwn: boolean;

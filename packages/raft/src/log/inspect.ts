@@ -63,7 +63,7 @@ function* inspectSegment(path: string, bytes: Uint8Array, every: boolean): Gener
   }
   const { base, last, hardState, start } = header;
   yield `${path}: node '${identity.self}' of cluster '${identity.clusterId}'`;
-  yield `  begun with entries ${base.index + 1} to ${last.index}, term ${hardState.term}, voted for ${hardState.votedFor ?? 'nobody'}`;
+  yield `  created with entries ${base.index + 1} to ${last.index}, term ${hardState.term}, voted for ${hardState.votedFor ?? 'no candidate'}`;
   const counts = new Map<string, number>();
   let at = HEADER_BYTES;
   for (;;) {
@@ -89,7 +89,7 @@ function describe(record: SegmentRecord | undefined): string {
       return `entry ${entryText(record.entry)}`;
     case 'hard-state': {
       const { term, votedFor } = record.hardState;
-      return `hard-state term ${term}, voted for ${votedFor ?? 'nobody'}`;
+      return `hard-state term ${term}, voted for ${votedFor ?? 'no candidate'}`;
     }
     case 'synced':
       return `synced before ${record.before}`;

@@ -23,7 +23,10 @@ import type { LogEntry } from './entry.ts';
 export interface HardState {
   readonly term: number;
   readonly votedFor: string | undefined;
-  /** Disk id: a random number that distinguishes this log from others with the same node id. */
+  /**
+   * Disk id: a random number that distinguishes this log from others with the same node id. The
+   * first node that opens the log generates it.
+   */
   readonly disk?: number | undefined;
   /** The durable watermarks of all members; see core/durable-watermarks.ts. */
   readonly holdings?: readonly DurableWatermark[] | undefined;

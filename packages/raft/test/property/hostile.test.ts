@@ -42,7 +42,7 @@ const message: fc.Arbitrary<RaftMessage> = fc
 it('no message throws, loses committed entries, or blocks the other members', () => {
   fc.assert(
     fc.property(
-      fc.array(fc.tuple(fc.constantFrom('a', 'b'), fc.constantFrom('c', 'stranger'), message), {
+      fc.array(fc.tuple(fc.constantFrom('a', 'b'), fc.constantFrom('c', 'non-member'), message), {
         maxLength: 30,
       }),
       (attacks) => {

@@ -158,9 +158,9 @@ describe('a client', () => {
     const cause = { message: expect.stringContaining('serves clients') };
     const given = driven(clock, client.propose(bytes('x'), { signal: abort.signal }));
     await expect(given).rejects.toMatchObject({ message: 'enough', cause });
-    const patient = client.propose(bytes('y'));
+    const unaborted = client.propose(bytes('y'));
     clock.setTimer(12_000, () => serve(() => bytes('')));
-    expect(text(await driven(clock, patient))).toBe('y');
+    expect(text(await driven(clock, unaborted))).toBe('y');
     expect(problems).toEqual([expect.stringContaining('must call serveClients')]);
   });
 

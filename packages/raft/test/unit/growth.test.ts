@@ -44,18 +44,18 @@ it('the log stays bounded by compaction, and is opened one segment at a time', a
   await closed;
   // No single read during recovery may exceed one segment.
   const open = fileSystem.open.bind(fileSystem);
-  let atOnce = 0;
+  let largestRead = 0;
   fileSystem.open = (path, options) => {
     const file = open(path, options);
     const read = file.read.bind(file);
     file.read = (at, bytes) => {
-      atOnce = Math.max(atOnce, bytes.length);
+      largestRead = Math.max(largestRead, bytes.length);
       return read(at, bytes);
     };
     return file;
   };
   await (await openRaftLog({ ...where, segmentBytes: 16_384 })).close();
-  expect(atOnce).toBeLessThanOrEqual(16_384);
+  expect(largestRead).toBeLessThanOrEqual(16_384);
 });
 
 it('aborted reads use no memory, however long there is no leader', async () => {

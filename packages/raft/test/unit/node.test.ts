@@ -198,9 +198,9 @@ describe('a member', () => {
     expect(cluster.machines.get('e')!.appliedIndex).toBeGreaterThanOrEqual(index);
     const again = next.changeMembers([{ type: 'remove', id: first.self }]);
     expect((await driven(clock, again)).voters).toEqual(voters);
-    const nobody = voters.map((id) => ({ type: 'remove', id }) as const);
+    const removeAll = voters.map((id) => ({ type: 'remove', id }) as const);
     const unsafe = { code: 'RAFT_UNSAFE_CHANGE', refusal: 'no-voters-left' };
-    await expect(driven(clock, next.changeMembers(nobody))).rejects.toMatchObject(unsafe);
+    await expect(driven(clock, next.changeMembers(removeAll))).rejects.toMatchObject(unsafe);
     await cluster.close();
   });
 
@@ -329,7 +329,7 @@ describe('a member', () => {
     ];
     for (const option of wrong) {
       const opening = openRaftNode({ ...good, log, ...option });
-      await expect(opening).rejects.toThrow(/must|has to be|twice|among|belongs/);
+      await expect(opening).rejects.toThrow(/must|twice|among|belongs/);
     }
   });
 });

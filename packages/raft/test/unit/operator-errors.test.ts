@@ -180,10 +180,10 @@ it('a leadership transfer fails if another member is elected meanwhile', async (
 
 it('a node made a learner during its promotion stays a learner', async () => {
   const { hosts, leader } = await group();
-  const impatient = new AbortController();
-  const added = leader.changeMembers([{ type: 'voter', id: 'd' }], { signal: impatient.signal });
+  const controller = new AbortController();
+  const added = leader.changeMembers([{ type: 'voter', id: 'd' }], { signal: controller.signal });
   await hosts.until(() => leader.status().configuration.votersNext.includes('d'));
-  impatient.abort();
+  controller.abort();
   await expect(hosts.done(added)).rejects.toThrow();
   await hosts.until(() => false, 2_000).catch(() => {});
   await hosts.done(leader.changeMembers([{ type: 'learner', id: 'd' }]));

@@ -68,7 +68,7 @@ it('planted: without detection, a leader is elected that lacks acknowledged writ
  * 'b' is backed up and then acknowledges more entries. 'c' receives that watermark and stops. 'a'
  * and 'b' continue; then 'b' is restored from the backup and 'a' goes down.
  */
-async function restoreWhileNobodyLeads(seed: number, rules?: Partial<Rules>) {
+async function restoreWithoutLeader(seed: number, rules?: Partial<Rules>) {
   const group = new RestorableCluster(seed, rules);
   const all = await group.open(...ALL);
   await group.write(1, all);
@@ -90,7 +90,7 @@ const SEEDS = Array.from({ length: 10 }, (_, i) => i + 1);
 it.each(SEEDS)(
   'any member with a later watermark exposes a rollback, even without a leader (%i)',
   async (seed) => {
-    const { group, nodes } = await restoreWhileNobodyLeads(seed);
+    const { group, nodes } = await restoreWithoutLeader(seed);
     await group.hosts.until(() => nodes[0]!.status().state === 'failed');
     expect(nodes[0]!.status().problem).toContain('replaced by an older copy');
     await expect(group.hosts.leader(...nodes)).rejects.toThrow(
@@ -103,7 +103,7 @@ it.each(SEEDS)(
 );
 
 it('planted: without the watermark check, two of three elect a leader that lacks acknowledged writes', async () => {
-  const { group, nodes } = await restoreWhileNobodyLeads(1, { hasLostEntries: () => false });
+  const { group, nodes } = await restoreWithoutLeader(1, { hasLostEntries: () => false });
   await group.hosts.leader(...nodes);
 });
 

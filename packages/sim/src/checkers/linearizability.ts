@@ -214,7 +214,7 @@ class Search<State, Input, Output> {
 
   /**
    * Whether the operation is read-only and legal in the current state. If so, applying it now loses
-   * no solution, and no alternative has to be tried.
+   * no solution, and no alternative needs to be tried.
    */
   #isReadThatFits({ operation }: ListEntry): boolean {
     return this.#readsOnly[operation]! && this.#states.next(this.#state, operation).length > 0;

@@ -104,11 +104,11 @@ class ChaosRunner implements Chaos, InjectorContext {
     this.#after(drawExponential(random, meanMs), finish);
   };
 
-  restart(id: NodeId, random: Random, anew?: 'anew'): void {
+  restart(id: NodeId, random: Random, mode?: 'force'): void {
     const node = this.world.node(id);
     const versions = this.settings.versions?.(id) ?? [];
     const version = random() < 0.5 && versions.length > 0 ? drawOne(random, versions) : undefined;
-    if (anew !== undefined && node.life !== undefined) this.world.crash(id, { disk: 'process' });
+    if (mode === 'force' && node.life !== undefined) this.world.crash(id, { disk: 'process' });
     if (node.state === 'crashed') this.world.restart(id, version);
   }
 

@@ -19,8 +19,8 @@ export interface InjectorContext {
   readonly budget: FaultBudget;
   /** Calls `end` after a random delay with mean `meanMs`, or when fault injection stops. */
   scheduleEnd(random: Random, meanMs: number, end: () => void): void;
-  /** Restarts a crashed node. With `'anew'`, it first kills the process of a running node. */
-  restart(id: NodeId, random: Random, anew?: 'anew'): void;
+  /** Restarts a crashed node. With `'force'`, it first kills the process of a running node. */
+  restart(id: NodeId, random: Random, mode?: 'force'): void;
 }
 
 export type FaultInjector = (context: InjectorContext, random: Random) => void;
@@ -182,7 +182,7 @@ function fullDisk(context: InjectorContext, random: Random): void {
   context.scheduleEnd(random, settings.spellMs, () => {
     disk.configure({ capacityBytes });
     budget.recovered(id);
-    if (taken) context.restart(id, random, 'anew');
+    if (taken) context.restart(id, random, 'force');
   });
 }
 
@@ -198,7 +198,7 @@ function failDisk(context: InjectorContext, random: Random): void {
   context.scheduleEnd(random, settings.spellMs, () => {
     disk.clearFaults();
     budget.recovered(id);
-    if (taken) context.restart(id, random, 'anew');
+    if (taken) context.restart(id, random, 'force');
   });
 }
 

@@ -115,7 +115,7 @@ export class Client {
     this.#stopped = true;
   }
 
-  /** How many replicas have to answer. */
+  /** How many replicas must respond. */
   protected quorum(replicas: number): number {
     return Math.floor(replicas / 2) + 1;
   }

@@ -310,12 +310,12 @@ describe('the space-time diagram', () => {
     world.resume('a');
     world.partition([['a'], ['b<']]);
     world.crash('a');
-    world.violated('quiet', 'somebody spoke', 'b<');
+    world.violated('quiet', 'unexpected message', 'b<');
     const svg = diagramSvg(world.trace, { title: 'seed 5' });
     for (const part of ['>b&lt;<', 'hello n=1', 'url(#sent)', 'class="lost"', 'cross crash']) {
       expect(svg).toContain(part);
     }
-    for (const part of ['partition [[a] [b&lt;]]', 'class="star"', 'quiet: somebody spoke']) {
+    for (const part of ['partition [[a] [b&lt;]]', 'class="star"', 'quiet: unexpected message']) {
       expect(svg).toContain(part);
     }
     expect(svg.match(/<rect class="head"/g)).toHaveLength(2);

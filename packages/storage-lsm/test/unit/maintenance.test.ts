@@ -49,9 +49,9 @@ function flipBit(fileSystem: MemoryFileSystem, name: string, position: number): 
 describe('a checkpoint', () => {
   it('opens as an independent store', async () => {
     const { store, fileSystem, options, contents } = await filledStore();
-    const atOnce = store.checkpoint('copy');
+    const immediate = store.checkpoint('copy');
     const late = store.write([{ type: 'put', key: text('late'), value: text('x') }]);
-    await Promise.all([atOnce, late]);
+    await Promise.all([immediate, late]);
     for (const key of contents.keys()) {
       await store.write([{ type: 'put', key: text(key), value: text('overwritten') }]);
     }

@@ -196,7 +196,7 @@ class LocksWithoutIdentity extends FileSystemDelegate {
   }
 }
 
-class ResolvesAnew extends FileSystemDelegate {
+class NonIdempotentResolve extends FileSystemDelegate {
   override resolve(path: string): string {
     return `/work${path}`;
   }
@@ -358,7 +358,11 @@ export const brokenFileSystems: readonly BrokenFileSystem[] = [
   { breaks: 'rule 5:', bug: 'hides a failed sync', wrap: withFiles(FailedSyncIsSilent) },
   { breaks: 'rule 5:', bug: 'loses more in a failed sync', wrap: withFiles(FailedSyncDestroys) },
   { breaks: 'rule 6: no two', bug: 'gives all locks one id', wrap: as(LocksWithoutIdentity) },
-  { breaks: 'resolve returns', bug: 'has a non-idempotent resolve', wrap: as(ResolvesAnew) },
+  {
+    breaks: 'resolve returns',
+    bug: 'has a non-idempotent resolve',
+    wrap: as(NonIdempotentResolve),
+  },
   { breaks: 'rule 6:', bug: 'locks nothing', wrap: as(LockForAll) },
   { breaks: 'rule 6:', bug: 'locks for itself alone', wrap: as(LockOfOneView) },
   { breaks: 'rule 6:', bug: "releases the next owner's lock", wrap: as(ReleaseByPath) },

@@ -64,16 +64,16 @@ export function openClient(
 class TwoListeners implements Transport {
   readonly self: NodeId;
   readonly maxMessageBytes: number;
-  readonly #doors: readonly [Transport, Transport];
+  readonly #clientListeners: readonly [Transport, Transport];
 
   constructor(one: Transport, other: Transport) {
     this.self = one.self;
     this.maxMessageBytes = one.maxMessageBytes;
-    this.#doors = [one, other];
+    this.#clientListeners = [one, other];
   }
 
   channel<M>(name: string, decode: (plain: unknown) => M): Channel<M> {
-    const [one, other] = this.#doors.map((clientListener) => ({
+    const [one, other] = this.#clientListeners.map((clientListener) => ({
       clientListener,
       channel: clientListener.channel(name, decode),
     }));
@@ -100,20 +100,20 @@ class TwoListeners implements Transport {
   }
 
   peers(): Iterable<NodeId> {
-    return this.#doors.flatMap((clientListener) => [...clientListener.peers()]);
+    return this.#clientListeners.flatMap((clientListener) => [...clientListener.peers()]);
   }
 
   onPeer(listener: (event: PeerEvent) => void): () => void {
-    const stops = this.#doors.map((clientListener) => clientListener.onPeer(listener));
+    const stops = this.#clientListeners.map((clientListener) => clientListener.onPeer(listener));
     return () => stops.forEach((stop) => void stop());
   }
 
   status(): TransportStatus {
-    return { ...this.#doors[0].status(), peers: [...this.peers()] };
+    return { ...this.#clientListeners[0].status(), peers: [...this.peers()] };
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.#doors.map((clientListener) => clientListener.close()));
+    await Promise.all(this.#clientListeners.map((clientListener) => clientListener.close()));
   }
 }
 

@@ -41,8 +41,8 @@ describe('a node', () => {
   });
 
   it('that moved is dialled at its new address immediately, even during a dial', async () => {
-    const patient = { backoff: { initialMs: 60_000, maxMs: 60_000 } };
-    const a = await open('a', { ...patient, peers: { b: 'ws://127.0.0.1:1' } });
+    const slowRetry = { backoff: { initialMs: 60_000, maxMs: 60_000 } };
+    const a = await open('a', { ...slowRetry, peers: { b: 'ws://127.0.0.1:1' } });
     await until(() => a.status().links.b?.failures === 1, 'a failed dial');
     const old = await open('b');
     a.setPeer('b', url(old));
@@ -81,7 +81,7 @@ describe('a node', () => {
     expect(a.status().links).toEqual({});
     b.setPeer('a', url(a));
     await until(() => peersOf(a).length === 1);
-    a.removePeer('nobody');
+    a.removePeer('unknown-peer');
   });
 
   it('rejects invalid addresses, and ignores peer changes after close', async () => {

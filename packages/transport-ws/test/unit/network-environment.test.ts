@@ -94,10 +94,10 @@ describe('a node', () => {
     closers.push(() => new Promise((resolve) => server.close(resolve)));
     const a = await open('a', { listen: { server } });
     const peers = { a: `wss://127.0.0.1:${a.port}` };
-    const nobody = await open('c', { peers, ca: CERTIFICATE });
+    const anonymous = await open('c', { peers, ca: CERTIFICATE });
     let shown: DialTls = { ca: CERTIFICATE };
     const b = await open('b', { peers, tls: () => shown });
-    await until(() => [b, nobody].every((node) => (node.status().links.a?.failures ?? 0) > 0));
+    await until(() => [b, anonymous].every((node) => (node.status().links.a?.failures ?? 0) > 0));
     expect([...a.peers()]).toEqual([]);
     shown = tls;
     await until(() => [...a.peers()].includes('b'), 'the connection');

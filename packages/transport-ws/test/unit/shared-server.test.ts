@@ -30,7 +30,7 @@ function portOf(server: Server): number {
   return (server.address() as AddressInfo).port;
 }
 
-async function doorOn(
+async function listenerOn(
   server: Server,
   path: string | undefined,
   options: Partial<ClientListenerOptions> = {},
@@ -78,7 +78,7 @@ describe('a client listener on a shared server', () => {
     const authenticate: ClientListenerOptions['authenticate'] = (token, { cookies }) =>
       token === '' && cookies.session === 's1' ? { id: 'alice' } : undefined;
     const first = await serve();
-    const before = await doorOn(first, '/listener', { authenticate });
+    const before = await listenerOn(first, '/listener', { authenticate });
     const port = portOf(first);
     expect(before.port).toBe(port);
     const headers = { cookie: 'theme=dark; session=s1' };
@@ -88,7 +88,7 @@ describe('a client listener on a shared server', () => {
     await before.close();
     await new Promise((resolve) => first.close(resolve));
     await until(() => [...alice.peers()].length === 0, 'the loss');
-    await doorOn(await serve(port), '/listener', { authenticate });
+    await listenerOn(await serve(port), '/listener', { authenticate });
     await until(() => [...alice.peers()].length === 1, 'the return');
   });
 
@@ -96,7 +96,7 @@ describe('a client listener on a shared server', () => {
     const openings: ClientHandshakeInfo[] = [];
     const server = await serve();
     const url = `ws://127.0.0.1:${portOf(server)}/listener?from=link`;
-    await doorOn(server, undefined, {
+    await listenerOn(server, undefined, {
       origins: ['https://ours.example'],
       authenticate: (_token, opening) => {
         openings.push(opening);
@@ -135,7 +135,7 @@ describe('a client listener on a shared server', () => {
 
   it('coexists with other listeners, and responds to every upgrade request', async () => {
     const server = await serve();
-    const [one, two] = [await doorOn(server, '/one'), await doorOn(server, '/two')];
+    const [one, two] = [await listenerOn(server, '/one'), await listenerOn(server, '/two')];
     const port = portOf(server);
     expect(await ask(port, '/one')).toBe('HTTP/1.1 101 Switching Protocols');
     expect(await ask(port, '/two?x')).toBe('HTTP/1.1 101 Switching Protocols');
@@ -154,7 +154,7 @@ describe('a client listener on a shared server', () => {
 
   it('limits unauthenticated connections', async () => {
     const server = await serve();
-    const listener = await doorOn(server, '/listener', {
+    const listener = await listenerOn(server, '/listener', {
       maxHandshakes: 1,
       handshakeTimeoutMs: 50,
     });
@@ -172,7 +172,7 @@ describe('a client listener on a shared server', () => {
 
   it('destroys the socket of a rejected request', async () => {
     const server = await serve();
-    await doorOn(server, '/listener');
+    await listenerOn(server, '/listener');
     // This client never closes its side and keeps sending.
     const outsider = connect({ port: portOf(server), host: '127.0.0.1', allowHalfOpen: true });
     outsider.on('error', () => {});

@@ -32,7 +32,7 @@ const broken: Record<string, Breaks> = {
     },
   })),
   'rule 2: accepts messages for unknown peers': channels((channel) => ({
-    send: (to, message) => (to === 'nobody' ? 'queued' : channel.send(to, message)),
+    send: (to, message) => (to === 'unknown-peer' ? 'queued' : channel.send(to, message)),
   })),
   'rule 2: never returns saturated': channels((channel) => ({
     send: (to, message) => {
@@ -54,7 +54,7 @@ const broken: Record<string, Breaks> = {
     return silent(transport);
   },
   'rule 3: shares objects with the receiver': shareObjects(),
-  'rule 4: delivers to itself synchronously': deliverAtOnce(),
+  'rule 4: delivers to itself synchronously': deliverSynchronously(),
   'rule 5: delivers twice': channels((channel) => ({
     onMessage: (handle) =>
       channel.onMessage((from, message) => {
@@ -211,7 +211,7 @@ function shareObjects(): Breaks {
   return share;
 }
 
-function deliverAtOnce(): Breaks {
+function deliverSynchronously(): Breaks {
   return (transport) =>
     override(transport, {
       channel: (name, decode) => {

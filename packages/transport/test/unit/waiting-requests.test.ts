@@ -87,10 +87,10 @@ describe('a request with wait: true', () => {
     const scene = new Scene();
     const problem = new Error("'b' holds another key");
     const asking = scene.questions('a', { transport: knowing(scene.network.join('a'), problem) });
-    const impatient = failure(asking.request('b', 1, { timeoutMs: 50 }));
+    const shortTimeout = failure(asking.request('b', 1, { timeoutMs: 50 }));
     const waiting = failure(asking.request('b', 1, { timeoutMs: 50, wait: true }));
     scene.clock.advance(50);
-    for (const error of [await impatient, await waiting]) {
+    for (const error of [await shortTimeout, await waiting]) {
       expect(error).toMatchObject({ code: 'REQUEST_UNREACHABLE', cause: problem });
       expect(error.message).toBe(problem.message);
     }

@@ -118,7 +118,7 @@ export class HealthMonitor {
     const { options, core, identity } = this.#context;
     const { self, members, transport } = options;
     const { voters } = core.configuration;
-    const connected = [...transport.peers()].sort().join(', ') || 'nobody';
+    const connected = [...transport.peers()].sort().join(', ') || 'none';
     if (voters.length > 0 && !core.status().members.includes(self)) {
       return `'${self}' is no longer a member of its cluster: it can be stopped`;
     }
