@@ -112,12 +112,12 @@ function brokenText(): DocumentKind {
 }
 
 /** Returns a text or document that prunes with altered reports. */
-function forgettingBy(
+function pruningBy(
   change: (
     reports: ReadonlyMap<number, VersionVector>,
     known: VersionVector,
   ) => ReadonlyMap<number, VersionVector>,
-  kindOf: () => DocumentKind = () => textKind({ forgets: true, undoes: false }),
+  kindOf: () => DocumentKind = () => textKind({ prunes: true, undoes: false }),
 ): () => DocumentKind {
   return () => {
     const kind = kindOf();
@@ -125,9 +125,9 @@ function forgettingBy(
       ...kind,
       open(replica, saved) {
         const document = kind.open(replica, saved);
-        const forget = (reports: ReadonlyMap<number, VersionVector>): number =>
+        const prune = (reports: ReadonlyMap<number, VersionVector>): number =>
           document.prune?.(change(reports, document.version())) ?? 0;
-        return { ...document, forget };
+        return { ...document, prune };
       },
     };
   };
@@ -351,11 +351,11 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'a text prunes events that some replica lacks',
-    kind: forgettingBy(() => new Map()),
+    kind: pruningBy(() => new Map()),
   },
   {
     name: 'a text prunes while concurrent edits are in flight',
-    kind: forgettingBy((reports, here) => {
+    kind: pruningBy((reports, here) => {
       const heard = (replica: number, known: VersionVector): number =>
         Math.min(known.get(replica) ?? 0, here.get(replica) ?? 0);
       return new Map(
@@ -367,9 +367,9 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'a document prunes events that some replica lacks',
-    kind: forgettingBy(
+    kind: pruningBy(
       () => new Map(),
-      () => documentKind({ forgets: true }),
+      () => documentKind({ prunes: true }),
     ),
   },
   {
@@ -421,7 +421,7 @@ export interface Caught {
 }
 
 /** Runs seeds until one catches the bug. */
-export async function hunt(bug: PlantedBug, options: PlantedOptions): Promise<Caught> {
+export async function findPlantedBug(bug: PlantedBug, options: PlantedOptions): Promise<Caught> {
   const { name, kind, decisions } = bug;
   for (let seeds = 1; seeds <= options.seeds; seeds += 1) {
     options.signal.throwIfAborted();
@@ -441,6 +441,6 @@ export async function hunt(bug: PlantedBug, options: PlantedOptions): Promise<Ca
 
 export async function run(options: PlantedOptions): Promise<{ bugs: Caught[] }> {
   const bugs: Caught[] = [];
-  for (const bug of plantedBugs) bugs.push(await hunt(bug, options));
+  for (const bug of plantedBugs) bugs.push(await findPlantedBug(bug, options));
   return { bugs };
 }

@@ -13,9 +13,9 @@ const HISTORIES = 10;
 export function run(options: SoakOptions): Promise<SoakResult> {
   const kinds = [
     textKind(),
-    textKind({ forgets: true }),
+    textKind({ prunes: true }),
     documentKind(),
-    documentKind({ forgets: true }),
+    documentKind({ prunes: true }),
     ...subjects.map((subject) => stateKind(subject)),
   ];
   return soak(options, async (seed) => {
@@ -24,7 +24,7 @@ export function run(options: SoakOptions): Promise<SoakResult> {
       const verdict = undoAlone(history) ?? undoAmongOthers(history);
       if (verdict !== undefined) throw new Error(`undo history ${history}: ${verdict}`);
     }
-    const difference = differenceIn(seed) ?? differenceIn(seed, 60, { forgets: true });
+    const difference = differenceIn(seed) ?? differenceIn(seed, 60, { prunes: true });
     if (difference !== undefined) throw new Error(`document history ${seed}: ${difference}`);
     const { promised, crashes: roomCrashes } = await runRooms(seed);
     Object.assign(covered, { savedInRooms: promised, crashes: roomCrashes });

@@ -368,11 +368,11 @@ export class State {
 
   #nameCharacters(event: number, container: Container, text: string): void {
     const last = this.#named.at(-1);
-    const goesOn =
+    const continues =
       last instanceof Characters &&
       last.container === container &&
       last.event + last.text.length === event;
-    if (goesOn) last.text += text;
+    if (continues) last.text += text;
     else this.#name(event, new Characters(event, container, text));
   }
 

@@ -37,9 +37,9 @@ export class UndoStack {
     this.#undone.length = 0;
     const before = canJoin ? (this.#done.pop() ?? []) : [];
     const last = before.at(-1);
-    const goesOn = last !== undefined && last.first + last.count === events.first;
+    const continues = last !== undefined && last.first + last.count === events.first;
     this.#done.push(
-      goesOn
+      continues
         ? [...before.slice(0, -1), { first: last.first, count: last.count + events.count }]
         : [...before, events],
     );

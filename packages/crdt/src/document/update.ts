@@ -23,7 +23,7 @@ import type { State } from './state.ts';
 interface Sent {
   readonly bytes: Uint8Array;
   /** Checksum of the commit's dependencies, included if the receiver already has some of them. */
-  readonly past: number | undefined;
+  readonly checksum: number | undefined;
 }
 
 interface Bounds {
@@ -60,9 +60,13 @@ export function updateFor(
     }
     const events = dependenciesOf(head);
     const isThere = events.some((each) => each.sequence < (known.get(each.replica) ?? 0));
-    const past = isThere ? dependencyChecksum(commits, events) : undefined;
-    const goesOn = next?.replica === replica && next.sequence === sequence;
-    writeSent(writer, { bytes, past }, goesOn ? varintBytes(replica) + varintBytes(sequence) : 0);
+    const checksum = isThere ? dependencyChecksum(commits, events) : undefined;
+    const continues = next?.replica === replica && next.sequence === sequence;
+    writeSent(
+      writer,
+      { bytes, checksum },
+      continues ? varintBytes(replica) + varintBytes(sequence) : 0,
+    );
     next = { replica, sequence: end };
     if (writer.length >= maxBytes) break;
   }
@@ -72,7 +76,7 @@ export function updateFor(
 /** Encodes commits as an update, without dependency checksums. */
 export function updateOf(...commits: readonly Uint8Array[]): Uint8Array {
   const writer = new ByteWriter(64);
-  for (const bytes of commits) writeSent(writer, { bytes, past: undefined }, 0);
+  for (const bytes of commits) writeSent(writer, { bytes, checksum: undefined }, 0);
   return writer.take();
 }
 
@@ -82,10 +86,10 @@ const HAS_CHECKSUM = 1;
  */
 const CONTINUES = 2;
 
-function writeSent(writer: ByteWriter, { bytes, past }: Sent, nameLength: number): void {
-  const flags = (past === undefined ? 0 : HAS_CHECKSUM) + (nameLength > 0 ? CONTINUES : 0);
+function writeSent(writer: ByteWriter, { bytes, checksum }: Sent, nameLength: number): void {
+  const flags = (checksum === undefined ? 0 : HAS_CHECKSUM) + (nameLength > 0 ? CONTINUES : 0);
   writer.integer(4 * (bytes.length - nameLength) + flags);
-  if (past !== undefined) writeWord(writer, past);
+  if (checksum !== undefined) writeWord(writer, checksum);
   writer.bytes(bytes.subarray(nameLength));
 }
 
@@ -132,7 +136,7 @@ export class Inbox {
     this.#pending = new PendingUpdates(
       maxPendingBytes,
       ({ bytes }) => bytes.length,
-      (a, b) => a.past === b.past && isSame(a.bytes, b.bytes),
+      (a, b) => a.checksum === b.checksum && isSame(a.bytes, b.bytes),
     );
   }
 
@@ -148,9 +152,9 @@ export class Inbox {
     this.#next = undefined;
     while (reader.remaining > 0) {
       const head = reader.integer();
-      const past = head % 2 === HAS_CHECKSUM ? readWord(reader) : undefined;
+      const checksum = head % 2 === HAS_CHECKSUM ? readWord(reader) : undefined;
       const bytes = reader.bytes(Math.floor(head / 4));
-      this.#take({ bytes: head % 4 < CONTINUES ? bytes : named(bytes, this.#next), past });
+      this.#take({ bytes: head % 4 < CONTINUES ? bytes : named(bytes, this.#next), checksum });
     }
     const conflicts = [...this.#conflicts.values()];
     const own = conflicts.find(({ replica }) => replica === this.#replica);
@@ -219,7 +223,7 @@ export class Inbox {
   /**
    * Returns the conflict if this commit is from, or depends on, a second writer with a known id.
    */
-  #findConflict(head: CommitHead, { bytes, past }: Sent): IdConflict | undefined {
+  #findConflict(head: CommitHead, { bytes, checksum }: Sent): IdConflict | undefined {
     const { replica, sequence, others } = head;
     const commits = this.#commits;
     const { graph } = commits;
@@ -232,7 +236,7 @@ export class Inbox {
       return isAnother ? this.#conflictAt(replica, sequence) : undefined;
     }
     const events = dependenciesOf(head);
-    if (past !== undefined && (dependencyChecksum(commits, events) ?? past) !== past) {
+    if (checksum !== undefined && (dependencyChecksum(commits, events) ?? checksum) !== checksum) {
       const conflicting = events.find((each) => each.replica === this.#replica) ?? events[0];
       const { replica: taken, sequence: nth } = conflicting as EventId;
       return { replica: taken, sequence: nth, isFirst: nth === 0 };

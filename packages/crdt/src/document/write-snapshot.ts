@@ -271,8 +271,8 @@ class SnapshotBuilder {
       const item = this.#numberOf(list.item.name);
       const last = this.#made.at(-1);
       this.#order.add(list);
-      const goesOn = last?.kind === TYPE && last.item === item && last.key === list.key;
-      const number = goesOn
+      const continues = last?.kind === TYPE && last.item === item && last.key === list.key;
+      const number = continues
         ? this.#name(event + at)
         : this.#make(event + at, operation(TYPE, item, list.key, ''));
       const made = this.#made.at(-1) as { value: string };

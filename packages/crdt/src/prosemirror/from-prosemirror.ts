@@ -120,9 +120,9 @@ function add(runs: Map<string, Run[]>, name: string, run: Run): void {
   const all = runs.get(name) ?? [];
   runs.set(name, all);
   const last = all.at(-1);
-  const goesOn =
+  const continues =
     last?.end === run.start && JSON.stringify(last.value) === JSON.stringify(run.value);
-  if (goesOn) last.end = run.end;
+  if (continues) last.end = run.end;
   else all.push(run);
 }
 

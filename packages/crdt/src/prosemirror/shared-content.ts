@@ -152,8 +152,8 @@ function groupOf(change: Transaction, { typed }: PluginState): Omit<PluginState,
   change.mapping.maps[0]?.forEach((from, to, _, newTo) => {
     [start, end, at] = [from, to, newTo];
   });
-  const goesOn = start === typed.at || end === typed.at;
-  const joins = !isAlone && goesOn && change.time - typed.ms < UNDO_GROUP_MS;
+  const continues = start === typed.at || end === typed.at;
+  const joins = !isAlone && continues && change.time - typed.ms < UNDO_GROUP_MS;
   return { joins, typed: { ms: isAlone ? 0 : change.time, at } };
 }
 

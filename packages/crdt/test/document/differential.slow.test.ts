@@ -24,7 +24,7 @@ it('marks match the reference model under concurrent edits at their boundaries',
 it('a pruned document matches the reference model', () => {
   let forgotten = 0;
   for (let seed = 0; seed < 60; seed += 1) {
-    const habits = { forgets: true, forgotten: (events: number) => void (forgotten += events) };
+    const habits = { prunes: true, forgotten: (events: number) => void (forgotten += events) };
     expect(differenceIn(seed, 60, habits), `seed ${seed}`).toBeUndefined();
   }
   expect(forgotten).toBeGreaterThan(500);

@@ -10,7 +10,7 @@ type Doc = Document<typeof schema>;
 
 export interface Habits {
   /** Periodically prunes stable history, except each replica's last few undo steps. */
-  readonly forgets?: boolean;
+  readonly prunes?: boolean;
   /** Moves an item by removing it and inserting a copy. */
   readonly movesByCopy?: boolean;
   /** Wraps every operation of a replica, to inject a planted bug. */
@@ -18,11 +18,11 @@ export interface Habits {
 }
 
 export function documentKind({
-  forgets = false,
+  prunes = false,
   movesByCopy = false,
   run = (act) => act(),
 }: Habits = {}): DocumentKind {
-  const habits = forgets ? { pruning, maxUndoSteps: 3 } : {};
+  const habits = prunes ? { pruning, maxUndoSteps: 3 } : {};
   let all = new Document({ replica: 0, schema });
   let names = 0;
   const print = (document: Doc): string =>
@@ -57,7 +57,7 @@ export function documentKind({
     });
   };
   return {
-    name: forgets ? 'document that forgets' : 'document',
+    name: prunes ? 'document that prunes' : 'document',
     open(replica, saved) {
       if (replica === 1 && saved === undefined) {
         all = new Document({ replica: 0, schema });
@@ -78,8 +78,8 @@ export function documentKind({
         apply: (update) => run(() => document.apply(update)),
         save: () => document.save(),
         fingerprint: () => print(document),
-        ...(forgets && {
-          forget: (reports: ReadonlyMap<number, VersionVector>) => document.prune(reports),
+        ...(prunes && {
+          prune: (reports: ReadonlyMap<number, VersionVector>) => document.prune(reports),
         }),
         change: (random) => void all.apply(run(() => edit(document, random))),
       };

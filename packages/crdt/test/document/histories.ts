@@ -18,7 +18,7 @@ const ONLY = { trees: 16, marks: 20 } as const;
 /** One replica, and the equivalent events for the reference model. */
 class Person {
   document: Doc;
-  readonly #forgets: boolean;
+  readonly #prunes: boolean;
   readonly #random: Random;
   readonly #all: NaiveEvent[];
   readonly #only: Only | undefined;
@@ -30,9 +30,9 @@ class Person {
   #naive: NaiveDocument = new NaiveDocument([]);
   #made: string[] = [];
 
-  constructor(replica: number, all: NaiveEvent[], random: Random, { only, forgets }: Habits) {
+  constructor(replica: number, all: NaiveEvent[], random: Random, { only, prunes }: Habits) {
     this.#only = only;
-    this.#forgets = forgets ?? false;
+    this.#prunes = prunes ?? false;
     this.document = this.#open(replica);
     this.#all = all;
     this.#random = random;
@@ -46,7 +46,7 @@ class Person {
   }
 
   #open(replica: number, saved?: Uint8Array): Doc {
-    const more = this.#forgets ? { pruning, maxUndoSteps: MAX_STEPS } : {};
+    const more = this.#prunes ? { pruning, maxUndoSteps: MAX_STEPS } : {};
     const document = open(replica, saved, more);
     this.#seen = document.value;
     document.onChange(({ paths }) => {
@@ -94,11 +94,11 @@ class Person {
       const before = joins && this.#undone.length === 0 ? (this.#done.pop() ?? []) : [];
       this.#undone.length = 0;
       this.#done.push([...before, ...this.#made]);
-      if (this.#forgets && this.#done.length > MAX_STEPS) this.#done.shift();
+      if (this.#prunes && this.#done.length > MAX_STEPS) this.#done.shift();
     }
     // A pruning replica also writes its undo floor.
     const { replica, edits } = this.document;
-    const isTelling = this.#all.filter((deed) => deed.replica === replica).length < edits;
+    const isTelling = this.#all.filter((action) => action.replica === replica).length < edits;
     if (isTelling) this.#do({ do: 'write', field: 'told', value: 0 });
     return update;
   }
@@ -131,11 +131,11 @@ class Person {
 
   #do(what: What): string {
     const { replica } = this.document;
-    const sequence = this.#all.filter((deed) => deed.replica === replica).length;
-    const deed = this.#naive.make(replica, sequence, what);
-    this.#all.push(deed);
-    this.#made.push(deed.id);
-    return deed.id;
+    const sequence = this.#all.filter((action) => action.replica === replica).length;
+    const action = this.#naive.make(replica, sequence, what);
+    this.#all.push(action);
+    this.#made.push(action.id);
+    return action.id;
   }
 
   #change(draft: Draft): void {
@@ -180,8 +180,8 @@ class Person {
     const isDone = this.document.edits > edits;
     // After pruning, an entry's author is unknown, so it may be inserted again. It survives either
     // way.
-    const after = this.#naive.afterFor(field, key, this.#forgets ? NOBODY : replica);
-    const isMade = after !== undefined && (isDone || !this.#forgets);
+    const after = this.#naive.afterFor(field, key, this.#prunes ? NOBODY : replica);
+    const isMade = after !== undefined && (isDone || !this.#prunes);
     if (isMade) this.#do({ do: 'enter', field, key, after });
     return result;
   }
@@ -348,7 +348,7 @@ class Person {
 interface Habits {
   readonly only?: Only | undefined;
   /** Replicas occasionally prune stable history, or save and reload. */
-  readonly forgets?: boolean;
+  readonly prunes?: boolean;
   /** Called with the number of pruned events. */
   readonly forgotten?: (events: number) => void;
 }
@@ -377,7 +377,7 @@ export function differenceIn(seed: number, steps = 30, habits: Habits = {}): str
   };
   for (let step = 0; step < steps; step += 1) {
     const person = people[Math.floor(random() * count)] as Person;
-    if (habits.forgets && random() < 0.3) {
+    if (habits.prunes && random() < 0.3) {
       const others = people.filter((other) => other !== person);
       if (random() < 0.4) for (const other of people) for (const each of people) other.meet(each);
       const reports = new Map(others.map(({ document }) => [document.replica, document.version()]));

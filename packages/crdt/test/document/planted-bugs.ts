@@ -17,7 +17,7 @@ import { undoBySnapshot, undoneWrongly } from './undo-histories.ts';
 /** Checks a pruning history. A rejected edit also counts as a failure. */
 function wrongIn(seed: number): string | undefined {
   try {
-    return differenceIn(seed, 60, { forgets: true });
+    return differenceIn(seed, 60, { prunes: true });
   } catch (error) {
     return String(error);
   }
@@ -65,13 +65,13 @@ const upToTheNext = replacing(
 );
 
 /** Returns a wrapper that injects a bug only during pruning. */
-function forgettingWith(mistake: <Result>(act: () => Result) => Result) {
+function pruningWith(mistake: <Result>(act: () => Result) => Result) {
   const { forget } = pruning;
   return replacing(pruning, 'forget', (...given) => mistake(() => forget(...given)));
 }
 
 const { after } = Elements.prototype;
-const withoutNames = forgettingWith(
+const withoutNames = pruningWith(
   replacing(Elements.prototype, 'after', function (this: Elements, element) {
     let next = after.call(this, element);
     while (next >= 0 && this.endOf(BEFORE, next) === this.indexOf(BEFORE, next)) {
@@ -81,7 +81,7 @@ const withoutNames = forgettingWith(
   }),
 );
 
-const withoutUndo = forgettingWith(replacing(RevertReach.prototype, 'add', () => {}));
+const withoutUndo = pruningWith(replacing(RevertReach.prototype, 'add', () => {}));
 
 export const documentBugs: readonly PlantedBug[] = [
   {

@@ -8,10 +8,10 @@ import { Document, type DocumentSchema, lww } from '../../src/document.ts';
 const FIELDS = ['a', 'b', 'c'];
 const schema: DocumentSchema = Object.fromEntries(FIELDS.map((name) => [name, lww(0)]));
 
-interface Deed {
+interface Action {
   readonly field: string;
   readonly value: number;
-  isInForce: boolean;
+  isActive: boolean;
 }
 
 export type UndoOf = (document: Document<DocumentSchema>) => {
@@ -40,26 +40,27 @@ export function undoneWrongly(seed: number, undoOf: UndoOf = ownUndo): string | 
   const below = (count: number): number => Math.floor(random() * count);
   const people = [1, 2].map((replica) => {
     const document = new Document({ replica, schema });
-    return { document, undo: undoOf(document), done: [] as Deed[] };
+    return { document, undo: undoOf(document), done: [] as Action[] };
   });
-  const all: Deed[] = [];
+  const all: Action[] = [];
   for (let step = 1; step < 20; step += 1) {
     const { document, undo, done } = people[below(2)] as (typeof people)[number];
     const isUndo = below(3) === 0 && done.length > 0;
     let update: Uint8Array;
     if (isUndo) {
-      (done.pop() as Deed).isInForce = false;
+      (done.pop() as Action).isActive = false;
       update = undo.undo();
     } else {
-      const deed = { field: FIELDS[below(3)] as string, value: step, isInForce: true };
-      all.push(deed);
-      done.push(deed);
+      const action = { field: FIELDS[below(3)] as string, value: step, isActive: true };
+      all.push(action);
+      done.push(action);
       undo.note();
-      update = document.change((draft) => Object.assign(draft, { [deed.field]: step }));
+      update = document.change((draft) => Object.assign(draft, { [action.field]: step }));
     }
     for (const other of people) other.document.apply(update);
     for (const field of FIELDS) {
-      const expected = all.findLast((deed) => deed.field === field && deed.isInForce)?.value ?? 0;
+      const expected =
+        all.findLast((action) => action.field === field && action.isActive)?.value ?? 0;
       for (const { document: each } of people) {
         const shown = each.value[field];
         if (shown !== expected) return `step ${step}: ${field} is ${shown}, not ${expected}`;

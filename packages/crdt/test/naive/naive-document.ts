@@ -64,28 +64,30 @@ function byName(a: NaiveEvent, b: NaiveEvent): number {
 }
 
 export class NaiveDocument {
-  readonly deeds: NaiveEvent[];
+  readonly actions: NaiveEvent[];
 
-  constructor(deeds: readonly NaiveEvent[]) {
-    this.deeds = [...deeds].sort(compare);
+  constructor(actions: readonly NaiveEvent[]) {
+    this.actions = [...actions].sort(compare);
   }
 
   /** Creates an event that follows all known events. */
   make(replica: number, sequence: number, what: What): NaiveEvent {
-    const height = 1 + Math.max(-1, ...this.deeds.map((deed) => deed.height));
-    const deed = { id: `${replica}.${sequence}`, replica, sequence, height, what };
-    this.deeds.push(deed);
-    return deed;
+    const height = 1 + Math.max(-1, ...this.actions.map((action) => action.height));
+    const action = { id: `${replica}.${sequence}`, replica, sequence, height, what };
+    this.actions.push(action);
+    return action;
   }
 
-  isInForce(id: string): boolean {
-    const reverts = this.deeds.filter(({ what }) => what.do === 'revert' && what.ids.includes(id));
+  isActive(id: string): boolean {
+    const reverts = this.actions.filter(
+      ({ what }) => what.do === 'revert' && what.ids.includes(id),
+    );
     return reverts.length % 2 === 0;
   }
 
   /** Returns the active writes of a field, in order. */
   writes(field: string): NaiveEvent[] {
-    return this.#inField(field).filter(({ id }) => this.isInForce(id));
+    return this.#inField(field).filter(({ id }) => this.isActive(id));
   }
 
   last(field: string, initial: Plain): Plain {
@@ -108,13 +110,14 @@ export class NaiveDocument {
 
   /** Returns the writes that no other active write has observed, even transitively. */
   concurrentWrites(field: string): NaiveEvent[] {
-    const inForce = this.writes(field);
+    const active = this.writes(field);
     const knew = (later: NaiveEvent, earlier: NaiveEvent): boolean =>
       later.what.do === 'keep' &&
       later.what.replaces.some(
-        (id) => id === earlier.id || knew(this.deeds.find((deed) => deed.id === id)!, earlier),
+        (id) =>
+          id === earlier.id || knew(this.actions.find((action) => action.id === id)!, earlier),
       );
-    return inForce.filter((write) => !inForce.some((other) => knew(other, write)));
+    return active.filter((write) => !active.some((other) => knew(other, write)));
   }
 
   both(field: string, initial: Plain): Plain[] {
@@ -152,14 +155,14 @@ export class NaiveDocument {
   /** Returns all elements of a list or text in order, including deleted ones. */
   elements(field: string): NaiveEvent[] {
     const beside = (parent: string, side: 'left' | 'right'): NaiveEvent[] =>
-      this.deeds
+      this.actions
         .filter(({ what }) => 'seat' in what && what.seat.field === field)
         .filter(({ what }) => {
           const { seat } = what as { seat: Seat };
           return seat.parent === parent && seat.side === side;
         })
         .sort(byName)
-        .flatMap((deed) => [...beside(deed.id, 'left'), deed, ...beside(deed.id, 'right')]);
+        .flatMap((action) => [...beside(action.id, 'left'), action, ...beside(action.id, 'right')]);
     return beside(field, 'right');
   }
 
@@ -176,20 +179,20 @@ export class NaiveDocument {
   /** Returns each item's last placement, skipping moves that would create a cycle. */
   seats(): Map<string, NaiveEvent> {
     const seats = new Map<string, NaiveEvent>();
-    const isInside = (deed: NaiveEvent): boolean => {
-      let at: NaiveEvent | undefined = deed;
+    const isInside = (action: NaiveEvent): boolean => {
+      let at: NaiveEvent | undefined = action;
       while (at !== undefined) {
         const { field } = (at.what as { seat: Seat }).seat;
         const around = field.slice(0, field.lastIndexOf('/'));
-        if (around === itemOf(deed)) return true;
+        if (around === itemOf(action)) return true;
         at = seats.get(around);
       }
       return false;
     };
-    for (const deed of this.deeds) {
-      const { what } = deed;
-      const isPlace = what.do === 'item' || (what.do === 'move' && this.isInForce(deed.id));
-      if (isPlace && !isInside(deed)) seats.set(itemOf(deed), deed);
+    for (const action of this.actions) {
+      const { what } = action;
+      const isPlace = what.do === 'item' || (what.do === 'move' && this.isActive(action.id));
+      if (isPlace && !isInside(action)) seats.set(itemOf(action), action);
     }
     return seats;
   }
@@ -223,7 +226,7 @@ export class NaiveDocument {
   seat(field: string, index: number): Seat {
     const left = index === 0 ? field : (this.visible(field)[index - 1] as NaiveEvent).id;
     const all = this.elements(field);
-    const hasRight = this.deeds.some(
+    const hasRight = this.actions.some(
       ({ what }) => 'seat' in what && what.seat.parent === left && what.seat.side === 'right',
     );
     if (!hasRight) return { field, parent: left, side: 'right' };
@@ -232,14 +235,14 @@ export class NaiveDocument {
   }
 
   #inField(field: string): NaiveEvent[] {
-    return this.deeds.filter(({ what }) => 'field' in what && what.field === field);
+    return this.actions.filter(({ what }) => 'field' in what && what.field === field);
   }
 
   #isRemoved(id: string): boolean {
-    const isGone = this.deeds.some(
-      ({ id: by, what }) => what.do === 'remove' && what.ids.includes(id) && this.isInForce(by),
+    const isGone = this.actions.some(
+      ({ id: by, what }) => what.do === 'remove' && what.ids.includes(id) && this.isActive(by),
     );
-    return isGone || !this.isInForce(id);
+    return isGone || !this.isActive(id);
   }
 }
 

@@ -92,11 +92,11 @@ export class NaiveText {
 
   /** Whether, at version `known`, an item's insertion is active and none of its deletions is. */
   #isVisible({ event, deletedBy }: Item, known: ReadonlySet<string>): boolean {
-    const isInForce = (id: string): boolean => {
+    const isActive = (id: string): boolean => {
       const reverts = (this.#reverted.get(id) ?? []).filter((revert) => known.has(revert));
       return known.has(id) && reverts.length % 2 === 0;
     };
-    return isInForce(event.id) && ![...deletedBy].some(isInForce);
+    return isActive(event.id) && ![...deletedBy].some(isActive);
   }
 }
 

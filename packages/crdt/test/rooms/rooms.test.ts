@@ -10,9 +10,9 @@ describe('a room', () => {
       if (name === 'odd') throw new TypeError('not a name of ours');
       return 'write';
     };
-    const town = new TestServer({ access });
-    const [odd, good] = [town.page('odd'), town.page('good')];
-    await town.pass(100);
+    const testServer = new TestServer({ access });
+    const [odd, good] = [testServer.page('odd'), testServer.page('good')];
+    await testServer.pass(100);
     expect(odd.room.status.problem?.reason).toBe('unavailable');
     expect(good.room.status.isConnected).toBe(true);
     expect(warn.mock.lastCall?.join()).toMatch(/'odd'.*not a name of ours/);
@@ -22,49 +22,49 @@ describe('a room', () => {
   it.each([true, undefined, 'admin'])('reports %j as an invalid access level', async (answer) => {
     const failures: unknown[] = [];
     const access = () => answer as Access;
-    const town = new TestServer({ access, onFailure: (error) => failures.push(error) });
-    const alice = town.page('a');
-    await town.pass(100);
+    const testServer = new TestServer({ access, onFailure: (error) => failures.push(error) });
+    const alice = testServer.page('a');
+    await testServer.pass(100);
     expect(alice.room.status.isConnected).toBe(false);
     expect(String(failures[0])).toContain('must be "write" or "read" or "none", got');
   });
 
   it('syncs its members and no other clients', async () => {
-    const town = new TestServer();
-    const [alice, ben, eve] = [town.page('a'), town.page('a'), town.page('b')];
-    await town.pass(50);
+    const testServer = new TestServer();
+    const [alice, ben, eve] = [testServer.page('a'), testServer.page('a'), testServer.page('b')];
+    await testServer.pass(50);
     alice.add('milk');
-    await town.pass(100);
+    await testServer.pass(100);
     expect(ben.titles()).toEqual(['milk']);
     expect(eve.titles()).toEqual([]);
     expect(alice.room.status).toMatchObject({ isConnected: true, isSaved: true, access: 'write' });
   });
 
   it('merges offline changes, including those from before the first join', async () => {
-    const town = new TestServer();
-    const [alice, ben] = [town.page('a'), town.page('a')];
+    const testServer = new TestServer();
+    const [alice, ben] = [testServer.page('a'), testServer.page('a')];
     alice.add('before');
-    town.network.cut('server', ben.self);
-    await town.pass(100);
+    testServer.network.cut('server', ben.self);
+    await testServer.pass(100);
     alice.add('milk');
     ben.add('bread');
-    await town.pass(100);
+    await testServer.pass(100);
     expect(ben.room.status).toMatchObject({ isConnected: false, isSaved: false });
-    town.network.heal('server', ben.self);
-    await town.pass(100);
+    testServer.network.heal('server', ben.self);
+    await testServer.pass(100);
     expect(ben.titles()).toEqual(alice.titles());
     expect([...ben.titles()].sort()).toEqual(['before', 'bread', 'milk']);
     expect(ben.room.status).toMatchObject({ isConnected: true, isSaved: true });
   });
 
   it('gives its identity to a client that leaves as soon as it is saved', async () => {
-    const town = new TestServer();
-    const alice = town.page('a');
+    const testServer = new TestServer();
+    const alice = testServer.page('a');
     alice.add('milk');
     alice.room.onStatus(() => alice.room.status.isSaved && alice.room.leave());
-    await town.pass(100);
+    await testServer.pass(100);
     expect(alice.room.status.isSaved).toBe(true);
-    await town.rooms.close();
+    await testServer.rooms.close();
     const later = new TestServer();
     later.page('a', new Document({ replica: 5, schema })).add('milk');
     await later.pass(100);
@@ -75,16 +75,16 @@ describe('a room', () => {
   });
 
   it('survives a server restart', async () => {
-    const town = new TestServer();
-    const alice = town.page('a');
+    const testServer = new TestServer();
+    const alice = testServer.page('a');
     alice.add('milk');
-    await town.pass(100);
+    await testServer.pass(100);
     alice.room.leave();
     await alice.transport.close();
-    await town.rooms.close();
-    expect([...town.store.range()]).toHaveLength(1);
+    await testServer.rooms.close();
+    expect([...testServer.store.range()]).toHaveLength(1);
     const other = new TestServer();
-    const { store } = town;
+    const { store } = testServer;
     await other.rooms.close();
     other.clock.advance(1);
     const rooms = new Rooms({
@@ -100,10 +100,10 @@ describe('a room', () => {
   it('readmits readers after a disk loss, once a writer has returned', async () => {
     const may: Record<string, Access> = { 'page-1': 'write', 'page-2': 'read' };
     const access = (_room: string, peer: string): Access => may[peer] ?? 'none';
-    const town = new TestServer({ access });
-    const [writer, reader] = [town.page('a'), town.page('a')];
+    const testServer = new TestServer({ access });
+    const [writer, reader] = [testServer.page('a'), testServer.page('a')];
     writer.add('milk');
-    await town.pass(200);
+    await testServer.pass(200);
     const emptied = new TestServer({ access });
     const back = emptied.page('a', reader.document);
     await emptied.pass(1000);
@@ -115,12 +115,12 @@ describe('a room', () => {
 
   it('rejects updates from readers, and sends nothing to clients without access', async () => {
     const may: Record<string, Access> = { 'page-1': 'write', 'page-2': 'read', 'page-3': 'none' };
-    const town = new TestServer({ access: (_room, peer) => may[peer] ?? 'none' });
-    const [alice, ben, eve] = [town.page('a'), town.page('a'), town.page('a')];
-    await town.pass(100);
+    const testServer = new TestServer({ access: (_room, peer) => may[peer] ?? 'none' });
+    const [alice, ben, eve] = [testServer.page('a'), testServer.page('a'), testServer.page('a')];
+    await testServer.pass(100);
     alice.add('milk');
     ben.add('bread');
-    await town.pass(1000);
+    await testServer.pass(1000);
     expect(alice.titles()).toEqual(['milk']);
     expect([...ben.titles()].sort()).toEqual(['bread', 'milk']);
     expect(eve.titles()).toEqual([]);
@@ -128,12 +128,12 @@ describe('a room', () => {
     // A reader sees the problem only while it has unsaved changes.
     const told: unknown[] = [];
     ben.room.onStatus(() => told.push(ben.room.status.problem?.reason));
-    await town.pass(20_000);
+    await testServer.pass(20_000);
     expect(ben.room.status).toMatchObject({ access: 'read', isSaved: false });
     expect([ben.room.status.problem?.reason, ...told]).not.toContain(undefined);
     may['page-2'] = 'write';
-    await town.rooms.recheck();
-    await town.pass(12_000);
+    await testServer.rooms.recheck();
+    await testServer.pass(12_000);
     expect(ben.room.status).toMatchObject({ isSaved: true, problem: undefined });
     expect(alice.titles()).toEqual(ben.titles());
   });
@@ -142,85 +142,90 @@ describe('a room', () => {
 describe('a server', () => {
   it('revokes and grants access of connected clients', async () => {
     let access: Access = 'write';
-    const town = new TestServer({ access: () => access });
-    const alice = town.page('a');
-    await town.pass(100);
+    const testServer = new TestServer({ access: () => access });
+    const alice = testServer.page('a');
+    await testServer.pass(100);
     access = 'read';
-    await town.rooms.recheck('a');
-    await town.pass(100);
+    await testServer.rooms.recheck('a');
+    await testServer.pass(100);
     expect(alice.room.status.access).toBe('read');
     access = 'none';
-    await town.rooms.recheck();
-    await town.pass(100);
+    await testServer.rooms.recheck();
+    await testServer.pass(100);
     expect(alice.room.status).toMatchObject({ access: 'none', isConnected: false });
   });
 
   it('ignores an access result from before a revocation', async () => {
     const answers: ((access: Access) => void)[] = [];
-    const town = new TestServer({ access: () => new Promise((answer) => answers.push(answer)) });
-    const alice = town.page('a');
-    await town.pass(100);
-    const rechecked = town.rooms.recheck('a');
+    const testServer = new TestServer({
+      access: () => new Promise((answer) => answers.push(answer)),
+    });
+    const alice = testServer.page('a');
+    await testServer.pass(100);
+    const rechecked = testServer.rooms.recheck('a');
     answers[0]?.('write');
-    await town.pass(100);
+    await testServer.pass(100);
     expect(alice.room.status.isConnected).toBe(false);
     answers[1]?.('none');
     await rechecked;
-    await town.pass(100);
+    await testServer.pass(100);
     expect(alice.room.status).toMatchObject({ isConnected: false, access: 'none' });
   });
 
   it('reads and deletes a document', async () => {
-    const town = new TestServer();
-    const alice = town.page('a');
+    const testServer = new TestServer();
+    const alice = testServer.page('a');
     alice.add('milk');
-    await town.pass(100);
-    const saved = town.rooms.read('a') ?? new Uint8Array(0);
+    await testServer.pass(100);
+    const saved = testServer.rooms.read('a') ?? new Uint8Array(0);
     expect(Document.load(saved, { replica: 9, schema }).value).toEqual(alice.document.value);
-    expect(town.rooms.read('b')).toBeUndefined();
-    await town.rooms.delete('a');
-    await town.pass(1000);
-    expect([...town.store.range()]).toEqual([]);
+    expect(testServer.rooms.read('b')).toBeUndefined();
+    await testServer.rooms.delete('a');
+    await testServer.pass(1000);
+    expect([...testServer.store.range()]).toEqual([]);
     expect(alice.room.status).toMatchObject({ isConnected: false, access: 'none' });
     expect(alice.titles()).toEqual(['milk']);
   });
 
   it('keeps reporting a replica id conflict to its client', async () => {
-    const town = new TestServer();
+    const testServer = new TestServer();
     const open = (self: string) => {
-      const transport = town.network.join(self);
+      const transport = testServer.network.join(self);
       const document = new Document({ replica: 1, schema });
-      return { document, room: joinRoom(document, { name: 'a', transport, clock: town.clock }) };
+      return {
+        document,
+        room: joinRoom(document, { name: 'a', transport, clock: testServer.clock }),
+      };
     };
     const [alice, twin] = [open('alice'), open('twin')];
-    town.network.cut('alice', 'twin');
+    testServer.network.cut('alice', 'twin');
     alice.document.change(({ todos }) => todos.push({ title: 'milk' }));
-    await town.pass(200);
+    await testServer.pass(200);
     twin.document.change(({ todos }) => todos.push({ title: 'bread' }));
-    await town.pass(1000);
+    await testServer.pass(1000);
     expect(alice.room.status.problem?.reason).toBe('replica-taken');
-    await town.pass(20_000);
+    await testServer.pass(20_000);
     expect(alice.room.status.problem?.reason).toBe('replica-taken');
     expect(alice.room.status.isSaved).toBe(false);
   });
 
   it('never mixes two documents that had the same name', async () => {
-    const town = new TestServer();
-    const alice = town.page('a');
+    const testServer = new TestServer();
+    const alice = testServer.page('a');
     alice.add('old');
-    await town.pass(100);
+    await testServer.pass(100);
     alice.room.leave();
-    await town.rooms.delete('a');
-    const ben = town.page('a');
+    await testServer.rooms.delete('a');
+    const ben = testServer.page('a');
     ben.add('new');
-    await town.pass(100);
+    await testServer.pass(100);
     alice.add('more');
     const room = joinRoom(alice.document, {
       name: 'a',
       transport: alice.transport,
-      clock: town.clock,
+      clock: testServer.clock,
     });
-    await town.pass(1000);
+    await testServer.pass(1000);
     expect(ben.titles()).toEqual(['new']);
     expect(alice.titles()).toEqual(['old', 'more']);
     expect(room.status).toMatchObject({ isSaved: false, problem: { reason: 'another-document' } });
@@ -228,15 +233,15 @@ describe('a server', () => {
 
   it('rejects a forged document identity without reporting a failure', async () => {
     const failures: unknown[] = [];
-    const town = new TestServer({ onFailure: (error) => failures.push(error) });
-    const transport = town.network.join('eve');
+    const testServer = new TestServer({ onFailure: (error) => failures.push(error) });
+    const transport = testServer.network.join('eve');
     const told: unknown[] = [];
     const channel = transport.channel('rooms', (plain) => plain);
     channel.onMessage((_from, message) => told.push(message));
     channel.send('server', { room: 'a', kind: 'join', origin: Uint8Array.of(9, 9, 9), replica: 1 });
     channel.send('server', { room: '', kind: 'join' });
     channel.send('server', { room: 'a', kind: 'update', bytes: Uint8Array.of(1) });
-    await town.pass(100);
+    await testServer.pass(100);
     expect(told).toEqual([
       { room: 'a', kind: 'refused', reason: 'not-joined' },
       { room: 'a', kind: 'refused', reason: 'another-document' },
@@ -245,106 +250,106 @@ describe('a server', () => {
   });
 
   it('rejects a client over a limit with a message, and serves the others', async () => {
-    const town = new TestServer({
+    const testServer = new TestServer({
       maxDocumentBytes: 60_000,
       maxRoomsPerPeer: 1,
       maxBytesPerSecond: 100,
     });
-    const [alice, ben] = [town.page('a'), town.page('b')];
-    await town.pass(100);
+    const [alice, ben] = [testServer.page('a'), testServer.page('b')];
+    await testServer.pass(100);
     alice.add('x'.repeat(3000));
     ben.add('milk');
-    await town.pass(300);
+    await testServer.pass(300);
     expect(alice.room.status.problem?.message).toContain('is full');
     expect(ben.room.status).toMatchObject({ isSaved: true, problem: undefined });
     const { transport } = ben;
     const other = new Document({ replica: 77, schema });
-    const second = joinRoom(other, { name: 'c', transport, clock: town.clock });
-    await town.pass(300);
+    const second = joinRoom(other, { name: 'c', transport, clock: testServer.clock });
+    await testServer.pass(300);
     expect(second.status.problem?.reason).toBe('too-much');
     for (let nth = 0; nth < 60; nth += 1) {
       ben.add(`${nth}`);
-      await town.pass(50);
+      await testServer.pass(50);
     }
     expect(ben.room.status).toMatchObject({ isSaved: false, problem: { reason: 'too-much' } });
-    await town.pass(60_000);
+    await testServer.pass(60_000);
     expect(ben.room.status).toMatchObject({ isSaved: true, problem: undefined });
   });
 });
 
 describe('a malicious client', () => {
-  const eveOf = (town: TestServer) => {
-    const channel = town.network.join('eve').channel('rooms', (plain) => plain);
+  const eveOf = (testServer: TestServer) => {
+    const channel = testServer.network.join('eve').channel('rooms', (plain) => plain);
     return (message: object): void => void channel.send('server', message);
   };
 
   it('cannot exhaust memory by joining and leaving rooms', async () => {
-    const town = new TestServer();
-    const say = eveOf(town);
+    const testServer = new TestServer();
+    const say = eveOf(testServer);
     for (let first = 0; first < 1000; first += 100) {
       const names = Array.from({ length: 100 }, (_, nth) => `${first + nth}`);
       for (const room of names) say({ room, kind: 'join', origin: new Uint8Array(0), replica: 1 });
-      await town.pass(30);
+      await testServer.pass(30);
       for (const room of names) say({ room, kind: 'leave' });
-      await town.pass(30);
+      await testServer.pass(30);
     }
-    expect(Object.keys(town.rooms.status().rooms).length).toBeLessThanOrEqual(400);
+    expect(Object.keys(testServer.rooms.status().rooms).length).toBeLessThanOrEqual(400);
   });
 
   it('is charged for an oversized document identity', async () => {
-    const town = new TestServer({ maxBytesPerSecond: 1000 });
-    const say = eveOf(town);
+    const testServer = new TestServer({ maxBytesPerSecond: 1000 });
+    const say = eveOf(testServer);
     const origin = new Uint8Array(100_000);
     for (const room of ['a', 'b', 'c']) say({ room, kind: 'join', origin, replica: 1 });
-    await town.pass(100);
-    expect(town.rooms.status().refused).toEqual({ 'another-document': 1, 'too-much': 2 });
+    await testServer.pass(100);
+    expect(testServer.rooms.status().refused).toEqual({ 'another-document': 1, 'too-much': 2 });
   });
 });
 
 describe('users in a room', () => {
   it('see each other, until they leave or their connection is lost', async () => {
-    const town = new TestServer();
-    const [alice, ben, eve] = [town.page('a'), town.page('a'), town.page('b')];
+    const testServer = new TestServer();
+    const [alice, ben, eve] = [testServer.page('a'), testServer.page('a'), testServer.page('b')];
     alice.room.setPresence({ name: 'Alice' });
-    await town.pass(200);
+    await testServer.pass(200);
     expect(ben.room.status.others).toEqual([{ id: 'page-1', name: 'Alice', colour: 0 }]);
     expect(alice.room.status.others).toEqual([{ id: 'page-2', name: 'Somebody', colour: 0 }]);
     expect(eve.room.status.others).toEqual([]);
     alice.room.setPresence({ colour: 3 });
-    await town.pass(200);
+    await testServer.pass(200);
     expect(ben.room.status.others).toEqual([{ id: 'page-1', name: 'Alice', colour: 3 }]);
-    town.network.cut('server', 'page-1');
-    await town.pass(200);
+    testServer.network.cut('server', 'page-1');
+    await testServer.pass(200);
     expect(ben.room.status.others).toEqual([]);
     expect(alice.room.status.others).toEqual([]);
-    town.network.heal('server', 'page-1');
-    await town.pass(200);
+    testServer.network.heal('server', 'page-1');
+    await testServer.pass(200);
     expect(ben.room.status.others).toHaveLength(1);
     ben.room.leave();
-    await town.pass(200);
+    await testServer.pass(200);
     expect(alice.room.status.others).toEqual([]);
   });
 
   it('cannot set a presence that the server would reject', async () => {
-    const town = new TestServer();
-    const [alice, ben] = [town.page('a'), town.page('a')];
+    const testServer = new TestServer();
+    const [alice, ben] = [testServer.page('a'), testServer.page('a')];
     alice.room.setPresence({ name: 'Alice' });
     const cursor: object = { cursor: 'c'.repeat(980) };
     expect(() => alice.room.setPresence(cursor)).toThrow('all fields together');
-    await town.pass(200);
+    await testServer.pass(200);
     expect(ben.room.status.others).toMatchObject([{ name: 'Alice' }]);
   });
 
   it('leave no timer running, even if an editor closes after leave()', async () => {
-    const town = new TestServer();
-    const alice = town.page('a');
-    await town.pass(100);
+    const testServer = new TestServer();
+    const alice = testServer.page('a');
+    await testServer.pass(100);
     alice.room.leave();
     await alice.transport.close();
-    await town.rooms.close();
-    const setTimer = vi.spyOn(town.clock, 'setTimer');
+    await testServer.rooms.close();
+    const setTimer = vi.spyOn(testServer.clock, 'setTimer');
     alice.room.setPresence({ name: '' });
-    await town.pass(30_000);
+    await testServer.pass(30_000);
     expect(setTimer).not.toHaveBeenCalled();
   });
 });

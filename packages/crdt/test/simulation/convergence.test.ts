@@ -12,9 +12,9 @@ import {
 
 const kinds = [
   textKind(),
-  textKind({ forgets: true }),
+  textKind({ prunes: true }),
   documentKind(),
-  documentKind({ forgets: true }),
+  documentKind({ prunes: true }),
   ...subjects.map((subject) => stateKind(subject)),
 ];
 
@@ -23,19 +23,19 @@ for (const kind of kinds) {
     `${kind.name}: connected replicas converge to the join of all changes`,
     {
       seeds: /^(text|document)/.test(kind.name) ? 40 : 8,
-      evidence: (runs: readonly ConvergenceRun[]) => metEnough(kind, runs),
+      evidence: (runs: readonly ConvergenceRun[]) => expectCoverage(kind, runs),
     },
     (seed) => runConvergence(kind, seed),
   );
 }
 
 /** Asserts that the runs had enough changes and faults to be meaningful. */
-function metEnough(kind: DocumentKind, runs: readonly ConvergenceRun[]): void {
+function expectCoverage(kind: DocumentKind, runs: readonly ConvergenceRun[]): void {
   const sum = (count: (run: ConvergenceRun) => number): number =>
     runs.reduce((total, run) => total + count(run), 0);
   expect(sum(({ changes }) => changes)).toBeGreaterThan(runs.length * 20);
   expect(sum(({ crashes }) => crashes)).toBeGreaterThan(0);
-  if (kind.name.endsWith('that forgets')) {
+  if (kind.name.endsWith('that prunes')) {
     expect(sum(({ forgotten }) => forgotten)).toBeGreaterThan(runs.length);
   }
 }

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { hunt, plantedBugs } from '../planted.ts';
+import { findPlantedBug, plantedBugs } from '../planted.ts';
 
 describe('the simulation catches the planted bug:', () => {
   it.each(plantedBugs)(
     '$name',
     async (bug) => {
-      const { caught } = await hunt(bug, {
+      const { caught } = await findPlantedBug(bug, {
         firstSeed: 1,
         seeds: 60,
         signal: new AbortController().signal,

@@ -11,7 +11,7 @@ simulation(
         runs.reduce((total, run) => total + count(run), 0);
       expect(sum(({ crashes }) => crashes)).toBeGreaterThan(2);
       expect(sum(({ promised }) => promised)).toBeGreaterThan(runs.length);
-      expect(sum(({ hasForgotten }) => Number(hasForgotten))).toBeGreaterThan(runs.length / 2);
+      expect(sum(({ hasPruned }) => Number(hasPruned))).toBeGreaterThan(runs.length / 2);
     },
   },
   (seed) => runRooms(seed),

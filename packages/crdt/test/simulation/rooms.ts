@@ -21,7 +21,7 @@ export interface RoomsRun {
   readonly promised: number;
   readonly kept: number;
   /** Whether the server pruned its earliest history. */
-  readonly hasForgotten: boolean;
+  readonly hasPruned: boolean;
 }
 
 /** Creates the store. A planted bug replaces it. */
@@ -31,7 +31,7 @@ const PAGES = ['p1', 'p2', 'p3', 'p4'] as const;
 const SERVER = 'server';
 const CHAOS_MS = 2_000;
 /** Multiplies the fault rate: many short runs find more bugs than a few long ones. */
-const HASTE = 5;
+const FAULT_RATE_FACTOR = 5;
 const SETTLE_MS = 120_000;
 const EXCHANGE_MS = 1_000;
 const DAY_MS = 60_000;
@@ -97,7 +97,7 @@ export async function runRooms(seed: number, store: Store = (disk) => disk): Pro
     const ids = PAGES.slice(0, 2 + (seed % 3));
     for (const id of ids) world.addNode(id, openPage);
     const nodes = [SERVER, ...ids];
-    const means = Object.entries(faults.chaos).map(([name, ms]) => [name, ms / HASTE]);
+    const means = Object.entries(faults.chaos).map(([name, ms]) => [name, ms / FAULT_RATE_FACTOR]);
     const storm = chaos(world, {
       ...Object.fromEntries(means),
       ...{ nodes, maxDown: nodes.length, durationMs: CHAOS_MS, downMs: 100 },
@@ -126,9 +126,9 @@ export async function runRooms(seed: number, store: Store = (disk) => disk): Pro
     const kept = pages.get(ids[0] as string)?.document.value.items.length ?? 0;
     const saved = rooms?.read('room') ?? new Uint8Array();
     const late = Document.load(saved, { replica: 2 ** 20, schema, pruning });
-    const hasForgotten = partsOf(late).commits.base !== undefined;
+    const hasPruned = partsOf(late).commits.base !== undefined;
     const hash = world.traceHash();
-    return { hash, events, crashes, promised: promised.size, kept, hasForgotten };
+    return { hash, events, crashes, promised: promised.size, kept, hasPruned };
   } finally {
     await world.close().catch(() => {});
   }

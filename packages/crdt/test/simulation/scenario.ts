@@ -64,7 +64,7 @@ export interface Document extends Replicable {
 const NODES = ['n0', 'n1', 'n2', 'n3', 'n4'] as const;
 const CHAOS_MS = 400;
 /** Multiplies the fault rate: many short runs find more bugs than a few long ones. */
-const HASTE = 5;
+const FAULT_RATE_FACTOR = 5;
 const SETTLE_MS = 60_000;
 const EXCHANGE_MS = 200;
 const REPORT_MS = 50;
@@ -150,14 +150,16 @@ export async function runConvergence(
   try {
     for (const id of ids) world.addNode(id, open);
     const storm = chaos(world, {
-      ...Object.fromEntries(Object.entries(faults.chaos).map(([name, ms]) => [name, ms / HASTE])),
+      ...Object.fromEntries(
+        Object.entries(faults.chaos).map(([name, ms]) => [name, ms / FAULT_RATE_FACTOR]),
+      ),
       nodes: ids,
       maxDown: ids.length,
       durationMs: CHAOS_MS,
-      downMs: 100 / HASTE,
-      pauseMs: 300 / HASTE,
-      partitionMs: 800 / HASTE,
-      spellMs: 500 / HASTE,
+      downMs: 100 / FAULT_RATE_FACTOR,
+      pauseMs: 300 / FAULT_RATE_FACTOR,
+      partitionMs: 800 / FAULT_RATE_FACTOR,
+      spellMs: 500 / FAULT_RATE_FACTOR,
     });
     world.runForSync(CHAOS_MS);
     storm.stop();
@@ -285,34 +287,34 @@ export function stateKind(subject: Subject, judged: Subject = subject): Document
 
 /**
  * A text, which must equal an unpruned replica that received every edit immediately. With
- * `forgets`, replicas periodically prune. Undoable edits are retained, so more is pruned without
+ * `prunes`, replicas periodically prune. Undoable edits are retained, so more is pruned without
  * `undoes`.
  */
 export function textKind({
-  forgets = false,
+  prunes = false,
   undoes = true,
 }: {
-  forgets?: boolean;
+  prunes?: boolean;
   undoes?: boolean;
 } = {}): DocumentKind {
   let all = new Text({ replica: 0 });
   const print = (text: Text): string => `${text} ${[...text.version()].sort()}`;
   return {
-    name: forgets ? 'text that forgets' : 'text',
+    name: prunes ? 'text that prunes' : 'text',
     open(replica, saved) {
       if (replica === 1 && saved === undefined) all = new Text({ replica: 0 });
-      const text = forgets ? openForgetting(replica, saved) : new Text({ replica });
-      if (!forgets && saved !== undefined) text.apply(saved);
+      const text = prunes ? openForgetting(replica, saved) : new Text({ replica });
+      if (!prunes && saved !== undefined) text.apply(saved);
       const undo = new Undo(text, { maxGroups: 4 });
       const editor = undoes ? undo : text;
       return {
         version: () => text.version(),
         updateSince: (known, maxBytes) => text.updateSince(known, maxBytes),
         apply: (update) => text.apply(update),
-        save: () => (forgets ? text.save() : text.updateSince()),
+        save: () => (prunes ? text.save() : text.updateSince()),
         fingerprint: () => print(text),
-        ...(forgets && {
-          forget: (reports: ReadonlyMap<number, VersionVector>) => text.prune(reports),
+        ...(prunes && {
+          prune: (reports: ReadonlyMap<number, VersionVector>) => text.prune(reports),
         }),
         change(random) {
           const { length } = text;

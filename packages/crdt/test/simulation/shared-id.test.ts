@@ -5,7 +5,7 @@ import { ByteReader, ByteWriter } from '../../src/bytes.ts';
 import type { Text } from '../../src/index.ts';
 import type { Replicable } from '../../src/sync.ts';
 import { readSegment, type Segment, writeSegment } from '../../src/text/update.ts';
-import { type Step, Twins } from './shared-id.ts';
+import { SharedIdWriters, type Step } from './shared-id.ts';
 
 const step: fc.Arbitrary<Step> = fc.record({
   who: fc.nat(2),
@@ -22,7 +22,7 @@ const history = fc.record({
 type History = typeof history extends fc.Arbitrary<infer Value> ? Value : never;
 
 function faultOf({ copies, latencyMs, steps }: History, wrap?: (text: Text) => Replicable) {
-  const twins = new Twins(copies, latencyMs, wrap);
+  const twins = new SharedIdWriters(copies, latencyMs, wrap);
   for (const each of steps) twins.do(each);
   return twins.settle();
 }

@@ -27,7 +27,7 @@ class Copy {
   }
 }
 
-export class Twins {
+export class SharedIdWriters {
   readonly copies: readonly Copy[];
   readonly #server: Text = new Text({ replica: 0 });
   readonly #clock: ManualClock = new ManualClock();

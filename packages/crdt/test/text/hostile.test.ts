@@ -21,7 +21,7 @@ function document(): Text {
 }
 
 /** Returns a text with partly pruned history. */
-function forgetful(): Text {
+function prunedText(): Text {
   const [a, b] = [7, 300].map((replica) => new Text({ replica, pruning })) as [Text, Text];
   a.apply(document().updateSince());
   b.apply(a.updateSince());
@@ -38,7 +38,7 @@ function forgetful(): Text {
 
 const kinds = [
   ['an unpruned text', document],
-  ['a pruned text', forgetful],
+  ['a pruned text', prunedText],
 ] as const;
 
 /** Runs `act`. Returns true if it was rejected with a proper error. */

@@ -40,7 +40,7 @@ function codeOf(act: () => unknown): string | undefined {
 /** A pruning replica, its unpruned twin, and the reports that the first has received. */
 class Pair {
   readonly replica: number;
-  forgets: Text;
+  prunes: Text;
   readonly keeps: Text;
   readonly reports: Map<number, VersionVector> = new Map();
   cursor = 0;
@@ -49,51 +49,51 @@ class Pair {
 
   constructor(replica: number, others: readonly number[]) {
     this.replica = replica;
-    this.forgets = new Text({ replica, pruning });
+    this.prunes = new Text({ replica, pruning });
     this.keeps = new Text({ replica });
     for (const other of others) if (other !== replica) this.reports.set(other, new Map());
   }
 
   insert(position: number, word: string): void {
-    this.forgets.insert(position, word);
+    this.prunes.insert(position, word);
     this.keeps.insert(position, word);
     this.cursor = position + word.length;
   }
 
   delete(position: number, count: number): void {
-    this.forgets.delete(position, count);
+    this.prunes.delete(position, count);
     this.keeps.delete(position, count);
     this.cursor = position;
   }
 
   merge(other: Pair): void {
-    this.forgets.apply(other.forgets.updateSince(this.forgets.version()));
+    this.prunes.apply(other.prunes.updateSince(this.prunes.version()));
     this.keeps.apply(other.keeps.updateSince(this.keeps.version()));
     this.cursor = Math.min(this.cursor, this.keeps.length);
   }
 
   check(): void {
-    expect(this.forgets.toString()).toBe(this.keeps.toString());
-    expect(this.forgets.length).toBe(this.keeps.length);
-    expect([...this.forgets.version()].sort()).toEqual([...this.keeps.version()].sort());
+    expect(this.prunes.toString()).toBe(this.keeps.toString());
+    expect(this.prunes.length).toBe(this.keeps.length);
+    expect([...this.prunes.version()].sort()).toEqual([...this.keeps.version()].sort());
     this.#versions.push({ known: this.keeps.version(), text: this.keeps.toString() });
   }
 
   checkNames(): void {
-    const names = namesIn(this.forgets);
+    const names = namesIn(this.prunes);
     expect(names).toEqual(namesIn(this.keeps));
     for (const [position, name] of names.entries()) {
       const [replica, sequence] = name.split(':').map(Number) as [number, number];
       const anchor: Anchor = { side: 'right', character: { replica, sequence } };
-      expect(positionOf(this.forgets, anchor)).toBe(position);
+      expect(positionOf(this.prunes, anchor)).toBe(position);
     }
   }
 
   /** Checks that each earlier version reads as it did, or is rejected as pruned. */
   checkVersions(): void {
     for (const { known, text } of this.#versions) {
-      if (codeOf(() => this.forgets.at(known)) === undefined) {
-        expect(this.forgets.at(known)).toBe(text);
+      if (codeOf(() => this.prunes.at(known)) === undefined) {
+        expect(this.prunes.at(known)).toBe(text);
       } else expect(this.forgotten).toBeGreaterThan(0);
     }
   }
@@ -123,9 +123,9 @@ function perform(pairs: readonly Pair[], { who, action, at, from }: StepOf): voi
     for (const one of pairs) one.merge(pair);
   } else if (action === 'report') {
     for (const one of pairs) if (one !== pair) pair.reports.set(one.replica, one.keeps.version());
-  } else if (action === 'forget') pair.forgotten += pair.forgets.prune(pair.reports);
+  } else if (action === 'forget') pair.forgotten += pair.prunes.prune(pair.reports);
   else if (action === 'reload') {
-    pair.forgets = Text.load(pair.forgets.save(), { replica: pair.replica, pruning });
+    pair.prunes = Text.load(pair.prunes.save(), { replica: pair.replica, pruning });
   } else if (action === 'names') pair.checkNames();
   pair.check();
 }
@@ -133,7 +133,7 @@ function perform(pairs: readonly Pair[], { who, action, at, from }: StepOf): voi
 type StepOf = typeof step extends fc.Arbitrary<infer Step> ? Step : never;
 
 /** Returns two replicas with equal text, of which Alice has pruned the history. */
-function forgetful(): { alice: Text; bob: Text; early: VersionVector } {
+function prunedText(): { alice: Text; bob: Text; early: VersionVector } {
   const alice = new Text({ replica: 1, pruning });
   const bob = new Text({ replica: 2, pruning });
   alice.insert(0, 'Hello wide world');
@@ -168,7 +168,7 @@ describe('a pruned text', () => {
           forgotten += pair.forgotten;
         }
         const newcomer = new Text({ replica: 5, pruning });
-        newcomer.apply((pairs[0] as Pair).forgets.updateSince());
+        newcomer.apply((pairs[0] as Pair).prunes.updateSince());
         expect(newcomer.toString()).toBe(pairs[0]?.keeps.toString());
         expect(namesIn(newcomer)).toEqual(namesIn((pairs[0] as Pair).keeps));
       }),
@@ -179,7 +179,7 @@ describe('a pruned text', () => {
   });
 
   it('accepts further edits, also after saving and loading', () => {
-    const { alice, bob } = forgetful();
+    const { alice, bob } = prunedText();
     const loaded = Text.load(alice.save(), { replica: 1, pruning });
     expect(loaded.toString()).toBe('> Hello world!');
     const fromBob = bob.insert(bob.length, ' Bye.');
@@ -206,7 +206,7 @@ describe('a pruned text', () => {
   });
 
   it('retains events that a replica has not reported', () => {
-    const { alice, bob } = forgetful();
+    const { alice, bob } = prunedText();
     const heard = bob.version();
     alice.insert(0, 'more ');
     expect(alice.prune(new Map([[2, heard]]))).toBe(0);
@@ -215,7 +215,7 @@ describe('a pruned text', () => {
   });
 
   it('is not pruned while edits from before a report are in flight', () => {
-    const { alice, bob } = forgetful();
+    const { alice, bob } = prunedText();
     const late = bob.insert(0, 'late ');
     const fromAlice = alice.insert(alice.length, ' more');
     bob.apply(fromAlice);
@@ -226,7 +226,7 @@ describe('a pruned text', () => {
   });
 
   it('catches up replicas that lack pruned events, and reports the change to their listeners', () => {
-    const { alice } = forgetful();
+    const { alice } = prunedText();
     const late = new Text({ replica: 9, pruning });
     late.apply(new Text({ replica: 1 }).insert(0, 'Hello wide'));
     let mirror = late.toString();
@@ -245,7 +245,7 @@ describe('a pruned text', () => {
   });
 
   it('unblocks buffered updates that waited for pruned events', () => {
-    const { alice } = forgetful();
+    const { alice } = prunedText();
     const late = new Text({ replica: 9, pruning });
     late.apply(alice.insert(0, 'new '));
     expect(late.pending).toBe(1);
@@ -254,7 +254,7 @@ describe('a pruned text', () => {
   });
 
   it('and an omitted replica reject each other, and both stay unchanged', () => {
-    const { alice } = forgetful();
+    const { alice } = prunedText();
     const stranger = new Text({ replica: 9, pruning });
     const edit = stranger.insert(0, 'on my own');
     expect(codeOf(() => alice.apply(edit))).toBe('CRDT_FORGOTTEN');
@@ -269,7 +269,7 @@ describe('a pruned text', () => {
   });
 
   it('reads retained versions, and rejects pruned ones', () => {
-    const { alice, bob, early } = forgetful();
+    const { alice, bob, early } = prunedText();
     const kept = alice.version();
     alice.apply(bob.insert(0, 'later '));
     expect(alice.at(kept)).toBe('> Hello world!');
@@ -328,7 +328,7 @@ describe('a pruned text', () => {
   });
 
   it('can be read only by replicas with `pruning`', () => {
-    const { alice } = forgetful();
+    const { alice } = prunedText();
     const plain = new Text({ replica: 9 });
     expect(codeOf(() => plain.apply(alice.updateSince()))).toBe('CRDT_FORMAT');
     expect(codeOf(() => Text.load(alice.save(), { replica: 9 }))).toBe('CRDT_FORMAT');

@@ -63,50 +63,50 @@ export function undoAlone(seed: number, open: Open = openUndo): Verdict {
   return undefined;
 }
 
-interface Deed {
+interface Action {
   readonly inserted: string;
   readonly deleted: string;
-  isInForce: boolean;
+  isActive: boolean;
 }
 
 /** A replica and its undo groups. */
 class Person {
   readonly text: Text;
   readonly undo: Undoable;
-  readonly done: Deed[] = [];
-  readonly undone: Deed[] = [];
+  readonly done: Action[] = [];
+  readonly undone: Action[] = [];
 
   constructor(replica: number, open: Open) {
     this.text = new Text({ replica });
     this.undo = open(this.text);
   }
 
-  act(below: (count: number) => number, letters: Letters): Deed | undefined {
+  act(below: (count: number) => number, letters: Letters): Action | undefined {
     const { length } = this.text;
     const choice = below(6);
     if (choice === 0 || choice === 1) {
       const [from, to] = choice === 0 ? [this.done, this.undone] : [this.undone, this.done];
       this.undo[choice === 0 ? 'undo' : 'redo']();
-      const deed = from.pop();
-      if (deed !== undefined) {
-        deed.isInForce = choice === 1;
-        to.push(deed);
+      const action = from.pop();
+      if (action !== undefined) {
+        action.isActive = choice === 1;
+        to.push(action);
       }
       return undefined;
     }
     const from = below(length + 1);
     const count = choice === 2 ? below(Math.min(4, length - from) + 1) : 0;
-    const deed = {
+    const action = {
       inserted: count === 0 ? letters.take(1 + below(3)) : '',
       deleted: this.text.slice(from, from + count),
-      isInForce: true,
+      isActive: true,
     };
     if (count > 0) this.undo.delete(from, count);
-    else this.undo.insert(from, deed.inserted);
+    else this.undo.insert(from, action.inserted);
     this.undo.closeGroup();
-    this.done.push(deed);
+    this.done.push(action);
     this.undone.length = 0;
-    return deed;
+    return action;
   }
 }
 
@@ -119,7 +119,7 @@ export function undoAmongOthers(seed: number, open: Open = openUndo): Verdict {
   const below = (count: number): number => Math.floor(random() * count);
   const letters = new Letters();
   const people = Array.from({ length: 2 + below(2) }, (_, index) => new Person(index + 1, open));
-  const deeds: Deed[] = [];
+  const actions: Action[] = [];
   const seen = new Set<string>();
   const look = (text: string): Verdict => {
     for (let second = 1; second < text.length; second += 1) {
@@ -136,17 +136,17 @@ export function undoAmongOthers(seed: number, open: Open = openUndo): Verdict {
     }
     const [first = '', ...others] = people.map(({ text }) => `${text}`);
     if (others.some((other) => other !== first)) return `${first} here is ${others} elsewhere`;
-    const inForce = deeds.filter(({ isInForce }) => isInForce);
-    const deleted = new Set(inForce.flatMap((deed) => [...deed.deleted]));
-    const expected = inForce.flatMap(({ inserted }) => [...inserted]);
+    const active = actions.filter(({ isActive }) => isActive);
+    const deleted = new Set(active.flatMap((action) => [...action.deleted]));
+    const expected = active.flatMap(({ inserted }) => [...inserted]);
     const there = expected.filter((letter) => !deleted.has(letter));
     if ([...first].sort().join('') !== there.sort().join('')) return `${first}, not ${there}`;
     return look(first);
   };
   for (let left = 4 + below(16); left > 0; left -= 1) {
     const person = people[below(people.length)] as Person;
-    const deed = person.act(below, letters);
-    if (deed !== undefined) deeds.push(deed);
+    const action = person.act(below, letters);
+    if (action !== undefined) actions.push(action);
     const verdict = look(`${person.text}`) ?? (below(3) === 0 ? meet() : undefined);
     if (verdict !== undefined) return verdict;
   }
