@@ -29,7 +29,11 @@ const ALLOWED = [
   // the loop that kills real processes.
   /^packages\/sim\/src\/(workers|worker|vitest|kill-loop)\.ts$/,
   // Diagnostics channels, loaded at run time so that browser bundles exclude them.
-  /^packages\/[\w-]+\/src\/([\w-]+\/)?diagnostics\.ts$/,
+  /^packages\/[\w-]+\/src\/([\w-]+\/)*diagnostics\.ts$/,
+  // A random lock id for file systems of release 78e7923, which provide none.
+  /^packages\/storage\/src\/complete-file-system\.ts$/,
+  // The migration tool's access to the host: directory walks, and the lock of old releases.
+  /^packages\/migrate\/src\/(node-host|old-lock)\.ts$/,
   // The demo runner.
   /^packages\/demo\/src\/[\w-]+\.ts$/,
   // Command-line entry points.
@@ -45,6 +49,7 @@ const PURE: Record<string, readonly string[]> = {
     ...['createCipheriv', 'createDecipheriv'],
     ...['createPrivateKey', 'X509Certificate'],
   ],
+  'node:path': ['basename', 'dirname', 'join', 'relative', 'posix', 'sep'],
   'node:worker_threads': ['markAsUntransferable'],
   'node:zlib': ['deflateRawSync', 'inflateRawSync'],
 };
@@ -81,6 +86,7 @@ function globalReferences(source: Source): Fault[] {
   const faults: Fault[] = [];
   const visit = (node: ts.Node): void => {
     // Types do not exist when the program runs; but the X of `extends X` does.
+    if (ts.isInterfaceDeclaration(node)) return;
     if (ts.isTypeNode(node) && !ts.isExpressionWithTypeArguments(node)) return;
     if (ts.isIdentifier(node) && isReference(node) && isGlobal(node, checker)) {
       const use = forbiddenUse(node);

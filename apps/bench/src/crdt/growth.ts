@@ -76,7 +76,8 @@ function heldMb(deleted: number): number {
   const before = memoryHeld();
   while (texts.length <= COPIES) texts.push(opened(bytes));
   const held = (memoryHeld() - before) / COPIES;
-  if (texts.some(({ length }) => length !== 1_001)) throw new Error('the loaded text differs from the saved one');
+  if (texts.some(({ length }) => length !== 1_001))
+    throw new Error('the loaded text differs from the saved one');
   return held / 1e6;
 }
 

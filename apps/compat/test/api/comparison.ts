@@ -256,7 +256,7 @@ export class Comparison {
 
   #compareLeaves(was: ts.Type, is: ts.Type, flow: Flow, at: string): void {
     if (was.flags & is.flags & TypeFlags.UniqueESSymbol) return;
-    // Nobody reads a `void` result, but a caller that does not await a new promise breaks.
+    // A `void` result is never read, but a caller that does not await a new promise breaks.
     if (flow === 'out' && was.flags & TypeFlags.Void && is.symbol?.name !== 'Promise') return;
     if (flow === 'in' ? this.#accepts(is, was) : this.#accepts(was, is)) return;
     const [before, after] = [was, is].map((type) => this.#checker.typeToString(type));

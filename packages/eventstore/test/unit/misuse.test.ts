@@ -48,7 +48,9 @@ it('events and states must be JSON data', async () => {
     "TypeError: decide of 'thing': the event.in[0].at must be what JSON can hold, " +
       'got a Date; take its toISOString()',
   );
-  expect(await refusalOf({ evolve: () => ({ seen: new Set() }) })).toMatch(/the state\.seen must be/);
+  expect(await refusalOf({ evolve: () => ({ seen: new Set() }) })).toMatch(
+    /the state\.seen must be/,
+  );
   expect(() => aggregate('a', { initialState: new Map() } as never)).toThrow(TypeError);
 });
 

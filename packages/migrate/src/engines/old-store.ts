@@ -92,7 +92,7 @@ function readHeaders(
   return new Map(names.map((name) => [name, readFirstBytes(fileSystem, `${path}/${name}`, 12)]));
 }
 
-/** A crash can leave a file blank. Any other file without the magic belongs to somebody else. */
+/** A crash can leave a file blank. Any other file without the magic is a foreign file. */
 function claimOf(path: string, headers: Map<string, Uint8Array>, magic: string): Claim {
   const isOwn = (name: string, header: Uint8Array): boolean =>
     name === BTREE_FILE || hasMagic(header, magic) || header.every((byte) => byte === 0);

@@ -20,7 +20,8 @@ export interface Answer {
   readonly body: { readonly result: unknown } | { readonly error: string; readonly code?: string };
 }
 
-type Operators = Pick<Sagas, keyof Sagas>;
+/** The methods that the page calls. It uses the deprecated names, which older wrappers also have. */
+export type Operators = Pick<Sagas, 'list' | 'show' | 'history' | 'signal' | 'cancel' | 'retry' | 'skip' | 'compensate' | 'giveUp'>;
 
 /**
  * `Sagas` validates the arguments (400 on error). `show` and `giveUp` are called by their wire

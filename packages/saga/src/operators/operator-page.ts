@@ -7,12 +7,13 @@ import {
   type Validator,
   validator,
 } from '@ds/internal';
+import type { Operators } from './calls.ts';
 import type { Sagas } from '../driver/sagas.ts';
 import { type Answer, answerTo } from './calls.ts';
 import { PAGE } from './page.ts';
 
 export interface OperatorOptions {
-  readonly sagas: Pick<Sagas, keyof Sagas>;
+  readonly sagas: Operators & Partial<Pick<Sagas, keyof Sagas>>;
   /** A bearer token of at least 16 ASCII characters. Its holder can cancel any saga. */
   readonly token: string;
 }

@@ -104,7 +104,7 @@ export class Connections {
     } else if (possible && intact) {
       this.#scheduleChange(pair, undefined);
     } else {
-      const known = connection.first.isKnownClosed || connection.second.isKnownClosed;
+      const known = connection.first.saidGoodbye || connection.second.saidGoodbye;
       this.#scheduleChange(pair, known ? 'goodbye' : 'silence');
     }
   }

@@ -10,7 +10,7 @@ import type { LinkOptions } from './network-options.ts';
 export interface Endpoint {
   readonly owner: Owner;
   /** Whether peers can detect the close without a timeout: it closed cleanly or has restarted. */
-  readonly isKnownClosed: boolean;
+  readonly saidGoodbye: boolean;
   /** The incarnation of the connection with `peer`, as this end sees it. */
   incarnationOf(peer: NodeId): number | undefined;
   connect(direction: Direction, incarnation: number): void;

@@ -53,7 +53,7 @@ export class SimTransport implements Transport, Endpoint, AsyncDisposable {
     });
   }
 
-  get isKnownClosed(): boolean {
+  get saidGoodbye(): boolean {
     const { transport } = this.#station;
     return this.#goodbye || (transport !== undefined && transport !== this);
   }
