@@ -175,12 +175,12 @@ importers:
         specifier: workspace:*
         version: link:../../packages/storage-lsm
     devDependencies:
-      '@ds/internal':
-        specifier: workspace:*
-        version: link:../../packages/internal
       '@ds/demo':
         specifier: workspace:*
         version: link:../../packages/demo
+      '@ds/internal':
+        specifier: workspace:*
+        version: link:../../packages/internal
       playwright-core:
         specifier: 1.65.1
         version: 1.65.1
@@ -287,12 +287,12 @@ importers:
         specifier: 15.1.3
         version: 15.1.3
     devDependencies:
-      '@ds/internal':
-        specifier: workspace:*
-        version: link:../../packages/internal
       '@ds/demo':
         specifier: workspace:*
         version: link:../../packages/demo
+      '@ds/internal':
+        specifier: workspace:*
+        version: link:../../packages/internal
       '@types/autocannon':
         specifier: 7.12.7
         version: 7.12.7
@@ -348,6 +348,9 @@ importers:
       '@ds/demo':
         specifier: workspace:*
         version: link:../../packages/demo
+      '@ds/internal':
+        specifier: workspace:*
+        version: link:../../packages/internal
       '@ds/journal':
         specifier: workspace:*
         version: link:../../packages/journal
@@ -416,8 +419,6 @@ importers:
         specifier: 8.3.8
         version: 8.3.8(@types/node@20.19.25)(esbuild@0.27.7)
 
-  packages/internal: {}
-
   packages/cache:
     dependencies:
       '@ds/clock':
@@ -427,12 +428,12 @@ importers:
         specifier: workspace:*
         version: link:../transport
     devDependencies:
-      '@ds/internal':
-        specifier: workspace:*
-        version: link:../internal
       '@ds/hashring':
         specifier: workspace:*
         version: link:../hashring
+      '@ds/internal':
+        specifier: workspace:*
+        version: link:../internal
       '@ds/sim':
         specifier: workspace:*
         version: link:../sim
@@ -488,12 +489,12 @@ importers:
         specifier: workspace:*
         version: link:../transport-ws
     devDependencies:
-      '@ds/internal':
-        specifier: workspace:*
-        version: link:../internal
       '@ds/cache':
         specifier: workspace:*
         version: link:../cache
+      '@ds/internal':
+        specifier: workspace:*
+        version: link:../internal
       '@ds/ratelimit':
         specifier: workspace:*
         version: link:../ratelimit
@@ -578,6 +579,8 @@ importers:
       '@ds/internal':
         specifier: workspace:*
         version: link:../internal
+
+  packages/internal: {}
 
   packages/journal:
     dependencies:
@@ -681,12 +684,12 @@ importers:
         specifier: workspace:*
         version: link:../transport
     devDependencies:
-      '@ds/internal':
-        specifier: workspace:*
-        version: link:../internal
       '@ds/hashring':
         specifier: workspace:*
         version: link:../hashring
+      '@ds/internal':
+        specifier: workspace:*
+        version: link:../internal
       '@ds/sim':
         specifier: workspace:*
         version: link:../sim
@@ -797,12 +800,12 @@ importers:
         specifier: workspace:*
         version: link:../storage
     devDependencies:
-      '@ds/internal':
-        specifier: workspace:*
-        version: link:../internal
       '@ds/clock':
         specifier: workspace:*
         version: link:../clock
+      '@ds/internal':
+        specifier: workspace:*
+        version: link:../internal
       '@ds/sim':
         specifier: workspace:*
         version: link:../sim

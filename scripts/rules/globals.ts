@@ -50,6 +50,7 @@ const PURE: Record<string, readonly string[]> = {
     ...['createPrivateKey', 'X509Certificate'],
   ],
   'node:path': ['basename', 'dirname', 'join', 'relative', 'posix', 'sep'],
+  'node:util': ['isDeepStrictEqual'],
   'node:worker_threads': ['markAsUntransferable'],
   'node:zlib': ['deflateRawSync', 'inflateRawSync'],
 };

@@ -3,6 +3,7 @@ import { type Fault, fault, type Source } from './sources.ts';
 
 const VAGUE_NAME = /(^|\/)(utils?|helpers?|types|common|misc|shared)(\/|\.[a-z]+$)/;
 const UNFINISHED = /\b(TODO|FIXME|XXX|HACK)\b|@ts-nocheck\b|\b(it|test|describe)\.(todo|fails)\b/g;
+const SIGNAL_ANY = /\bAbortSignal\.any\(/g;
 const DEFAULT_DECODER = /new TextDecoder\(('[\w-]+')?\)/g;
 
 export function styleFaults(source: Source): Fault[] {
@@ -13,6 +14,9 @@ export function styleFaults(source: Source): Fault[] {
   return [
     ...(VAGUE_NAME.test(source.file) ? [`${source.file}: name the file after its job`] : []),
     ...matches(UNFINISHED, 'finish the work, or file an issue'),
+    ...(source.file.includes('/src/')
+      ? matches(SIGNAL_ANY, 'unsafe on Node 20; use eitherSignal')
+      : []),
     // By default a leading U+FEFF is dropped, so two different keys would decode to one string.
     ...(source.file.includes('/src/') ? matches(DEFAULT_DECODER, 'set `ignoreBOM`') : []),
   ];

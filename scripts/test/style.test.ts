@@ -18,6 +18,7 @@ describe('the style rules', () => {
   it.each([
     '// TODO: the rest',
     '// @ts-nocheck',
+    'AbortSignal.any([a, b]);',
     'const decoder = new TextDecoder();',
     `test.fails('works', () => {});`,
   ])('reject %s', (text) => {

@@ -8,7 +8,9 @@
  * latest request for a node wins: earlier conflicting requests are cancelled, with their remaining
  * steps.
  */
+
 import type { Clock } from '@ds/clock';
+import { eitherSignal } from '@ds/internal';
 import { type Configuration, type MemberChange, RaftError, type RaftNode } from '@ds/raft';
 import { checkNodeId, type NodeId, type Transport } from '@ds/transport';
 import { translate } from './error-translation.ts';
@@ -55,7 +57,7 @@ export class MemberChanges {
       const text = `the membership change did not complete within ${timeoutMs} ms; retry it`;
       ended.abort(new KvError('KV_UNCERTAIN', text));
     });
-    const signals = AbortSignal.any([ended.signal, ...(signal ? [signal] : [])]);
+    const signals = eitherSignal(signal, ended.signal);
     try {
       for (const { type, id } of changes)
         if (type !== 'remove') await this.#awaitConnection(id, signals);

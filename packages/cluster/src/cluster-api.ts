@@ -146,7 +146,7 @@ export abstract class ClusterApi implements ClusterClient {
     }
     const held = await this.#acquire(lock, callSignal);
     const { clock, leaseMs: stopTimeoutMs = LEASE_MS, onProblem = warn } = this.#parts;
-    const stop = AbortSignal.any([held.lost, callSignal]);
+    const stop = eitherSignal(held.lost, callSignal);
     const given: LockHandle = {
       name: lock,
       token: held.token,
@@ -211,7 +211,7 @@ export abstract class ClusterApi implements ClusterClient {
   watch(prefix: string, options: WaitOptions = {}): AsyncIterable<Change> {
     argument('watch: the prefix', prefix, PREFIX);
     const { signal } = checkOptions('watch', options, WAIT);
-    return closable((end) => this.#watch(prefix, signal ? AbortSignal.any([signal, end]) : end));
+    return closable((end) => this.#watch(prefix, eitherSignal(signal, end)));
   }
 
   /** Reopens the handle if the caller closed it; the replicated journal itself is unaffected. */

@@ -4,6 +4,7 @@ import { type Clock, deadline, systemClock } from '@ds/clock';
 import {
   callable,
   checkOptions,
+  eitherSignal,
   type Fields,
   name,
   recordOf,
@@ -98,11 +99,7 @@ export async function connectWithClock(
     },
   });
   try {
-    await connected(
-      clock,
-      transport,
-      AbortSignal.any(signal ? [gaveUp.signal, signal] : [gaveUp.signal]),
-    );
+    await connected(clock, transport, eitherSignal(signal, gaveUp.signal));
     isConnected = true;
     for (const problem of problems) onProblem(problem);
   } catch (cause) {

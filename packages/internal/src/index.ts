@@ -22,6 +22,7 @@ export { CodedError } from './coded-error.ts';
 export { checkConditions } from './conditions.ts';
 export { crc32 } from './crc32.ts';
 export { DeadlineTimer } from './deadline-timer.ts';
+export { eitherSignal } from './either-signal.ts';
 export {
   checkJson,
   deepCopy,
@@ -34,7 +35,7 @@ export {
   jsonText,
   lenientJsonText,
 } from './json.ts';
-export { eitherSignal, offAbort, onAbort, orAborted } from './on-abort.ts';
+export { offAbort, onAbort, orAborted } from './on-abort.ts';
 export { checkOperation, rejectPromise, requireSync } from './promises.ts';
 export { type Coverage, type RuleTest, registerRules, unsupported } from './rule-tests.ts';
 export { invokeSafely } from './safe-callback.ts';

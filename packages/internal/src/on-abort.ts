@@ -55,17 +55,3 @@ export function orAborted<T>(promise: Promise<T>, signal: AbortSignal | undefine
     promise.then(resolve, reject).finally(() => offAbort(signal, abort));
   });
 }
-
-const joined = new WeakMap<AbortSignal, WeakMap<AbortSignal, AbortSignal>>();
-
-/**
- * A signal that aborts with the first of the two. To join two costs as much as a small request, so
- * the same two are joined only once. Many share the result: listen to it with {@link onAbort}.
- */
-export function eitherSignal(one: AbortSignal | undefined, other: AbortSignal): AbortSignal {
-  if (one === undefined) return other;
-  const known = joined.get(one) ?? new WeakMap<AbortSignal, AbortSignal>();
-  const either = known.get(other) ?? AbortSignal.any([one, other]);
-  joined.set(one, known.set(other, either));
-  return either;
-}

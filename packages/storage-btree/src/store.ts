@@ -5,6 +5,7 @@
  * Invariants: a batch is in the log before it is reported as durable; a snapshot or range never
  * changes; the current view includes every accepted batch.
  */
+import { eitherSignal } from '@ds/internal';
 import {
   type Batch,
   checkBatch,
@@ -232,8 +233,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
     const abort = new AbortController();
     const cancel = (): void => abort.abort(this.#lifecycle.closed());
     const end = await this.#writeLock.acquire({ cancel }, signal);
-    const signals = [abort.signal, ...(signal ? [signal] : [])];
-    const loading = this.#load(entries, AbortSignal.any(signals));
+    const loading = this.#load(entries, eitherSignal(signal, abort.signal));
     this.#loading = loading.then(end, end);
     return await loading;
   }

@@ -4,9 +4,11 @@
  * Invariants: the target file is always a complete, verified backup. A restore changes nothing
  * until the entire file is verified.
  */
+
 import { createReadStream, createWriteStream } from 'node:fs';
 import { realpath, rename, rm, stat } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
+import { eitherSignal } from '@ds/internal';
 import { readBackup } from '../backup-format.ts';
 import type { KvClient, KvEntry, KvOperation } from '../client.ts';
 import { KvError } from '../errors.ts';
@@ -186,7 +188,7 @@ async function writeAll(
   signal: AbortSignal,
 ): Promise<number> {
   const failure = new AbortController();
-  const stop = AbortSignal.any([signal, failure.signal]);
+  const stop = eitherSignal(signal, failure.signal);
   const inFlight = new Set<Promise<void>>();
   const send = async (batch: readonly KvOperation[]): Promise<void> => {
     const [first] = batch;

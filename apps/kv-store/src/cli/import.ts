@@ -3,8 +3,10 @@
  *
  * Invariant: the checkpoint covers only acknowledged writes.
  */
+
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
+import { eitherSignal } from '@ds/internal';
 import type { KvClient } from '../client.ts';
 import { KvError } from '../errors.ts';
 import { entryFromJson } from '../json-codec.ts';
@@ -48,7 +50,7 @@ export async function runImport(
   const watermark = new Watermark(skip);
   const progress = new Progress(skip);
   const failure = new AbortController();
-  const stop = AbortSignal.any([signal, failure.signal]);
+  const stop = eitherSignal(signal, failure.signal);
   const running = new Set<Promise<void>>();
   let bytesRead = 0;
   let number = 0;

@@ -5,6 +5,7 @@
  * `start` launches the nodes and `close` stops everything, even while `start` or `run` is in
  * progress.
  */
+import { eitherSignal } from '@ds/internal';
 import { Cluster, type ClusterOptions, type Kill } from './cluster.ts';
 import type { DataSet } from './data-set.ts';
 import type { EventLog } from './event-log.ts';
@@ -106,7 +107,7 @@ export class Supervisor {
    * @throws {DemoError} as soon as a node exits unexpectedly.
    */
   async run(): Promise<Verdict> {
-    const signal = AbortSignal.any([this.#closing.signal, this.#failure.signal]);
+    const signal = eitherSignal(this.#closing.signal, this.#failure.signal);
     try {
       this.#phase = 'importing';
       await this.#import(signal);
@@ -126,7 +127,7 @@ export class Supervisor {
     for (let first = 0; first < IMPORT_CLIENTS; first++) this.#writers.push(openStore(urls, first));
     // If the import or the plan fails, abort the other, which would otherwise wait forever.
     const either = new AbortController();
-    const both = AbortSignal.any([signal, either.signal]);
+    const both = eitherSignal(signal, either.signal);
     const plan = runKillPlan({
       cluster: this.cluster,
       add: () => this.add(),

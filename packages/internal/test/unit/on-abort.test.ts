@@ -1,6 +1,6 @@
 import { getEventListeners } from 'node:events';
 import { describe, expect, it } from 'vitest';
-import { eitherSignal, offAbort, onAbort, orAborted } from '../../src/index.ts';
+import { offAbort, onAbort, orAborted } from '../../src/index.ts';
 
 describe('listening to a signal', () => {
   it('adds one listener to the signal, and removes it with the last subscriber', () => {
@@ -68,25 +68,5 @@ describe('listening to a signal', () => {
     await expect(orAborted(late, signal)).rejects.toThrow('no more');
     fail(new Error('late rejection'));
     await expect(orAborted(Promise.resolve(1), new AbortController().signal)).resolves.toBe(1);
-  });
-});
-
-describe('two signals in one', () => {
-  it('ends with the first of them', () => {
-    for (const first of [0, 1]) {
-      const both = [new AbortController(), new AbortController()] as const;
-      const either = eitherSignal(both[0].signal, both[1].signal);
-      expect(either.aborted).toBe(false);
-      both[first]!.abort(first);
-      both[1 - first]!.abort('later');
-      expect(either.reason).toBe(first);
-    }
-  });
-
-  it('is made once, however many calls are made with the same two', () => {
-    const [one, other, third] = [0, 1, 2].map(() => new AbortController().signal);
-    expect(eitherSignal(one, other!)).toBe(eitherSignal(one, other!));
-    expect(eitherSignal(one, third!)).not.toBe(eitherSignal(one, other!));
-    expect(eitherSignal(undefined, other!)).toBe(other);
   });
 });

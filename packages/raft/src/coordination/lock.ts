@@ -15,6 +15,7 @@ import { type Clock, sleep, systemClock } from '@ds/clock';
 import {
   callable,
   checkOptions,
+  eitherSignal,
   type Fields,
   object,
   offAbort,
@@ -160,9 +161,7 @@ class DeletionWaiter {
 
   async within(clock: Clock, delayMs: number, signal: AbortSignal | undefined): Promise<void> {
     const { signal: deleted } = this.#deleted;
-    await sleep(clock, delayMs, signal ? AbortSignal.any([signal, deleted]) : deleted).catch(
-      () => {},
-    );
+    await sleep(clock, delayMs, eitherSignal(signal, deleted)).catch(() => {});
     signal?.throwIfAborted();
   }
 

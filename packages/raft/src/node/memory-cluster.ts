@@ -9,6 +9,7 @@ import {
   arrayOf,
   callable,
   checkOptions,
+  eitherSignal,
   type Fields,
   object,
   offAbort,
@@ -110,7 +111,7 @@ async function findLeader(
   options: WaitOptions = {},
 ): Promise<RaftNode> {
   const { signal: given } = checkOptions('leader', options, WAIT);
-  const signal = given === undefined ? closed : AbortSignal.any([given, closed]);
+  const signal = eitherSignal(given, closed);
   const current = (): RaftNode | undefined => {
     // A partitioned leader may not have stepped down yet, so pick the highest term.
     const leading = nodes.filter((node) => node.status().role === 'leader');

@@ -21,7 +21,10 @@ export interface Answer {
 }
 
 /** The methods that the page calls. It uses the deprecated names, which older wrappers also have. */
-export type Operators = Pick<Sagas, 'list' | 'show' | 'history' | 'signal' | 'cancel' | 'retry' | 'skip' | 'compensate' | 'giveUp'>;
+export type Operators = Pick<
+  Sagas,
+  'list' | 'show' | 'history' | 'signal' | 'cancel' | 'retry' | 'skip' | 'compensate' | 'giveUp'
+>;
 
 /**
  * `Sagas` validates the arguments (400 on error). `show` and `giveUp` are called by their wire

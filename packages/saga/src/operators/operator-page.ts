@@ -7,8 +7,8 @@ import {
   type Validator,
   validator,
 } from '@ds/internal';
-import type { Operators } from './calls.ts';
 import type { Sagas } from '../driver/sagas.ts';
+import type { Operators } from './calls.ts';
 import { type Answer, answerTo } from './calls.ts';
 import { PAGE } from './page.ts';
 
