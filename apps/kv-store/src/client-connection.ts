@@ -107,7 +107,7 @@ export class Connections {
       outgoing.setTimeout(idleTimeoutMs, () => {
         outgoing.destroy(new Error(`timed out after ${idleTimeoutMs} ms`));
       });
-      // Nothing is sent until the server's certificate is verified.
+      // An error before the TLS handshake completes means that the request was not sent.
       let isTrusted = !isSecure;
       if (isSecure) {
         outgoing.once('socket', (socket) => {

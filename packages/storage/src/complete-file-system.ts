@@ -1,8 +1,10 @@
 /** Supplies the parts of a {@link FileSystem} that a {@link BasicFileSystem} may leave out. */
+import { assertArgument } from '@ds/internal';
 import type { BasicFileSystem, FileSystem, Lock } from './file-system.ts';
 
 /** Returns `basic` itself if it has `resolve`, otherwise a wrapper that uses paths as given. */
 export function completeFileSystem(basic: BasicFileSystem): FileSystem {
+  assertArgument(typeof basic?.open === 'function', 'expected a file system');
   if (basic.resolve !== undefined) return basic as FileSystem;
   return {
     clock: basic.clock,

@@ -44,7 +44,10 @@ export class FaultTrial {
     return run.machine.calls;
   }
 
-  /** @throws {Violation} if the store violates a guarantee */
+  /**
+   * Runs the workload with one fault, then recovers the store and checks its contents.
+   * @throws {Violation} if the store violates a guarantee
+   */
   async inject(point: FaultAt): Promise<void> {
     const run = this.#begin();
     const kind = faultKind(point.fault);
