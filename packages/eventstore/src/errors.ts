@@ -40,3 +40,8 @@ export function messageOf(error: unknown): string {
 export function closed(): EventStoreError {
   return new EventStoreError('EVENTSTORE_CLOSED', 'the event store is closed');
 }
+
+/** The default `onProblem`. */
+export function warn(problem: unknown): void {
+  console.warn(`@ds/eventstore: ${messageOf(problem)}`);
+}

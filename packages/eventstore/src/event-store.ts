@@ -24,7 +24,7 @@ import { closed } from './errors.ts';
 import { type Projection, projectionKind } from './projection.ts';
 import type { Projector, RebuildOptions } from './projector.ts';
 import { clearProjection, type ReadModel } from './read-model.ts';
-import { consumerNameOf } from './retention-checkpoint.ts';
+import { consumerIdKind, consumerNameOf, removeCheckpoint } from './retention-checkpoint.ts';
 import type { VersionedState } from './safety-rules.ts';
 import { clearSnapshot } from './snapshot.ts';
 import type { DomainEvent } from './stored-event.ts';
@@ -65,6 +65,8 @@ export interface Parts {
   readonly store: KeyValueStore;
   readonly loader: AggregateLoader;
   readonly projectors: readonly Projector<unknown>[];
+  /** Undefined if the journal is in `store`. */
+  readonly consumerId: string | undefined;
   /** Called as the last step of `close`. */
   readonly onClose: () => Promise<void>;
 }
@@ -179,7 +181,7 @@ export class EventStore implements AsyncDisposable {
   async drop(name: string): Promise<void> {
     argument('drop: the name', name, text);
     if (this.#closing) throw closed();
-    const { journal, store, projectors } = this.#parts;
+    const { journal, store, projectors, consumerId } = this.#parts;
     if (projectors.some(({ projection }) => projection.name === name)) {
       throw new TypeError(
         `drop: projection '${name}' is in use; open the event store without it first`,
@@ -187,17 +189,34 @@ export class EventStore implements AsyncDisposable {
     }
     await this.#commands.exclusively(async () => {
       await clearProjection(store, name);
-      const follower = consumerNameOf(name);
-      const from = await journal.checkpoint(follower);
-      if (from > 0) await journal.moveCheckpoint(follower, { from, to: 0 });
+      await removeCheckpoint(journal, consumerNameOf(name, consumerId));
+      await removeCheckpoint(journal, consumerNameOf(name));
     });
   }
 
-  status(): { readonly projections: readonly ProjectionStatus[] } {
+  /**
+   * Removes the checkpoints that a decommissioned process left on a shared journal for the
+   * registered projections. Until then, they hold back retention.
+   * @param consumerId that process's `status().consumerId`
+   */
+  async retire(consumerId: string): Promise<void> {
+    argument('retire: the consumer id', consumerId, consumerIdKind);
+    if (this.#closing) throw closed();
+    const { journal, projectors } = this.#parts;
+    if (consumerId === this.#parts.consumerId) {
+      throw new TypeError(`retire: '${consumerId}' is this process; call it from another one`);
+    }
+    for (const { projection } of projectors) {
+      await removeCheckpoint(journal, consumerNameOf(projection.name, consumerId));
+    }
+  }
+
+  status(): { readonly projections: readonly ProjectionStatus[]; readonly consumerId?: string } {
     const projections = this.#parts.projectors.map(({ projection, generation, problem }) => {
       return { name: projection.name, position: generation.position, problem };
     });
-    return { projections };
+    const { consumerId } = this.#parts;
+    return { projections, ...(consumerId !== undefined && { consumerId }) };
   }
 
   /** Waits for in-flight commands and closes. The caller must close the store. */

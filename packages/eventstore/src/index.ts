@@ -16,6 +16,7 @@ export {
 export type { EventStore, ModelOptions, ProjectionStatus } from './event-store.ts';
 export type { Model } from './model.ts';
 export { type EventStoreOptions, openEventStore } from './open-event-store.ts';
+export { PostgresProjection, type PostgresProjectionOptions } from './postgres-projection.ts';
 export {
   type EventContext,
   type Projection,

@@ -5,10 +5,17 @@
  *     ff 65 02 <projection name>            the number of its current generation
  *     ff 65 03 <generation>                 its checkpoint, see read-model.ts
  *     ff 65 04 <generation> <key>           a read model entry, as JSON
+ *     ff 65 05                              this store's consumer id on a shared journal, as JSON
  *
  * A generation number is 4 bytes, big-endian.
  */
-export const SPACE = { snapshot: 1, projection: 2, checkpoint: 3, entry: 4 } as const;
+export const SPACE = {
+  snapshot: 1,
+  projection: 2,
+  checkpoint: 3,
+  entry: 4,
+  consumerId: 5,
+} as const;
 
 type Space = (typeof SPACE)[keyof typeof SPACE];
 

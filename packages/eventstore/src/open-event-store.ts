@@ -11,11 +11,12 @@ import {
 import { type Journal, openJournal } from '@ds/journal';
 import type { KeyValueStore } from '@ds/storage';
 import { AggregateLoader } from './aggregate-loader.ts';
-import { messageOf } from './errors.ts';
+import { messageOf, warn } from './errors.ts';
 import { EventStore } from './event-store.ts';
 import { type Projection, projectionKind } from './projection.ts';
 import { Projector } from './projector.ts';
 import { clearUnpublished } from './read-model.ts';
+import { consumerIdKind, consumerIdOf } from './retention-checkpoint.ts';
 import { type EventRules, eventRules } from './safety-rules.ts';
 
 export interface EventStoreOptions {
@@ -28,6 +29,12 @@ export interface EventStoreOptions {
   readonly projections?: readonly Projection<unknown>[] | undefined;
   /** An already open journal. @default one embedded in `store` */
   readonly journal?: Journal | undefined;
+  /**
+   * Distinguishes this store's projection checkpoints from those of other processes on a shared
+   * `journal`; 1 to 16 bytes. Set it if the store may be replaced, as a `MemoryStore` is on restart.
+   * @default a random id, kept in `store`
+   */
+  readonly consumerId?: string | undefined;
   /** The number of aggregate states cached in memory. @default 1_000 */
   readonly cachedStates?: number | undefined;
   /**
@@ -44,6 +51,7 @@ const FIELDS: Fields<EventStoreOptions> = {
   store: required(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write', 'sync')),
   projections: arrayOf(projectionKind),
   journal: object<Journal>('a Journal', 'append', 'read', 'moveCheckpoint'),
+  consumerId: consumerIdKind,
   cachedStates: integer(0),
   onProblem: callable,
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
@@ -82,7 +90,9 @@ export async function openWith(options: EventStoreOptions, rules: EventRules): P
   };
   try {
     journal = given.journal ?? (await openJournal({ store, clock }));
-    const shared = { journal, store, clock, rules, onProblem };
+    const isShared = given.journal !== undefined && journal.store !== store;
+    const consumerId = isShared ? (given.consumerId ?? (await consumerIdOf(store))) : undefined;
+    const shared = { journal, store, clock, rules, onProblem, consumerId };
     for (const projection of projections) {
       const projector = new Projector(projection, shared);
       projectors.push(projector);
@@ -90,7 +100,7 @@ export async function openWith(options: EventStoreOptions, rules: EventRules): P
     }
     await clearUnpublished(store);
     const loader = new AggregateLoader({ ...shared, cachedStates });
-    return new EventStore({ journal, store, loader, projectors, onClose });
+    return new EventStore({ journal, store, loader, projectors, consumerId, onClose });
   } catch (error) {
     for (const projector of projectors) await projector.close();
     await onClose();
@@ -113,10 +123,6 @@ function checkJournal({ journal, store, projections = [] }: EventStoreOptions): 
   throw new TypeError(
     `openEventStore: inline projection '${inline.name}' requires a journal in the same store; pass the store that the journal was opened with, or remove inline`,
   );
-}
-
-function warn(problem: unknown): void {
-  console.warn(`@ds/eventstore: ${messageOf(problem)}`);
 }
 
 /**

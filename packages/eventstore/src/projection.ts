@@ -63,7 +63,7 @@ export interface Projection<Value> {
 }
 
 const something: Validator = validator('JSON data', (value) => value !== undefined);
-const sourceKind: Validator<Sources> = validator(
+export const sourceKind: Validator<Sources> = validator(
   'an aggregate or an array of aggregates',
   (value) => {
     const list: readonly unknown[] = Array.isArray(value) ? value : [value];
@@ -78,6 +78,11 @@ export const projectionKind: Validator<Projection<unknown>> = validator(
     return sourceName.accepts(given?.name) && given?.sources instanceof Map;
   },
 );
+
+export function sourcesByName(of: Sources): ReadonlyMap<string, Source> {
+  const list = (Array.isArray(of) ? of : [of]) as readonly Source<DomainEvent>[];
+  return new Map(list.map((source) => [source.name, source]));
+}
 
 function isSource(value: unknown): value is Source {
   const source = value as Partial<Source> | null | undefined;
@@ -101,10 +106,9 @@ export function projection<Value, const Of extends Sources>(
     inline: flag,
   }) as ProjectionOptions<Value, Of>;
   const { of, project, forget, inline = false } = given;
-  const list = (Array.isArray(of) ? of : [of]) as readonly Source<DomainEvent>[];
   return {
     name,
-    sources: new Map(list.map((source) => [source.name, source])),
+    sources: sourcesByName(of),
     initialValue: frozenCopy('projection: initialValue', given.initialValue),
     isInline: inline,
     project: project as Projection<Value>['project'],

@@ -28,6 +28,7 @@ export interface ProjectorOptions {
   readonly store: KeyValueStore;
   readonly clock: Clock;
   readonly rules: EventRules;
+  readonly consumerId: string | undefined;
   readonly onProblem: (problem: unknown) => void;
 }
 
@@ -92,6 +93,8 @@ export class Projector<Value> {
     this.#generation = await openGeneration(store, journal, this.projection);
     if (this.projection.isInline) await this.catchUp();
     else this.#start();
+    // Registers the checkpoint of a store that was last opened under the shared name.
+    if (this.#options.consumerId !== undefined && this.generation.position > 0) this.#advance();
   }
 
   /** Whether an inline projection must catch up before the next event. */

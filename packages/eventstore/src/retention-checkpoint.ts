@@ -3,29 +3,67 @@
  *
  * The read model has its own checkpoint, written atomically with its entries. This one may lag
  * behind it but never leads: it moves after the read model is synced, at most once a second.
+ *
+ * Processes that share a journal each have their own read model, and so their own checkpoint.
  */
 import type { Clock, Timer } from '@ds/clock';
-import type { Journal } from '@ds/journal';
+import { type Validator, word } from '@ds/internal';
+import type { Journal, JournalError } from '@ds/journal';
 import type { KeyValueStore } from '@ds/storage';
+import { decodeJson, encodeJson, nameKey, SPACE } from './keys.ts';
 
 export interface RetentionCheckpointOptions {
   readonly journal: Pick<Journal, 'checkpoint' | 'moveCheckpoint'>;
   readonly store: Pick<KeyValueStore, 'sync'>;
   readonly clock: Clock;
+  /** Undefined if the journal is in the same store. */
+  readonly consumerId?: string | undefined;
   readonly onProblem: (problem: unknown) => void;
 }
 
 const DELAY_MS = 1_000;
 
+/** Short enough for the consumer name of the longest projection name. */
+export const consumerIdKind: Validator<string> = word(16);
+
 /** The projection's consumer name in the journal. */
-export function consumerNameOf(projection: string): string {
-  return `projection/${projection}`;
+export function consumerNameOf(projection: string, consumerId?: string): string {
+  return `projection/${projection}${consumerId === undefined ? '' : `/${consumerId}`}`;
+}
+
+/** Returns the store's consumer id, and generates it on first use. */
+export async function consumerIdOf(
+  store: KeyValueStore,
+  random: () => number = Math.random,
+): Promise<string> {
+  const key = nameKey(SPACE.consumerId, '');
+  const stored = store.get(key);
+  if (stored !== undefined) return decodeJson(stored) as string;
+  const id = Math.floor(random() * 2 ** 52).toString(36);
+  // Synced before the first checkpoint that uses it.
+  await store.write([{ type: 'put', key, value: encodeJson(id) }]);
+  return id;
+}
+
+/** Unregisters a consumer, so that it stops holding back retention. */
+export async function removeCheckpoint(
+  journal: RetentionCheckpointOptions['journal'],
+  consumer: string,
+): Promise<void> {
+  for (let from = await journal.checkpoint(consumer); from > 0; ) {
+    await journal.moveCheckpoint(consumer, { from, to: 0 }).catch((error: JournalError) => {
+      if (error.code !== 'JOURNAL_CONFLICT') throw error;
+    });
+    from = await journal.checkpoint(consumer);
+  }
 }
 
 export class RetentionCheckpoint {
   readonly #options: RetentionCheckpointOptions;
   readonly #consumer: string;
   readonly #category: string | undefined;
+  /** The checkpoint that all processes shared in release 3c1e9fa4, until it is removed. */
+  #legacyConsumer: string | undefined;
   #position = 0;
   #timer: Timer | undefined;
   #moving: Promise<void> = Promise.resolve();
@@ -36,7 +74,8 @@ export class RetentionCheckpoint {
     options: RetentionCheckpointOptions,
   ) {
     this.#options = options;
-    this.#consumer = consumerNameOf(projection);
+    this.#consumer = consumerNameOf(projection, options.consumerId);
+    if (options.consumerId !== undefined) this.#legacyConsumer = consumerNameOf(projection);
     this.#category = category;
   }
 
@@ -63,7 +102,10 @@ export class RetentionCheckpoint {
     const to = this.#position;
     await store.sync();
     const from = await journal.checkpoint(this.#consumer);
-    if (to <= from) return;
-    await journal.moveCheckpoint(this.#consumer, { from, to, category: this.#category });
+    if (to > from)
+      await journal.moveCheckpoint(this.#consumer, { from, to, category: this.#category });
+    if (to === 0 || this.#legacyConsumer === undefined) return;
+    await removeCheckpoint(journal, this.#legacyConsumer);
+    this.#legacyConsumer = undefined;
   }
 }

@@ -25,6 +25,7 @@ sweepValidation(eventstore, {
     ],
     anyKey: ['1.of'],
   },
+  PostgresProjection: 'needs a server: see test/postgres',
   openEventStore: {
     args: () => [{ store: new MemoryStore(), projections: [sales], cachedStates: 9, onProblem }],
     anyKey: ['0.projections.0'],
@@ -38,6 +39,7 @@ sweepValidation(eventstore, {
       snapshot: { args: () => [order, '17'], anyKey: ['0'] },
       delete: { args: () => [order, '17'], anyKey: ['0'] },
       model: { args: () => [sales, { after: 0, signal }], anyKey: ['0'] },
+      retire: { args: () => ['former'] },
       drop: { args: () => ['former'] },
       rebuild: { args: () => [sales, { onProgress: () => {}, signal }], anyKey: ['0'] },
     },

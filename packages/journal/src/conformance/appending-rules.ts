@@ -104,6 +104,7 @@ export const appendingRules: readonly RuleTest[] = [
       expect(await append(0)).toBe('none');
       expect(await append(0)).toBe('JOURNAL_CONFLICT');
       expect(await append(2)).toBe('JOURNAL_CONFLICT');
+      expect(await append(Number.MAX_SAFE_INTEGER)).toBe('JOURNAL_CONFLICT');
       expect(await append(1)).toBe('none');
       expect(await append('exists')).toBe('none');
       expect(await append(undefined)).toBe('none');

@@ -55,7 +55,9 @@ export function encodeAppend(writes: readonly StreamWrite[], now: number): Uint8
   for (const write of writes) {
     const { stream, expectedVersion, records } = prepare(write, Number.POSITIVE_INFINITY);
     writer.prefixed(encoder.encode(stream));
-    if (typeof expectedVersion === 'number') writer.varint(expectedVersion + 2);
+    // No stream reaches the clamped versions, so they conflict all the same.
+    if (typeof expectedVersion === 'number')
+      writer.varint(Math.min(expectedVersion + 2, Number.MAX_SAFE_INTEGER));
     else writer.varint(expectedVersion === 'exists' ? 1 : 0);
     writer.varint(records.length);
     for (const { type, kind, text, data = NOTHING } of records) {

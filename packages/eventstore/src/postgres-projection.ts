@@ -1,0 +1,216 @@
+/**
+ * Maintains a read model in the caller's own PostgreSQL tables.
+ *
+ * Invariant: the tables and the checkpoint change in one transaction, and the checkpoint moves by
+ * compare-and-set. Each event therefore takes effect exactly once, even if several processes run
+ * the same projection: the loser of a race rolls back and resumes from the new checkpoint.
+ */
+import { type Clock, sleep, systemClock } from '@ds/clock';
+import {
+  argument,
+  callable,
+  checkOptions,
+  integer,
+  invokeSafely,
+  object,
+  required,
+  signal as signalKind,
+  validator,
+} from '@ds/internal';
+import { DELETED, type Journal, type JournalError, type JournalRecord } from '@ds/journal';
+import { type EventOf, type Source, sourceName } from './aggregate.ts';
+import { closed, EventStoreError, messageOf, warn } from './errors.ts';
+import { PositionWaiters } from './position-waiters.ts';
+import { type EventContext, type Sources, sourceKind, sourcesByName } from './projection.ts';
+import { metadataOf } from './stored-event.ts';
+
+export interface PostgresProjectionOptions<Client, Of extends Sources> {
+  /** The result of `openPostgresJournal`, in the database that holds the tables. */
+  readonly journal: Journal<Client>;
+  /** The aggregate or aggregates whose events it receives. */
+  readonly of: Of;
+  /** Applies one event through `sql`. It must have no other effects, because it may roll back. */
+  readonly project: (sql: Client, event: EventOf<Of>, context: EventContext) => unknown;
+  /** Called when an aggregate is deleted. @default the tables are left unchanged */
+  readonly forget?: ((sql: Client, context: EventContext) => unknown) | undefined;
+  /** Receives each failure. The projection retries with backoff. @default console.warn */
+  readonly onProblem?: ((problem: unknown) => void) | undefined;
+  /** @default systemClock */
+  readonly clock?: Clock | undefined;
+}
+
+const FIRST_RETRY_MS = 100;
+const LAST_RETRY_MS = 60_000;
+
+const FIELDS = {
+  journal: required(
+    validator('the result of openPostgresJournal()', (value) => {
+      const { store } = (value ?? {}) as { store?: { connect?: unknown } };
+      return typeof store?.connect === 'function';
+    }),
+  ),
+  of: required(sourceKind),
+  project: required(callable),
+  forget: callable,
+  onProblem: callable,
+  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+};
+
+/** A running projection into PostgreSQL tables. It starts when it is constructed. */
+export class PostgresProjection<Client, const Of extends Sources> implements AsyncDisposable {
+  readonly #name: string;
+  readonly #consumer: string;
+  readonly #options: PostgresProjectionOptions<Client, Of>;
+  readonly #sources: ReadonlyMap<string, Source>;
+  readonly #category: string | undefined;
+  readonly #waiters = new PositionWaiters();
+  readonly #ended: Promise<void>;
+  /** Aborted to restart from the stored checkpoint, or to stop. */
+  #attempt = new AbortController();
+  #position = 0;
+  #problem: unknown;
+  #isClosed = false;
+
+  /** @param name identifies the checkpoint, so it must never change */
+  constructor(name: string, options: PostgresProjectionOptions<Client, Of>) {
+    this.#name = argument('PostgresProjection: the name', name, sourceName);
+    this.#options = checkOptions<object>('PostgresProjection', options, FIELDS) as typeof options;
+    this.#consumer = `table-projection/${name}`;
+    this.#sources = sourcesByName(this.#options.of);
+    this.#category = this.#sources.size === 1 ? [...this.#sources.keys()][0] : undefined;
+    this.#ended = this.#run();
+  }
+
+  /**
+   * Resolves when the tables include all events up to `position`, as returned by `execute`. Rejects
+   * if the projection fails before that.
+   */
+  async seen(
+    position: number,
+    options?: { readonly signal?: AbortSignal | undefined },
+  ): Promise<void> {
+    argument('seen: the position', position, integer(0));
+    const { signal } = checkOptions('seen', options, { signal: signalKind });
+    if (this.#isClosed) throw closed();
+    const { journal } = this.#options;
+    // The record at `position` may belong to another aggregate.
+    const newest = { category: this.#category, before: position + 1, reverse: true, limit: 1 };
+    let last = 0;
+    for await (const [record] of journal.read({ ...newest, signal })) last = record!.position;
+    if (last <= this.#position || last <= (await journal.checkpoint(this.#consumer))) return;
+    if (this.#isClosed) throw closed();
+    if (last > this.#position) await this.#waiters.wait(last, signal);
+  }
+
+  /**
+   * Rebuilds the read model: runs `clear` and resets the checkpoint in one transaction, after which
+   * all events are applied again. The tables are incomplete until {@link seen} resolves.
+   */
+  async reset(clear: (sql: Client) => unknown): Promise<void> {
+    argument('reset: clear', clear, callable);
+    const { journal } = this.#options;
+    for (;;) {
+      if (this.#isClosed) throw closed();
+      // Rejects if retention has removed the first events, before the tables are cleared.
+      for await (const _ of journal.read({ category: this.#category, after: 0, limit: 1 })) break;
+      const from = await journal.checkpoint(this.#consumer);
+      if (await this.#move(from, 0, clear)) break;
+    }
+    this.#position = 0;
+    this.#attempt.abort();
+  }
+
+  /** The last position that this process knows to be applied, and the blocking error, if any. */
+  status(): { readonly position: number; readonly problem: unknown } {
+    return { position: this.#position, problem: this.#problem };
+  }
+
+  /** Stops after the transaction in progress. The journal stays open. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#attempt.abort();
+    await this.#ended;
+    this.#waiters.fail(closed());
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** Never rejects. */
+  async #run(): Promise<void> {
+    const { clock = systemClock, onProblem = warn } = this.#options;
+    for (let retryMs = FIRST_RETRY_MS; !this.#isClosed; ) {
+      const { signal } = (this.#attempt = new AbortController());
+      try {
+        await this.#follow(signal);
+      } catch (error) {
+        if (signal.aborted) continue;
+        retryMs = this.#problem === undefined ? FIRST_RETRY_MS : 2 * retryMs;
+        this.#problem = error;
+        this.#waiters.fail(error);
+        invokeSafely('@ds/eventstore: onProblem', onProblem, error);
+        if ((error as JournalError).code === 'JOURNAL_CLOSED') this.#isClosed = true;
+        // The sleep rejects only when the attempt is aborted, which the loop handles.
+        else await sleep(clock, Math.min(retryMs, LAST_RETRY_MS), signal).catch(() => {});
+      }
+    }
+  }
+
+  /** Returns when another process has moved the checkpoint. */
+  async #follow(signal: AbortSignal): Promise<void> {
+    const { journal } = this.#options;
+    let from = await journal.checkpoint(this.#consumer);
+    this.#advance(from, signal);
+    const reading = { category: this.#category, after: from || undefined, follow: true, signal };
+    for await (const page of journal.read(reading)) {
+      const to = page.at(-1)!.position;
+      const apply = async (sql: Client): Promise<void> => {
+        for (const record of page) await this.#apply(sql, record);
+      };
+      if (!(await this.#move(from, to, apply))) return;
+      from = to;
+      this.#problem = undefined;
+      this.#advance(to, signal);
+    }
+  }
+
+  /** Returns false, without effect, if the checkpoint is not `from`. */
+  async #move(from: number, to: number, change: (sql: Client) => unknown): Promise<boolean> {
+    const update = { from, to, category: this.#category };
+    try {
+      await this.#options.journal.moveCheckpoint(this.#consumer, update, { with: change });
+      return true;
+    } catch (error) {
+      if ((error as JournalError).code === 'JOURNAL_CONFLICT') return false;
+      throw error;
+    }
+  }
+
+  #advance(position: number, signal: AbortSignal): void {
+    // After a reset, a position of the aborted attempt is obsolete.
+    signal.throwIfAborted();
+    this.#position = position;
+    this.#waiters.advance(position);
+  }
+
+  async #apply(sql: Client, record: JournalRecord): Promise<void> {
+    const { stream, version, type } = record;
+    const slash = stream.indexOf('/');
+    const source = slash < 0 ? undefined : this.#sources.get(stream.slice(0, slash));
+    if (source === undefined) return;
+    const { project, forget } = this.#options;
+    const id = stream.slice(slash + 1);
+    const context = { aggregate: source.name, id, version, metadata: metadataOf(record) };
+    const event = type === DELETED ? undefined : (source.read(record) as EventOf<Of>);
+    try {
+      await (event === undefined ? forget?.(sql, context) : project(sql, event, context));
+    } catch (cause) {
+      throw new EventStoreError(
+        'EVENTSTORE_PROJECTION_FAILED',
+        `projection '${this.#name}' failed at event ${version} of '${stream}', '${type}': ${messageOf(cause)}`,
+        { cause, stream, version, projection: this.#name },
+      );
+    }
+  }
+}

@@ -1,0 +1,101 @@
+/** Read models in the tables of a real PostgreSQL server. */
+import { openJournal } from '@ds/journal';
+import { openPostgresJournal } from '@ds/journal/postgres';
+import { MemoryStore } from '@ds/storage/memory';
+import pg from 'pg';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+// @boundaries-ignore the journal's tests know how to start a server
+import {
+  describeWithPostgres,
+  type PostgresServer,
+  startPostgres,
+} from '../../../journal/test/postgres/server.ts';
+import { aggregate, openEventStore, PostgresProjection } from '../../src/index.ts';
+
+describeWithPostgres('a projection into PostgreSQL tables', () => {
+  let server: PostgresServer;
+  let pool: pg.Pool;
+  beforeAll(async () => {
+    server = await startPostgres();
+    pool = new pg.Pool({ host: server.folder, user: 'postgres', max: 20 });
+  });
+  afterAll(async () => {
+    await pool?.end();
+    await server?.stop();
+  });
+
+  async function setUp(name: string) {
+    const of = aggregate(name, {
+      initialState: 0,
+      decide: (cents: number) => ({ type: 'paid', cents }),
+      evolve: (sum: number, { cents }) => sum + cents,
+    });
+    await pool.query(`CREATE TABLE ${name} (id text, cents int)`);
+    const journal = await openPostgresJournal<pg.PoolClient>({ pool });
+    const events = await openEventStore({ store: new MemoryStore(), journal: journal as never });
+    onTestFinished(() => events.close().then(() => journal.close()));
+    const state = { failAt: -1, problems: [] as unknown[] };
+    const start = () =>
+      new PostgresProjection(name, {
+        journal,
+        of,
+        project: async (sql, { cents }, { id }) => {
+          await sql.query(`INSERT INTO ${name} VALUES ($1, $2)`, [id, cents]);
+          if (cents === state.failAt) throw new Error('a bug');
+        },
+        forget: (sql, { id }) => sql.query(`DELETE FROM ${name} WHERE id = $1`, [id]),
+        onProblem: (problem) => state.problems.push(problem),
+      });
+    const pay = async (cents: number, id = 'a') => (await events.execute(of, id, cents)).position;
+    const rows = async () =>
+      (await pool.query(`SELECT cents FROM ${name} ORDER BY 1`)).rows.map(({ cents }) => cents);
+    return { of, events, state, start, pay, rows };
+  }
+
+  it('applies each event once when two processes run it', async () => {
+    const { state, start, pay, rows } = await setUp('race');
+    await using one = start();
+    await using other = start();
+    const all = Array.from({ length: 40 }, (_, cents) => cents);
+    let position = 0;
+    for (const cents of all) position = await pay(cents);
+    await Promise.all([one.seen(position), other.seen(position)]);
+    expect(await rows()).toEqual(all);
+    expect(state.problems).toEqual([]);
+  });
+
+  it('rolls back a failing event, and applies it once it succeeds', async () => {
+    const { state, start, pay, rows } = await setUp('failure');
+    state.failAt = 2;
+    await using projection = start();
+    await projection.seen(await pay(1));
+    const position = await pay(2);
+    const code = 'EVENTSTORE_PROJECTION_FAILED';
+    await expect(projection.seen(position)).rejects.toMatchObject({ code, version: 2 });
+    expect(await rows()).toEqual([1]);
+    state.failAt = -1;
+    await expect.poll(rows, { timeout: 60_000 }).toEqual([1, 2]);
+  });
+
+  it('forgets deleted aggregates, and rebuilds after a reset', async () => {
+    const { of, events, start, pay, rows } = await setUp('rebuilt');
+    await using projection = start();
+    await projection.seen(await pay(1, 'gone'));
+    await events.delete(of, 'gone');
+    const position = await pay(2);
+    await projection.seen(position);
+    expect(await rows()).toEqual([2]);
+    await pool.query("INSERT INTO rebuilt VALUES ('stray', 9)");
+    await projection.reset((sql) => sql.query('DELETE FROM rebuilt'));
+    await projection.seen(position);
+    expect(await rows()).toEqual([2]);
+  });
+
+  it('rejects a journal that is not in PostgreSQL', async () => {
+    const { of } = await setUp('embedded');
+    const journal = await openJournal({ store: new MemoryStore() });
+    expect(() => new PostgresProjection('a', { journal, of, project() {} })).toThrow(
+      'journal must be the result of openPostgresJournal()',
+    );
+  });
+});
