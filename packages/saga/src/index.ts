@@ -40,5 +40,6 @@ export type {
   WaitOptions,
 } from './driver/sagas.ts';
 export type { NextTime } from './driver/schedule.ts';
+export type { StepSpan } from './driver/timeline.ts';
 export { SagaError, type SagaErrorCode, type SagaErrorOptions } from './errors.ts';
 export { NonRetryableError } from './non-retryable-error.ts';

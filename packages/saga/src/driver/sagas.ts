@@ -19,7 +19,7 @@ import { ACT } from '../choreography/choreography.ts';
 import { recordable, type SagaEvent } from '../core/history.ts';
 import type { State } from '../core/index-entry.ts';
 import { stepsIn } from '../core/internal-transitions.ts';
-import type { RunCore } from '../core/run-core.ts';
+import { RunCore } from '../core/run-core.ts';
 import { sagaKind } from '../definition/builder.ts';
 import type { Typed } from '../definition/saga.ts';
 import { type Definition, isEndless, type SignalNode } from '../definition/steps.ts';
@@ -29,6 +29,7 @@ import type { SagaExecutor } from './executor.ts';
 import type { Entry, RunIndex } from './run-index.ts';
 import { type RunStatus, statusOf } from './run-status.ts';
 import { type NextTime, Schedule } from './schedule.ts';
+import { type StepSpan, timelineOf } from './timeline.ts';
 
 /** A handle to a started saga. */
 export interface Run<Results> {
@@ -304,6 +305,16 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     for await (const { event, record } of this.#executor.histories.read(id, after)) {
       yield { ...event, number: record.version, recordedAt: record.recordedAt };
     }
+  }
+
+  /** Returns the start and end time of every attempt, compensation and wait in the history. */
+  async timeline(id: string): Promise<readonly StepSpan[]> {
+    argument('timeline: the id', id, idKind);
+    this.#checkOpen();
+    return timelineOf(
+      this.#executor.histories.read(id),
+      ({ saga, version }) => new RunCore(this.#definitions.get(saga, version, id), id),
+    );
   }
 
   /** Lists the sagas in one state. The parked ones form the dead-letter queue. */

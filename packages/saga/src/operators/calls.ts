@@ -1,6 +1,8 @@
 /** The operator API, used by the operator page and the `ds-saga` command. */
+import { argument, integer, text } from '@ds/internal';
 import type { HistoryEntry, ListOptions, Sagas } from '../driver/sagas.ts';
 import { SagaError } from '../errors.ts';
+import { countByState, search } from './search.ts';
 
 /** The JSON body of a request. */
 export interface Call extends Partial<ListOptions> {
@@ -13,6 +15,8 @@ export interface Call extends Partial<ListOptions> {
   readonly payload?: unknown;
   /** For `history`: the `number` of the last event that the client has. */
   readonly seen?: number;
+  /** For `search`: a part of the id. */
+  readonly text?: string;
 }
 
 export interface Answer {
@@ -24,7 +28,8 @@ export interface Answer {
 export type Operators = Pick<
   Sagas,
   'list' | 'show' | 'history' | 'signal' | 'cancel' | 'retry' | 'skip' | 'compensate' | 'giveUp'
->;
+> &
+  Partial<Pick<Sagas, 'timeline'>>;
 
 /**
  * `Sagas` validates the arguments (400 on error). `show` and `giveUp` are called by their wire
@@ -32,6 +37,15 @@ export type Operators = Pick<
  */
 const CALLS: Readonly<Record<string, (sagas: Operators, call: Call) => Promise<unknown>>> = {
   list: (sagas, { state, after, limit }) => sagas.list({ state, after, limit } as ListOptions),
+  count: (sagas) => countByState(sagas),
+  search: (sagas, { text: part, limit = 100, after }) =>
+    search(
+      sagas,
+      argument('search: text', part, text),
+      argument('search: limit', limit, integer(1, 10_000)),
+      after,
+    ),
+  timeline: async (sagas, { id }) => sagas.timeline?.(id!),
   show: (sagas, { id }) => sagas.show(id!),
   history: (sagas, { id, seen }) => historyOf(sagas, id!, seen),
   signal: (sagas, { id, name, payload }) => sagas.signal(id!, name!, payload),
@@ -48,10 +62,10 @@ const STATUS: Readonly<Record<string, number>> = {
   SAGA_CLOSED: 503,
 };
 
-/** @param text the JSON body of the request */
-export async function answerTo(sagas: Operators, text: string): Promise<Answer> {
+/** @param body the JSON body of the request */
+export async function answerTo(sagas: Operators, body: string): Promise<Answer> {
   try {
-    const call = JSON.parse(text) as Call | null;
+    const call = JSON.parse(body) as Call | null;
     const perform = Object.hasOwn(CALLS, `${call?.do}`) && CALLS[call!.do];
     if (!perform) throw new TypeError(`do must be one of ${Object.keys(CALLS).join(', ')}`);
     return { status: 200, body: { result: (await perform(sagas, call!)) ?? null } };

@@ -104,7 +104,7 @@ small,
 }
 .lane {
   display: grid;
-  grid-template-columns: 10rem 1fr;
+  grid-template-columns: 10rem 1fr 4rem;
   gap: 0.7rem;
   align-items: center;
   margin: 0.3rem 0;
@@ -163,6 +163,21 @@ pre {
   flex-wrap: wrap;
   margin: 0.7rem 0;
 }
+#search {
+  width: 100%;
+  margin-bottom: 0.5rem;
+}
+#pages {
+  margin-top: 0.5rem;
+  align-items: baseline;
+}
+button:disabled {
+  opacity: 0.4;
+  cursor: default;
+}
+#one {
+  min-width: 0;
+}
 #trouble {
   color: var(--parked);
 }`;
@@ -217,73 +232,147 @@ async function call(what, more) {
     headers: { authorization: 'Bearer ' + token },
   });
   at('login').hidden = response.status !== 401;
-  const { result, error } = await response.json();
-  if (error) throw new Error(error);
+  const { result, error, code } = await response.json();
+  if (error) throw Object.assign(new Error(error), { code });
   return result;
 }
 
+const PAGE_SIZE = 25;
+const COUNT_EVERY_MS = 10000;
+/** The last entry before each page that has been visited. */
+let cursors = [undefined];
+let nextCursor;
+let counts = {};
+let countedAt = 0;
+/** Identifies the latest refresh. The responses of an earlier one are discarded. */
+let latest = 0;
+
 async function show() {
-  draw('states', state, () =>
+  const mine = ++latest;
+  const text = at('search').value.trim();
+  const after = cursors.at(-1);
+  const { entries, next } = text ? await find(text, after, mine) : await list(after);
+  if (Date.now() - countedAt > COUNT_EVERY_MS) {
+    counts = await call('count');
+    countedAt = Date.now();
+  }
+  if (mine !== latest) return;
+  nextCursor = next;
+  showStates(text);
+  showList(entries, text);
+  if (chosen !== undefined) await showOne(chosen, mine);
+}
+
+async function list(after) {
+  const found = await call('list', { state, after, limit: PAGE_SIZE + 1 });
+  const entries = found.slice(0, PAGE_SIZE);
+  return { entries, next: found.length > PAGE_SIZE ? entries.at(-1) : undefined };
+}
+
+/** The server scans a bounded part of the index per call, so continues until there is a match. */
+async function find(text, after, mine) {
+  for (;;) {
+    const found = await call('search', { text, after, limit: PAGE_SIZE });
+    if (found.entries.length > 0 || !found.next || mine !== latest) return found;
+    after = found.next;
+  }
+}
+
+function showStates(text) {
+  draw('states', [state, counts, text === ''], () =>
     Object.keys(STATES).map((name) => {
-      const button = make('button', {
-        textContent: STATES[name],
-        onclick: () => {
-          state = name;
-          refresh();
-        },
-      });
-      button.setAttribute('aria-pressed', name === state);
+      const { count = 0, more } = counts[name] ?? {};
+      const onclick = () => {
+        state = name;
+        at('search').value = '';
+        countedAt = 0;
+        turnTo([undefined]);
+      };
+      const number = make('b', { textContent: count.toLocaleString('en') + (more ? '+' : '') });
+      const button = make('button', { onclick }, STATES[name] + ' ', number);
+      button.setAttribute('aria-pressed', name === state && !text);
       return button;
     }),
   );
-  const sagas = await call('list', { state, limit: 200 });
-  draw('sagas', [sagas, chosen], () =>
-    sagas.map(({ id, atMs }) => {
-      const when = atMs > 0 ? time(atMs) : '';
+}
+
+function showList(entries, text) {
+  draw('sagas', [entries, chosen, text], () =>
+    entries.map(({ id, state, atMs }) => {
       const button = make(
         'button',
-        {
-          onclick: () => {
-            chosen = id;
-            refresh();
-          },
-        },
+        { onclick: () => choose(id) },
         make('b', { textContent: id }),
-        make('small', { textContent: when }),
+        make('small', { textContent: text ? STATES[state] : atMs > 0 ? time(atMs) : '' }),
       );
       if (id === chosen) button.setAttribute('aria-current', 'true');
       return make('li', {}, button);
     }),
   );
-  at('none').hidden = sagas.length > 0;
-  if (chosen !== undefined) await showOne(chosen);
+  at('none').hidden = entries.length > 0;
+  at('previous').disabled = cursors.length === 1;
+  at('next').disabled = !nextCursor;
+  at('page').textContent = 'Page ' + cursors.length;
+}
+
+function turnTo(pages) {
+  cursors = pages;
+  nextCursor = undefined;
+  refresh();
+}
+
+/** Hides the previous saga first, so that its buttons can never be taken for the new one's. */
+function choose(id) {
+  if (id !== chosen) at('one').hidden = true;
+  chosen = id;
+  refresh();
 }
 
 /** Cached state of the selected saga. Its history is fetched incrementally. */
 let known = {};
-async function showOne(id) {
-  if (known.id !== id) known = { id, events: [] };
-  const { events } = known;
-  const last = () => events.at(-1)?.number ?? 0;
-  const seen = last();
+async function showOne(id, mine) {
+  const before = known.id === id ? known : { id, events: [] };
+  let now = before;
   try {
-    const news = await call('history', { id, seen });
-    const status = news.length > 0 || !known.status ? await call('show', { id }) : known.status;
-    // A concurrent refresh has superseded this one.
-    if (known.events !== events || last() !== seen) return;
-    for (const event of news) {
+    const news = await call('history', { id, seen: before.events.at(-1)?.number ?? 0 });
+    if (news.length > 0) {
+      const all = [...before.events, ...news];
       // A new round replaces the earlier history.
-      if (event.type === 'started') events.length = 0;
-      events.push(event);
+      const events = all.slice(all.findLastIndex(({ type }) => type === 'started'));
+      now = { id, events, ...(await describe(id, events)) };
     }
-    known.status = status;
   } catch (error) {
+    if (mine !== latest) return;
     known = {};
+    at('one').hidden = true;
     throw error;
   }
-  const { saga, version, round, ending, cause, parked, input, results } = known.status;
-  const { state, startedAtMs } = known.status;
-  const lasted = span((ending ? events.at(-1).recordedAt : Date.now()) - startedAtMs);
+  if (mine !== latest) return;
+  known = now;
+  render(known);
+}
+
+/** Without its definition a saga cannot be replayed, so its status is taken from the history. */
+async function describe(id, events) {
+  const unlessReplayFails = (error) => {
+    if (!error.code?.startsWith('SAGA_') || error.code === 'SAGA_CLOSED') throw error;
+    return error;
+  };
+  const spans = await call('timeline', { id }).catch(unlessReplayFails);
+  let status = await call('show', { id }).catch(unlessReplayFails);
+  if (status instanceof Error) {
+    const { saga, version, input, atMs } = events[0];
+    const { type, ending = type === 'abandoned' ? type : undefined } = events.at(-1);
+    const parked = ending ? [] : [{ step: '', error: { message: status.message } }];
+    status = { saga, version, input, ending, parked, state: 'parked', startedAtMs: atMs };
+  }
+  return { status, spans: Array.isArray(spans) ? spans : [] };
+}
+
+function render({ id, events, status, spans }) {
+  const { saga, version, round, ending, cause, parked, input, results } = status;
+  const last = events.at(-1);
+  const lasted = span((ending ? last.recordedAt : Date.now()) - status.startedAtMs);
   draw('title', id, () => [id]);
   at('state').textContent =
     saga +
@@ -291,13 +380,13 @@ async function showOne(id) {
     version +
     (round > 1 ? ', round ' + round : '') +
     ': ' +
-    (ending ?? STATES[state]) +
+    (ending ?? STATES[status.state]) +
     ', began ' +
-    time(startedAtMs) +
+    time(status.startedAtMs) +
     ', ' +
     lasted +
     (cause ? '. ' + cause.message : '');
-  draw('lanes', [id, last(), parked], () => lanes(events, parked));
+  draw('lanes', [id, last.number, parked], () => lanes(events, spans, parked));
   draw('problems', [id, parked], () =>
     parked.map(({ step, error }) =>
       make(
@@ -306,17 +395,23 @@ async function showOne(id) {
         make('strong', { textContent: step || 'the whole saga' }),
         ': ' + error.message + ' ',
         step
-          ? action(
-              'Mark as done',
-              'skip',
-              { id, step },
-              'Result of the step, as JSON:',
-              'result',
-            )
+          ? action('Mark as done', 'skip', { id, step }, 'Result of the step, as JSON:', 'result')
           : '',
       ),
     ),
   );
+  const failures = events.filter(({ error }) => error).slice(-20);
+  draw('failures', [id, failures], () =>
+    failures.map(({ step, error, recordedAt }) =>
+      make(
+        'details',
+        {},
+        make('summary', { textContent: 'Stack trace of ' + step + ', ' + time(recordedAt) }),
+        make('pre', { textContent: error.stack ?? error.name + ' (no stack was recorded)' }),
+      ),
+    ),
+  );
+  const abandon = 'Nothing will be compensated. Reason:';
   draw('actions', [id, ending, parked.length > 0], () =>
     ending
       ? []
@@ -324,38 +419,47 @@ async function showOne(id) {
         ? [
             action('Retry', 'retry', { id }),
             action('Compensate', 'compensate', { id }, 'Reason:', 'reason'),
-            action('Abandon', 'giveUp', { id }, 'Nothing will be compensated. Reason:', 'reason'),
+            action('Give up (abandon)', 'giveUp', { id }, abandon, 'reason'),
           ]
         : [action('Cancel', 'cancel', { id }, 'The saga will be compensated. Reason:', 'reason')],
   );
   draw('data', [input, results], () => [JSON.stringify({ input, results }, null, 2)]);
-  draw('events', [id, last()], () => [events.map((event) => JSON.stringify(event)).join('\\n')]);
+  draw('events', [id, last.number], () => [events.map((each) => JSON.stringify(each)).join('\\n')]);
   at('one').hidden = false;
 }
 
-/** One timeline row per step, with a bar from the previous event to each of its own. */
-function lanes(events, parked) {
+/** One timeline row per step, with a bar for each attempt and the total duration. */
+function lanes(events, spans, parked) {
   const first = events[0].recordedAt;
   const all = Math.max(1, events.at(-1).recordedAt - first);
+  const starts = new Map(spans.map(({ number, startMs }) => [number, startMs]));
   const rows = new Map();
-  let before = first;
-  for (const { type, step, verdict, recordedAt, error } of events) {
-    if (step) {
-      if (!rows.has(step)) rows.set(step, make('div', { className: 'track' }));
-      const bar = make('div', {
-        className: 'bar ' + (verdict === 'park' ? 'parked' : type),
-        title: type + ' after ' + span(recordedAt - before) + (error ? ': ' + error.message : ''),
-      });
-      bar.style.left = (98 * (before - first)) / all + '%';
-      bar.style.width = (98 * (recordedAt - before)) / all + '%';
-      rows.get(step).append(bar);
-    }
-    before = recordedAt;
+  const rowOf = (step) => {
+    if (!rows.has(step)) rows.set(step, { track: make('div', { className: 'track' }), ms: 0 });
+    return rows.get(step);
+  };
+  for (const { type, step, verdict, number, recordedAt, error } of events) {
+    if (!step) continue;
+    const start = starts.get(number) ?? recordedAt;
+    const after = starts.has(number) ? ' after ' + span(recordedAt - start) : '';
+    const bar = make('div', {
+      className: 'bar ' + (verdict === 'park' ? 'parked' : type),
+      title: type + after + (error ? ': ' + error.message : ''),
+    });
+    bar.style.left = (98 * (start - first)) / all + '%';
+    bar.style.width = (98 * (recordedAt - start)) / all + '%';
+    rowOf(step).track.append(bar);
+    rowOf(step).ms += recordedAt - start;
   }
-  for (const { step } of parked)
-    if (step && !rows.has(step)) rows.set(step, make('div', { className: 'track' }));
-  return [...rows].map(([step, track]) =>
-    make('div', { className: 'lane' }, make('span', { textContent: step, title: step }), track),
+  for (const { step } of parked) if (step) rowOf(step);
+  return [...rows].map(([step, { track, ms }]) =>
+    make(
+      'div',
+      { className: 'lane' },
+      make('span', { textContent: step, title: step }),
+      track,
+      make('small', { textContent: starts.size > 0 ? span(ms) : '' }),
+    ),
   );
 }
 
@@ -365,7 +469,7 @@ function action(label, what, more, question, field) {
     onclick: async () => {
       const given = {};
       if (question) {
-        const answer = prompt(question);
+        const answer = prompt(label + ': ' + more.id + '\\n' + question);
         if (answer === null) return;
         try {
           if (answer !== '') given[field] = field === 'result' ? JSON.parse(answer) : answer;
@@ -373,6 +477,7 @@ function action(label, what, more, question, field) {
           return tell(new Error('invalid JSON; a string needs quotes'));
         }
       }
+      countedAt = 0;
       await call(what, { ...more, ...given }).then(refresh, tell);
     },
   });
@@ -385,6 +490,9 @@ const refresh = () =>
   show().then(() => {
     at('trouble').textContent = '';
   }, tell);
+at('search').oninput = () => turnTo([undefined]);
+at('previous').onclick = () => turnTo(cursors.slice(0, Math.max(1, cursors.length - 1)));
+at('next').onclick = () => nextCursor && turnTo([...cursors, nextCursor]);
 at('login').onsubmit = (event) => {
   event.preventDefault();
   token = sessionStorage.token = at('token').value;
@@ -404,9 +512,12 @@ export const PAGE: string = `<!doctype html>
 <header><h1>Sagas</h1><nav id="states"></nav><span id="trouble" role="status"></span></header>
 <form id="login" hidden><p>Operator token:
 <input id="token" type="password" autocomplete="off"> <button>Enter</button></p></form>
-<main><section><ul id="sagas"></ul><p id="none" class="quiet" hidden>None.</p></section>
+<main><section><input id="search" type="search" placeholder="Search ids" aria-label="Search ids">
+<ul id="sagas"></ul><p id="none" class="quiet" hidden>None.</p>
+<nav id="pages"><button id="previous">Previous</button><button id="next">Next</button>
+<small id="page"></small></nav></section>
 <section id="one" hidden><h2 id="title"></h2><div id="state" class="quiet"></div>
-<div id="problems"></div><div id="actions"></div><div id="lanes"></div>
+<div id="problems"></div><div id="actions"></div><div id="lanes"></div><div id="failures"></div>
 <details><summary>Input and results</summary><pre id="data"></pre></details>
 <details><summary>History</summary><pre id="events"></pre></details></section>
 </main>

@@ -187,4 +187,30 @@ describe.skipIf(executablePath === undefined)('the page', () => {
     expect(complaints).toEqual([]);
     expect(undone.at(-1)).toBe('stock');
   });
+
+  it('counts, pages and searches, and never shows the buttons of another saga', async () => {
+    await Promise.all(Array.from({ length: 60 }, (_, i) => park(`bulk-${100 + i}`)));
+    const { length } = await sagas.list({ state: 'parked' });
+    const page = await browser.newPage({ viewport: { width: 1_100, height: 700 } });
+    await page.goto(`${url}#${token}`);
+    await page.getByRole('button', { name: `parked ${length}` }).waitFor();
+    const ids = () => page.locator('#sagas b').allTextContents();
+    const first = await ids();
+    await page.getByRole('button', { name: 'Next' }).click();
+    await page.getByText('Page 2').waitFor();
+    expect(new Set([...first, ...(await ids())]).size).toBe(50);
+
+    await page.getByLabel('Search ids').fill('BULK-15');
+    await expect.poll(ids, { timeout: 30_000 }).toHaveLength(10);
+    await page.getByRole('button', { name: 'bulk-150' }).click();
+    await page.getByText('Stack trace of payment').click();
+    if (process.env.DS_SCREENSHOT) await page.screenshot({ path: process.env.DS_SCREENSHOT });
+
+    await page.route(url, (route) =>
+      route.request().postData()?.includes('bulk-151') ? route.abort() : route.continue(),
+    );
+    await page.getByRole('button', { name: 'bulk-151' }).click();
+    await page.locator('#trouble:not(:empty)').waitFor();
+    expect(await page.getByText('Give up').isVisible()).toBe(false);
+  });
 });

@@ -1,0 +1,52 @@
+/**
+ * Derives when each step of a saga started and ended.
+ *
+ * A history records only outcomes. A step started when replay first made it due, which is correct
+ * for parallel branches too. The time that it waited for a worker is included.
+ */
+import type { SagaEvent } from '../core/history.ts';
+import type { RunCore } from '../core/run-core.ts';
+
+/** One attempt, compensation or wait of a step. */
+export interface StepSpan {
+  readonly step: string;
+  /** The `number` of the history event that ended it. */
+  readonly number: number;
+  readonly startMs: number;
+  readonly endMs: number;
+}
+
+interface Recorded {
+  readonly event: SagaEvent;
+  readonly record: { readonly version: number; readonly recordedAt: number };
+}
+
+/** @param coreOf creates the core for a `started` event */
+export async function timelineOf(
+  history: AsyncIterable<Recorded>,
+  coreOf: (started: SagaEvent & { readonly type: 'started' }) => RunCore,
+): Promise<readonly StepSpan[]> {
+  const spans: StepSpan[] = [];
+  let core: RunCore | undefined;
+  let dueSince = new Map<string, number>();
+  for await (const { event, record } of history) {
+    const { version: number, recordedAt: endMs } = record;
+    if (event.type === 'started') core = coreOf(event);
+    if ('step' in event) {
+      const { step } = event;
+      spans.push({ step, number, startMs: Math.min(dueSince.get(step) ?? endMs, endMs), endMs });
+      dueSince.delete(step);
+    }
+    core!.apply(event);
+    const before = dueSince;
+    dueSince = new Map();
+    for (const action of core!.next()) {
+      if (action.do === 'ask' || !('step' in action)) continue;
+      // A retry starts after its backoff.
+      const isCall = action.do === 'run' || action.do === 'compensate';
+      const startMs = before.get(action.step) ?? Math.max(endMs, isCall ? action.atMs : 0);
+      dueSince.set(action.step, startMs);
+    }
+  }
+  return spans;
+}
