@@ -2,13 +2,14 @@
 /** `npx @ds/cache simulate REQUESTS`: replays a request trace through every eviction policy. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import { parseTrace } from './bin/trace-file.ts';
 import { curves, picture, report } from './simulation-report.ts';
 
 const USAGE = `usage: ds-cache simulate REQUESTS --capacity N [--svg FILE]
 
-Replays the trace in the file REQUESTS (one key per line; "-" for standard input) and prints
-the hit rate of each eviction policy at capacities from N/4 to 4N entries. "belady" is the
-offline optimum.
+Replays the trace in the file REQUESTS (one key per line, plain or gzip; "-" for standard input)
+and prints the hit rate of each eviction policy at capacities from N/4 to 4N entries. "belady"
+is the offline optimum.
 
   --svg FILE  also plot the hit rates to FILE`;
 
@@ -36,9 +37,11 @@ function run(args: readonly string[]): void {
     const got = values.capacity === undefined ? 'it is missing' : `got "${values.capacity}"`;
     throw new Error(`--capacity must be an integer of at least 1: ${got}`);
   }
-  const requests = readFileSync(file === '-' ? 0 : file, 'utf8').split(/\r?\n/);
-  if (requests.at(-1) === '') requests.pop();
-  if (requests.length === 0) throw new Error(`${file} has no requests`);
+  const name = file === '-' ? 'standard input' : file;
+  const requests = parseTrace(readFileSync(file === '-' ? 0 : file), name);
+  if (new Set(requests).size === requests.length) {
+    console.error(`warning: no line of ${name} repeats: each line must hold only the key`);
+  }
   const rates = curves(requests, capacity, (name) => process.stderr.write(`${name} ... `));
   process.stderr.write('\n');
   console.log(report(requests, rates));
