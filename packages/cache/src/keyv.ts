@@ -12,8 +12,10 @@ const CACHE = object<Cache<string, unknown>>('a Cache', 'get', 'set', 'has', 'de
 
 /** Create one store per `Keyv`. Stores with different namespaces may share a cache. */
 export class KeyvStore {
-  /** Required by Keyv, which stores its options here. */
-  readonly opts: Record<string, unknown> = {};
+  /** Keyv offers `iterator()` only for stores that name one of the dialects that it knows. */
+  readonly opts: Record<string, unknown> = { dialect: 'redis' };
+  /** Number of Keyv instances that were given this store. */
+  #owners = 0;
   #namespace: string | undefined;
   readonly #cache: Cache<string, unknown>;
 
@@ -26,11 +28,11 @@ export class KeyvStore {
   }
 
   /**
-   * Set by Keyv, which prefixes keys with `namespace:`. It cannot change: if two Keyv instances
-   * shared the store, `clear` on the first would delete the keys of the second.
+   * Set by Keyv. It cannot change once two Keyv instances share the store, because `clear` on the
+   * first would delete the keys of the second.
    */
   set namespace(namespace: string | undefined) {
-    if (this.#namespace !== undefined && namespace !== this.#namespace) {
+    if (this.#owners > 1 && this.#namespace !== undefined && namespace !== this.#namespace) {
       throw new TypeError(
         `this KeyvStore belongs to the namespace '${this.#namespace}': make one for each Keyv; ` +
           'they may share a cache',
@@ -40,45 +42,82 @@ export class KeyvStore {
   }
 
   async get<Value>(key: string): Promise<Value | undefined> {
-    return this.#cache.get(key) as Value | undefined;
+    return this.#cache.get(this.#cacheKey(key)) as Value | undefined;
   }
 
   async getMany<Value>(keys: readonly string[]): Promise<(Value | undefined)[]> {
     argument('KeyvStore.getMany: the keys', keys, KEYS);
-    return keys.map((key) => this.#cache.get(key) as Value | undefined);
+    return keys.map((key) => this.#cache.get(this.#cacheKey(key)) as Value | undefined);
   }
 
-  /** Stores the value for `ttlMs`, or for the cache's default TTL. */
+  /** Stores the value for `ttlMs`, or for the cache's default TTL. A negative TTL deletes it. */
   async set(key: string, value: unknown, ttlMs?: number): Promise<boolean> {
-    return this.#cache.set(key, value, ttlMs ? { ttlMs } : undefined);
+    if (typeof ttlMs === 'number' && ttlMs < 0) {
+      this.#cache.delete(this.#cacheKey(key));
+      return true;
+    }
+    const finiteMs = ttlMs === Number.POSITIVE_INFINITY ? Number.MAX_SAFE_INTEGER : ttlMs;
+    return this.#cache.set(this.#cacheKey(key), value, finiteMs ? { ttlMs: finiteMs } : undefined);
   }
 
   async has(key: string): Promise<boolean> {
-    return this.#cache.has(key);
+    return this.#cache.has(this.#cacheKey(key));
   }
 
   async delete(key: string): Promise<boolean> {
-    return this.#cache.delete(key);
+    return this.#cache.delete(this.#cacheKey(key));
   }
 
   /** Returns whether any of the keys was present. */
   async deleteMany(keys: readonly string[]): Promise<boolean> {
     argument('KeyvStore.deleteMany: the keys', keys, KEYS);
-    return keys.map((key) => this.#cache.delete(key)).includes(true);
+    return keys.map((key) => this.#cache.delete(this.#cacheKey(key))).includes(true);
   }
 
   /** Deletes the keys in this namespace, or all keys if there is no namespace. */
   async clear(): Promise<void> {
-    if (this.#namespace === undefined) {
+    if (!this.#namespace) {
       this.#cache.clear();
       return;
     }
-    const prefix = `${this.#namespace}:`;
-    for (const [key] of this.#cache.entries()) if (key.startsWith(prefix)) this.#cache.delete(key);
+    for (const [key] of this.#cache.entries()) {
+      if (this.#keyvKey(key) !== undefined) this.#cache.delete(key);
+    }
   }
 
-  /** Keyv subscribes to store errors. This store emits none. */
+  /** Iterates over the entries in this namespace. */
+  async *iterator<Value>(): AsyncGenerator<[string, Value], void, undefined> {
+    for (const [cacheKey, value] of this.#cache.entries()) {
+      const key = this.#keyvKey(cacheKey);
+      if (key !== undefined) yield [key, value as Value];
+    }
+  }
+
+  /** Each Keyv subscribes to the errors of its store once. This store emits none. */
   on(): this {
+    this.#owners += 1;
     return this;
+  }
+
+  /**
+   * Keyv's own prefix keeps namespaces apart, unless it is disabled (`useKeyPrefix: false`) or
+   * ambiguous (`a` and `a:b`). Such keys get the quoted namespace as a prefix.
+   */
+  #cacheKey(key: string): string {
+    if (!this.#namespace || this.#hasPrefix(key)) return key;
+    return JSON.stringify(this.#namespace) + key;
+  }
+
+  /** The inverse of `#cacheKey`, or `undefined` for a key outside this namespace. */
+  #keyvKey(key: unknown): string | undefined {
+    if (typeof key !== 'string') return undefined;
+    if (!this.#namespace || this.#hasPrefix(key)) return key;
+    const quoted = JSON.stringify(this.#namespace);
+    return key.startsWith(quoted) ? key.slice(quoted.length) : undefined;
+  }
+
+  #hasPrefix(key: unknown): boolean {
+    const namespace = this.#namespace!;
+    return typeof key === 'string' && key.startsWith(`${namespace}:`) && !namespace.includes(':');
   }
 }

@@ -27,6 +27,37 @@ vitest.describe('a cache behind Keyv', () => {
     await tokens.clear();
     vitest.expect([await tokens.get('a'), await nonces.get('a')]).toEqual([undefined, 2]);
   });
+
+  const open = (namespace: string, useKeyPrefix = true): Keyv =>
+    new Keyv({ store: new entry.KeyvStore(cache), namespace, useKeyPrefix });
+
+  vitest.it('follows a namespace that is set later', async () => {
+    const keyv = open('before');
+    keyv.namespace = 'after';
+    await keyv.set('a', 1);
+    vitest.expect(await open('after').get('a')).toBe(1);
+    await keyv.clear();
+    vitest.expect(await keyv.get('a')).toBeUndefined();
+  });
+
+  vitest.it('drops the old value when the TTL is negative', async () => {
+    const keyv = open('ttl');
+    await keyv.set('a', 'old', Infinity);
+    vitest.expect(await keyv.get('a')).toBe('old');
+    await keyv.set('a', 'new', -5);
+    vitest.expect(await keyv.has('a')).toBe(false);
+  });
+
+  vitest.it.each([true, false])('isolates namespaces with useKeyPrefix: %s', async (prefixes) => {
+    const [outer, inner] = [open('app', prefixes), open('app:users', prefixes)];
+    await outer.set('users:7', 'outer');
+    await inner.set('7', 'inner');
+    const seen: unknown[] = [];
+    for await (const pair of outer.iterator!(undefined)) seen.push(pair);
+    vitest.expect(seen).toEqual([['users:7', 'outer']]);
+    await outer.clear();
+    vitest.expect([await outer.get('users:7'), await inner.get('7')]).toEqual([undefined, 'inner']);
+  });
 });
 
 const key = { args: () => ['a'] };
