@@ -16,7 +16,10 @@ export type Memoized<Args extends readonly unknown[], V> = ((...args: Args) => P
   readonly cache: Cache<unknown, V>;
 };
 
-/** Wraps `work` so that calls with the same key, including concurrent ones, share one result. */
+/**
+ * Wraps `work` so that calls with the same key, including concurrent ones, share one result.
+ * `work` and `key` receive the `this` of the call, which is not part of the default key.
+ */
 export function memoize<Args extends readonly unknown[], V>(
   work: (...args: Args) => V | Promise<V>,
   options: MemoizeOptions<Args, V>,
@@ -25,15 +28,15 @@ export function memoize<Args extends readonly unknown[], V>(
   const { key = onlyPrimitive, ...rest } = options ?? {};
   argument('memoize: key', key, callable);
   const cache = new Cache<unknown, V>(rest);
-  const memoized = async (...args: Args): Promise<V> => {
-    const same = argument('memoize: the result of key()', key(...args), KEY);
+  const memoized = async function (this: unknown, ...args: Args): Promise<V> {
+    const same = argument('memoize: the result of key()', key.call(this, ...args), KEY);
     // A fresh object per call would never hit.
-    if (typeof same === 'object' && same !== key(...args)) {
+    if (typeof same === 'object' && same !== key.call(this, ...args)) {
       throw new TypeError(
         'memoize: key() returns a new object for each call, so no call would hit: return a string',
       );
     }
-    return cache.fetch(same, () => work(...args));
+    return cache.fetch(same, () => work.call(this, ...args));
   };
   return Object.assign(memoized, { cache });
 }

@@ -21,6 +21,23 @@ describe('a memoized function', () => {
     expect([await settings(), await settings(), await settings(5)]).toEqual([1, 1, 6]);
   });
 
+  it('passes its receiver to the function and to key', async () => {
+    class Shop {
+      currency = 'EUR';
+      async label(amount: number): Promise<string> {
+        return `${amount} ${this.currency}`;
+      }
+    }
+    Shop.prototype.label = memoize(Shop.prototype.label, {
+      maxEntries: 5,
+      key(this: Shop, amount) {
+        return this.currency + amount;
+      },
+    });
+    const swiss = Object.assign(new Shop(), { currency: 'CHF' });
+    expect([await new Shop().label(5), await swiss.label(5)]).toEqual(['5 EUR', '5 CHF']);
+  });
+
   it('runs once for equal calls', async () => {
     let calls = 0;
     const twice = memoize((n: number) => (calls += 1) && n * 2, { maxEntries: 10 });
