@@ -9,7 +9,7 @@
  * - A deleted value is never served again, even by a load that started before the deletion.
  * - Only `fetch` serves expired values, and only within the two `stale` options.
  *
- * Cost: O(1) except for `clear` and tag operations. Clock readings are cached: see cached-clock.ts.
+ * Cost: O(1) per entry or tag involved. Clock readings are cached: see cached-clock.ts.
  */
 
 import { systemClock } from '@ds/clock';
@@ -17,6 +17,7 @@ import { argument, callable, checkOptions, deepFreeze, type Fields, text } from 
 import { type BatchLoader, batched } from './batch-load.ts';
 import { CachedClock, MAX_READS_PER_SAMPLE } from './cached-clock.ts';
 import { loadFailed } from './diagnostics.ts';
+import { checkDump, type DumpedEntry } from './dump.ts';
 import { Entries, type RemovalCause } from './entries.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
 import {
@@ -100,7 +101,7 @@ export class Cache<K, V> {
     const { clock = systemClock, policy = 'adaptive', loadTimeoutMs = 30_000 } = given;
     this.#options = given;
     this.#entries = new Entries({ maxEntries, maxWeight, policy, random, onRemove });
-    this.#loads = new InFlightLoads(clock, loadTimeoutMs);
+    this.#loads = new InFlightLoads(clock, loadTimeoutMs, given.finishAbandonedLoads);
     this.#time = new CachedClock(clock);
     this.#random = random;
     this.#ttlMs = given.ttlMs ?? NEVER;
@@ -258,6 +259,63 @@ export class Cache<K, V> {
     return this.entries();
   }
 
+  /** The keys of {@link entries}. */
+  *keys(): Generator<K, void, undefined> {
+    for (const [key] of this.entries()) yield key;
+  }
+
+  /** The values of {@link entries}. */
+  *values(): Generator<V, void, undefined> {
+    for (const [, value] of this.entries()) yield value;
+  }
+
+  /** Calls `visit` for each of {@link entries}, as on a `Map`. */
+  forEach(visit: (value: V, key: K, cache: this) => void, thisArg?: unknown): void {
+    argument('Cache.forEach: the function', visit, callable);
+    for (const [key, value] of this.entries()) visit.call(thisArg, value, key, this);
+  }
+
+  /**
+   * Returns the unexpired entries with their expiry times and tags, for {@link load}. With the
+   * default policy, LRU and FIFO, the entries that are closest to eviction come first.
+   */
+  dump(): [K, DumpedEntry<V>][] {
+    this.#time.invalidate();
+    const wallMs = (this.#options.clock ?? systemClock).now();
+    const dump: [K, DumpedEntry<V>][] = [];
+    for (const slot of this.#entries.slots()) {
+      const remainingMs = this.#remaining(slot);
+      if (remainingMs <= 0) continue;
+      const ttlMs = this.#lifetimes?.[slot] ?? NEVER;
+      const tags = this.#entries.tags.tagsOf(slot);
+      const entry = {
+        value: this.#entries.valueAt(slot),
+        ...(remainingMs < NEVER && { expiresAtMs: wallMs + remainingMs }),
+        ...(ttlMs < NEVER && { ttlMs }),
+        ...(tags.length > 0 && { tags }),
+      };
+      dump.push([this.#entries.index.keyAt(slot), entry]);
+    }
+    return dump;
+  }
+
+  /**
+   * Stores the entries of a {@link dump} as `set` does, and skips those that have expired since.
+   * Other keys stay. An entry without an expiry time gets the cache's `ttlMs`.
+   */
+  load(dump: Iterable<readonly [K, DumpedEntry<V>]>): void {
+    const clock = this.#options.clock ?? systemClock;
+    const pairs = checkDump<K, V>(argument('Cache.load: the dump', dump, KEYS));
+    for (const [key, { value, expiresAtMs, ttlMs, tags }] of pairs) {
+      const remainingMs = expiresAtMs === undefined ? undefined : expiresAtMs - clock.now();
+      if (remainingMs !== undefined && remainingMs <= 0) continue;
+      this.set(key, value, { ttlMs: remainingMs, tags });
+      if (this.#lifetimes === undefined || ttlMs === undefined) continue;
+      const slot = this.#entries.index.find(key);
+      if (slot >= 0) this.#lifetimes[slot] = ttlMs;
+    }
+  }
+
   /**
    * Returns the value of `key`, calling `load` on a miss. Concurrent calls share one load, whose
    * result is stored with the union of their tags and the shortest of their `ttlMs`. Rejects with
@@ -390,7 +448,7 @@ export class Cache<K, V> {
     const running = this.#join(key, options) ?? this.#start(key, load, options);
     // A tag was deleted during this load. Whether the result carries it is known only on
     // completion.
-    const isLate = running.deletedTags.size > 0;
+    const isLate = this.#loads.sawTagDeletion(running);
     try {
       const value = await this.#loads.wait(running, options.signal);
       return isLate && running.outdated ? await this.fetch(key, load, options) : value;
@@ -441,7 +499,7 @@ export class Cache<K, V> {
       this.#time.invalidate();
       this.#durations.record(this.#time.now() - startedMs);
       const tags = [...loaded.tags];
-      loaded.outdated = tags.some((tag) => loaded.deletedTags.has(tag));
+      loaded.outdated = tags.some((tag) => this.#loads.wasDeletedDuring(loaded, tag));
       if (!loaded.outdated) this.#storeLoaded(key, value, { ttlMs: ttlMs ?? loaded.ttlMs, tags });
     });
     running.promise.catch((error: unknown) => {

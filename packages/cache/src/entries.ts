@@ -79,6 +79,16 @@ export class Entries<K, V> {
     return this.#expiresAt === undefined ? NEVER : this.#expiresAt[slot]!;
   }
 
+  /** The slots in use, in eviction order if the policy has one. */
+  slots(): number[] {
+    return (
+      this.#policy.order() ??
+      Array.from({ length: this.index.places }, (_, slot) => slot).filter((slot) =>
+        this.index.has(slot),
+      )
+    );
+  }
+
   touch(slot: number): void {
     this.#policy.hit(slot);
   }

@@ -7,6 +7,7 @@ export {
   type LoadContext,
   type Loader,
 } from './cache.ts';
+export type { DumpedEntry } from './dump.ts';
 export type { RemovalCause, RemovalListener } from './entries.ts';
 export { CacheError, type CacheErrorCode } from './errors.ts';
 export { type Memoized, type MemoizeOptions, memoize } from './memoize.ts';

@@ -18,7 +18,10 @@ export interface EntryOptions {
 }
 
 export interface FetchOptions extends EntryOptions {
-  /** Cancels this caller's wait. The load is aborted when its last caller cancels. */
+  /**
+   * Cancels this caller's wait. The load is aborted when its last caller cancels, unless the cache
+   * has `finishAbandonedLoads`.
+   */
   readonly signal?: AbortSignal | undefined;
 }
 

@@ -55,6 +55,11 @@ export interface CacheOptions<K, V> {
   /** A slower load is aborted and rejects with `CACHE_LOAD_TIMEOUT`. @default 30_000 */
   readonly loadTimeoutMs?: number;
   /**
+   * Whether a load continues, and its result is stored, after its last caller cancels. Use it when
+   * loads can outlast the callers' timeouts. `loadTimeoutMs` still applies. @default false
+   */
+  readonly finishAbandonedLoads?: boolean;
+  /**
    * Deeply freezes plain objects and arrays, so that callers cannot mutate shared values. @default
    * false
    */
@@ -85,6 +90,7 @@ export const CACHE_FIELDS: Fields<CacheOptions<never, never>> = {
   earlyRefresh: number(0),
   missingTtlMs: number(0),
   loadTimeoutMs: positive,
+  finishAbandonedLoads: flag,
   freeze: flag,
   policy: oneOf(...POLICY_NAMES),
   onRemove: callable,

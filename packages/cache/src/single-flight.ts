@@ -6,9 +6,10 @@
  *   load is *outdated*: existing waiters still get its result, the result is not stored, and the
  *   next caller starts a new load. After a tag deletion, a new caller waits for the result and
  *   reloads if it carries the tag.
- * - A load is aborted when its last waiter cancels or at its deadline, never by eviction. The
- *   deadline timer runs only while there are waiters, so a hung background load does not keep the
- *   process alive. Such a load is aborted at the next lookup of any load.
+ * - A load is aborted at its deadline or, unless abandoned loads are to finish, when its last
+ *   waiter cancels. Eviction never aborts it. The deadline timer runs only while there are waiters,
+ *   so a hung background load does not keep the process alive. Such a load is aborted at the next
+ *   lookup of any load.
  * - Loads cannot deadlock. A load that waits for itself, directly or through other loads, fails
  *   with `CACHE_REENTRANT`.
  */
@@ -26,8 +27,8 @@ export class Load<K, V> {
   promise!: Promise<V>;
   /** Whether the key was set or deleted during the load. */
   outdated = false;
-  /** Tags deleted during the load. A result that carries one is outdated. */
-  readonly deletedTags: Set<string> = new Set();
+  /** Number of tag deletions before the load started. */
+  tagDeletionsBefore = 0;
   /** Tags of the result: the union of those from all callers and from the loader. */
   readonly tags: Set<string> = new Set();
   /** The shortest TTL that any caller requested, in ms. */
@@ -55,14 +56,24 @@ export class Load<K, V> {
 
 type AnyLoad = Load<never, never>;
 
+const FEW_TAGS = 64;
+
 const currentLoad = asyncStorage<AnyLoad>();
 
 export class InFlightLoads<K, V> {
   readonly #loads = new Map<K, Load<K, V>>();
   readonly #clock: Clock;
   readonly #timeoutMs: number;
+  readonly #finishesAbandoned: boolean;
+  /** No load is overdue before this time. */
+  #earliestDeadlineMs = Number.NEGATIVE_INFINITY;
+  /** The sequence number of the latest deletion of each tag, while a load may need it. */
+  readonly #deletedTags = new Map<string, number>();
+  #tagDeletions = 0;
+  #pruneTagsAt = FEW_TAGS;
 
-  constructor(clock: Clock, timeoutMs: number) {
+  constructor(clock: Clock, timeoutMs: number, finishesAbandoned = false) {
+    this.#finishesAbandoned = finishesAbandoned;
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
   }
@@ -82,6 +93,7 @@ export class InFlightLoads<K, V> {
     store: (value: V, load: Load<K, V>) => void,
   ): Load<K, V> {
     const load = new Load<K, V>(key, this.#clock.monotonic() + this.#timeoutMs);
+    load.tagDeletionsBefore = this.#tagDeletions;
     this.#loads.set(key, load);
     this.size = this.#loads.size;
     // Set `promise` first: the loader starts synchronously, and may indirectly fetch this key.
@@ -95,7 +107,7 @@ export class InFlightLoads<K, V> {
     return load;
   }
 
-  /** Waits for `load` until `signal` aborts. The last waiter to cancel aborts the load. */
+  /** Waits for `load` until `signal` aborts. The last waiter to cancel abandons the load. */
   async wait(load: Load<K, V>, signal: AbortSignal | undefined): Promise<V> {
     const waiter = currentLoad.getStore();
     if (waiter !== undefined) assertNoCycle(waiter, load as unknown as AnyLoad);
@@ -113,7 +125,8 @@ export class InFlightLoads<K, V> {
       if (load.waiting === 0) {
         load.timer?.cancel();
         load.timer = undefined;
-        if (signal?.aborted) this.#abort(load, signal.reason);
+        const isWanted = this.#finishesAbandoned && !load.outdated;
+        if (signal?.aborted && !isWanted) this.#abort(load, signal.reason);
       }
     }
   }
@@ -127,7 +140,25 @@ export class InFlightLoads<K, V> {
   }
 
   invalidateTag(tag: string): void {
-    for (const load of this.#loads.values()) load.deletedTags.add(tag);
+    if (this.size === 0) return;
+    this.#tagDeletions += 1;
+    this.#deletedTags.set(tag, this.#tagDeletions);
+    if (this.#deletedTags.size < this.#pruneTagsAt) return;
+    const [oldest] = this.#loads.values();
+    for (const [each, deletion] of this.#deletedTags) {
+      if (deletion <= oldest!.tagDeletionsBefore) this.#deletedTags.delete(each);
+    }
+    this.#pruneTagsAt = FEW_TAGS + 2 * this.#deletedTags.size;
+  }
+
+  /** Whether any tag was deleted since `load` started. */
+  sawTagDeletion(load: Load<K, V>): boolean {
+    return this.#tagDeletions > load.tagDeletionsBefore;
+  }
+
+  /** Whether `tag` was deleted since `load` started. The load must be in flight. */
+  wasDeletedDuring(load: Load<K, V>, tag: string): boolean {
+    return (this.#deletedTags.get(tag) ?? 0) > load.tagDeletionsBefore;
   }
 
   invalidateAll(): void {
@@ -159,7 +190,10 @@ export class InFlightLoads<K, V> {
    */
   #abortLate(): void {
     const now = this.#clock.monotonic();
+    // Finding the first entry of a Map scans past the deleted ones, so avoid it where possible.
+    if (now < this.#earliestDeadlineMs) return;
     for (const load of this.#loads.values()) {
+      this.#earliestDeadlineMs = load.deadlineMs;
       if (now < load.deadlineMs) return;
       this.#abort(load, this.#timeoutError());
     }
@@ -191,7 +225,7 @@ function assertNoCycle(waiter: AnyLoad, wanted: AnyLoad): void {
     }
     if (seen.has(load)) continue;
     seen.add(load);
-    pending.push(...load.needs);
+    for (const needed of load.needs) pending.push(needed);
   }
 }
 

@@ -1,12 +1,12 @@
 /**
  * Two-way index of entries and tags, for invalidation by tag.
  *
- * Invariant: a tag is indexed only while an entry carries it. Cost: O(tags of the entry) per insert
- * or removal, and none for untagged entries.
+ * Invariant: a tag is indexed only while an entry carries it. Cost: O(1) per tag that is added
+ * or removed, and none for untagged entries.
  */
 export class Tags {
   readonly #slots = new Map<string, Set<number>>();
-  readonly #tags = new Map<number, readonly string[]>();
+  readonly #tags = new Map<number, Set<string>>();
 
   /** Number of tagged entries. */
   size = 0;
@@ -18,22 +18,28 @@ export class Tags {
 
   set(slot: number, tags: readonly string[]): void {
     this.delete(slot);
+    this.add(slot, tags);
+  }
+
+  /** Adds to the entry's existing tags. */
+  add(slot: number, tags: readonly string[]): void {
     if (tags.length === 0) return;
-    this.size += 1;
-    // Copy the list. If the caller mutated it, a tag could keep pointing to a reused slot.
-    this.#tags.set(slot, [...tags]);
+    let carried = this.#tags.get(slot);
+    if (carried === undefined) {
+      carried = new Set();
+      this.#tags.set(slot, carried);
+      this.size += 1;
+    }
     for (const tag of tags) {
+      carried.add(tag);
       const slots = this.#slots.get(tag);
       if (slots) slots.add(slot);
       else this.#slots.set(tag, new Set([slot]));
     }
   }
 
-  /** Adds to the entry's existing tags. */
-  add(slot: number, tags: readonly string[]): void {
-    const carried = this.#tags.get(slot) ?? [];
-    if (tags.every((tag) => carried.includes(tag))) return;
-    this.set(slot, [...new Set([...carried, ...tags])]);
+  tagsOf(slot: number): string[] {
+    return [...(this.#tags.get(slot) ?? [])];
   }
 
   delete(slot: number): void {

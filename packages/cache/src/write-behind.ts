@@ -139,7 +139,7 @@ class WriteBehindQueue<K, V> {
   #isWorking = false;
   /** Ends the current delay before a batch. */
   #wake: (() => void) | undefined;
-  #flushes: Flush[] = [];
+  readonly #flushes = new Set<Flush>();
   #closing: Promise<void> | undefined;
   /**
    * Size of the next batch. It halves after each failure, to isolate a change that always fails.
@@ -206,14 +206,14 @@ class WriteBehindQueue<K, V> {
     await new Promise<void>((resolve, reject) => {
       const settle = (error?: unknown): void => {
         offAbort(given, leave);
-        this.#flushes = this.#flushes.filter((other) => other !== flush);
+        this.#flushes.delete(flush);
         if (error === undefined) resolve();
         else reject(error);
       };
       const flush = { upTo: this.#lastId, settle };
       const leave = (): void => settle(given?.reason);
       onAbort(given, leave);
-      this.#flushes.push(flush);
+      this.#flushes.add(flush);
       this.#wake?.();
     });
   }
@@ -295,7 +295,7 @@ class WriteBehindQueue<K, V> {
     const { delayMs = 100, maxBatch = 500 } = this.#options;
     this.#isWorking = true;
     while (this.#queue.size > 0) {
-      const isHurried = this.#flushes.length > 0 || this.#queue.waiting >= maxBatch;
+      const isHurried = this.#flushes.size > 0 || this.#queue.waiting >= maxBatch;
       if (this.#failures > 0) await this.#pause(this.#retryMs());
       else if (!isHurried) await this.#pause(delayMs);
       if (this.#aborted.signal.aborted) return;
@@ -322,7 +322,9 @@ class WriteBehindQueue<K, V> {
     }
     await this.#log?.clean().catch((error: unknown) => void this.#report(error, []));
     for (const flush of this.#flushes) {
-      if (this.#queue.isWrittenUpTo(flush.upTo)) flush.settle();
+      // Later flushes cover at least the same changes.
+      if (!this.#queue.isWrittenUpTo(flush.upTo)) break;
+      flush.settle();
     }
   }
 

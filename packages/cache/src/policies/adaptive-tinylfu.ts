@@ -131,6 +131,10 @@ export class Adaptive<K> extends Policy<K> {
     if (evicted) this.#mark(slot, from);
   }
 
+  override order(): number[] {
+    return [PROBATION, WINDOW, PROTECTED].flatMap((list) => this.#lists.fromLast(list));
+  }
+
   override replace(slot: number, _victim: K, key: K): void {
     const from = this.#listOf(slot);
     this.#mark(slot, from);

@@ -4,12 +4,10 @@
  * Cost: O(1). A plain `Set` would be slower, because finding its first key scans past deleted ones.
  */
 export class Ghosts<K> {
-  /** The eviction sequence number of each key. */
+  /** The position of each key in the queue. */
   readonly #times = new Map<K, number>();
   /** The keys in eviction order, including those deleted from `#times` since. */
   #queue: K[] = [];
-  /** Sequence number of the first key in the queue. */
-  #start = 0;
   #taken = 0;
 
   get size(): number {
@@ -22,7 +20,7 @@ export class Ghosts<K> {
 
   /** Adds a key, which must not be present. */
   add(key: K): void {
-    this.#times.set(key, this.#start + this.#queue.length);
+    this.#times.set(key, this.#queue.length);
     this.#queue.push(key);
   }
 
@@ -34,13 +32,16 @@ export class Ghosts<K> {
   shrinkTo(most: number): void {
     while (this.#times.size > Math.max(0, most)) {
       const key = this.#queue[this.#taken]!;
-      if (this.#times.get(key) === this.#start + this.#taken) this.#times.delete(key);
+      if (this.#times.get(key) === this.#taken) this.#times.delete(key);
       this.#taken += 1;
     }
-    if (this.#taken > 64 && this.#taken * 2 > this.#queue.length) {
-      this.#queue = this.#queue.slice(this.#taken);
-      this.#start += this.#taken;
-      this.#taken = 0;
-    }
+    if (this.#queue.length > 64 + 2 * this.#times.size) this.#compact();
+  }
+
+  /** Removes dropped and deleted keys from the queue. */
+  #compact(): void {
+    this.#queue = this.#queue.filter((key, position) => this.#times.get(key) === position);
+    for (const [position, key] of this.#queue.entries()) this.#times.set(key, position);
+    this.#taken = 0;
   }
 }

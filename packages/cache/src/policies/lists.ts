@@ -68,6 +68,13 @@ export class Lists {
     return this.#slotAt(this.#links[2 * list + 1]!);
   }
 
+  /** The slots of `list` from tail to head. */
+  fromLast(list: number): number[] {
+    const slots: number[] = [];
+    for (let slot = this.last(list); slot >= 0; slot = this.before(slot)) slots.push(slot);
+    return slots;
+  }
+
   /** The neighbor of `slot` towards the head, or -1. */
   before(slot: number): number {
     return this.#slotAt(this.#links[2 * (slot + this.#heads) + 1]!);

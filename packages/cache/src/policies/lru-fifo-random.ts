@@ -22,6 +22,10 @@ export class Lru<K> extends Policy<K> {
     this.#order.remove(0, slot);
   }
 
+  override order(): number[] {
+    return this.#order.fromLast(0);
+  }
+
   override replace(slot: number): void {
     this.#order.toFront(0, slot);
   }
@@ -43,6 +47,10 @@ export class Fifo<K> extends Policy<K> {
 
   remove(slot: number): void {
     this.#order.remove(0, slot);
+  }
+
+  override order(): number[] {
+    return this.#order.fromLast(0);
   }
 
   override replace(slot: number): void {

@@ -19,6 +19,10 @@ export abstract class Policy<K> {
   abstract victim(incoming: K): number;
   /** @param evicted whether {@link victim} chose the entry */
   abstract remove(slot: number, key: K, evicted: boolean): void;
+  /** All slots, starting with the likeliest victims, or `undefined` if there is no such order. */
+  order(): number[] | undefined {
+    return undefined;
+  }
   /** Reuses the victim's slot for a new entry. Override it if one step is cheaper than two. */
   replace(slot: number, victim: K, key: K): void {
     this.remove(slot, victim, true);

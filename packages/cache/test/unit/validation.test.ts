@@ -7,6 +7,7 @@ const options = (): object => ({
   ...{
     refreshAheadMs: 1,
     freeze: true,
+    finishAbandonedLoads: true,
     loadTimeoutMs: 50,
     policy: 'lru',
     onRemove: () => {},
@@ -30,6 +31,9 @@ sweepValidation(cache, {
       set: { args: () => ['a', 1, { ttlMs: 5, tags: ['t'] }] },
       fetch: { args: () => ['a', () => 1, { ttlMs: 5, tags: ['t'] }] },
       fetchMany: { args: () => [['a', 'b'], async () => new Map([['a', 1]]), { ttlMs: 5 }] },
+      dump: { args: () => [] },
+      load: { args: () => [[['a', { value: 1 }]]] },
+      forEach: { args: () => [() => {}] },
       clear: { args: () => [] },
       status: { args: () => [] },
     },
