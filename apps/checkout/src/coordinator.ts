@@ -25,6 +25,16 @@ const routes = {
     const [ready, asleep, parked] = await Promise.all(lists);
     return { running: ready!.length + asleep!.length, parked: parked!.map(({ id }) => id) };
   },
+  /** The saga status of those orders that have started. */
+  progress: async ({ ids }: { ids: readonly string[] }) => {
+    const statuses = ids.map((id) =>
+      sagas.describe(id).catch((error: unknown) => {
+        if (error instanceof SagaError && error.code === 'SAGA_NOT_FOUND') return [];
+        throw error;
+      }),
+    );
+    return (await Promise.all(statuses)).flat();
+  },
   retry: async ({ id }: Pick<Order, 'id'>) => {
     try {
       await sagas.retry(id);

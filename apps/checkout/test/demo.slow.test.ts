@@ -58,6 +58,7 @@ it.skipIf(executablePath === undefined)(
     await page
       .getByText(/^\d+ orders, and every cent is accounted for/)
       .waitFor({ timeout: 60_000 });
+    await page.locator('#latest .step.ended').first().waitFor({ timeout: 60_000 });
     await page.getByTitle('Kill money').click();
     await page
       .getByTitle('Kill money')

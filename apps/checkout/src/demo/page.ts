@@ -3,7 +3,7 @@ import { PageServer } from '@ds/demo';
 import type { Books } from '../audit.ts';
 import type { Scenario } from './scenario.ts';
 import { NAMES, type Shop } from './shop.ts';
-import type { ViewModel } from './view-model.ts';
+import type { OrderProgress, ViewModel } from './view-model.ts';
 
 export interface PageOptions {
   readonly shop: Shop;
@@ -14,29 +14,31 @@ export interface PageOptions {
   readonly port: number;
 }
 
+const LATEST_ORDERS = 7;
+const COMPENSATED_ORDERS = 3;
+
 export async function openPage(options: PageOptions): Promise<PageServer> {
   const { shop, scenario, directory, port } = options;
-  let books = await shop.books();
-  let isReading = false;
-  // Refreshes in the background, so the page shows the last known books while a service is down.
-  const read = async (): Promise<void> => {
-    if (isReading) return;
-    isReading = true;
-    try {
-      books = await shop.books();
-    } catch {
-      // The shop has closed.
-    }
-    isReading = false;
-  };
+  const progressOf = (ids: readonly string[]): Promise<readonly OrderProgress[]> =>
+    shop.ask('coordinator', 'progress', { ids }) as Promise<readonly OrderProgress[]>;
+  const books = refreshed(await shop.books(), () => shop.books());
+  // Separate from the books, which cannot be read while a ledger is down.
+  const latest = refreshed([], () =>
+    progressOf(scenario.orders.slice(-LATEST_ORDERS).map(({ id }) => id)),
+  );
+  const compensated = refreshed([], () => {
+    const cancelled = books().orders.filter(({ status }) => status === 'cancelled');
+    return progressOf(cancelled.slice(-COMPENSATED_ORDERS).map(({ id }) => id));
+  });
   return PageServer.listen({
     directory,
     port,
     reads: {
-      '/picture': () => {
-        void read();
-        return viewModelOf(shop, scenario, books);
-      },
+      '/picture': (): ViewModel => ({
+        ...summaryOf(shop, scenario, books()),
+        latest: latest(),
+        compensated: compensated(),
+      }),
     },
     obey: (path) => {
       const name = NAMES.find((each) => path === `/kill/${each}`);
@@ -45,7 +47,30 @@ export async function openPage(options: PageOptions): Promise<PageServer> {
   });
 }
 
-function viewModelOf(shop: Shop, { orders, unfinished }: Scenario, books: Books): ViewModel {
+/** Returns the last known value and refreshes it in the background, because a service may be down. */
+function refreshed<T>(initial: NoInfer<T>, read: () => Promise<T>): () => T {
+  let value = initial;
+  let isReading = false;
+  const refresh = async (): Promise<void> => {
+    isReading = true;
+    try {
+      value = await read();
+    } catch {
+      // The shop has closed.
+    }
+    isReading = false;
+  };
+  return () => {
+    if (!isReading) void refresh();
+    return value;
+  };
+}
+
+function summaryOf(
+  shop: Shop,
+  { orders, unfinished }: Scenario,
+  books: Books,
+): Omit<ViewModel, 'latest' | 'compensated'> {
   const { sales, goods, money } = books;
   const sum = (accounts: Readonly<Record<string, number>>): number =>
     Object.values(accounts).reduce((total, amount) => total + amount, 0);

@@ -11,6 +11,18 @@ export interface ViewModel {
   readonly money: { readonly customers: number; readonly shop: number };
   /** Whether the totals of money and goods equal their opening totals. */
   readonly isBalanced: boolean;
+  /** The newest orders, and the newest compensated ones. */
+  readonly latest: readonly OrderProgress[];
+  readonly compensated: readonly OrderProgress[];
   /** The URL of the saga operator page. */
   readonly sagas: string;
+}
+
+export interface OrderProgress {
+  readonly id: string;
+  readonly direction: 'forward' | 'backward';
+  readonly ending?: string | undefined;
+  readonly cause?: { readonly message: string } | undefined;
+  /** The state of each step that the saga has reached. */
+  readonly steps: Readonly<Record<string, string>>;
 }

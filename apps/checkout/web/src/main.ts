@@ -1,8 +1,11 @@
 /** Renders the state of the shop twice a second. */
 import './page.css';
-import type { ViewModel } from '../../src/demo/view-model.ts';
+import type { OrderProgress, ViewModel } from '../../src/demo/view-model.ts';
 
 const EVERY_MS = 500;
+/** The steps of the checkout saga, in the order of the table's columns. */
+const STEPS = ['order', 'goods', 'money', 'parcel', 'done'];
+const STEP_LABELS: Readonly<Record<string, string>> = { ended: 'done', undone: 'compensated' };
 
 const at = (id: string): HTMLElement => document.getElementById(id)!;
 
@@ -23,6 +26,8 @@ function show(picture: ViewModel): void {
   const { orders, unfinished, money, isBalanced, sagas } = picture;
   at('title').textContent = headline(picture);
   showProcesses(picture);
+  at('latest').replaceChildren(...picture.latest.toReversed().map(orderRow));
+  at('compensated').replaceChildren(...picture.compensated.toReversed().map(orderRow));
   showSales(picture);
   showShelves(picture);
   at('money').textContent =
@@ -52,6 +57,17 @@ function showProcesses({ processes }: ViewModel): void {
   });
 }
 
+function orderRow({ id, steps, direction, ending, cause }: OrderProgress): HTMLElement {
+  const cells = STEPS.map((name) => {
+    const state = steps[name] ?? '';
+    const isUndoing = state === 'running' && direction === 'backward';
+    const label = isUndoing ? 'compensating' : (STEP_LABELS[state] ?? state);
+    return make('td', {}, make('span', { className: `step ${state}` }, label));
+  });
+  const outcome = cause?.message ?? ending ?? 'in progress';
+  return make('tr', {}, make('td', {}, id), ...cells, make('td', { title: outcome }, outcome));
+}
+
 function showSales({ sales }: ViewModel): void {
   const most = Math.max(1, ...sales.map(({ value }) => value));
   const bars = sales.map(({ key, value }) => {
@@ -60,6 +76,11 @@ function showSales({ sales }: ViewModel): void {
     return bar;
   });
   at('sales').replaceChildren(...bars);
+  const labels = (texts: readonly string[]): HTMLElement[] =>
+    texts.map((textContent) => make('small', { textContent }));
+  at('sales-scale').replaceChildren(...labels([most, most / 2, 0].map(euros)));
+  const days = new Set([sales.at(0)?.key ?? '', sales.at(-1)?.key ?? '']);
+  at('sales-days').replaceChildren(...labels([...days]));
 }
 
 function showShelves({ shelves }: ViewModel): void {
