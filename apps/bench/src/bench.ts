@@ -58,6 +58,8 @@ export interface Row {
   readonly peerName: string;
   /** How many times better ours is; less than 1 when it is worse. */
   readonly ratio: number;
+  /** The lowest and highest ratio within a single round. */
+  readonly spread: readonly [low: number, high: number];
   readonly target: Target | null;
   readonly met: boolean | null;
 }

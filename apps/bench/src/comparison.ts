@@ -13,33 +13,37 @@ export function median(values: readonly number[]): number {
 export function compare(bench: Bench, reports: ReadonlyMap<string, readonly RoundReport[]>): Row[] {
   return bench.measures.flatMap((measure) =>
     bench.peers.flatMap((program) => {
-      const ours = medianOf(measure, reports.get(bench.ours));
-      const peer = medianOf(measure, reports.get(program));
+      const ours = figuresOf(measure, reports.get(bench.ours));
+      const peer = figuresOf(measure, reports.get(program));
       const [report] = reports.get(program) ?? [];
-      if (ours === undefined || peer === undefined || !report) return [];
+      if (ours.length === 0 || peer.length === 0 || !report) return [];
       const isAimedAt = measure.against === undefined || measure.against === program;
       return [row(measure, ours, peer, report.name, isAimedAt)];
     }),
   );
 }
 
-function medianOf({ name }: Measure, reports: readonly RoundReport[] = []): number | undefined {
-  const values = reports.flatMap(({ figures }) => figures[name] ?? []);
-  return values.length > 0 ? median(values) : undefined;
+function figuresOf({ name }: Measure, reports: readonly RoundReport[] = []): number[] {
+  return reports.flatMap(({ figures }) => figures[name] ?? []);
 }
 
 function row(
   measure: Measure,
-  ours: number,
-  peer: number,
+  ourRounds: readonly number[],
+  peerRounds: readonly number[],
   peerName: string,
   isAimedAt: boolean,
 ): Row {
   const { name, unit, better } = measure;
   const target = isAimedAt ? (measure.target ?? null) : null;
-  const ratio = better === 'higher' ? ours / peer : peer / ours;
+  const ratioOf = (ours: number, peer: number): number =>
+    better === 'higher' ? ours / peer : peer / ours;
+  const [ours, peer] = [median(ourRounds), median(peerRounds)];
+  const ratio = ratioOf(ours, peer);
+  const ratios = ourRounds.map((figure, round) => ratioOf(figure, peerRounds[round] ?? peer));
+  const spread = [Math.min(...ratios), Math.max(...ratios)] as const;
   const met = target && isMet(target, { ours, ratio });
-  return { name, unit, ours, peer, peerName, ratio, target, met };
+  return { name, unit, ours, peer, peerName, ratio, spread, target, met };
 }
 
 export function isMet(target: Target, figures: { ours: number; ratio: number }): boolean {

@@ -2,13 +2,14 @@
 import type { Result } from './bench.ts';
 
 export function table({ rows, contenders, machine, rounds, syncs }: Result): string {
-  const head = ['', 'unit', 'ours', 'peer', 'times better', 'target', 'met'];
+  const head = ['', 'unit', 'ours', 'peer', 'times better', 'spread', 'target', 'met'];
   const body = rows.map((row) => [
     row.name,
     row.unit,
     figure(row.ours),
     `${figure(row.peer)} (${row.peerName})`,
     row.ratio.toFixed(2),
+    row.spread.map((ratio) => ratio.toFixed(2)).join(' to '),
     row.target ?? '',
     row.met === null ? '' : row.met ? 'yes' : 'no',
   ]);
