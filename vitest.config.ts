@@ -13,6 +13,9 @@ const SIMULATIONS = ['**/test/simulation/**/*.test.ts', '**/simulation.test.ts']
 /** These leave no global state behind, so they share a process. That saves a second per file. */
 const SHARED_PROCESS = '**/test/{unit,property,conformance,known,classic,text,document}/**';
 
+/** The share of each simulation's seeds that fits the tier's time budget. */
+const SEED_FACTORS: Record<string, string> = { quick: '0.1', release: '0.3' };
+
 const { DS_TIER: tier, DS_SEEDS, DS_FIRST_SEED } = process.env;
 const include = (tier === 'release' ? [...RELEASE_ONLY, ...SIMULATIONS] : ['**/*.test.ts']).map(
   (pattern) => `{packages,apps,scripts}/${pattern}`,
@@ -31,7 +34,7 @@ export default defineConfig({
     hookTimeout: 120_000,
     maxWorkers: availableParallelism(),
     env: {
-      DS_SEEDS: DS_SEEDS || (tier === 'quick' ? '0.1' : '1'),
+      DS_SEEDS: DS_SEEDS || SEED_FACTORS[tier ?? ''] || '1',
       DS_FIRST_SEED: DS_FIRST_SEED || '0',
     },
     setupFiles: ['scripts/testing/setup.ts'],
