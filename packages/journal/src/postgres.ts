@@ -5,6 +5,8 @@ export type {
   PostgresResult,
 } from './postgres/client.ts';
 export {
+  migratePostgresJournal,
   openPostgresJournal,
   type PostgresJournalOptions,
+  type PostgresMigrationOptions,
 } from './postgres/open-postgres-journal.ts';

@@ -1,3 +1,8 @@
 /** Sagas on PostgreSQL, for any number of workers: `openPostgresSagas({ pool, sagas })`. */
 export type { PostgresClient, PostgresPool, PostgresResult } from '@ds/journal/postgres';
-export { openPostgresSagas, type PostgresSagasOptions } from './postgres/open-postgres-sagas.ts';
+export {
+  migratePostgresSagas,
+  openPostgresSagas,
+  type PostgresMigrationOptions,
+  type PostgresSagasOptions,
+} from './postgres/open-postgres-sagas.ts';

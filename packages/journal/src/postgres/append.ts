@@ -7,7 +7,7 @@
  */
 import type { Appended } from '../journal.ts';
 import { AppendPlanner, type RecordLocation, type StreamState } from './append-planner.ts';
-import type { PostgresClient } from './client.ts';
+import { type PostgresClient, unquoted } from './client.ts';
 import type { PreparedRows } from './prepared-rows.ts';
 
 /** The last position and timestamp of the journal. */
@@ -16,18 +16,24 @@ interface End {
   readonly recordedAt: number;
 }
 
+/**
+ * The server ends a session that holds the lock and stays idle for this long. Otherwise a writer
+ * that is cut off would block all others until TCP notices.
+ */
+const MAX_IDLE_WITH_LOCK = '15s';
+
 export async function lockEnd(client: PostgresClient, schema: string): Promise<End> {
+  // The outer query reads the time after the lock has been granted.
   const { rows } = await client.query(
-    `SELECT position, recorded_at FROM ${schema}.state FOR UPDATE`,
+    `SELECT position, recorded_at,
+       floor(extract(epoch FROM clock_timestamp()) * 1000)::bigint AS now,
+       set_config('idle_in_transaction_session_timeout', '${MAX_IDLE_WITH_LOCK}', true)
+     FROM (SELECT position, recorded_at FROM ${schema}.state FOR UPDATE) AS locked`,
   );
-  const { rows: times } = await client.query(
-    'SELECT floor(extract(epoch FROM clock_timestamp()) * 1000)::bigint AS now',
-  );
-  const end = rows[0] as { position: string; recorded_at: string };
-  const { now } = times[0] as { now: string };
+  const end = rows[0] as { position: string; recorded_at: string; now: string };
   return {
     position: Number(end.position),
-    recordedAt: Math.max(Number(end.recorded_at), Number(now)),
+    recordedAt: Math.max(Number(end.recorded_at), Number(end.now)),
   };
 }
 
@@ -111,7 +117,7 @@ async function insert(
      ), ended AS (
        UPDATE ${schema}.state SET position = $15, recorded_at = $10
      )
-     SELECT pg_notify('${schema}', '')`,
+     SELECT pg_notify('${unquoted(schema)}', '')`,
     [
       ...[column('position'), column('stream'), column('version'), column('category')],
       ...[column('type'), column('data'), column('bytes'), column('metadata'), column('id')],

@@ -2,6 +2,7 @@
  * The subset of `pg` that the journal uses, and transaction handling. Compatible clients work too.
  */
 import { JournalError } from '../errors.ts';
+import { type Connection, connect, type Database, queryOnce } from './connection.ts';
 
 export interface PostgresResult {
   readonly rows: readonly object[];
@@ -27,8 +28,8 @@ export interface PostgresPool<Client extends PostgresClient = PostgresClient> {
  */
 const BEGIN = `
   BEGIN ISOLATION LEVEL READ COMMITTED;
-  SELECT set_config('synchronous_commit', 'local', true)
-  WHERE current_setting('synchronous_commit') = 'off'`;
+  SELECT pg_backend_pid() AS backend, CASE WHEN current_setting('synchronous_commit') = 'off'
+    THEN set_config('synchronous_commit', 'local', true) END`;
 
 /** Thrown by `run` to roll the transaction back and still return a result. */
 export class RolledBack<T> {
@@ -54,18 +55,21 @@ export class CallerError {
  *   other server or connection error
  */
 export async function transact<Client extends PostgresClient, T>(
-  pool: PostgresPool<Client>,
+  database: Database<Client>,
   run: (client: Client) => Promise<T>,
 ): Promise<T> {
-  let client: Client | undefined;
+  let connection: Connection<Client> | undefined;
   let isUncertain = false;
   let isBroken = true;
   try {
-    client = await acquire(pool);
-    await client.query(BEGIN);
-    const result = await run(client);
+    connection = await connect(database);
+    const { client } = connection;
+    // `pg` returns one result per statement.
+    const begun = [await connection.watch(client.query(BEGIN))].flat().at(-1);
+    connection.backend = (begun?.rows?.[0] as { backend?: number } | undefined)?.backend;
+    const result = await connection.watch(run(client));
     isUncertain = true;
-    const { command } = await client.query('COMMIT');
+    const { command } = await connection.watch(client.query('COMMIT'));
     isUncertain = false;
     isBroken = false;
     // COMMIT rolls back if a statement failed earlier and its error was caught.
@@ -74,9 +78,9 @@ export async function transact<Client extends PostgresClient, T>(
     return result;
   } catch (error) {
     // If PostgreSQL rejects the commit, as for a deferred constraint, the outcome is known.
-    if ((error as { severity?: string }).severity === 'ERROR') isUncertain = false;
-    if (isBroken && !isUncertain && client !== undefined) {
-      isBroken = await client.query('ROLLBACK').then(
+    if (ROLLED_BACK.test(sqlstateOf(error))) isUncertain = false;
+    if (isBroken && !isUncertain && connection?.isSilent === false) {
+      isBroken = await connection.watch(connection.client.query('ROLLBACK')).then(
         () => false,
         () => true,
       );
@@ -86,25 +90,29 @@ export async function transact<Client extends PostgresClient, T>(
     if (error instanceof JournalError) throw error;
     throw failed(error, isUncertain);
   } finally {
-    if (client !== undefined) release(client, isBroken);
+    connection?.release(isBroken);
   }
 }
 
-/** A lost connection also fails the in-flight query, with a more useful error. */
-const ignore = (): void => {};
-
-/** Checks out a client and adds an error listener, without which an error would crash Node. */
-export async function acquire<Client extends PostgresClient>(
-  pool: PostgresPool<Client>,
-): Promise<Client> {
-  const client = await pool.connect();
-  client.on('error', ignore);
-  return client;
+/** Runs one statement on any pooled connection. */
+export function query<Row extends object>(
+  database: Database,
+  text: string,
+  values?: unknown[],
+): Promise<readonly Row[]> {
+  return queryOnce<Row>(database, text, values).catch((cause: unknown) => {
+    throw failed(cause);
+  });
 }
 
-export function release(client: PostgresClient, isBroken: boolean): void {
-  client.removeListener('error', ignore);
-  client.release(isBroken);
+/** Quotes a validated schema name, which may be a reserved word such as `order`. */
+export function quoted(name: string): string {
+  return `"${name}"`;
+}
+
+/** The name of a quoted schema, which is also that of its notification channel. */
+export function unquoted(schema: string): string {
+  return schema.slice(1, -1);
 }
 
 function reasonOf(cause: unknown): string {
@@ -119,9 +127,23 @@ function reasonOf(cause: unknown): string {
  */
 const REJECTION_CLASSES = /^(22|23|54|P0)/;
 
+/**
+ * SQLSTATEs with which a COMMIT has certainly rolled back. The others report a lost connection, a
+ * shutdown or an internal error, or `statement_completion_unknown` (40003).
+ */
+const ROLLED_BACK = /^(?!08|53|57|58|XX|40003)./;
+
+/**
+ * The SQLSTATE of a server error, or ''. Message and severity are translated by `lc_messages`, so
+ * only this code identifies an error. No class starts with E, as Node's `EPIPE` does.
+ */
+export function sqlstateOf(error: unknown): string {
+  const code = (error as { code?: unknown } | null | undefined)?.code;
+  return typeof code === 'string' && /^(?!E)[0-9A-Z]{5}$/.test(code) ? code : '';
+}
+
 export function failed(cause: unknown, isUncertain = false): JournalError {
-  const { code = '', severity } = cause as { code?: string; severity?: string };
-  if (severity === 'ERROR' && REJECTION_CLASSES.test(code)) {
+  if (REJECTION_CLASSES.test(sqlstateOf(cause))) {
     const message = `PostgreSQL rejected the write, and nothing has changed: ${reasonOf(cause)}`;
     return new JournalError('JOURNAL_REFUSED', message, { cause });
   }

@@ -6,7 +6,7 @@
 import { DELETED, DELETED_KEPT_MS, type Retention } from '../journal.ts';
 import { categoryOf } from '../validate.ts';
 import { lockEnd } from './append.ts';
-import type { PostgresClient } from './client.ts';
+import { type PostgresClient, unquoted } from './client.ts';
 
 export async function deleteStream(
   client: PostgresClient,
@@ -34,7 +34,7 @@ export async function deleteStream(
   );
   await client.query(
     `WITH ended AS (UPDATE ${schema}.state SET position = $1, recorded_at = $2)
-     SELECT pg_notify('${schema}', '')`,
+     SELECT pg_notify('${unquoted(schema)}', '')`,
     [position + 1, recordedAt],
   );
 }

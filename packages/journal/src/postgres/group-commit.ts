@@ -8,7 +8,8 @@
 import { JournalError } from '../errors.ts';
 import type { Appended } from '../journal.ts';
 import { appendAll } from './append.ts';
-import { type PostgresPool, transact } from './client.ts';
+import { transact } from './client.ts';
+import type { Database } from './connection.ts';
 import type { PreparedRows } from './prepared-rows.ts';
 
 interface Waiting {
@@ -22,15 +23,15 @@ const MAX_GROUP_ROWS = 4_096;
 const MAX_GROUP_LENGTH = 8 * 2 ** 20;
 
 export class GroupCommit {
-  readonly #pool: PostgresPool;
+  readonly #database: Database;
   readonly #schema: string;
   #waiting: Waiting[] = [];
   #running: Promise<void> | undefined;
   /** Maximum appends per transaction. Halved after a rejection. */
   #maxGroupSize = Number.POSITIVE_INFINITY;
 
-  constructor(pool: PostgresPool, schema: string) {
-    this.#pool = pool;
+  constructor(database: Database, schema: string) {
+    this.#database = database;
     this.#schema = schema;
   }
 
@@ -73,7 +74,7 @@ export class GroupCommit {
 
   async #commit(group: readonly Waiting[]): Promise<void> {
     try {
-      const results = await transact(this.#pool, (client) =>
+      const results = await transact(this.#database, (client) =>
         appendAll(
           client,
           this.#schema,

@@ -1,16 +1,20 @@
 /**
  * Wakes live readers after an append by any process, using LISTEN/NOTIFY. One pooled connection
  * listens, from the first waiting reader until the journal closes. Readers also poll every second,
- * for setups where LISTEN does not work, such as behind a connection pooler.
+ * in case that connection has gone silent.
+ *
+ * A pooler in transaction mode accepts LISTEN, but leaves it on a server connection that other
+ * clients go on to use. Behind a pooler, readers therefore only poll, at a shorter interval.
  */
 import type { Clock } from '@ds/clock';
-import type { PostgresClient, PostgresPool } from './client.ts';
+import { type Connection, connect, type Database } from './connection.ts';
 import type { PoolSemaphore } from './pool-semaphore.ts';
 
 const POLL_INTERVAL_MS = 1_000;
+const POOLER_POLL_INTERVAL_MS = 200;
 
 export interface NotificationsOptions {
-  readonly pool: PostgresPool;
+  readonly database: Database;
   readonly schema: string;
   readonly clock: Clock;
   readonly semaphore: PoolSemaphore;
@@ -19,7 +23,8 @@ export interface NotificationsOptions {
 export class Notifications {
   readonly #options: NotificationsOptions;
   readonly #waiting = new Set<() => void>();
-  #client: PostgresClient | undefined;
+  #connection: Connection | undefined;
+  #pollIntervalMs = POLL_INTERVAL_MS;
   #releasePermit: (() => void) | undefined;
   #connecting: Promise<void> | undefined;
   #isClosed = false;
@@ -40,7 +45,7 @@ export class Notifications {
     this.#connecting ??= this.#listen();
     if (this.#count > count) return;
     await new Promise<void>((resolve) => {
-      const timer = this.#options.clock.setTimer(POLL_INTERVAL_MS, () => wake());
+      const timer = this.#options.clock.setTimer(this.#pollIntervalMs, () => wake());
       const wake = (): void => {
         timer.cancel();
         this.#waiting.delete(wake);
@@ -67,25 +72,37 @@ export class Notifications {
 
   /** Drops the listening connection. The next waiting reader reconnects. */
   readonly #disconnect = (): void => {
-    const client = this.#client;
-    this.#client = undefined;
+    const connection = this.#connection;
+    this.#connection = undefined;
     this.#releasePermit?.();
     this.#releasePermit = undefined;
-    if (client === undefined) return;
+    if (connection === undefined) return;
     this.#connecting = undefined;
-    client.removeListener('notification', this.#wake);
-    client.release(true);
+    connection.client.removeListener('notification', this.#wake);
+    connection.client.removeListener('error', this.#disconnect);
+    connection.release(true);
   };
 
   async #listen(): Promise<void> {
-    const { pool, schema, semaphore } = this.#options;
+    const { database, schema, semaphore } = this.#options;
     try {
       this.#releasePermit = await semaphore.acquire();
-      const client = await pool.connect();
-      this.#client = client;
+      const connection = await connect(database);
+      const { client } = connection;
+      this.#connection = connection;
+      const { rows } = await connection.watch(client.query('SELECT pg_backend_pid() AS pid'));
+      // A pooler gives its clients process ids of its own.
+      const { pid } = rows[0] as { pid: number };
+      if (Number((client as { processID?: number }).processID ?? pid) !== Number(pid)) {
+        this.#pollIntervalMs = POOLER_POLL_INTERVAL_MS;
+        this.#disconnect();
+        this.#connecting = Promise.resolve();
+        this.#wake();
+        return;
+      }
       client.on('error', this.#disconnect);
       client.on('notification', this.#wake);
-      await client.query(`LISTEN ${schema}`);
+      await connection.watch(client.query(`LISTEN ${schema}`));
       // Covers appends that happened before LISTEN took effect.
       this.#wake();
     } catch {

@@ -4,6 +4,7 @@ import { type Clock, systemClock } from '@ds/clock';
 import {
   argument,
   checkOptions,
+  number,
   object,
   orAborted,
   required,
@@ -38,16 +39,19 @@ import {
   CallerError,
   type PostgresClient,
   type PostgresPool,
+  query,
+  quoted,
   RolledBack,
   transact,
 } from './client.ts';
+import { type Database, ignoreIdleErrors } from './connection.ts';
 import { deleteStream, retain } from './delete-and-retain.ts';
 import { GroupCommit } from './group-commit.ts';
 import { Notifications } from './notifications.ts';
 import { type PoolSemaphore, semaphoreOf } from './pool-semaphore.ts';
 import { type PreparedRows, prepareRows } from './prepared-rows.ts';
-import { PageReader, query } from './reader.ts';
-import { createTables } from './tables.ts';
+import { PageReader } from './reader.ts';
+import { migrateTables, openTables } from './tables.ts';
 
 export interface PostgresJournalOptions<Client extends PostgresClient = PostgresClient> {
   /** A `pg` Pool of at least 3 connections. It stays open when the journal closes. */
@@ -57,9 +61,19 @@ export interface PostgresJournalOptions<Client extends PostgresClient = Postgres
    * @default 'journal'
    */
   readonly schema?: string | undefined;
+  /**
+   * How long to wait for a connection or an answer before a call rejects with `JOURNAL_FAILED`. A
+   * transaction may take longer while the server reports that it is working on it.
+   * @default 10_000
+   */
+  readonly timeoutMs?: number | undefined;
   /** @default systemClock */
   readonly clock?: Clock | undefined;
 }
+
+export type PostgresMigrationOptions = Omit<PostgresJournalOptions, 'clock'>;
+
+export const DEFAULT_TIMEOUT_MS = 10_000;
 
 const pool: Validator<PostgresPool> = validator('a pg Pool of at least 3 connections', (value) => {
   const { connect, options } = (value ?? {}) as {
@@ -71,13 +85,25 @@ const pool: Validator<PostgresPool> = validator('a pg Pool of at least 3 connect
   return typeof connect === 'function' && !isClient && (options?.max ?? 3) >= 3;
 });
 
-const schemaName: Validator<string> = validator(
+export const schemaName: Validator<string> = validator(
   'a name of 1 to 63 lowercase letters, digits and _, starting with a letter',
   (value) => typeof value === 'string' && /^[a-z][a-z0-9_]{0,62}$/.test(value),
   'string',
 );
 
 const clock = object<Clock>('a Clock', 'now', 'monotonic', 'setTimer');
+
+const FIELDS = { pool: required(pool), schema: schemaName, timeoutMs: number(1) };
+
+/**
+ * Creates or upgrades the journal's tables, so that a role without DDL privileges can open it. It
+ * is idempotent, and safe while other processes use the journal.
+ */
+export async function migratePostgresJournal(options: PostgresMigrationOptions): Promise<void> {
+  const given = checkOptions('migratePostgresJournal', options, FIELDS);
+  const { pool, schema = 'journal', timeoutMs = DEFAULT_TIMEOUT_MS } = given;
+  await migrateTables({ pool, timeoutMs }, quoted(schema));
+}
 
 /**
  * Opens or creates the journal in a schema of the pool's database. `with` receives a pooled client
@@ -87,19 +113,19 @@ const clock = object<Clock>('a Clock', 'now', 'monotonic', 'setTimer');
 export async function openPostgresJournal<Client extends PostgresClient>(
   options: PostgresJournalOptions<Client>,
 ): Promise<Journal<Client>> {
-  const fields = { pool: required(pool), schema: schemaName, clock };
+  const fields = { ...FIELDS, clock };
   const given = checkOptions('openPostgresJournal', options as PostgresJournalOptions, fields);
-  const { schema = 'journal' } = given;
-  await createTables(given.pool, schema);
-  return new PostgresJournal<Client>(
-    given.pool as PostgresPool<Client>,
-    schema,
-    given.clock ?? systemClock,
-  );
+  const { schema = 'journal', timeoutMs = DEFAULT_TIMEOUT_MS } = given;
+  const database = { pool: given.pool as PostgresPool<Client>, timeoutMs };
+  ignoreIdleErrors(database.pool);
+  await openTables(database, quoted(schema));
+  return new PostgresJournal<Client>(database, quoted(schema), given.clock ?? systemClock);
 }
 
 class PostgresJournal<Client extends PostgresClient> implements Journal<Client> {
   readonly store: PostgresPool<Client>;
+  readonly #database: Database<Client>;
+  /** Quoted, as in all modules of this directory. */
   readonly #schema: string;
   readonly #commits: GroupCommit;
   readonly #notifications: Notifications;
@@ -110,12 +136,19 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
   readonly #inFlight = new Set<Promise<unknown>>();
   #closed = false;
 
-  constructor(pool: PostgresPool<Client>, schema: string, clock: Clock) {
+  constructor(database: Database<Client>, schema: string, clock: Clock) {
+    const { pool } = database;
+    this.#database = database;
     this.store = pool;
     this.#schema = schema;
-    this.#commits = new GroupCommit(pool, schema);
+    this.#commits = new GroupCommit(database, schema);
     this.#semaphore = semaphoreOf(pool, clock);
-    this.#notifications = new Notifications({ pool, schema, clock, semaphore: this.#semaphore });
+    this.#notifications = new Notifications({
+      database,
+      schema,
+      clock,
+      semaphore: this.#semaphore,
+    });
     this.#clock = clock;
   }
 
@@ -136,7 +169,7 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
     const checked = checkReadOptions(options);
     this.#checkOpen();
     const source = {
-      pool: this.store,
+      database: this.#database,
       schema: this.#schema,
       notifications: this.#notifications,
       clock: this.#clock,
@@ -160,7 +193,7 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
     argument('head: the stream', stream, streamName);
     this.#checkOpen();
     const rows = await query<{ version: string }>(
-      this.store,
+      this.#database,
       `SELECT version FROM ${this.#schema}.streams WHERE stream = $1`,
       [stream],
     );
@@ -184,7 +217,7 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
     argument('checkpoint: the consumer', consumer, shortWord);
     this.#checkOpen();
     const rows = await query<{ position: string }>(
-      this.store,
+      this.#database,
       `SELECT position FROM ${this.#schema}.followers WHERE name = $1`,
       [consumer],
     );
@@ -241,7 +274,7 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
   }
 
   #transact<T>(run: (client: Client) => Promise<T>): Promise<T> {
-    const transaction = this.#withPermit(() => transact(this.store, run));
+    const transaction = this.#withPermit(() => transact(this.#database, run));
     this.#inFlight.add(transaction);
     const ended = (): void => void this.#inFlight.delete(transaction);
     transaction.then(ended, ended);

@@ -22,7 +22,12 @@ export interface PreparedRows extends Pick<StreamWrite, 'stream' | 'expectedVers
   readonly rows: readonly PreparedRow[];
 }
 
-/** @throws {RangeError} if a record is too large */
+/**
+ * PostgreSQL's JSON operators fail on a value that contains U+0000 or a lone surrogate, whichever
+ * field is selected. In such a row, `data` and `metadata` have U+FFFD instead, and `bytes` holds the
+ * exact texts of both.
+ * @throws {RangeError} if a record is too large
+ */
 export function prepareRows(write: StreamWrite): PreparedRows {
   const { stream, expectedVersion, records } = write;
   const category = categoryOf(stream);
@@ -33,13 +38,27 @@ function prepare(stream: string, { type, data = null, metadata, id }: NewRecord)
   const row = {
     type,
     data: data instanceof Uint8Array ? undefined : JSON.stringify(data),
-    bytes: data instanceof Uint8Array ? new Uint8Array(data) : undefined,
+    // Older releases of `pg` 8 accept only a Buffer in an array parameter.
+    bytes: data instanceof Uint8Array ? Buffer.from(data) : undefined,
     metadata: metadata && JSON.stringify(metadata),
     id,
   };
   const length = (row.data ?? row.bytes)!.length + (row.metadata?.length ?? 0);
-  if (length <= MAX_RECORD_BYTES) return { ...row, length };
+  if (length <= MAX_RECORD_BYTES) return queryable({ ...row, length });
   throw new RangeError(
     `append: a record for '${stream}' takes ${length} bytes, more than ${MAX_RECORD_BYTES}; store large data elsewhere`,
   );
+}
+
+/** Also matches an escaped backslash, so that the text after it is not taken for an escape. */
+const UNQUERYABLE = /\\(?:\\|u0000|ud[89a-f][0-9a-f]{2})/g;
+
+function queryable(row: PreparedRow): PreparedRow {
+  if (row.data === undefined) return row;
+  const [data, metadata] = [row.data, row.metadata].map((text) =>
+    text?.replace(UNQUERYABLE, (found) => (found === '\\\\' ? found : '\\ufffd')),
+  );
+  if (data === row.data && metadata === row.metadata) return row;
+  const bytes = Buffer.from(JSON.stringify([row.data, row.metadata]));
+  return { ...row, data, metadata, bytes, length: row.length + bytes.length };
 }

@@ -9,7 +9,8 @@ import { type Clock, sleep } from '@ds/clock';
 import { ahead, JournalError, removed, retained } from '../errors.ts';
 import { DELETED, type JournalRecord, type ReadOptions } from '../journal.ts';
 import type { Page } from '../pages.ts';
-import { acquire, failed, type PostgresClient, type PostgresPool, release } from './client.ts';
+import { query } from './client.ts';
+import type { Database } from './connection.ts';
 import type { Notifications } from './notifications.ts';
 
 const MAX_PAGE_RECORDS = 1_000;
@@ -33,7 +34,7 @@ type Row = Numbers<'end' | 'gone' | 'forgotten' | 'first' | 'length' | 'removed'
   };
 
 export interface Source {
-  readonly pool: PostgresPool;
+  readonly database: Database;
   readonly schema: string;
   readonly notifications: Notifications;
   readonly clock: Clock;
@@ -88,13 +89,13 @@ export class PageReader {
 
   /** Returns `undefined` if the server is a replica that lags behind this reader. */
   async #page(): Promise<Page | undefined> {
-    const { schema, pool } = this.#source;
+    const { schema, database } = this.#source;
     const { stream, category, reverse, sinceMs } = this.#options;
     const number = this.#number;
     if (sinceMs !== undefined) this.#after ??= await this.#beginAt(sinceMs);
     const order = `ORDER BY ${number} ${reverse ? 'DESC' : 'ASC'}`;
     const rows = await query<Row>(
-      pool,
+      database,
       `SELECT s.position AS end,
          CASE WHEN $2::text IS NULL THEN s.removed ELSE c.removed END AS gone,
          CASE WHEN $2::text IS NULL THEN s.forgotten ELSE c.forgotten END AS forgotten,
@@ -172,13 +173,13 @@ export class PageReader {
 
   /** Binary search for the cursor just before the first record that is not older than `sinceMs`. */
   async #beginAt(sinceMs: number): Promise<number> {
-    const { pool, schema } = this.#source;
+    const { database, schema } = this.#source;
     const { stream } = this.#options;
     const number = this.#number;
     const table = stream === undefined ? 'state' : 'streams';
     const end = number === 'position' ? 'position' : 'version';
     const ends = await query<Numbers<'end' | 'removed'>>(
-      pool,
+      database,
       `SELECT ${end} AS end, removed FROM ${schema}.${table}
        WHERE ${stream === undefined ? '$1::text IS NULL' : 'stream = $1'}`,
       [stream ?? null],
@@ -188,7 +189,7 @@ export class PageReader {
     while (low < high) {
       const middle = Math.floor((low + high) / 2);
       const [found] = await query<Numbers<'number' | 'recorded_at'>>(
-        pool,
+        database,
         `SELECT ${number} AS number, recorded_at FROM ${schema}.records
          WHERE ${stream === undefined ? '$1::text IS NULL' : `stream = $1 AND type <> '${DELETED}'`}
            AND ${number} >= $2 ORDER BY ${number} LIMIT 1`,
@@ -206,35 +207,20 @@ function late(): JournalError {
   return new JournalError('JOURNAL_FAILED', message);
 }
 
-/** Runs one statement on any pooled connection. */
-export async function query<R extends object>(
-  pool: PostgresPool,
-  text: string,
-  values: unknown[],
-): Promise<readonly R[]> {
-  let client: PostgresClient | undefined;
-  let isBroken = true;
-  try {
-    client = await acquire(pool);
-    const { rows } = await client.query(text, values);
-    isBroken = false;
-    return rows as readonly R[];
-  } catch (cause) {
-    throw failed(cause);
-  } finally {
-    if (client !== undefined) release(client, isBroken);
-  }
-}
-
 function decode(row: Row): JournalRecord {
+  // See `prepareRows` for a row that has both.
+  const hasExactCopy = row.data !== null && row.bytes !== null;
+  const [data, metadata] = hasExactCopy
+    ? (JSON.parse(new TextDecoder().decode(row.bytes!)) as [string, string | null])
+    : [row.data, row.metadata];
   return {
     position: Number(row.position),
     stream: row.stream,
     version: Number(row.version),
     type: row.type,
     // Not a Buffer, whose methods behave differently.
-    data: row.data === null ? new Uint8Array(row.bytes!) : JSON.parse(row.data),
-    metadata: row.metadata === null ? undefined : JSON.parse(row.metadata),
+    data: data === null ? new Uint8Array(row.bytes!) : JSON.parse(data),
+    metadata: metadata === null ? undefined : JSON.parse(metadata),
     id: row.id ?? undefined,
     recordedAt: Number(row.recorded_at),
   };

@@ -12,29 +12,84 @@
  */
 import { JournalError } from '../errors.ts';
 import { DELETED } from '../journal.ts';
-import { type PostgresClient, type PostgresPool, transact } from './client.ts';
+import { type PostgresClient, query, sqlstateOf, transact, unquoted } from './client.ts';
+import type { Database } from './connection.ts';
 
 const FORMAT = 3;
+const INSUFFICIENT_PRIVILEGE = '42501';
+const LOCK_NOT_AVAILABLE = '55P03';
 
-export async function createTables(pool: PostgresPool, schema: string): Promise<void> {
-  await transact(pool, async (client: PostgresClient) => {
+/** What the catalog says about a schema. Reading it takes no lock on the tables. */
+interface Found {
+  readonly has_schema: boolean;
+  readonly has_tables: boolean;
+  /** Logical replication needs a key on `state`, which older releases did not create. */
+  readonly has_key: boolean;
+  readonly may_alter: boolean | null;
+}
+
+const INSPECT = `
+  SELECT n.oid IS NOT NULL AS has_schema, c.oid IS NOT NULL AS has_tables,
+    EXISTS (SELECT 1 FROM pg_index WHERE indrelid = c.oid AND indisprimary) AS has_key,
+    pg_has_role(c.relowner, 'USAGE') AND current_setting('transaction_read_only') = 'off' AS may_alter
+  FROM (SELECT 1) AS one
+  LEFT JOIN pg_namespace n ON n.nspname = $1
+  LEFT JOIN pg_class c ON c.relnamespace = n.oid AND c.relname = 'state'`;
+
+export async function inspectTables(database: Database, schema: string): Promise<Found> {
+  return (await query<Found>(database, INSPECT, [unquoted(schema)]))[0]!;
+}
+
+/** Runs no DDL and takes no lock if the tables are current. */
+export async function openTables(database: Database, schema: string): Promise<void> {
+  const found = await inspectTables(database, schema);
+  if (!found.has_tables) return migrateTables(database, schema);
+  checkFormat(schema, await query(database, `SELECT format FROM ${schema}.state`));
+  if (found.has_key || !found.may_alter) return;
+  // The journal works without the key, so a busy table is left to the next start.
+  await migrateTables(database, schema, 100).catch((error: Error) => {
+    if (sqlstateOf(error.cause) !== LOCK_NOT_AVAILABLE) throw error;
+  });
+}
+
+/**
+ * Creates or upgrades the tables.
+ * @param lockTimeoutMs bounds the wait for a table lock, behind which all writers would queue
+ */
+export async function migrateTables(
+  database: Database,
+  schema: string,
+  lockTimeoutMs = 2_000,
+): Promise<void> {
+  const name = unquoted(schema);
+  await transact(database, async (client: PostgresClient) => {
     // Concurrent creation can conflict, even with IF NOT EXISTS.
     await client.query("SELECT pg_advisory_xact_lock(hashtext('@ds/journal'), hashtext($1))", [
-      schema,
+      name,
     ]);
-    const { rows } = await client.query('SELECT to_regclass($1) AS state', [`${schema}.state`]);
-    if ((rows[0] as { state: unknown }).state === null) await client.query(statements(schema));
-    const state = await client.query(`SELECT format FROM ${schema}.state`);
-    const { format } = state.rows[0] as { format: number };
-    if (format === FORMAT) return;
-    const message = `the journal in schema ${schema} has format ${format}, but this version reads format ${FORMAT}`;
-    throw new JournalError('JOURNAL_CORRUPT', message);
+    await client.query(`SET LOCAL lock_timeout = ${lockTimeoutMs}`);
+    const found = (await client.query(INSPECT, [name])).rows[0] as Found;
+    // Even with IF NOT EXISTS, this needs the CREATE privilege on the database.
+    if (!found.has_schema) await client.query(`CREATE SCHEMA IF NOT EXISTS ${schema}`);
+    if (!found.has_tables) await client.query(statements(schema));
+    checkFormat(schema, (await client.query(`SELECT format FROM ${schema}.state`)).rows);
+    if (!found.has_key) await client.query(`ALTER TABLE ${schema}.state ADD PRIMARY KEY (format)`);
+  }).catch((error: Error) => {
+    if (sqlstateOf(error.cause) !== INSUFFICIENT_PRIVILEGE) throw error;
+    const message = `this role may not create or upgrade the journal's tables in schema ${name}; run \`ds-journal migrate URL --schema ${name}\` (for sagas, \`ds-saga migrate\`) as a role that may`;
+    throw new JournalError('JOURNAL_FAILED', message, { cause: error.cause });
   });
+}
+
+function checkFormat(schema: string, rows: readonly object[]): void {
+  const format = (rows[0] as { format: number } | undefined)?.format;
+  if (format === FORMAT) return;
+  const message = `the journal in schema ${unquoted(schema)} has format ${format}, but this version reads format ${FORMAT}`;
+  throw new JournalError('JOURNAL_CORRUPT', message);
 }
 
 function statements(schema: string): string {
   return `
-    CREATE SCHEMA IF NOT EXISTS ${schema};
     CREATE TABLE ${schema}.state (
       format int NOT NULL,
       position bigint NOT NULL,

@@ -133,7 +133,7 @@ describeWithPostgres('in PostgreSQL', () => {
     const takeEarly = (text: string): string =>
       text
         .replace(
-          /SELECT position, recorded_at FROM (\w+)\.state FOR UPDATE/,
+          /SELECT position, recorded_at FROM ("\w+")\.state FOR UPDATE/,
           "SELECT nextval('$1.taken') * 100 AS position, recorded_at FROM $1.state",
         )
         .replace('SET position = $15', 'SET position = greatest(position, $15)');

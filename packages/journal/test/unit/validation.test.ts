@@ -104,6 +104,14 @@ sweepValidation(cryptoShredding, {
 });
 
 sweepValidation(postgres, {
+  migratePostgresJournal: {
+    call: (...args: Parameters<typeof postgres.migratePostgresJournal>) =>
+      postgres.migratePostgresJournal(...args).catch((error: journal.JournalError) => {
+        if (error.code !== 'JOURNAL_FAILED') throw error;
+      }),
+    anyKey: ['0.pool'],
+    args: () => [{ pool: { connect: () => Promise.reject(new Error('no server')) }, schema: 'a' }],
+  },
   openPostgresJournal: {
     call: (...args: Parameters<typeof postgres.openPostgresJournal>) =>
       postgres.openPostgresJournal(...args).catch((error: journal.JournalError) => {

@@ -1,10 +1,16 @@
-import { checkOptions, type Fields, object, required } from '@ds/internal';
+import { checkOptions, type Fields, number, object, required } from '@ds/internal';
 import type { Journal } from '@ds/journal';
-import { openPostgresJournal, type PostgresClient, type PostgresPool } from '@ds/journal/postgres';
+import {
+  migratePostgresJournal,
+  openPostgresJournal,
+  type PostgresClient,
+  type PostgresPool,
+} from '@ds/journal/postgres';
 import { sagaRules } from '../core/safety-rules.ts';
 import { openWith, SAGAS_FIELDS, type SagasOptions } from '../driver/open-sagas.ts';
 import type { Sagas } from '../driver/sagas.ts';
 import { openPostgresIndex, schemaName } from './postgres-index.ts';
+import { createTables } from './tables.ts';
 
 export interface PostgresSagasOptions<Client extends PostgresClient = PostgresClient>
   extends Omit<SagasOptions<Client>, 'store' | 'index'> {
@@ -12,16 +18,37 @@ export interface PostgresSagasOptions<Client extends PostgresClient = PostgresCl
   readonly pool: PostgresPool<Client>;
   /** The schema of the tables, which are created if missing. @default 'saga' */
   readonly schema?: string | undefined;
+  /**
+   * How long to wait for a connection or an answer from PostgreSQL.
+   * @default `leaseMs`, but at least 3_000 and at most 10_000
+   */
+  readonly timeoutMs?: number | undefined;
   /** An already open journal in the same database. @default one in `schema` */
   readonly journal?: Journal<Client> | undefined;
 }
 
 const { store: _, index: __, ...COMMON } = SAGAS_FIELDS;
-const FIELDS = {
-  ...COMMON,
+const DATABASE = {
   pool: required(object<PostgresPool>('a pg Pool', 'connect')),
   schema: schemaName,
-} as unknown as Fields<PostgresSagasOptions<never>>;
+  timeoutMs: number(1),
+};
+const FIELDS = { ...COMMON, ...DATABASE } as unknown as Fields<PostgresSagasOptions<never>>;
+const MIN_DEFAULT_TIMEOUT_MS = 3_000;
+const DEFAULT_TIMEOUT_MS = 10_000;
+
+export type PostgresMigrationOptions = Pick<PostgresSagasOptions, 'pool' | 'schema' | 'timeoutMs'>;
+
+/**
+ * Creates or upgrades the tables of the sagas and their journal, so that a role without DDL
+ * privileges can open them. It is idempotent, and safe while workers are running.
+ */
+export async function migratePostgresSagas(options: PostgresMigrationOptions): Promise<void> {
+  const given = checkOptions('migratePostgresSagas', options, DATABASE);
+  const { pool, schema = 'saga', timeoutMs = DEFAULT_TIMEOUT_MS } = given;
+  await migratePostgresJournal({ pool, schema, timeoutMs });
+  await createTables({ pool, timeoutMs }, schema);
+}
 
 /**
  * Opens the sagas in a PostgreSQL database and joins the workers that share it.
@@ -31,11 +58,13 @@ export async function openPostgresSagas<Client extends PostgresClient = Postgres
   options: PostgresSagasOptions<Client>,
 ): Promise<Sagas<Client>> {
   checkOptions('openPostgresSagas', options as PostgresSagasOptions<never>, FIELDS);
-  const { pool, schema = 'saga', journal: given, ...rest } = options;
-  const { clock } = rest;
-  const journal = given ?? (await openPostgresJournal<Client>({ pool, schema, clock }));
+  const { pool, schema = 'saga', journal: given, timeoutMs: givenMs, ...rest } = options;
+  const { clock, leaseMs = DEFAULT_TIMEOUT_MS } = rest;
+  const timeoutMs =
+    givenMs ?? Math.min(Math.max(leaseMs, MIN_DEFAULT_TIMEOUT_MS), DEFAULT_TIMEOUT_MS);
+  const journal = given ?? (await openPostgresJournal<Client>({ pool, schema, clock, timeoutMs }));
   try {
-    const index = await openPostgresIndex<Client>(pool, schema);
+    const index = await openPostgresIndex<Client>({ pool, timeoutMs }, schema);
     const close = async (): Promise<void> => {
       if (given === undefined) await journal.close();
     };

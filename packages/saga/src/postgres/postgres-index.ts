@@ -6,9 +6,11 @@
  * - `results`: the results of transactions.
  */
 import { type Validator, validator } from '@ds/internal';
-import type { PostgresClient, PostgresPool } from '@ds/journal/postgres';
+import type { PostgresClient } from '@ds/journal/postgres';
 import type { IndexState } from '../core/index-entry.ts';
 import type { Entry, ListOptions, RunIndex } from '../driver/run-index.ts';
+import { ask, type Database } from './query.ts';
+import { createTables } from './tables.ts';
 
 export const schemaName: Validator<string> = validator(
   'a name of 1 to 63 lowercase letters, digits and _, starting with a letter',
@@ -18,32 +20,11 @@ export const schemaName: Validator<string> = validator(
 
 /** Creates the tables if they are missing. */
 export async function openPostgresIndex<Client extends PostgresClient>(
-  pool: PostgresPool<Client>,
+  database: Database,
   schema: string,
 ): Promise<RunIndex<Client>> {
-  // Concurrent creation can conflict, even with IF NOT EXISTS.
-  await ask(
-    pool,
-    `BEGIN;
-     SELECT pg_advisory_xact_lock(hashtext('@ds/saga'), hashtext('${schema}'));
-     CREATE SCHEMA IF NOT EXISTS ${schema};
-     CREATE TABLE IF NOT EXISTS ${schema}.runs (
-       id text COLLATE "C" PRIMARY KEY,
-       state text COLLATE "C" NOT NULL,
-       at_ms bigint NOT NULL,
-       owner text COLLATE "C"
-     );
-     CREATE INDEX IF NOT EXISTS runs_in_order ON ${schema}.runs (state, at_ms, id);
-     CREATE INDEX IF NOT EXISTS runs_by_owner ON ${schema}.runs (owner, state, at_ms, id);
-     CREATE TABLE IF NOT EXISTS ${schema}.results (
-       id text COLLATE "C",
-       step text COLLATE "C",
-       result json NOT NULL,
-       PRIMARY KEY (id, step)
-     );
-     COMMIT`,
-  );
-  return new PostgresIndex(pool, schema);
+  await createTables(database, schema);
+  return new PostgresIndex(database, `"${schema}"`);
 }
 
 interface Moving {
@@ -53,13 +34,13 @@ interface Moving {
 
 class PostgresIndex implements RunIndex<PostgresClient> {
   readonly isAsynchronous = true;
-  readonly #pool: PostgresPool;
+  readonly #database: Database;
   readonly #schema: string;
   /** Pending index updates by transaction. */
   readonly #moving = new WeakMap<object, Moving>();
 
-  constructor(pool: PostgresPool, schema: string) {
-    this.#pool = pool;
+  constructor(database: Database, schema: string) {
+    this.#database = database;
     this.#schema = schema;
   }
 
@@ -92,7 +73,7 @@ class PostgresIndex implements RunIndex<PostgresClient> {
 
   async remove({ id, atMs }: Entry): Promise<void> {
     await ask(
-      this.#pool,
+      this.#database,
       `WITH gone AS (
          DELETE FROM ${this.#schema}.runs WHERE id = $1 AND state = 'ended' AND at_ms = $2
          RETURNING id
@@ -119,7 +100,7 @@ class PostgresIndex implements RunIndex<PostgresClient> {
 
   async result(id: string, step: string): Promise<unknown> {
     const [row] = await ask<{ result: string }>(
-      this.#pool,
+      this.#database,
       `SELECT result::text AS result FROM ${this.#schema}.results WHERE id = $1 AND step = $2`,
       [id, step],
     );
@@ -128,7 +109,7 @@ class PostgresIndex implements RunIndex<PostgresClient> {
 
   async list({ state, untilMs, after, limit, owners }: ListOptions): Promise<readonly Entry[]> {
     const rows = await ask<{ id: string; at_ms: string }>(
-      this.#pool,
+      this.#database,
       `SELECT id, at_ms FROM ${this.#schema}.runs
        WHERE state = $1 AND at_ms <= $2 AND (at_ms, id) > ($3, $4)
          ${owners ? 'AND owner = ANY($6::text[])' : ''}
@@ -141,27 +122,5 @@ class PostgresIndex implements RunIndex<PostgresClient> {
       ],
     );
     return rows.map(({ id, at_ms }) => ({ id, state, atMs: Number(at_ms) }));
-  }
-}
-
-/** A lost connection also fails the in-flight query, with a more useful error. */
-const ignore = (): void => {};
-
-/** Runs one query on any pooled connection, and closes the connection after an error. */
-async function ask<Row extends object>(
-  pool: PostgresPool,
-  text: string,
-  values?: unknown[],
-): Promise<readonly Row[]> {
-  const client = await pool.connect();
-  let isBroken = true;
-  client.on('error', ignore);
-  try {
-    const { rows } = await client.query(text, values);
-    isBroken = false;
-    return rows as readonly Row[];
-  } finally {
-    client.removeListener('error', ignore);
-    client.release(isBroken);
   }
 }

@@ -95,6 +95,14 @@ sweepValidation(
 );
 
 sweepValidation(postgres, {
+  migratePostgresSagas: {
+    call: (...args: Parameters<typeof postgres.migratePostgresSagas>) =>
+      postgres.migratePostgresSagas(...args).catch((error: { code?: string }) => {
+        if (error.code !== 'JOURNAL_FAILED') throw error;
+      }),
+    anyKey: ['0.pool'],
+    args: () => [{ pool: { connect: () => Promise.reject(new Error('no server')) }, schema: 'a' }],
+  },
   openPostgresSagas: {
     call: (...args: Parameters<typeof postgres.openPostgresSagas>) =>
       postgres.openPostgresSagas(...args).catch((error: { code?: string }) => {
