@@ -30,6 +30,8 @@ const ALLOWED = [
   /^packages\/sim\/src\/(workers|worker|vitest|kill-loop)\.ts$/,
   // Diagnostics channels, loaded at run time so that browser bundles exclude them.
   /^packages\/[\w-]+\/src\/([\w-]+\/)*diagnostics\.ts$/,
+  // The asynchronous context of saga steps, loaded in the same way.
+  /^packages\/saga\/src\/driver\/async-context\.ts$/,
   // A random lock id for file systems of release 78e7923, which provide none.
   /^packages\/storage\/src\/complete-file-system\.ts$/,
   // The migration tool's access to the host: directory walks, and the lock of old releases.

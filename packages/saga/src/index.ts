@@ -11,6 +11,8 @@ export { type SagaOptions, saga } from './definition/builder.ts';
 export { type SagaProgress, type StepProgress, toMermaid } from './definition/mermaid.ts';
 export type {
   DecidedSaga,
+  FallbackOptions,
+  ForEachOptions,
   ReversibleStepOptions,
   ReversibleTransactionOptions,
   Saga,
@@ -36,6 +38,7 @@ export type {
   HistoryOptions,
   ListOptions,
   Run,
+  SagaName,
   Sagas,
   WaitOptions,
 } from './driver/sagas.ts';

@@ -3,17 +3,37 @@
  *
  * Forward execution takes the steps in order. Compensation takes them in reverse, which is also the
  * reverse order of completion. Parallel branches run concurrently in both directions.
+ *
+ * A node that is done stays done, so each walk resumes at a cursor. Its cost depends on the number
+ * of nodes in progress, not on the length of the saga.
  */
 import type { Node, Sequence, StepNode, SubSagaNode } from '../definition/steps.ts';
 import type { Ending, RecordedError } from './history.ts';
 import type { SagaRules } from './safety-rules.ts';
+import { StepResults } from './step-results.ts';
 
 /** The input and results visible to the functions of a saga or sub-saga. */
 export interface Scope {
   /** The prefix of its step names. */
   readonly prefix: string;
   readonly input: unknown;
-  readonly results: Readonly<Record<string, unknown>>;
+  readonly results: StepResults;
+  /** For a `forEach`, whose input is the array of items: how many may be in progress. */
+  readonly concurrency: number | undefined;
+  /** How far each sequence has been walked in the current direction. */
+  readonly cursors: Map<Sequence, Cursor>;
+}
+
+interface Cursor {
+  /** The nodes in the order of the walk. */
+  readonly nodes: Sequence;
+  next: number;
+  /** The nodes before `next` that are not done. */
+  open: Sequence;
+}
+
+export function newScope(prefix: string, input: unknown, concurrency?: number): Scope {
+  return { prefix, input, results: new StepResults(), concurrency, cursors: new Map() };
 }
 
 interface Call {
@@ -58,7 +78,8 @@ export interface Attempts {
 export type StepState =
   | { readonly status: 'waiting'; readonly atMs: number }
   | { readonly status: 'entered' }
-  | { readonly status: 'ended'; readonly branch?: string }
+  /** `caught`: the step failed, and its result came from `catch`. */
+  | { readonly status: 'ended'; readonly branch?: string; readonly caught?: 'refused' | 'unclear' }
   /** `isUnclear`: an attempt may have taken effect. */
   | ({ readonly status: 'failed'; readonly isUnclear: boolean } & Attempts)
   /** Compensation began while the step may have been running. `parked`: it ignores the abort. */
@@ -89,8 +110,36 @@ export function forward(
   progress: Progress,
   actions: Action[],
 ): boolean {
-  for (const node of steps) if (!forwardNode(node, scope, progress, actions)) return false;
-  return true;
+  const order = (): Sequence => (scope.concurrency === undefined ? steps : itemsOf(steps, scope));
+  return walk(steps, scope, order, (node) => forwardNode(node, scope, progress, actions));
+}
+
+/** Visits the first nodes that are not done: one, or up to the concurrency of a `forEach`. */
+function walk(
+  steps: Sequence,
+  scope: Scope,
+  order: () => Sequence,
+  visit: (node: Node) => boolean,
+): boolean {
+  let cursor = scope.cursors.get(steps);
+  if (cursor === undefined) {
+    cursor = { nodes: order(), next: 0, open: [] };
+    scope.cursors.set(steps, cursor);
+  }
+  const open = cursor.open.filter((node) => !visit(node));
+  while (open.length < (scope.concurrency ?? 1) && cursor.next < cursor.nodes.length) {
+    const node = cursor.nodes[cursor.next++]!;
+    if (!visit(node)) open.push(node);
+  }
+  cursor.open = open;
+  return open.length === 0;
+}
+
+/** Expands a `forEach` into one sub-saga per item, named by its index. */
+function itemsOf(steps: Sequence, { input }: Scope): readonly SubSagaNode[] {
+  return (input as readonly unknown[]).map((item, index) => {
+    return { kind: 'saga', name: String(index), saga: '', steps, input: () => item };
+  });
 }
 
 function forwardNode(node: Node, scope: Scope, progress: Progress, actions: Action[]): boolean {
@@ -149,10 +198,15 @@ export function backward(
   progress: Progress,
   actions: Action[],
 ): boolean {
-  for (const node of progress.rules.undoOrder(steps)) {
-    if (!backwardNode(node, scope, progress, actions)) return false;
-  }
-  return true;
+  const order = (): Sequence => {
+    if (scope.concurrency === undefined) return [...progress.rules.undoOrder(steps)];
+    const items = itemsOf(steps, scope);
+    const withStatus = (status: StepState['status']): Sequence =>
+      items.filter(({ name }) => progress.steps.get(scope.prefix + name)?.status === status);
+    // Items in progress come first, because their running steps must be aborted immediately.
+    return [...withStatus('entered'), ...progress.rules.undoOrder(withStatus('ended'))];
+  };
+  return walk(steps, scope, order, (node) => backwardNode(node, scope, progress, actions));
 }
 
 function backwardNode(node: Node, scope: Scope, progress: Progress, actions: Action[]): boolean {
@@ -182,6 +236,7 @@ function backwardNode(node: Node, scope: Scope, progress: Progress, actions: Act
     return false;
   }
   if (node.compensate === undefined) return true;
+  if (state.status === 'ended' && state.caught === 'refused') return true;
   const { attempts = 0, atMs = 0, parked } = progress.undoing.get(step) ?? {};
   if (parked) actions.push({ do: 'ask', step, node, error: parked });
   else actions.push({ do: 'compensate', step, node, scope, attempts, atMs });

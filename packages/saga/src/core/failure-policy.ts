@@ -13,6 +13,7 @@ const PERSISTENT_ATTEMPTS = 20;
 const INITIAL_MS = 100;
 const MAX_MS = 600_000;
 const MAX_MESSAGE = 1_000;
+const MAX_STACK = 2_000;
 
 export interface Failure {
   readonly action: Extract<Action, { readonly do: 'run' | 'compensate' | 'settle' | 'begin' }>;
@@ -20,6 +21,8 @@ export interface Failure {
   readonly isPastPivot: boolean;
   /** Whether transactions run in a remote database. @default false */
   readonly isRemote?: boolean | undefined;
+  /** Interrupted attempts that do not count towards the limit. @default 0 */
+  readonly excused?: number | undefined;
   readonly nowMs: number;
   /** A random number in [0, 1), for jitter. */
   readonly draw: number;
@@ -33,7 +36,8 @@ export function decideOnFailure(failure: Failure): Consequence {
   if (action.do === 'begin' || error instanceof NonRetryableError) {
     return { verdict: canCompensate ? 'compensate' : 'park' };
   }
-  const { node, attempts } = action;
+  const { node } = action;
+  const attempts = action.attempts - (failure.excused ?? 0);
   const policy: RetryPolicy = action.do === 'run' ? node.retry : {};
   if (attempts + 1 < maxAttempts(action, isPastPivot, isRemote) && isRetryable(policy, error)) {
     const { initialMs = INITIAL_MS, maxMs = MAX_MS } = policy;
@@ -44,7 +48,7 @@ export function decideOnFailure(failure: Failure): Consequence {
   return { verdict: canCompensate && !node.isPivot ? 'compensate' : 'park' };
 }
 
-/** The attempt limit of an effect. Attempts interrupted by a crash count towards it. */
+/** The attempt limit of an effect. */
 export function maxAttempts(action: Effect, isPastPivot: boolean, isRemote = false): number {
   const { node } = action;
   if (action.do === 'compensate') return PERSISTENT_ATTEMPTS;
@@ -76,6 +80,24 @@ export function recorded(error: unknown): RecordedError {
     return { name: String(name).slice(0, 100), message: messageOf(error).slice(0, MAX_MESSAGE) };
   } catch {
     return { name: 'Error', message: 'something was thrown that cannot be shown' };
+  }
+}
+
+/** Like `recorded`, with the stack trace if there is one. */
+export function recordedWithStack(error: unknown): RecordedError {
+  const plain = recorded(error);
+  try {
+    const { stack } = error as { readonly stack?: unknown };
+    if (typeof stack !== 'string') return plain;
+    // A long message must not displace the frames.
+    const framesAt = Math.max(0, stack.indexOf('\n    at '));
+    const heading = stack.slice(0, Math.min(framesAt, MAX_STACK / 10));
+    return {
+      ...plain,
+      stack: (heading + stack.slice(framesAt)).slice(0, MAX_STACK).toWellFormed(),
+    };
+  } catch {
+    return plain;
   }
 }
 

@@ -11,6 +11,8 @@ import { freshFrozenCopy } from '@ds/internal';
 export interface RecordedError {
   readonly name: string;
   readonly message: string;
+  /** The stack trace of a failed attempt, truncated to 2,000 characters. */
+  readonly stack?: string;
 }
 
 export type Ending = 'completed' | 'compensated' | 'abandoned';
@@ -54,6 +56,14 @@ export type SagaEvent =
       readonly error: RecordedError;
       readonly refused?: true;
     } & Consequence)
+  /** The last attempt failed, and the step's `catch` supplied a result. */
+  | {
+      readonly type: 'caught';
+      readonly step: string;
+      readonly error: RecordedError;
+      readonly refused?: true;
+      readonly result?: unknown;
+    }
   | { readonly type: 'compensated'; readonly step: string }
   | ({
       readonly type: 'compensation-failed';
@@ -61,8 +71,13 @@ export type SagaEvent =
       readonly error: RecordedError;
     } & Consequence)
   | { readonly type: 'chosen'; readonly step: string; readonly branch: string }
-  /** A sub-saga starts or ends. */
-  | { readonly type: 'entered'; readonly step: string; readonly input: unknown }
+  /** A sub-saga or a `forEach` starts or ends. */
+  | {
+      readonly type: 'entered';
+      readonly step: string;
+      readonly input: unknown;
+      readonly concurrency?: number;
+    }
   | { readonly type: 'left'; readonly step: string }
   /** A sleep or a signal timeout started. */
   | { readonly type: 'waiting'; readonly step: string; readonly untilMs: number }
@@ -70,13 +85,23 @@ export type SagaEvent =
   /** A signal arrived for the step `name`; the step consumed it. */
   | { readonly type: 'signalled'; readonly name: string; readonly payload?: unknown }
   | { readonly type: 'received'; readonly step: string }
+  /** A signal from a process without the definition. The owner has yet to `check` its payload. */
+  | { readonly type: 'signal-sent'; readonly name: string; readonly payload?: unknown }
+  /** The oldest such signal was rejected with `error`, or else is followed by `signalled`. */
+  | { readonly type: 'signal-checked'; readonly name: string; readonly error?: RecordedError }
   /** Compensation was requested from outside. */
   | { readonly type: 'cancelled'; readonly reason: string }
   /**
    * Another worker took over. Steps that were due by `atMs` may have taken effect in the previous
-   * worker; -1 if that worker let all its steps finish.
+   * worker; -1 if that worker let all its steps finish. `quarantined`: no takeover; the owner is
+   * about to repeat steps that were interrupted several times.
    */
-  | { readonly type: 'resumed'; readonly atMs: number; readonly by: string }
+  | {
+      readonly type: 'resumed';
+      readonly atMs: number;
+      readonly by: string;
+      readonly quarantined?: true;
+    }
   /** The saga cannot run here: its definition is missing or does not match the history. */
   | { readonly type: 'stranded'; readonly reason: string }
   /** An operator's resolutions of parked steps. */

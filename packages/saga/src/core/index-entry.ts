@@ -5,8 +5,8 @@
 import type { RunCore } from './run-core.ts';
 
 /**
- * `ready`: running or runnable. `asleep`: waits for a time. `waiting`: waits for a signal.
- * `parked`: waits for an operator.
+ * `ready`: running or runnable. `asleep`: waits for a time, which may be a signal's timeout.
+ * `waiting`: waits for a signal without a timeout. `parked`: waits for an operator.
  */
 export type State = 'ready' | 'asleep' | 'waiting' | 'parked' | 'ended';
 
@@ -24,6 +24,9 @@ export interface IndexState {
 export function indexStateOf(core: RunCore): IndexState {
   const { owner } = core;
   if (core.ending !== undefined) return { state: 'ended', atMs: core.endedAtMs, owner };
+  if (core.unchecked.length > 0 && !core.stranded) {
+    return { state: 'ready', atMs: core.startedAtMs, owner };
+  }
   let atMs = Number.POSITIVE_INFINITY;
   let isParked = false;
   for (const action of core.next()) {

@@ -2,10 +2,10 @@
  * Transitions without side effects: choices, the start and end of waits and sub-sagas, and the end
  * of the saga. They are written in the same append as the event that caused them.
  */
-import { argument, requireSync } from '@ds/internal';
+import { argument, requireSync, show } from '@ds/internal';
 import { duration } from '../definition/builder.ts';
-import type { Node, Sequence } from '../definition/steps.ts';
-import type { Action } from './actions.ts';
+import type { Context, Node, Sequence, SignalNode } from '../definition/steps.ts';
+import type { Action, Effect, Scope } from './actions.ts';
 import { decideOnFailure, recorded } from './failure-policy.ts';
 import type { SagaEvent } from './history.ts';
 import { recordable } from './history.ts';
@@ -15,7 +15,7 @@ type Begin = Extract<Action, { readonly do: 'begin' }>;
 
 /** Advances the saga as far as possible without an effect, and returns the resulting events. */
 export function advance(core: RunCore, nowMs: number): SagaEvent[] {
-  const events: SagaEvent[] = [];
+  const events = checkSignals(core);
   for (;;) {
     let event: SagaEvent | undefined;
     for (const action of core.next()) {
@@ -33,6 +33,53 @@ export function advance(core: RunCore, nowMs: number): SagaEvent[] {
     // forever.
     if (isNewRound) return events;
   }
+}
+
+/** Checks the signals that were sent by processes without the definition. */
+function checkSignals(core: RunCore): SagaEvent[] {
+  if (core.ending !== undefined) return [];
+  const events = core.unchecked.flatMap(({ name, payload }): SagaEvent[] => {
+    try {
+      const checked = checkedPayload(signalAt(core.definition.steps, name)!, payload);
+      return [
+        { type: 'signal-checked', name },
+        { type: 'signalled', name, payload: checked },
+      ];
+    } catch (error) {
+      return [{ type: 'signal-checked', name, error: recorded(error) }];
+    }
+  });
+  for (const event of events) core.apply(event);
+  return events;
+}
+
+/** Passes a payload through the signal's `check`, which may throw. */
+export function checkedPayload({ check }: SignalNode, payload: unknown): unknown {
+  const checked = check
+    ? requireSync('check', check(payload), 'await in a step before it')
+    : payload;
+  return recordable('signal: the payload', checked);
+}
+
+const signalCache = new WeakMap<Sequence, ReadonlyMap<string, SignalNode>>();
+
+/** The signal steps by qualified name, in which `*` stands for the index of a `forEach` item. */
+export function signalsIn(steps: Sequence): ReadonlyMap<string, SignalNode> {
+  const signals =
+    signalCache.get(steps) ??
+    new Map(
+      [...stepsIn(steps)].flatMap(([step, node]) =>
+        node.kind === 'signal' ? [[step, node] as const] : [],
+      ),
+    );
+  signalCache.set(steps, signals);
+  return signals;
+}
+
+/** The signal step with this qualified name. */
+export function signalAt(steps: Sequence, step: string): SignalNode | undefined {
+  if (step.includes('*')) return undefined;
+  return signalsIn(steps).get(step.replace(/\/(0|[1-9]\d*)(?=\/)/g, '/*'));
 }
 
 function eventOf(action: Action, core: RunCore, nowMs: number): SagaEvent | undefined {
@@ -67,13 +114,23 @@ function begin(action: Begin, core: RunCore, nowMs: number): SagaEvent {
   }
 }
 
+/** The fields that every callback of a saga receives. */
+export function contextOf({ id }: RunCore, { input, results }: Scope): Context<unknown, unknown> {
+  return { sagaId: id, input, results: results.snapshot() };
+}
+
+/** The step's result as its compensation sees it; undefined if its outcome is unknown. */
+export function resultFor({ steps }: RunCore, { step, node, scope }: Effect): unknown {
+  const state = steps.get(step);
+  return state?.status === 'ended' && state.caught ? undefined : scope.results.get(node.name);
+}
+
 /** Calls the user's callbacks, which see only recorded data. */
 function begun({ step, node, scope }: Begin, core: RunCore, nowMs: number): SagaEvent {
-  const { input, results } = scope;
   const ask = (callback: (context: never) => unknown): unknown =>
     requireSync(
       'this function',
-      callback({ input, results } as never),
+      callback(contextOf(core, scope) as never),
       'await in a step before it',
     );
   if (node.kind === 'choice') {
@@ -84,7 +141,11 @@ function begun({ step, node, scope }: Begin, core: RunCore, nowMs: number): Saga
     throw new TypeError(`there is no branch ${String(branch)}`);
   }
   if (node.kind === 'saga') {
-    return { type: 'entered', step, input: recordable('its input', ask(node.input)) };
+    const { concurrency } = node;
+    const input = recordable('its input', ask(node.input));
+    if (concurrency === undefined) return { type: 'entered', step, input };
+    if (Array.isArray(input)) return { type: 'entered', step, input, concurrency };
+    throw new TypeError(`the items must be an array, got ${show(input)}`);
   }
   if (node.kind === 'again') {
     const { successor, owner, firstInput, round } = core;
@@ -108,7 +169,9 @@ function durationOf(node: Node, ask: (callback: (context: never) => unknown) => 
 export function* stepsIn(steps: Sequence, prefix = ''): Generator<readonly [string, Node]> {
   for (const node of steps) {
     if (node.kind !== 'parallel') yield [prefix + node.name, node];
-    if (node.kind === 'saga') yield* stepsIn(node.steps, `${prefix}${node.name}/`);
+    if (node.kind === 'saga') {
+      yield* stepsIn(node.steps, `${prefix}${node.name}/${node.concurrency ? '*/' : ''}`);
+    }
     if (node.kind !== 'parallel' && node.kind !== 'choice') continue;
     for (const branch of Object.values(node.branches)) yield* stepsIn(branch, prefix);
   }

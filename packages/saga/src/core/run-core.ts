@@ -13,7 +13,7 @@
  *  4. Compensation never begins after the pivot has completed.
  *  5. A step that is running when compensation begins finishes before it is compensated.
  *
- * Cost: one walk over the definition per event. Memory: a small object per step reached.
+ * Cost: O(steps in progress) per event. Memory: a small object per step reached.
  */
 import { type Definition, isEndless } from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
@@ -21,7 +21,9 @@ import {
   type Action,
   type Attempts,
   backward,
+  type Effect,
   forward,
+  newScope,
   type Scope,
   type StepState,
 } from './actions.ts';
@@ -33,6 +35,20 @@ type Found<Does extends Action['do']> = Extract<Action, { readonly do: Does }>;
 
 /** The scope key of the top-level saga. Sub-sagas use their step name. */
 const ROOT = '';
+
+/**
+ * How many suspects may run concurrently, by the number of consecutive interruptions. A single
+ * crash is no grounds for suspicion. After that, each crash shrinks the group.
+ */
+const SUSPECT_LIMITS = [undefined, undefined, 16, 4, 1];
+
+const ENDS_ATTEMPT: ReadonlySet<SagaEvent['type']> = new Set([
+  'ended',
+  'failed',
+  'caught',
+  'compensated',
+  'compensation-failed',
+]);
 
 export class RunCore {
   definition: Definition;
@@ -63,6 +79,14 @@ export class RunCore {
   signalLength = 0;
   /** Signals for a step that already had one, buffered for later rounds. */
   #later: Event<'signalled'>[] = [];
+  /** Signals whose payload the owner has yet to check, oldest first. */
+  readonly unchecked: Event<'signal-sent'>[] = [];
+  /** Whether the owner has recorded that it runs this saga's steps in quarantine. */
+  isQuarantined = false;
+  /** Interruptions since an attempt last finished. */
+  #interruptions = 0;
+  /** Interrupted attempts that may have been another saga's fault, by effect. */
+  readonly #excused = new Map<string, number>();
   #next: readonly Action[] | undefined;
 
   constructor(
@@ -87,7 +111,17 @@ export class RunCore {
 
   /** The results of the steps, by step name. */
   get results(): Readonly<Record<string, unknown>> {
-    return this.scopes.get(ROOT)?.results ?? {};
+    return this.scopes.get(ROOT)?.results.copy() ?? {};
+  }
+
+  /** If it is suspected of crashing its worker: how many suspects may run together with it. */
+  get suspectLimit(): number | undefined {
+    return SUSPECT_LIMITS[Math.min(this.#interruptions, SUSPECT_LIMITS.length - 1)];
+  }
+
+  /** How many attempts of an effect do not count towards its limit. */
+  excused(effect: Pick<Action, 'do'> & { readonly step: string }): number {
+    return this.#excused.get(`${effect.do} ${effect.step}`) ?? 0;
   }
 
   /** The signals that this round has not consumed, in arrival order. */
@@ -128,6 +162,10 @@ export class RunCore {
       this.#reject(event, 'a saga must start exactly once, with its first event');
     }
     this.#change(event);
+    if (ENDS_ATTEMPT.has(event.type)) {
+      this.#interruptions = 0;
+      this.isQuarantined = false;
+    }
     this.#next = undefined;
   }
 
@@ -147,6 +185,21 @@ export class RunCore {
       case 'failed':
         this.#fail(event);
         return;
+      case 'caught': {
+        this.#expect(event, 'run');
+        const before = this.steps.get(event.step);
+        const wasUnclear = before?.status === 'failed' && before.isUnclear;
+        const isUnclear = this.rules.needsUndoing(event.refused === true, wasUnclear);
+        this.#keep(event.step, event.result);
+        this.steps.set(event.step, { status: 'ended', caught: isUnclear ? 'unclear' : 'refused' });
+        return;
+      }
+      case 'signal-sent':
+        this.unchecked.push(event);
+        return;
+      case 'signal-checked':
+        this.unchecked.shift();
+        return;
       case 'compensated':
         this.#expect(event, 'compensate');
         this.steps.set(event.step, { status: 'undone' });
@@ -164,7 +217,8 @@ export class RunCore {
         return;
       case 'resumed':
         this.owner = event.by;
-        this.#resume(event.atMs);
+        if (!event.quarantined) this.#resume(event.atMs);
+        this.isQuarantined = event.quarantined === true;
         return;
       case 'stranded':
         this.stranded = { name: 'Stranded', message: event.reason };
@@ -199,7 +253,8 @@ export class RunCore {
     this.#later = [];
     this.signalLength = 0;
     for (const map of [this.steps, this.undoing, this.scopes, this.signals]) map.clear();
-    this.scopes.set(ROOT, { prefix: '', input, results: {} });
+    this.scopes.set(ROOT, newScope('', input));
+    this.#excused.clear();
   }
 
   /**
@@ -260,10 +315,12 @@ export class RunCore {
     }
     this.cause = cause;
     this.direction = 'backward';
+    for (const { cursors } of this.scopes.values()) cursors.clear();
   }
 
   /** Handles a takeover: the attempts in flight were lost with the previous worker. */
   #resume(atMs: number): void {
+    const interrupted: Effect[] = [];
     for (const action of this.next()) {
       // An unrecorded transaction was rolled back, so only a plain step has an unknown outcome.
       const isUnclear = 'node' in action && action.node?.kind === 'step';
@@ -271,11 +328,24 @@ export class RunCore {
         const lost = { status: 'failed', isUnclear, attempts: 1, atMs: 0 } as const;
         this.steps.set(action.step, isUnclear ? lost : { status: 'undone' });
       } else if ((action.do === 'run' || action.do === 'compensate') && action.atMs <= atMs) {
+        interrupted.push(action);
         const lost = { attempts: action.attempts + 1, atMs: action.atMs };
         if (action.do === 'compensate') this.undoing.set(action.step, lost);
         else this.steps.set(action.step, { status: 'failed', isUnclear, ...lost });
       }
     }
+    this.#suspect(interrupted);
+  }
+
+  /** Interrupted attempts count towards their limit only once the saga has crashed in isolation. */
+  #suspect(interrupted: readonly Effect[]): void {
+    const isCulprit = this.isQuarantined && this.suspectLimit === 1;
+    for (const effect of interrupted) {
+      this.#excused.set(`${effect.do} ${effect.step}`, isCulprit ? 0 : this.excused(effect) + 1);
+    }
+    // A suspect that was still waiting for its turn cannot have caused the crash.
+    const mayHaveRun = this.suspectLimit === undefined || this.isQuarantined;
+    if (interrupted.length > 0 && mayHaveRun) this.#interruptions += 1;
   }
 
   /** Applies an operator's resolution of parked steps. */
@@ -295,6 +365,7 @@ export class RunCore {
     } else {
       for (const action of this.next()) {
         if (action.do !== 'ask') continue;
+        for (const what of ['run', 'compensate']) this.#excused.delete(`${what} ${action.step}`);
         const again = { attempts: 0, atMs: 0 };
         const isRunning = this.steps.get(action.step)?.status === 'running';
         if (isRunning) this.steps.set(action.step, { status: 'running', isUnclear: true });
@@ -322,11 +393,11 @@ export class RunCore {
       case 'entered':
         this.#expect(event, 'begin');
         this.steps.set(step, { status: 'entered' });
-        this.scopes.set(step, { prefix: `${step}/`, input: event.input, results: {} });
+        this.scopes.set(step, newScope(`${step}/`, event.input, event.concurrency));
         return;
       case 'left':
         this.#expect(event, 'leave');
-        this.#keep(step, this.scopes.get(step)!.results);
+        this.#keep(step, resultOf(this.scopes.get(step)!));
         return;
       case 'waiting':
         this.#expect(event, 'begin');
@@ -349,9 +420,7 @@ export class RunCore {
     if (result === undefined) return;
     const slash = step.lastIndexOf('/');
     const owner = slash < 0 ? ROOT : step.slice(0, slash);
-    const scope = this.scopes.get(owner)!;
-    const results = Object.freeze({ ...scope.results, [step.slice(slash + 1)]: result });
-    this.scopes.set(owner, { ...scope, results });
+    this.scopes.get(owner)!.results.add(step.slice(slash + 1), result);
   }
 
   #expect<Does extends Action['do']>(
@@ -370,6 +439,12 @@ export class RunCore {
     const what = `saga '${this.id}' cannot accept '${event.type}': ${why}`;
     throw new SagaError('SAGA_HISTORY_MISMATCH', what, { id: this.id, step });
   }
+}
+
+/** The result of a sub-saga; for a `forEach`, the array of its items' results. */
+function resultOf({ input, results, concurrency }: Scope): unknown {
+  if (concurrency === undefined) return results.copy();
+  return Object.freeze((input as readonly unknown[]).map((_, index) => results.get(String(index))));
 }
 
 function nextAttempt(attempts: number, what: Consequence, error: RecordedError): Attempts {

@@ -40,14 +40,20 @@ interface Member {
 /** There are three heartbeats per lease, so this many span at least one lease. */
 const MISSED = 4;
 /**
- * After this many missed heartbeats, even a worker that lacks some of the definitions takes over.
- * It parks those sagas with an error message, so that an operator notices them.
+ * After this many missed heartbeats, a worker with only other versions of the definitions takes
+ * over. It parks the sagas that no worker can run, so that an operator notices them. A worker with
+ * none of the saga names belongs to another service, and never takes over.
  */
 const LONG_MISSED = 4 * MISSED;
+
+function withoutVersion(saga: string): string {
+  return saga.slice(0, saga.lastIndexOf(' '));
+}
 
 export class WorkerLiveness {
   readonly self: string;
   readonly #sagas: ReadonlySet<string>;
+  readonly #sagaNames: ReadonlySet<string>;
   readonly #members = new Map<string, Member>();
   #heartbeats = 0;
 
@@ -55,6 +61,7 @@ export class WorkerLiveness {
   constructor(self: string, sagas: readonly string[]) {
     this.self = self;
     this.#sagas = new Set(sagas);
+    this.#sagaNames = new Set(sagas.map(withoutVersion));
   }
 
   apply(name: string, event: MemberEvent, version: number): void {
@@ -95,15 +102,43 @@ export class WorkerLiveness {
     return [this.self, ...inherited.map(({ name }) => name)];
   }
 
+  /** `names`, and the dead workers with definitions that this one has and their heir lacks. */
+  get scanned(): readonly string[] {
+    const shared = [...this.#members.values()].filter(({ name, sagas }) => {
+      if (this.currentOwnerOf(name) === this.self) return false;
+      return sagas.some((saga) => this.currentOwnerOf(name, saga) === this.self);
+    });
+    return [...this.names, ...shared.map(({ name }) => name)];
+  }
+
+  /** The live workers that have registered a definition, in the same order on every worker. */
+  workersWith(saga: string): readonly string[] {
+    const able = [...this.#members.values()].filter(({ name, sagas }) => {
+      return this.#isAlive(name) && sagas.includes(saga);
+    });
+    return able.map(({ name }) => name).sort();
+  }
+
+  /** Whether the named worker has been silent for much longer than a restart takes. */
+  isLongGone(name: string): boolean {
+    return this.#heartbeats - (this.#members.get(name)?.heardAt ?? 0) >= LONG_MISSED;
+  }
+
   /** Whether the named worker let all its steps finish before it left. */
   isIdle(name: string): boolean {
     return this.#members.get(name)?.isIdle === true;
   }
 
-  /** The live worker that is responsible for the named worker's sagas, if any. */
-  currentOwnerOf(name: string): string | undefined {
+  /**
+   * The live worker that is responsible for the named worker's sagas, if any.
+   * @param saga a definition; if the heir lacks it, the first worker that has it is responsible
+   */
+  currentOwnerOf(name: string, saga?: string): string | undefined {
     const owner = this.#members.get(name)?.heir ?? name;
-    return this.#isAlive(owner) ? owner : undefined;
+    if (!this.#isAlive(owner)) return undefined;
+    if (saga === undefined || owner === name) return owner;
+    const able = this.workersWith(saga);
+    return able.includes(owner) ? owner : (able[0] ?? owner);
   }
 
   /** The workers whose sagas have no live owner and can be taken over by this one. */
@@ -112,7 +147,8 @@ export class WorkerLiveness {
       if (this.currentOwnerOf(name) !== undefined) return false;
       const lastHeardAt = Math.max(heardAt, this.#members.get(heir ?? name)?.heardAt ?? 0);
       const isLost = this.#heartbeats - lastHeardAt >= LONG_MISSED;
-      return isLost || sagas.every((saga) => this.#sagas.has(saga));
+      if (sagas.length === 0 || sagas.some((saga) => this.#sagas.has(saga))) return true;
+      return isLost && sagas.some((saga) => this.#sagaNames.has(withoutVersion(saga)));
     });
   }
 

@@ -17,7 +17,7 @@ import {
   validator,
 } from '@ds/internal';
 import type { Transaction } from '@ds/storage';
-import type { Saga } from './saga.ts';
+import type { ForEachOptions, Saga } from './saga.ts';
 import {
   type ChoiceNode,
   type Definition,
@@ -37,6 +37,7 @@ export interface SagaOptions {
 }
 
 const DEFAULT_TIMEOUT_MS = 60_000;
+const DEFAULT_CONCURRENCY = 10;
 /** The longest wait, chosen so that its end is still a valid `Date`. */
 const MAX_MS = 100 * 365 * 86_400_000;
 
@@ -73,6 +74,7 @@ const branchesKind = recordOf(callable);
 interface GivenStep {
   readonly run: () => unknown;
   readonly compensate?: (() => unknown) | null;
+  readonly catch?: () => unknown;
   readonly retry?: RetryPolicy;
   readonly timeoutMs?: number;
 }
@@ -87,7 +89,7 @@ export function saga<Input = void, Tx = Transaction>(
 ): Saga<Input, object, Tx> {
   argument('saga: the name', name, stepName);
   const { version = 1 } = checkOptions('saga', options, { version: integer(1) });
-  return new Builder(name, version, []) as unknown as Saga<Input, object, Tx>;
+  return new Builder(name, version, emptyChain()) as unknown as Saga<Input, object, Tx>;
 }
 
 /** A brand instead of `instanceof`, because `require` and `import` load different copies. */
@@ -100,24 +102,51 @@ function isBuilder(value: unknown): value is Builder {
 /** The kind of enclosing branch. Any enclosing `parallel` takes precedence. */
 type Within = 'parallel' | 'choice' | undefined;
 
+/**
+ * The nodes and step names of a chain of builders, each of which sees a prefix. Only a builder that
+ * is extended twice copies them, so adding a step costs O(1).
+ */
+interface Chain {
+  readonly nodes: Node[];
+  readonly names: Set<string>;
+}
+
+function emptyChain(): Chain {
+  return { nodes: [], names: new Set() };
+}
+
 class Builder implements Definition {
   readonly name: string;
   readonly version: number;
-  readonly steps: Sequence;
+  declare readonly steps: Sequence;
   readonly [IS_SAGA] = true;
   /** Whether the saga is past its pivot. */
   readonly isDecided: boolean;
   readonly #within: Within;
+  readonly #chain: Chain;
+  readonly #length: number;
+  #steps: Sequence | undefined;
+
+  /** An own property, so that it survives spreading. */
+  static readonly #STEPS: PropertyDescriptor = {
+    enumerable: true,
+    get(this: Builder): Sequence {
+      this.#steps ??= this.#chain.nodes.slice(0, this.#length);
+      return this.#steps;
+    },
+  };
 
   constructor(
     name: string,
     version: number,
-    steps: Sequence,
+    chain: Chain,
     { isDecided = false, within = undefined as Within } = {},
   ) {
     this.name = name;
     this.version = version;
-    this.steps = steps;
+    this.#chain = chain;
+    this.#length = chain.nodes.length;
+    Object.defineProperty(this, 'steps', Builder.#STEPS);
     this.isDecided = isDecided;
     this.#within = within;
   }
@@ -175,7 +204,23 @@ class Builder implements Definition {
   }
 
   include(name: string, saga: Builder, input: () => unknown): Builder {
-    const who = `include '${checkName(name)}'`;
+    return this.#addSubSaga(`include '${checkName(name)}'`, name, saga, input);
+  }
+
+  forEach(name: string, saga: Builder, items: () => unknown, options?: ForEachOptions): Builder {
+    const who = `forEach '${checkName(name)}'`;
+    const fields = { concurrency: integer(1, 1_000) };
+    const { concurrency = DEFAULT_CONCURRENCY } = checkOptions(who, options, fields);
+    return this.#addSubSaga(who, name, saga, items, concurrency);
+  }
+
+  #addSubSaga(
+    who: string,
+    name: string,
+    saga: Builder,
+    input: () => unknown,
+    concurrency?: number,
+  ): Builder {
     if (!isBuilder(saga)) throw new TypeError(`${who}: the second argument must be a saga`);
     argument(`${who}: the input function`, input, syncFunction);
     if (this.isDecided || saga.isDecided) {
@@ -188,7 +233,14 @@ class Builder implements Definition {
         `${who}: a saga that continues as new never ends and cannot be included; start it separately`,
       );
     }
-    return this.#add({ kind: 'saga', name, input, saga: saga.name, steps: saga.steps });
+    return this.#add({
+      kind: 'saga',
+      name,
+      input,
+      saga: saga.name,
+      steps: saga.steps,
+      concurrency,
+    });
   }
 
   continueAsNew(input: () => unknown): Builder {
@@ -213,10 +265,17 @@ class Builder implements Definition {
       const where = isPivot ? 'is the pivot' : 'comes after the pivot';
       throw new TypeError(`${who} ${where}, so it is never compensated; remove compensate`);
     }
-    const { run, compensate, retry, timeoutMs } = checkOptions<GivenStep>(who, given, {
+    const {
+      run,
+      compensate,
+      retry,
+      timeoutMs,
+      catch: fallback,
+    } = checkOptions<GivenStep>(who, given, {
       run: required(callable),
       ...(isDecided ? {} : { compensate: required(undo) }),
       ...(kind === 'step' ? { retry: retryKind, timeoutMs: stepTimeout } : {}),
+      ...(kind === 'step' && !isPivot ? { catch: syncFunction } : {}),
     } as Fields<GivenStep>);
     const { attempts, initialMs, maxMs, when } = checkOptions(`${who}: retry`, retry, RETRY);
     return this.#add(
@@ -225,6 +284,7 @@ class Builder implements Definition {
         name,
         run,
         compensate: compensate ?? undefined,
+        fallback,
         isPivot,
         retry: { attempts, initialMs, maxMs, when },
         timeoutMs: timeoutMs ?? DEFAULT_TIMEOUT_MS,
@@ -234,18 +294,23 @@ class Builder implements Definition {
   }
 
   #add(node: Node, isDecided = this.isDecided): Builder {
-    if (this.steps.at(-1)?.kind === 'again') {
+    if (this.#chain.nodes[this.#length - 1]?.kind === 'again') {
       throw new TypeError('continueAsNew restarts the saga, so no step can come after it');
     }
-    const steps = [...this.steps, node];
-    const names = new Set<string>();
-    for (const name of namesIn(steps)) {
-      if (names.has(name)) {
+    const isLatest = this.#chain.nodes.length === this.#length;
+    const chain = isLatest
+      ? this.#chain
+      : { nodes: [...this.steps], names: new Set(namesIn(this.steps)) };
+    const added = new Set<string>();
+    for (const name of namesIn([node])) {
+      if (chain.names.has(name) || added.has(name)) {
         throw new TypeError(`saga '${this.name}' has two steps named '${name}'; rename one`);
       }
-      names.add(name);
+      added.add(name);
     }
-    return new Builder(this.name, this.version, steps, { isDecided, within: this.#within });
+    chain.nodes.push(node);
+    for (const name of added) chain.names.add(name);
+    return new Builder(this.name, this.version, chain, { isDecided, within: this.#within });
   }
 
   #branches(
@@ -259,7 +324,7 @@ class Builder implements Definition {
     for (const [name, build] of Object.entries(branches)) {
       argument(`${who}: a branch`, name, nameKind);
       const options = { isDecided: this.isDecided, within };
-      const empty = new Builder(this.name, this.version, [], options);
+      const empty = new Builder(this.name, this.version, emptyChain(), options);
       const branch = (build as (branch: Builder) => unknown)(empty);
       if (!isBuilder(branch)) {
         throw new TypeError(

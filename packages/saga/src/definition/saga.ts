@@ -54,6 +54,22 @@ export interface ReversibleTransactionOptions<Input, Results, Result, Tx>
     | null;
 }
 
+export interface FallbackOptions<Input, Results, Fallback> {
+  /**
+   * Called instead of compensating or parking when the step has failed for the last time. Its
+   * return value becomes the step's result, and the saga continues. Must be synchronous and free of
+   * effects. If it throws, the failure takes its normal course.
+   */
+  readonly catch?:
+    | ((context: Context<Input, Results> & { readonly error: unknown }) => Fallback)
+    | undefined;
+}
+
+export interface ForEachOptions {
+  /** The maximum number of items in progress, also during compensation. @default 10 */
+  readonly concurrency?: number | undefined;
+}
+
 export interface SignalOptions<Payload> {
   /** After this time the saga continues without the signal. @default no timeout */
   readonly timeoutMs?: number | undefined;
@@ -86,10 +102,11 @@ export interface Saga<Input = void, Results = object, Tx = Transaction>
   extends Definition,
     Typed<Input, Results> {
   /** Adds a step with an external effect. */
-  step<Name extends string, Result>(
+  step<Name extends string, Result, Fallback = never>(
     name: Name,
-    options: ReversibleStepOptions<Input, Results, Result>,
-  ): Saga<Input, With<Results, Name, Result>, Tx>;
+    options: ReversibleStepOptions<Input, Results, Result> &
+      FallbackOptions<Input, Results, Fallback>,
+  ): Saga<Input, With<Results, Name, Result | Fallback>, Tx>;
   /** Adds a step that changes your data in the journal's store. */
   transaction<Name extends string, Result>(
     name: Name,
@@ -129,6 +146,13 @@ export interface Saga<Input = void, Results = object, Tx = Transaction>
     saga: Saga<InnerInput, InnerResults, Tx>,
     input: (context: Context<Input, Results>) => InnerInput,
   ): Saga<Input, With<Results, Name, InnerResults>, Tx>;
+  /** Runs a sub-saga for each item. The result is an array of their results, in item order. */
+  forEach<Name extends string, Item, InnerResults>(
+    name: Name,
+    saga: Saga<Item, InnerResults, Tx>,
+    items: (context: Context<Input, Results>) => readonly Item[],
+    options?: ForEachOptions,
+  ): Saga<Input, With<Results, Name, readonly InnerResults[]>, Tx>;
   /**
    * Restarts the saga with the returned input and a fresh history. Unconsumed signals carry over.
    * To let the saga end, put this in one branch of a `choice`.
@@ -140,10 +164,10 @@ export interface Saga<Input = void, Results = object, Tx = Transaction>
 export interface DecidedSaga<Input, Results, Tx = Transaction>
   extends Definition,
     Typed<Input, Results> {
-  step<Name extends string, Result>(
+  step<Name extends string, Result, Fallback = never>(
     name: Name,
-    options: StepOptions<Input, Results, Result>,
-  ): DecidedSaga<Input, With<Results, Name, Result>, Tx>;
+    options: StepOptions<Input, Results, Result> & FallbackOptions<Input, Results, Fallback>,
+  ): DecidedSaga<Input, With<Results, Name, Result | Fallback>, Tx>;
   transaction<Name extends string, Result>(
     name: Name,
     options: TransactionOptions<Input, Results, Result, Tx>,

@@ -6,6 +6,8 @@ import type { StreamWrite } from '@ds/journal';
 
 /** The argument of every saga callback. */
 export interface Context<Input, Results> {
+  /** The id that was passed to `start`. */
+  readonly sagaId: string;
   readonly input: Input;
   /** The results of earlier steps, by step name. */
   readonly results: Results;
@@ -20,7 +22,7 @@ export interface StepContext<Input, Results> extends Context<Input, Results> {
    * call, because after a crash the outcome of the last attempt is unknown.
    */
   readonly idempotencyKey: string;
-  /** The attempt number, from 1. */
+  /** The attempt number, from 1. It increases at a takeover, so it can serve as a fencing token. */
   readonly attempt: number;
 }
 
@@ -56,6 +58,8 @@ export interface StepNode {
   readonly run: Callback;
   /** Undefined if the step needs no compensation. */
   readonly compensate: Callback | undefined;
+  /** Supplies the result after the last attempt has failed. */
+  readonly fallback?: Callback | undefined;
   readonly isPivot: boolean;
   readonly retry: RetryPolicy;
   readonly timeoutMs: number;
@@ -93,6 +97,8 @@ export interface SubSagaNode {
   readonly input: Callback;
   readonly saga: string;
   readonly steps: Sequence;
+  /** Set by `forEach`: the input is an array, and the steps run once for each of its items. */
+  readonly concurrency?: number | undefined;
 }
 
 /** `continueAsNew`: restarts the saga with a fresh history. Always the last node. */
@@ -117,6 +123,14 @@ export type Sequence = readonly Node[];
 
 /** Whether the steps contain `continueAsNew`. */
 export function isEndless(steps: Sequence): boolean {
+  const known = endless.get(steps) ?? hasContinueAsNew(steps);
+  endless.set(steps, known);
+  return known;
+}
+
+const endless = new WeakMap<Sequence, boolean>();
+
+function hasContinueAsNew(steps: Sequence): boolean {
   return steps.some((node) => {
     return node.kind === 'choice'
       ? Object.values(node.branches).some(isEndless)
@@ -129,6 +143,8 @@ export interface Definition {
   readonly name: string;
   readonly version: number;
   readonly steps: Sequence;
+  /** Rebuilt from the stored outline: it can replay a history, but has no functions to run. */
+  readonly isOutline?: boolean | undefined;
   /** A write that notifies other sagas, in the same commit, when an operator abandons this one. */
   readonly farewell?: ((id: string) => StreamWrite) | undefined;
   /** For a service's saga: returns the id of its choreography. */

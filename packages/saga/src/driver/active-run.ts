@@ -23,12 +23,19 @@
  * unloaded: its history and its index entry are enough to resume it.
  */
 import type { Clock, Timer } from '@ds/clock';
+import { requireSync } from '@ds/internal';
 import type { StreamWrite } from '@ds/journal';
 import type { Action, Effect } from '../core/actions.ts';
-import { decideOnFailure, maxAttempts, ResultError, recorded } from '../core/failure-policy.ts';
+import {
+  decideOnFailure,
+  maxAttempts,
+  ResultError,
+  recorded,
+  recordedWithStack,
+} from '../core/failure-policy.ts';
 import { recordable, type SagaEvent } from '../core/history.ts';
 import { type IndexState, indexStateOf, isSameIndexState } from '../core/index-entry.ts';
-import { advance } from '../core/internal-transitions.ts';
+import { advance, contextOf } from '../core/internal-transitions.ts';
 import type { RunCore } from '../core/run-core.ts';
 import { NonRetryableError } from '../non-retryable-error.ts';
 import { Attempt, type AttemptListener } from './attempt.ts';
@@ -158,27 +165,50 @@ export class ActiveRun<Tx> implements AttemptListener {
     return this.#isOwn && core.ending === undefined ? this.#plan(core) : this.#unload(NEVER);
   }
 
-  /** Executes a due effect, unless it is already running. */
-  start(action: Effect): void {
-    const core = this.#core!;
-    const { step, attempts, node } = action;
-    if (node.kind === 'transaction') return void this.#transact(core, action);
-    const key = keyOf(core.round, action);
-    if (this.#attempts.has(key)) return;
-    if (attempts < maxAttempts(action, core.isPastPivot)) {
-      this.#attempts.set(key, new Attempt(this.id, core.round, action, this.#deps.deadlines, this));
-      return;
-    }
-    // The step itself may be crashing the process, so it is not retried indefinitely.
-    const error = new Error(`the program ended while it ran, after ${attempts} attempts`);
-    this.#enqueueIfOwner(() => this.#failure(step, error));
+  /** See `RunCore.suspectLimit`. */
+  get suspectLimit(): number | undefined {
+    return this.#core?.suspectLimit;
   }
 
-  /** Waits for the running attempts or until `wakeAtMs`. With none running, the run is unloaded. */
-  suspend(wakeAtMs: number): RunOutcome | undefined {
+  /** Queues the record that a suspect's steps are about to run. Returns false if it exists. */
+  recordQuarantine(): boolean {
+    if (this.#core!.isQuarantined) return false;
+    const by = this.#deps.ownership.name;
+    this.#enqueueIfOwner(() => ({ type: 'resumed', atMs: -1, by, quarantined: true }));
+    return true;
+  }
+
+  /** Executes a due effect, unless it is already running. */
+  start(action: Effect): void {
+    // A step that was started just before may have made a request that is now being written.
+    if (this.#state !== 'idle') return;
+    const core = this.#core!;
+    const { step, attempts, node } = action;
+    const key = keyOf(core.round, action);
+    if (this.#attempts.has(key)) return;
+    const limit = maxAttempts(action, core.isPastPivot, this.#deps.index.isAsynchronous);
+    // A step that allows a single attempt is never repeated, whichever saga caused the crash.
+    const isAtMostOnce = limit === 1 && node.kind === 'step';
+    if (attempts > 0 && attempts - (isAtMostOnce ? 0 : core.excused(action)) >= limit) {
+      const error = new Error(`the program ended while it ran, after ${attempts} attempts`);
+      this.#enqueueIfOwner(() => this.#failure(step, error));
+    } else if (node.kind === 'transaction') {
+      void this.#transact(core, action);
+    } else {
+      const attempt = new Attempt(core.round, action, this.#deps.deadlines, this);
+      this.#attempts.set(key, attempt);
+      void attempt.call(core);
+    }
+  }
+
+  /**
+   * Waits for the running attempts or until `wakeAtMs`. With none running, the run is unloaded.
+   * @param isHeld keeps it in memory, because the executor will start its due effects later
+   */
+  suspend(wakeAtMs: number, isHeld = false): RunOutcome | undefined {
     if (this.#state !== 'idle') return;
     if (this.#pending.length > 0) return READY;
-    if (this.#attempts.size === 0) return this.#unload(wakeAtMs);
+    if (this.#attempts.size === 0 && !isHeld) return this.#unload(wakeAtMs);
     if (wakeAtMs < NEVER) this.#wakeIn(Math.max(0, Math.ceil(wakeAtMs - this.#deps.clock.now())));
   }
 
@@ -199,7 +229,8 @@ export class ActiveRun<Tx> implements AttemptListener {
   }
 
   get #isOwn(): boolean {
-    return this.#core!.owner === this.#deps.ownership.name;
+    const { owner, definition } = this.#core!;
+    return owner === this.#deps.ownership.name && !definition.isOutline;
   }
 
   /** Replays the history and resumes from its end. */
@@ -213,7 +244,7 @@ export class ActiveRun<Tx> implements AttemptListener {
     while (read === undefined) {
       try {
         this.#isStale = false;
-        read = await histories.replay(this.id);
+        read = await histories.resume(this.id);
       } catch (error) {
         if (!isAgain || !isTransient(error) || this.#state !== 'loading') return this.#stop(error);
         await histories.pause(error);
@@ -241,12 +272,11 @@ export class ActiveRun<Tx> implements AttemptListener {
     events: readonly SagaEvent[],
     applied: readonly PendingEvent[],
   ): Promise<void> {
-    const { histories, index } = this.#deps;
+    const { histories } = this.#deps;
     const indexState = indexStateOf(core);
-    const move = (tx: Tx): void | Promise<void> =>
-      index.move(tx, this.id, this.#indexState, indexState);
+    const isSame = isSameIndexState(indexState, this.#indexState);
     const options = {
-      with: isSameIndexState(indexState, this.#indexState) ? undefined : move,
+      move: isSame ? undefined : { from: this.#indexState, to: indexState },
       notifications: this.#notifications(core),
     };
     try {
@@ -323,6 +353,7 @@ export class ActiveRun<Tx> implements AttemptListener {
       const what = this.#isOwn ? 'the saga has ended' : 'another worker has taken over the saga';
       this.#forgetAttempts(new DOMException(what, 'AbortError'));
     }
+    this.#deps.histories.cache(this.#core!, this.#version);
     return { type: 'unloaded', wakeAtMs };
   }
 
@@ -376,15 +407,20 @@ export class ActiveRun<Tx> implements AttemptListener {
     this.#state = 'writing';
     let indexState: IndexState | undefined;
     const kept = { type: what === 'run' ? 'ended' : 'compensated', step } as const;
-    const transaction = transacting<Tx>(action, index.isAsynchronous === true, (tx, result) => {
-      // If the commit fails after this, the history is read again.
-      core.apply(result === undefined ? kept : { ...kept, result });
-      indexState = indexStateOf(core);
-      const moved = index.move(tx, this.id, this.#indexState, indexState);
-      // Also overwrites the result of an earlier round.
-      const isKept = result !== undefined || core.round > 1;
-      return isKept ? [moved, index.keepResult(tx, this.id, step, result)] : [moved];
-    });
+    const transaction = transacting<Tx>(
+      core,
+      action,
+      index.isAsynchronous === true,
+      (tx, result) => {
+        // If the commit fails after this, the history is read again.
+        core.apply(result === undefined ? kept : { ...kept, result });
+        indexState = indexStateOf(core);
+        const moved = index.move(tx, this.id, this.#indexState, indexState);
+        // Also overwrites the result of an earlier round.
+        const isKept = result !== undefined || core.round > 1;
+        return isKept ? [moved, index.keepResult(tx, this.id, step, result)] : [moved];
+      },
+    );
     const event: SagaEvent = what === 'run' ? { type: 'ended', step, kept: true } : kept;
     try {
       const options = { with: transaction.run, once: true };
@@ -419,12 +455,29 @@ export class ActiveRun<Tx> implements AttemptListener {
       error,
       isPastPivot,
       isRemote,
+      excused: this.#core!.excused(action),
       nowMs,
       draw,
     });
-    const failed = { step, error: recorded(error), ...what };
+    const failed = { step, error: recordedWithStack(error), ...what };
     if (action.do === 'compensate') return { type: 'compensation-failed', ...failed };
     const refused = error instanceof NonRetryableError ? { refused: true as const } : {};
+    const isFinal = action.do === 'run' && what.verdict !== 'retry';
+    if (isFinal && action.node.fallback) {
+      try {
+        const value = action.node.fallback({
+          ...contextOf(this.#core!, action.scope),
+          error,
+        } as never);
+        const result = recordable(
+          'what catch returned',
+          requireSync('catch', value, 'await in a later step'),
+        );
+        return { type: 'caught', step, error: failed.error, ...refused, result };
+      } catch (thrown) {
+        failed.error = recordedWithStack(thrown);
+      }
+    }
     return { type: 'failed', ...failed, ...refused };
   }
 

@@ -7,6 +7,8 @@
  */
 import type { Timer } from '@ds/clock';
 import type { Effect } from '../core/actions.ts';
+import { resultFor } from '../core/internal-transitions.ts';
+import type { RunCore } from '../core/run-core.ts';
 import type { Deadlines } from './deadlines.ts';
 
 /** Receives the outcome of an attempt. */
@@ -27,19 +29,12 @@ export class Attempt {
   #controller: AbortController | undefined;
   #stopped: { readonly reason: unknown } | undefined;
 
-  constructor(
-    id: string,
-    round: number,
-    action: Effect,
-    deadlines: Deadlines,
-    listener: AttemptListener,
-  ) {
+  constructor(round: number, action: Effect, deadlines: Deadlines, listener: AttemptListener) {
     this.action = action;
     this.round = round;
     this.#listener = listener;
     this.#deadlines = deadlines;
     this.#deadline = deadlines.set(action.node.timeoutMs, () => this.#expire());
-    void this.#call(keyOf(id, round, action));
   }
 
   /** Aborts the function's signal. */
@@ -57,10 +52,11 @@ export class Attempt {
     this.#abort(reason);
   }
 
-  async #call(idempotencyKey: string): Promise<void> {
+  /** Calls the function. The attempt must be registered first, since the function may re-enter. */
+  async call(core: RunCore): Promise<void> {
     let result: unknown;
     try {
-      result = await this.#run(idempotencyKey);
+      result = await this.#run(core);
     } catch (error) {
       this.#deadline.cancel();
       this.#listener.failed(this, error);
@@ -71,13 +67,14 @@ export class Attempt {
   }
 
   /** Async, so that even a synchronous throw reaches the listener in a later tick. */
-  async #run(idempotencyKey: string): Promise<unknown> {
+  async #run(core: RunCore): Promise<unknown> {
     const { do: what, node, scope, attempts } = this.action;
     const attempt = this;
     const context = {
+      sagaId: core.id,
       input: scope.input,
-      results: scope.results,
-      idempotencyKey,
+      results: scope.results.snapshot(),
+      idempotencyKey: keyOf(core.id, this.round, this.action),
       attempt: attempts + 1,
       // Created lazily, because most steps never use it.
       get signal(): AbortSignal {
@@ -85,7 +82,9 @@ export class Attempt {
       },
     };
     if (what === 'run') return node.run(context as never);
-    return node.compensate!(Object.assign(context, { result: scope.results[node.name] }) as never);
+    return node.compensate!(
+      Object.assign(context, { result: resultFor(core, this.action) }) as never,
+    );
   }
 
   #expire(): void {

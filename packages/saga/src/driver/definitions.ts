@@ -5,11 +5,15 @@
  * have changed since is rejected with a diff, because existing histories would no longer replay.
  */
 import type { Journal } from '@ds/journal';
-import type { Definition, Node, Sequence } from '../definition/steps.ts';
+import { fromSignature, signatureOf, titleOf } from '../definition/outline.ts';
+import type { Definition } from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
+
+const OUTLINES = 'saga-outline';
 
 export class Definitions {
   readonly #known = new Map<string, Definition>();
+  readonly #outlines = new Map<string, Definition>();
 
   constructor(sagas: readonly Definition[]) {
     for (const each of sagas) {
@@ -31,15 +35,62 @@ export class Definitions {
     return [...this.#known.keys()];
   }
 
+  /** Whether any version of the named saga is registered. */
+  hasName(name: string): boolean {
+    return [...this.#known.values()].some((each) => each.name === name);
+  }
+
+  /** The registered definition, or an outline that `load` has read. */
+  find(name: string, version: number): Definition | undefined {
+    const title = titleOf({ name, version });
+    return this.#known.get(title) ?? this.#outlines.get(title);
+  }
+
+  /**
+   * Returns the registered definition, or else its outline from the journal.
+   * @throws {SagaError} `SAGA_UNKNOWN_DEFINITION` if no worker has ever registered it
+   */
+  async load<Tx>(
+    journal: Journal<Tx>,
+    name: string,
+    version: number,
+    id: string,
+  ): Promise<Definition> {
+    const found = this.find(name, version);
+    if (found !== undefined) return found;
+    const lines = await storedSignature(journal, `${OUTLINES}/${name}/${version}`);
+    if (lines === undefined) throw this.unknown(name, version, id);
+    const outline = fromSignature(name, version, lines);
+    this.#outlines.set(titleOf(outline), outline);
+    return outline;
+  }
+
+  /** The versions of a saga that any worker has ever registered, newest first. */
+  async storedVersions<Tx>(journal: Journal<Tx>, name: string): Promise<readonly number[]> {
+    const prefix = `${OUTLINES}/${name}/`;
+    const versions: number[] = [];
+    for await (const page of journal.read({ category: OUTLINES })) {
+      for (const { stream } of page) {
+        if (stream.startsWith(prefix)) versions.push(Number(stream.slice(prefix.length)));
+      }
+    }
+    return versions.sort((a, b) => b - a);
+  }
+
   /** @throws {SagaError} `SAGA_UNKNOWN_DEFINITION` */
   get(name: string, version: number, id?: string): Definition {
     const found = this.#known.get(titleOf({ name, version }));
-    if (found !== undefined) return found;
+    if (found === undefined) throw this.unknown(name, version, id);
+    return found;
+  }
+
+  /** The error for a definition that is not registered. */
+  unknown(name: string, version: number, id?: string): SagaError {
     const versions = [...this.#known.values()].filter((each) => each.name === name);
     const known = versions.map((each) => each.version).join(', ');
     const others = known === '' ? 'none' : `version ${known}`;
     const message = `${titleOf({ name, version })} was not passed to openSagas; registered: ${others}`;
-    throw new SagaError('SAGA_UNKNOWN_DEFINITION', message, { id });
+    return new SagaError('SAGA_UNKNOWN_DEFINITION', message, { id });
   }
 
   /** Returns the highest registered version of a saga, which `continueAsNew` switches to. */
@@ -56,7 +107,7 @@ export class Definitions {
 }
 
 async function checkSignature<Tx>(journal: Journal<Tx>, definition: Definition): Promise<void> {
-  const stream = `saga-outline/${definition.name}/${definition.version}`;
+  const stream = `${OUTLINES}/${definition.name}/${definition.version}`;
   const now = signatureOf(definition.steps);
   const record = { type: 'outlined', data: { steps: now }, id: 'outline' };
   const before = await storedSignature(journal, stream);
@@ -92,42 +143,4 @@ export function differenceOf(before: readonly string[], after: readonly string[]
   const removed = before.slice(start, before.length - end).map((line) => `- ${line}`);
   const added = after.slice(start, after.length - end).map((line) => `+ ${line}`);
   return [...removed, ...added].join('\n');
-}
-
-function titleOf({ name, version }: Pick<Definition, 'name' | 'version'>): string {
-  return `saga '${name}' version ${version}`;
-}
-
-/**
- * The steps of a saga as lines of text: the structure that its histories depend on. Functions,
- * timeouts and retry policies are not part of it, and may change within a version.
- */
-function signatureOf(steps: Sequence, indent = ''): string[] {
-  return steps.flatMap((node) => [indent + lineOf(node), ...innerLines(node, `${indent}  `)]);
-}
-
-function innerLines(node: Node, indent: string): string[] {
-  if (node.kind === 'saga') return signatureOf(node.steps, indent);
-  if (node.kind !== 'parallel' && node.kind !== 'choice') return [];
-  return Object.entries(node.branches).flatMap(([name, branch]) => {
-    return [`${indent}branch ${name}`, ...signatureOf(branch, `${indent}  `)];
-  });
-}
-
-function lineOf(node: Node): string {
-  switch (node.kind) {
-    case 'parallel':
-      return 'parallel';
-    case 'step':
-    case 'transaction': {
-      const title = `${node.isPivot ? 'pivot' : node.kind} ${node.name}`;
-      return node.compensate ? `${title}, can be undone` : title;
-    }
-    case 'signal':
-      return `signal ${node.name}${node.timeoutMs === undefined ? '' : ', with a timeout'}`;
-    case 'again':
-      return node.name;
-    default:
-      return `${node.kind} ${node.name}`;
-  }
 }

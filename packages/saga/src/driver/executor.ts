@@ -9,6 +9,7 @@ import type { Clock } from '@ds/clock';
 import type { SagaEvent } from '../core/history.ts';
 import { type IndexState, STATES } from '../core/index-entry.ts';
 import type { RunCore } from '../core/run-core.ts';
+import { titleOf } from '../definition/outline.ts';
 import type { Definition } from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
 import {
@@ -17,16 +18,20 @@ import {
   type RunDependencies,
   type RunOutcome,
 } from './active-run.ts';
+import { detached } from './async-context.ts';
 import { Deadlines } from './deadlines.ts';
+import type { Definitions } from './definitions.ts';
 import { DueSagaScanner } from './due-scanner.ts';
 import { type HistoryStore, isTransient, type RecordedEvent } from './history-store.ts';
 import { Membership, type MembershipOptions, type Ownership, SoleOwnership } from './membership.ts';
+import { Quarantine } from './quarantine.ts';
 import { ResultWaiters } from './result-waiters.ts';
 import { Retention } from './retention.ts';
 import type { Entry, RunIndex } from './run-index.ts';
 
 export interface SagaExecutorOptions<Tx> {
   readonly histories: HistoryStore<Tx>;
+  readonly definitions: Definitions;
   readonly index: RunIndex<Tx>;
   readonly clock: Clock;
   readonly random: () => number;
@@ -37,6 +42,8 @@ export interface SagaExecutorOptions<Tx> {
 }
 
 const STRANDED: IndexState = { state: 'parked', atMs: 0 };
+/** Index entries per read. */
+const PAGE = 100;
 
 export class SagaExecutor<Tx> {
   readonly histories: HistoryStore<Tx>;
@@ -47,6 +54,8 @@ export class SagaExecutor<Tx> {
   readonly #runs = new Map<string, ActiveRun<Tx>>();
   /** The runs that may execute steps. */
   readonly #admitted = new Set<ActiveRun<Tx>>();
+  readonly #quarantine = new Quarantine<ActiveRun<Tx>>((run) => this.#drive(run));
+  readonly #definitions: Definitions;
   readonly #waiters: ResultWaiters<Tx>;
   readonly #scanner: DueSagaScanner<Tx>;
   readonly #retention: Retention<Tx>;
@@ -60,6 +69,7 @@ export class SagaExecutor<Tx> {
     const { histories, index, clock, random, maxRunning, shared } = options;
     this.histories = histories;
     this.clock = clock;
+    this.#definitions = options.definitions;
     this.#maxRunning = maxRunning;
     this.#waiters = new ResultWaiters(histories);
     const onError = histories.recordError;
@@ -78,12 +88,15 @@ export class SagaExecutor<Tx> {
       : new SoleOwnership(histories, newName);
     this.#ownership = ownership;
     this.#deps = { histories, index, clock, random, ownership, deadlines: new Deadlines(clock) };
-    const owners = (): readonly string[] | undefined => ownership.names;
-    this.#retention = new Retention({ ...options, owners });
+    this.#retention = new Retention({ ...options, owners: () => ownership.names });
     this.#scanner = new DueSagaScanner({
-      ...{ index, clock, owners, onError },
+      ...{ index, clock, onError },
+      owners: () => ownership.scanned,
       freeSlots: () => maxRunning - this.#admitted.size,
-      isWorkedOn: (id) => this.#admitted.has(this.#runs.get(id)!),
+      isWorkedOn: (id) => {
+        const run = this.#runs.get(id)!;
+        return this.#admitted.has(run) || this.#quarantine.has(run);
+      },
       resume: (entry) => this.#resume(entry),
     });
   }
@@ -106,6 +119,51 @@ export class SagaExecutor<Tx> {
     await this.#ownership.join();
     await this.#retention.sweep();
     await this.#scanner.wake();
+    if (this.isShared && this.#definitions.titles.length > 0)
+      this.#resumeStranded().catch(this.histories.recordError);
+  }
+
+  /** Whether other workers may share the journal. */
+  get isShared(): boolean {
+    return this.#ownership.queueFor !== undefined;
+  }
+
+  /** Whether this worker or another live one has the definition. */
+  canRun(definition: Pick<Definition, 'name' | 'version'>): boolean {
+    const found = this.#definitions.find(definition.name, definition.version);
+    if (found && !found.isOutline) return true;
+    return this.#ownership.workersWith(titleOf(definition)).length > 0;
+  }
+
+  /** Chooses the owner of a new saga whose definition this worker lacks. */
+  async ownerFor(outline: Definition, id: string): Promise<string> {
+    const title = titleOf(outline);
+    const able = this.#ownership.workersWith(title);
+    const owner =
+      able[Math.floor(this.#deps.random() * able.length)] ??
+      (await this.#ownership.queueFor?.(title));
+    if (owner === undefined) throw this.#definitions.unknown(outline.name, outline.version, id);
+    return owner;
+  }
+
+  /** Resumes the sagas that other workers parked for lack of a definition that this one has. */
+  async #resumeStranded(): Promise<void> {
+    let page: readonly Entry[] = [];
+    do {
+      page = await this.#deps.index.list({ state: 'parked', after: page.at(-1), limit: PAGE });
+      for (const { id } of page) {
+        if (this.#isClosing) return;
+        try {
+          await this.#submitTo(this.find(id) ?? this.#load(id), (core) => {
+            const isResumable = core.stranded && !core.ending && !core.definition.isOutline;
+            return isResumable ? [...this.#takingOver(core), { type: 'retried' }] : [];
+          });
+        } catch (error) {
+          // A saga that does not replay here either stays parked, with its reason.
+          if (!(error instanceof SagaError)) throw error;
+        }
+      }
+    } while (page.length === PAGE);
   }
 
   /** Writes the first event of a saga and starts it. Returns false if the id is taken. */
@@ -129,9 +187,15 @@ export class SagaExecutor<Tx> {
   }
 
   /** Appends an external event, such as a signal, to a saga's history. */
-  submit(id: string, event: (core: RunCore) => SagaEvent): Promise<void> {
+  async submit(id: string, event: (core: RunCore) => SagaEvent): Promise<void> {
     const run = this.find(id) ?? this.#load(id);
-    return this.#submitTo(run, (core) => [...this.#takingOver(core), event(core)]);
+    let isUnrunnable = false;
+    await this.#submitTo(run, (core) => {
+      isUnrunnable = core.definition.isOutline === true && !this.isShared;
+      return [...this.#takingOver(core), event(core)];
+    });
+    // The event may have made it due, in which case the scan parks it.
+    if (isUnrunnable) await this.#scanner.wake();
   }
 
   /** Waits for the results of a saga, on whichever worker it runs. */
@@ -170,9 +234,11 @@ export class SagaExecutor<Tx> {
   }
 
   /** Acts on the outcomes of a run until it has to wait or is finished. */
-  #drive(run: ActiveRun<Tx>, first = run.advance()): void {
-    let outcome = first;
-    while (outcome !== undefined) outcome = this.#handle(run, outcome);
+  #drive(run: ActiveRun<Tx>, first?: RunOutcome): void {
+    detached(() => {
+      let outcome = first ?? run.advance();
+      while (outcome !== undefined) outcome = this.#handle(run, outcome);
+    });
   }
 
   #handle(run: ActiveRun<Tx>, outcome: RunOutcome): RunOutcome | undefined {
@@ -183,8 +249,7 @@ export class SagaExecutor<Tx> {
         this.#waiters.notify(outcome.core, outcome.indexState);
         return outcome.isNewRound ? run.yield(this.#isClosing) : run.advance();
       case 'runnable':
-        for (const effect of outcome.due) if (this.#admit(run)) run.start(effect);
-        return run.suspend(outcome.wakeAtMs);
+        return this.#startDue(run, outcome);
       case 'unloaded':
         this.#forget(run);
         this.#scanner.wakeBy(outcome.wakeAtMs);
@@ -195,6 +260,27 @@ export class SagaExecutor<Tx> {
         if (run.mayHaveRun) this.#hasLost = true;
         return void this.#forget(run);
     }
+  }
+
+  #startDue(
+    run: ActiveRun<Tx>,
+    { due, wakeAtMs }: RunOutcome & { readonly type: 'runnable' },
+  ): RunOutcome | undefined {
+    const { suspectLimit } = run;
+    if (suspectLimit === undefined) this.#quarantine.leave(run);
+    if (due.length === 0 || !this.#admit(run)) return run.suspend(wakeAtMs);
+    // The next heartbeat drives all runs again.
+    if (!this.#ownership.holdsLease()) return run.suspend(wakeAtMs, true);
+    if (suspectLimit !== undefined) {
+      if (!this.#quarantine.enter(run, suspectLimit)) {
+        this.#admitted.delete(run);
+        this.#scanner.fill();
+        return run.suspend(wakeAtMs, true);
+      }
+      if (run.recordQuarantine()) return run.advance();
+    }
+    for (const effect of due) if (!this.#isClosing) run.start(effect);
+    return run.suspend(wakeAtMs);
   }
 
   #driveAll(): void {
@@ -223,6 +309,7 @@ export class SagaExecutor<Tx> {
   #forget(run: ActiveRun<Tx>): void {
     this.#runs.delete(run.id);
     this.#admitted.delete(run);
+    this.#quarantine.leave(run);
     this.#waiters.follow(run.id);
     if (this.#runs.size === 0) this.#emptied?.();
   }
@@ -262,17 +349,30 @@ export class SagaExecutor<Tx> {
   }
 
   /** Returns the takeover event, if needed. It comes first and fences off the previous owner. */
-  #takingOver({ owner, ending, stranded }: RunCore): readonly SagaEvent[] {
-    if (owner === this.name || ending !== undefined) return [];
+  #takingOver(core: RunCore): readonly SagaEvent[] {
+    const { owner, ending, stranded, definition } = core;
+    if (owner === this.name || ending !== undefined || definition.isOutline) return [];
     // Any worker may take over a stranded saga, even from a live owner.
-    if (!stranded && this.#ownership.currentOwnerOf(owner)) return [];
+    if (!stranded && this.#ownership.currentOwnerOf(core)) return [];
     return [{ type: 'resumed', atMs: this.#ownership.ranUntilMs(owner), by: this.name }];
+  }
+
+  /**
+   * Returns the event that parks a due saga whose version no worker has. With a shared journal, the
+   * sagas of other services are left alone, and a restarting worker gets time to return.
+   */
+  #stranding({ id, definition, owner, ending, stranded }: RunCore): readonly SagaEvent[] {
+    const { name, version, isOutline } = definition;
+    if (!isOutline || ending || stranded || this.canRun(definition)) return [];
+    if (this.isShared && !this.#definitions.hasName(name)) return [];
+    if (!this.#ownership.isLongGone(owner)) return [];
+    return [{ type: 'stranded', reason: this.#definitions.unknown(name, version, id).message }];
   }
 
   async #resume(entry: Entry): Promise<void> {
     const run = this.find(entry.id) ?? this.#load(entry.id);
     try {
-      await this.#submitTo(run, (core) => this.#takingOver(core));
+      await this.#submitTo(run, (core) => [...this.#takingOver(core), ...this.#stranding(core)]);
     } catch (error) {
       if (this.#isClosing) return;
       if (!(error instanceof SagaError)) throw error;
@@ -287,12 +387,12 @@ export class SagaExecutor<Tx> {
     if (code === 'SAGA_NOT_FOUND') return;
     const version = await this.histories.version(id);
     await this.histories.append(id, version, [{ type: 'stranded', reason: message }], {
-      with: (tx) => this.#deps.index.move(tx, id, entry, { ...STRANDED, owner: this.name }),
+      move: { from: entry, to: { ...STRANDED, owner: this.name } },
     });
   }
 
   /**
-   * Abandons a saga whose definition is no longer available.
+   * Abandons a saga whose history cannot be replayed.
    * @returns false if the saga is not stranded
    */
   async abandonStranded(
@@ -304,7 +404,7 @@ export class SagaExecutor<Tx> {
     if (last?.event.type !== 'stranded') return false;
     const ended: IndexState = { state: 'ended', atMs: event.atMs, owner: this.name };
     await this.histories.append(id, last.record.version, [event], {
-      with: (tx) => this.#deps.index.move(tx, id, STRANDED, ended),
+      move: { from: STRANDED, to: ended },
     });
     return true;
   }

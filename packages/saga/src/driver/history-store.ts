@@ -8,6 +8,7 @@ import { freshFrozenCopy } from '@ds/internal';
 import { type Journal, JournalError, type JournalRecord, type StreamWrite } from '@ds/journal';
 import { isResourceExhausted, StorageError } from '@ds/storage';
 import type { SagaEvent } from '../core/history.ts';
+import type { IndexState } from '../core/index-entry.ts';
 import { RunCore } from '../core/run-core.ts';
 import type { SagaRules } from '../core/safety-rules.ts';
 import type { Definition } from '../definition/steps.ts';
@@ -15,6 +16,7 @@ import { SagaError } from '../errors.ts';
 import { RETRY_MS } from './constants.ts';
 import type { Definitions } from './definitions.ts';
 import { GroupCommit, type Together } from './group-commit.ts';
+import { JournalIndex } from './journal-index.ts';
 import type { RunIndex } from './run-index.ts';
 
 export interface HistoryStoreOptions<Tx> {
@@ -31,6 +33,8 @@ export interface HistoryStoreOptions<Tx> {
 export interface TogetherWith<Tx> {
   /** If it throws, the append rejects with that error. */
   readonly with?: Together<Tx> | undefined;
+  /** The change of the saga's index entry. Excludes `with`. */
+  readonly move?: { readonly from: IndexState | undefined; readonly to: IndexState } | undefined;
   /** Notifications for other workers and sagas. */
   readonly notifications?: readonly StreamWrite[] | undefined;
   /** Disables retries after a transient failure, so that `with` is not called again. */
@@ -38,6 +42,16 @@ export interface TogetherWith<Tx> {
 }
 
 const IDLE = 'saga-idle';
+
+/** The cache holds up to this many sagas, each with a history of at least `MIN_CACHED_EVENTS`. */
+const MAX_CACHED = 100;
+const MIN_CACHED_EVENTS = 50;
+
+/** A saga's state as of a version of its history. */
+export interface Replayed {
+  readonly core: RunCore;
+  readonly version: number;
+}
 
 /** An event and its journal record. */
 export interface RecordedEvent {
@@ -51,6 +65,8 @@ export class HistoryStore<Tx> {
   /** Once set, failed appends are not retried. */
   #isClosed = false;
   readonly #options: HistoryStoreOptions<Tx>;
+  /** Recently unloaded long sagas, oldest first. */
+  readonly #cached = new Map<string, Replayed>();
   /** Undefined for an embedded journal, which has its own group commit. */
   readonly #commits: GroupCommit<Tx> | undefined;
 
@@ -107,8 +123,14 @@ export class HistoryStore<Tx> {
     id: string,
     version: number,
     events: readonly SagaEvent[],
-    { with: together, notifications = [], once = false }: TogetherWith<Tx> = {},
+    options: TogetherWith<Tx> = {},
   ): Promise<number> {
+    const { index } = this.#options;
+    const { move, once = false } = options;
+    let { with: together, notifications = [] } = options;
+    if (move && index instanceof JournalIndex)
+      notifications = [...notifications, index.writeFor(id, move.to)];
+    else if (move) together = (tx) => index.move(tx, id, move.from, move.to);
     const records = events.map(({ type, ...data }) => ({ type, data }));
     const write = { stream: streamOf(id), expectedVersion: version, records };
     let isRefused = false;
@@ -200,7 +222,7 @@ export class HistoryStore<Tx> {
       }
     } catch (error) {
       if (!isRemoved(error)) throw error;
-      const first = await this.#firstVersion(id);
+      const first = (await this.#first(id))?.version ?? 0;
       // A new round has truncated the history, so continue with that round.
       if (first > seen) return yield* this.read(id, first - 1);
       seen = 0;
@@ -208,17 +230,45 @@ export class HistoryStore<Tx> {
     if (seen === 0) throw notFound(id);
   }
 
-  async #firstVersion(id: string): Promise<number> {
+  async #first(id: string): Promise<JournalRecord | undefined> {
     const first = this.#options.journal.read({ stream: streamOf(id), limit: 1 });
-    for await (const [record] of first) return record!.version;
-    return 0;
+    for await (const [record] of first) return record;
+    return undefined;
   }
 
-  async replay(id: string): Promise<{ readonly core: RunCore; readonly version: number }> {
-    let core: RunCore | undefined;
-    let version = 0;
-    for await (const { event, record } of this.read(id)) {
-      core = this.#apply(core, event, id);
+  /** Keeps the state of a long saga, which would otherwise be replayed after every wait. */
+  cache(core: RunCore, version: number): void {
+    if (core.ending !== undefined || core.round > 1 || version < MIN_CACHED_EVENTS) return;
+    this.#cached.set(core.id, { core, version });
+    if (this.#cached.size > MAX_CACHED) this.#cached.delete(this.#cached.keys().next().value!);
+  }
+
+  /** Like `replay`, but continues from the cached state if there is one. */
+  async resume(id: string): Promise<Replayed> {
+    const cached = this.#cached.get(id);
+    if (cached === undefined) return this.replay(id);
+    this.#cached.delete(id);
+    // Another worker may have ended the saga, and its id may have been reused.
+    const start = (await this.#first(id))?.data as { readonly atMs?: number } | undefined;
+    return this.replay(id, start?.atMs === cached.core.startedAtMs ? cached : undefined);
+  }
+
+  /** Returns the definition of a saga, or else its stored outline. */
+  definition(name: string, version: number, id: string): Promise<Definition> {
+    return this.#options.definitions.load(this.#options.journal, name, version, id);
+  }
+
+  /** The versions of a saga that any worker has ever registered, newest first. */
+  versions(name: string): Promise<readonly number[]> {
+    return this.#options.definitions.storedVersions(this.#options.journal, name);
+  }
+
+  async replay(id: string, from?: Replayed): Promise<Replayed> {
+    let core = from?.core;
+    let version = from?.version ?? 0;
+    for await (const { event, record } of this.read(id, version)) {
+      if (event.type === 'started') core = await this.#blankFor(event, id);
+      core!.apply(event);
       version = record.version;
     }
     return { core: core!, version };
@@ -234,7 +284,8 @@ export class HistoryStore<Tx> {
         for await (const page of this.#options.journal.read(options)) {
           for (const record of page) {
             const { event } = await this.#decode(id, record);
-            core = this.#apply(core, event, id);
+            if (event.type === 'started') core = await this.#blankFor(event, id);
+            core!.apply(event);
           }
           yield core!;
           if (core!.ending !== undefined) return;
@@ -246,12 +297,11 @@ export class HistoryStore<Tx> {
     }
   }
 
-  #apply(core: RunCore | undefined, event: SagaEvent, id: string): RunCore {
-    const { definitions } = this.#options;
-    const isFirst = event.type === 'started';
-    const next = isFirst ? this.blank(definitions.get(event.saga, event.version, id), id) : core!;
-    next.apply(event);
-    return next;
+  async #blankFor(
+    { saga, version }: SagaEvent & { readonly type: 'started' },
+    id: string,
+  ): Promise<RunCore> {
+    return this.blank(await this.definition(saga, version, id), id);
   }
 
   async #decode(id: string, record: JournalRecord): Promise<RecordedEvent> {

@@ -6,6 +6,7 @@ import type { Clock, Timer } from '@ds/clock';
 import type { Journal, JournalRecord, StreamWrite } from '@ds/journal';
 import type { RunCore } from '../core/run-core.ts';
 import { type MemberEvent, WorkerLiveness } from '../core/worker-liveness.ts';
+import { titleOf } from '../definition/outline.ts';
 import { RETRY_MS } from './constants.ts';
 import { type HistoryStore, isConflict } from './history-store.ts';
 
@@ -15,10 +16,20 @@ export interface Ownership {
   readonly name: string;
   /** The workers whose sagas this one is responsible for; undefined for all. */
   readonly names?: readonly string[];
+  /** `names`, and the workers for some of whose sagas it is responsible. */
+  readonly scanned?: readonly string[];
+  /** Whether steps may start: false while this worker's heartbeat is overdue. */
+  holdsLease(): boolean;
+  /** The live workers, possibly including this one, that have registered a definition. */
+  workersWith(saga: string): readonly string[];
+  /** Whether `owner` has been gone for much longer than a restart takes. */
+  isLongGone(owner: string | undefined): boolean;
+  /** Returns a nominal owner for sagas that no live worker can run. A later worker takes over. */
+  queueFor?(saga: string): Promise<string>;
   /** Resolves when the name and the other workers are known. */
   join(): Promise<void>;
-  /** The other worker that is now responsible for the sagas of `owner`, if there is one. */
-  currentOwnerOf(owner: string | undefined): string | undefined;
+  /** The other worker that is now responsible for a saga, if there is one. */
+  currentOwnerOf(core: RunCore): string | undefined;
   /** The write that notifies a saga's current owner of an append, if that is another worker. */
   notificationFor(core: RunCore): StreamWrite | undefined;
   /** Until when `owner` may have run steps; -1 if it let all of them finish. */
@@ -48,6 +59,18 @@ export class SoleOwnership<Tx> implements Ownership {
   }
 
   currentOwnerOf(): undefined {}
+
+  holdsLease(): boolean {
+    return true;
+  }
+
+  workersWith(): readonly string[] {
+    return [];
+  }
+
+  isLongGone(): boolean {
+    return true;
+  }
 
   notificationFor(): undefined {}
 
@@ -81,6 +104,8 @@ export interface MembershipOptions<Tx> {
 }
 
 const CATEGORY = 'saga-program';
+/** The name prefix of nominal owners; see `queueFor`. */
+const QUEUE = 'queue of ';
 /** Retention of worker records, in lease periods. */
 const KEPT_LEASES = 20;
 /** After this many heartbeats, a worker repeats its join record and prunes old records. */
@@ -96,6 +121,10 @@ export class Membership<Tx> implements Ownership {
   #following: Promise<void> | undefined;
   #timer: Timer | undefined;
   #heartbeats = 0;
+  /** When this worker last read its own heartbeat, by the monotonic clock. */
+  #renewedAtMs = 0;
+  /** Whether a step is waiting for the next heartbeat. */
+  #isStalled = false;
 
   constructor(options: MembershipOptions<Tx>) {
     this.#options = options;
@@ -110,6 +139,39 @@ export class Membership<Tx> implements Ownership {
     return this.#members.names;
   }
 
+  get scanned(): readonly string[] {
+    return this.#members.scanned;
+  }
+
+  /**
+   * After a blocked event loop or a partition, another worker may have taken over. The margin also
+   * lets a heartbeat through when many steps each block briefly.
+   */
+  holdsLease(): boolean {
+    const { clock, leaseMs } = this.#options;
+    if (clock.monotonic() - this.#renewedAtMs > (leaseMs * 2) / 3) this.#isStalled = true;
+    return !this.#isStalled;
+  }
+
+  workersWith(saga: string): readonly string[] {
+    return this.#members.workersWith(saga);
+  }
+
+  isLongGone(owner: string | undefined): boolean {
+    return this.#members.isLongGone(owner ?? '');
+  }
+
+  /** The queue is recorded as a worker that had this one definition and has left. */
+  async queueFor(saga: string): Promise<string> {
+    const name = QUEUE + saga;
+    const records = [
+      { type: 'joined', id: 'joined', data: { sagas: [saga] } },
+      { type: 'left', id: 'left', data: {} },
+    ];
+    await this.#options.journal.append([{ stream: streamOf(name), records }]);
+    return name;
+  }
+
   async join(): Promise<void> {
     await this.#enrol();
     await new Promise<void>((resolve) => {
@@ -118,13 +180,14 @@ export class Membership<Tx> implements Ownership {
     this.#scheduleHeartbeat();
   }
 
-  currentOwnerOf(owner: string | undefined): string | undefined {
-    const current = owner === undefined ? undefined : this.#members.currentOwnerOf(owner);
+  currentOwnerOf({ owner, definition }: RunCore): string | undefined {
+    const current = owner && this.#members.currentOwnerOf(owner, titleOf(definition));
     return current === this.name ? undefined : current;
   }
 
-  notificationFor({ id, owner }: RunCore): StreamWrite | undefined {
-    const current = this.currentOwnerOf(owner);
+  notificationFor(core: RunCore): StreamWrite | undefined {
+    const { id } = core;
+    const current = this.currentOwnerOf(core);
     if (current === undefined) return undefined;
     const records = [{ type: 'told', data: { id } }];
     return { stream: streamOf(current), expectedVersion: 'exists', records };
@@ -171,7 +234,7 @@ export class Membership<Tx> implements Ownership {
         await this.#publish(isLong ? { type: 'joined', sagas } : { type: 'alive' });
         if (isLong) await this.#prune();
         // A worker that was wrongly declared dead may have started sagas before it noticed.
-        if (this.names.length > 1) this.#options.onChange();
+        if (this.scanned.length > 1) this.#options.onChange();
       } catch (error) {
         // A conflict means that this worker's stream was deleted. The consumer loop handles that.
         if (!isConflict(error)) onError(error);
@@ -184,7 +247,8 @@ export class Membership<Tx> implements Ownership {
     const { journal, leaseMs, isNeeded } = this.#options;
     await journal.retain(streamOf(this.name), { maxAgeMs: KEPT_LEASES * leaseMs });
     for (const name of this.names) {
-      if (name !== this.name && !(await isNeeded(name))) await journal.deleteStream(streamOf(name));
+      if (name === this.name || name.startsWith(QUEUE)) continue;
+      if (!(await isNeeded(name))) await journal.deleteStream(streamOf(name));
     }
   }
 
@@ -201,6 +265,7 @@ export class Membership<Tx> implements Ownership {
           if (!this.#members.hasJoined) continue;
           onJoined();
           if (this.#members.isDisplaced) break;
+          if (page.some((record) => this.#isOwnHeartbeat(record))) this.#renew();
           this.#notifyChange();
           await this.#takeOverOrphans();
         }
@@ -221,8 +286,19 @@ export class Membership<Tx> implements Ownership {
     if (event.type === 'told' && name === this.name) this.#options.onNotified(event.id);
   }
 
+  #isOwnHeartbeat({ stream, type }: JournalRecord): boolean {
+    return stream === streamOf(this.name) && (type === 'alive' || type === 'joined');
+  }
+
+  #renew(): void {
+    this.#renewedAtMs = this.#options.clock.monotonic();
+    if (!this.#isStalled) return;
+    this.#isStalled = false;
+    this.#options.onChange();
+  }
+
   #notifyChange(): void {
-    const names = this.names.join();
+    const names = this.scanned.join();
     if (names === this.#names) return;
     this.#names = names;
     this.#options.onChange();

@@ -15,12 +15,14 @@ import type { KeyValueStore, Transaction } from '@ds/storage';
 import { isChoreography } from '../choreography/choreography.ts';
 import { Events } from '../choreography/events.ts';
 import { Listeners } from '../choreography/listeners.ts';
+import { stepsIn } from '../core/internal-transitions.ts';
 import { type SagaRules, sagaRules } from '../core/safety-rules.ts';
 import { sagaKind } from '../definition/builder.ts';
 import type { Definition } from '../definition/steps.ts';
 import { Definitions } from './definitions.ts';
 import { SagaExecutor } from './executor.ts';
 import { HistoryStore } from './history-store.ts';
+import { JournalIndex } from './journal-index.ts';
 import { type RunIndex, StoreIndex } from './run-index.ts';
 import { Sagas } from './sagas.ts';
 
@@ -32,7 +34,7 @@ export interface SagasOptions<Tx = Transaction> {
   readonly store?: KeyValueStore | undefined;
   /** All definitions that this worker runs, including old versions with unfinished sagas. */
   readonly sagas: readonly Definition[];
-  /** An already open journal. @default one embedded in `store` */
+  /** An already open journal. That of a cluster needs no `store` or `index`. @default one embedded in `store` */
   readonly journal?: Journal<Tx> | undefined;
   /**
    * The saga index for a journal that is not embedded in `store`. Any number of workers may share
@@ -106,7 +108,8 @@ export async function openWith<Tx>(
   const { maxRunning = 1_000, retentionMs = 30 * 86_400_000, leaseMs = 15_000 } = given;
   const choreographies = sagas.filter(isChoreography);
   const definitions = new Definitions(sagas.flatMap((each) => partsOf(each, () => journal)));
-  if (store === undefined && (given.journal === undefined || given.index === undefined)) {
+  const isRemote = given.journal?.store === null;
+  if (store === undefined && (given.journal === undefined || !(given.index || isRemote))) {
     throw new TypeError('openSagas requires a store, or a journal and an index');
   }
   checkJournal(given);
@@ -117,12 +120,20 @@ export async function openWith<Tx>(
   }
   const journal: Journal = given.journal ?? (await openJournal({ store: store!, clock }));
   inUse.add(journal);
-  const index = given.index ?? new StoreIndex(store!);
+  const index = given.index ?? (store ? new StoreIndex(store) : new JournalIndex(journal));
   const services = new Set(choreographies.flatMap((each) => each.services.map(({ name }) => name)));
   const histories = new HistoryStore({ journal, index, definitions, clock, rules, services });
   const shared = store ? undefined : { journal, leaseMs, sagas: definitions.titles };
   const limits = { maxRunning, retentionMs };
-  const executor = new SagaExecutor({ histories, index, clock, random, ...limits, shared });
+  const executor = new SagaExecutor({
+    histories,
+    definitions,
+    index,
+    clock,
+    random,
+    ...limits,
+    shared,
+  });
   let listeners: Listeners<Transaction> | undefined;
   const opened = new Sagas(executor, definitions, index, async () => {
     await listeners?.close();
@@ -144,10 +155,17 @@ export async function openWith<Tx>(
 }
 
 /** History and index must commit atomically, or a restart could lose track of a saga. */
-function checkJournal({ journal, store }: SagasOptions): void {
-  if (journal?.store === null) {
+function checkJournal({ journal, store, index, sagas }: SagasOptions): void {
+  if (journal?.store === null && (store || index)) {
     throw new TypeError(
-      'openSagas: this journal belongs to a cluster or another process and cannot hold the saga index; pass a local store and no journal, or use openPostgresSagas',
+      'openSagas: this journal belongs to a cluster or another process and cannot commit with a store or an index; pass the journal alone',
+    );
+  }
+  for (const { name, steps } of journal?.store === null ? sagas : []) {
+    const [step] = [...stepsIn(steps)].find(([, { kind }]) => kind === 'transaction') ?? [];
+    if (step === undefined) continue;
+    throw new TypeError(
+      `openSagas: the journal of a cluster or another process has no transactions, but saga '${name}' has the transaction '${step}'; make it an idempotent step`,
     );
   }
   if (store !== undefined && journal?.store !== undefined && journal.store !== store) {

@@ -8,7 +8,6 @@ import {
   jsonEqual,
   number,
   oneOf,
-  requireSync,
   signal as signalKind,
   text,
   type Validator,
@@ -18,9 +17,9 @@ import type { Transaction } from '@ds/storage';
 import { ACT } from '../choreography/choreography.ts';
 import { recordable, type SagaEvent } from '../core/history.ts';
 import type { State } from '../core/index-entry.ts';
-import { stepsIn } from '../core/internal-transitions.ts';
+import { checkedPayload, signalAt, signalsIn } from '../core/internal-transitions.ts';
 import { RunCore } from '../core/run-core.ts';
-import { sagaKind } from '../definition/builder.ts';
+import { sagaKind, stepName } from '../definition/builder.ts';
 import type { Typed } from '../definition/saga.ts';
 import { type Definition, isEndless, type SignalNode } from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
@@ -36,6 +35,13 @@ export interface Run<Results> {
   readonly id: string;
   /** See {@link Sagas.result}. */
   result(options?: WaitOptions): Promise<Results>;
+}
+
+/** Identifies a saga without its definition. */
+export interface SagaName {
+  readonly name: string;
+  /** @default the newest that a live worker has registered, or else the newest ever registered */
+  readonly version?: number | undefined;
 }
 
 export interface WaitOptions {
@@ -92,6 +98,7 @@ const scheduleName: Validator<string> = validator(
   'string',
 );
 
+const NAME: Fields<SagaName> = { name: { ...stepName, needed: true }, version: integer(1) };
 const WAIT: Fields<WaitOptions> = { signal: signalKind };
 const LIST: Fields<ListOptions> = {
   state: { ...oneOf('ready', 'asleep', 'waiting', 'parked', 'ended'), needed: true },
@@ -138,10 +145,37 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     argument('start: the id', id, idKind);
     const copy = recordable('start: the input', input) ?? null;
     this.#checkOpen();
-    const { name, version } = saga;
-    const definition = this.#definitions.get(name, version, id);
+    return this.#start(this.#definitions.get(saga.name, saga.version, id), id, copy);
+  }
+
+  /**
+   * Like `start`, for a process that does not have the definition. A worker that has it runs the
+   * saga; if none is alive, the saga waits for one.
+   * @throws {SagaError} `SAGA_UNKNOWN_DEFINITION` if no worker has ever registered it
+   */
+  async startByName(saga: string | SagaName, id: string, input?: unknown): Promise<Run<unknown>> {
+    const named = typeof saga === 'string' ? { name: saga } : saga;
+    const { name, version } = checkOptions('startByName', named, NAME);
+    argument('startByName: the id', id, idKind);
+    const copy = recordable('startByName: the input', input) ?? null;
+    this.#checkOpen();
+    const { histories } = this.#executor;
+    const versions = version === undefined ? await histories.versions(name) : [version];
+    const live = versions.find((each) => this.#executor.canRun({ name, version: each }));
+    const definition = await histories.definition(name, live ?? versions[0] ?? 1, id);
+    const owner = definition.isOutline ? await this.#executor.ownerFor(definition, id) : undefined;
+    this.#checkOpen();
+    return this.#start(definition, id, copy, owner);
+  }
+
+  async #start(
+    definition: Definition,
+    id: string,
+    copy: unknown,
+    by = this.#executor.name,
+  ): Promise<Run<never>> {
+    const { name, version } = definition;
     const atMs = Math.floor(this.#executor.clock.now());
-    const by = this.#executor.name;
     const started: SagaEvent = { type: 'started', saga: name, version, input: copy, atMs, by };
     const isNew = await this.#executor.begin(definition, id, started);
     if (!isNew) await this.#checkSame(id, definition, copy);
@@ -190,13 +224,12 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   }
 
   async #checkSame(id: string, definition: Definition, input: unknown): Promise<void> {
-    const { name, version, steps } = definition;
+    const { name } = definition;
     for await (const { event } of this.#executor.histories.read(id)) {
       if (event.type !== 'started' || event.saga !== name) break;
       const { firstInput = event.input } = event;
-      // A saga that continues as new upgrades to the newest version automatically.
-      const isSameVersion = event.version === version || isEndless(steps);
-      if (isSameVersion && jsonEqual(firstInput, input)) return;
+      // The version is ignored, because during a rolling deploy a retry can reach any version.
+      if (jsonEqual(firstInput, input)) return;
       break;
     }
     const message = `the id '${id}' is in use by a different saga or with a different input; choose another id`;
@@ -225,13 +258,10 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     argument('signal: the name', name, text);
     const given = recordable('signal: the payload', payload);
     await this.#submit('signal', id, (core) => {
-      const [step, { check }] = signalNamed(name, core);
+      const [step, node] = signalNamed(name, core);
       checkInTime(step, core);
-      const payload = recordable(
-        'signal: the payload',
-        check ? requireSync('check', check(given), 'await in a step before it') : given,
-      );
-      return { type: 'signalled', name: step, payload };
+      if (core.definition.isOutline) return { type: 'signal-sent', name: step, payload: given };
+      return { type: 'signalled', name: step, payload: checkedPayload(node, given) };
     });
   }
 
@@ -254,7 +284,10 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
 
   /** Operator action: retries the parked steps. */
   async retry(id: string): Promise<void> {
-    await this.#resolveParked('retry', id, () => ({ type: 'retried' }));
+    await this.#resolveParked('retry', id, ({ stranded, definition }) => {
+      if (!stranded || !definition.isOutline) return { type: 'retried' };
+      throw this.#definitions.unknown(definition.name, definition.version, id);
+    });
   }
 
   /** Operator action: marks a parked step as done manually, with `result` as its result. */
@@ -275,13 +308,16 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     });
   }
 
-  /** Operator action: ends a parked saga without running or compensating any more steps. */
+  /** Operator action: ends a saga that is parked or that no live worker can run, as it stands. */
   async abandon(id: string, reason = 'an operator gave it up'): Promise<void> {
     argument('abandon: the reason', reason, text);
     const atMs = Math.floor(this.#executor.clock.now());
     const event = { type: 'abandoned', reason, atMs } as const;
     try {
-      await this.#resolveParked('abandon', id, () => event);
+      await this.#submit('abandon', id, (core) => {
+        if (this.#executor.canRun(core.definition)) checkParked('abandon', core);
+        return event;
+      });
     } catch (error) {
       const isLeft =
         error instanceof SagaError && (await this.#executor.abandonStranded(id, event));
@@ -357,9 +393,8 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
 
   #resolveParked(who: string, id: string, event: (core: RunCore) => SagaEvent): Promise<void> {
     return this.#submit(who, id, (core) => {
-      if (core.next().some((action) => action.do === 'ask')) return event(core);
-      const message = `${who}: saga '${id}' is not parked`;
-      throw new SagaError('SAGA_NOT_POSSIBLE', message, { id });
+      checkParked(who, core);
+      return event(core);
     });
   }
 
@@ -378,6 +413,12 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     if (this.#closing === undefined) return;
     throw new SagaError('SAGA_CLOSED', 'the sagas are closed; reopen them with openSagas');
   }
+}
+
+function checkParked(who: string, core: RunCore): void {
+  if (core.next().some((action) => action.do === 'ask')) return;
+  const { id } = core;
+  throw new SagaError('SAGA_NOT_POSSIBLE', `${who}: saga '${id}' is not parked`, { id });
 }
 
 /** Rejects cancelling a service that has acted: only its choreography knows the right order. */
@@ -399,7 +440,7 @@ function checkInTime(step: string, core: RunCore): void {
   let why: string | undefined;
   if (isPast && (hasMoreRounds || !signals.has(step))) {
     why = `is too late: saga '${id}' has continued without it`;
-  } else if (isForLater && core.unread().length >= MAX_UNREAD) {
+  } else if (core.unchecked.length + (isForLater ? core.unread().length : 0) >= MAX_UNREAD) {
     why = `was rejected: saga '${id}' has a backlog of ${MAX_UNREAD} signals; retry later`;
   } else if (isForLater && core.signalLength >= MAX_UNREAD_LENGTH) {
     why = `was rejected: saga '${id}' has a signal backlog of ${MAX_UNREAD_LENGTH} characters; retry later`;
@@ -409,13 +450,10 @@ function checkInTime(step: string, core: RunCore): void {
 
 /** Finds the step for a signal: by its full name, or else in the only sub-saga that has it. */
 function signalNamed(name: string, { id, definition }: RunCore): readonly [string, SignalNode] {
-  const found: (readonly [string, SignalNode])[] = [];
-  for (const [step, node] of stepsIn(definition.steps)) {
-    if (node.kind !== 'signal') continue;
-    if (step === name) return [step, node];
-    if (node.name === name) found.push([step, node]);
-  }
-  if (found.length === 1) return found[0]!;
+  const exact = signalAt(definition.steps, name);
+  if (exact) return [name, exact];
+  const found = [...signalsIn(definition.steps)].filter(([, node]) => node.name === name);
+  if (found.length === 1 && !found[0]![0].includes('*')) return found[0]!;
   const steps = found.map(([step]) => `'${step}'`).join(' or ');
   const advice =
     steps === '' ? `has no signal '${name}'` : `has several signals of that name; use ${steps}`;

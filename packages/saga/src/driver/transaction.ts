@@ -6,6 +6,9 @@
 import { requireSync } from '@ds/internal';
 import type { Effect } from '../core/actions.ts';
 import { recordable } from '../core/history.ts';
+import { contextOf, resultFor } from '../core/internal-transitions.ts';
+import type { RunCore } from '../core/run-core.ts';
+import { detached } from './async-context.ts';
 
 export interface Transacting<Tx> {
   /** Set if the user's function threw. */
@@ -15,15 +18,18 @@ export interface Transacting<Tx> {
 
 /** @param keep stores the step's result in the same commit */
 export function transacting<Tx>(
-  { do: what, node, scope }: Effect,
+  core: RunCore,
+  action: Effect,
   isAsynchronous: boolean,
   keep: (tx: Tx, result: unknown) => readonly (void | Promise<void>)[],
 ): Transacting<Tx> {
+  const { do: what, node, scope } = action;
   const isForward = what === 'run';
   const call = (tx: Tx): unknown => {
-    const { input, results } = scope;
-    const context = { tx, input, results, ...(!isForward && { result: results[node.name] }) };
-    return (isForward ? node.run : node.compensate!)(context as never);
+    const outcome = !isForward && { result: resultFor(core, action) };
+    const context = { tx, ...contextOf(core, scope), ...outcome };
+    // The commit that calls this may belong to another request.
+    return detached(() => (isForward ? node.run : node.compensate!)(context as never));
   };
   const checked = (value: unknown): unknown => {
     return isForward ? recordable('what it returned', value) : undefined;

@@ -21,7 +21,11 @@ describe('a golden history', () => {
   });
 
   it('is reproduced by the current code', async () => {
-    expect(JSON.parse(JSON.stringify(await play()))).toEqual(kept);
+    // Stack traces depend on the location of the checkout.
+    const played = JSON.stringify(await play(), (key, value) =>
+      key === 'stack' ? undefined : value,
+    );
+    expect(JSON.parse(played)).toEqual(kept);
   });
 
   it('does not match changed steps, and the error names the step', () => {

@@ -30,7 +30,14 @@ describe('an operator', () => {
     const { place, sagas } = await parked();
     const status = await place.until(sagas.describe('a1'));
     expect(status.parked).toEqual([
-      { step: 'charge', error: { name: 'Error', message: 'no reply' } },
+      {
+        step: 'charge',
+        error: {
+          name: 'Error',
+          message: 'no reply',
+          stack: expect.stringContaining('operators.test.ts'),
+        },
+      },
     ]);
     expect((await errorOf(place.until(sagas.cancel('a1')))).code).toBe('SAGA_NOT_POSSIBLE');
     expect(undone).toEqual([]);
@@ -78,7 +85,7 @@ describe('an operator', () => {
     await place.until(sagas.abandon('o1'));
     expect(await sagas.list({ state: 'parked' })).toEqual([]);
     expect(await sagas.list({ state: 'ended' })).toMatchObject([{ id: 'o1' }]);
-    expect((await errorOf(place.until(sagas.abandon('o1')))).code).toBe('SAGA_UNKNOWN_DEFINITION');
+    expect((await errorOf(place.until(sagas.abandon('o1')))).code).toBe('SAGA_NOT_POSSIBLE');
   });
 
   it('sees no waiting step in a compensated saga', async () => {

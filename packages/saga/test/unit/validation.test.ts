@@ -28,6 +28,7 @@ sweepValidation(package_, {
           {
             ...step,
             timeoutMs: 5,
+            catch: () => 1,
             retry: { attempts: 2, initialMs: 1, maxMs: 5, when: () => true },
           },
         ],
@@ -44,6 +45,7 @@ sweepValidation(package_, {
         args: () => ['one', () => 'left', { left: (branch: package_.Saga) => branch }],
         anyKey: ['2'],
       },
+      forEach: { args: () => ['one', definition, () => [], { concurrency: 2 }], anyKey: ['1'] },
       continueAsNew: { args: () => [() => undefined] },
       include: { args: () => ['one', definition, () => undefined], anyKey: ['1'] },
     },
@@ -82,6 +84,7 @@ sweepValidation(
       close,
       methods: {
         start: { args: () => [definition, 'a2', { any: 'input' }], anyKey: ['0', '2'] },
+        startByName: { args: () => [{ name: 'a', version: 1 }, 'a2', 5] },
         schedule: { args: () => [definition, 'report', () => null, 5], anyKey: ['0', '3'] },
         signal: { args: () => ['a1', 'go', 5] },
         cancel: { args: () => ['a1', 'for a reason'] },

@@ -1,0 +1,26 @@
+/**
+ * Detaches saga code from the `AsyncLocalStorage` context of its caller.
+ *
+ * Sagas share commits and timers, so a step would otherwise inherit the context (tenant, trace,
+ * held locks) of an unrelated request. Node's module is looked up at run time, so that browser
+ * bundles do not import it.
+ */
+interface Resource {
+  runInAsyncScope<Result>(work: () => Result): Result;
+}
+
+interface Host {
+  readonly process?: {
+    getBuiltinModule?(name: 'node:async_hooks'): { AsyncResource: new (type: string) => Resource };
+  };
+}
+
+const hooks = (globalThis as Host).process?.getBuiltinModule?.('node:async_hooks');
+const root = hooks && new hooks.AsyncResource('ds:saga');
+
+/** Calls `work` in the context in which this module was loaded, which is normally empty. */
+export function detached<Result>(work: () => Result): Result {
+  if (!hooks || !root) return work();
+  // A fresh resource per call, because `enterWith` in a step would modify a shared one.
+  return root.runInAsyncScope(() => new hooks.AsyncResource('ds:saga').runInAsyncScope(work));
+}

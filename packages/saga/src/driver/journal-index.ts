@@ -1,0 +1,109 @@
+/**
+ * The saga index for a journal without `with`, such as that of a cluster.
+ *
+ * Each change of an entry is a record in the stream `saga-index/ID`, appended atomically with the
+ * saga's events. Every worker folds these records into a view in memory, which it brings up to date
+ * before each query and can rebuild at any time.
+ *
+ * Cost: one entry in memory per retained saga. A query is linear in the sagas of its state.
+ */
+import {
+  DELETED,
+  type Journal,
+  JournalError,
+  type JournalRecord,
+  type StreamWrite,
+} from '@ds/journal';
+import { type IndexState, STATES, type State } from '../core/index-entry.ts';
+import type { Entry, ListOptions, RunIndex } from './run-index.ts';
+
+const CATEGORY = 'saga-index';
+/** The stream of a long-lived saga is trimmed to this many records whenever as many were added. */
+const KEPT_RECORDS = 256;
+
+export class JournalIndex<Tx> implements RunIndex<Tx> {
+  readonly #journal: Journal<Tx>;
+  readonly #entries = new Map<State, Map<string, Entry>>(STATES.map((state) => [state, new Map()]));
+  #position: number | undefined;
+  /** Serializes reads, so that records are applied in order. */
+  #reading: Promise<unknown> = Promise.resolve();
+
+  constructor(journal: Journal<Tx>) {
+    this.#journal = journal;
+  }
+
+  /** The write that replaces `move`. */
+  writeFor(id: string, { state, atMs, owner }: IndexState): StreamWrite {
+    return { stream: streamOf(id), records: [{ type: state, data: { atMs, owner } }] };
+  }
+
+  move(): never {
+    throw new TypeError('this journal has no transactions');
+  }
+
+  keepResult(): never {
+    return this.move();
+  }
+
+  result(): undefined {}
+
+  async remove({ id, atMs }: Entry): Promise<void> {
+    await this.#refresh();
+    // Another worker may have reused the id.
+    if (this.#entries.get('ended')!.get(id)?.atMs === atMs)
+      await this.#journal.deleteStream(streamOf(id));
+  }
+
+  async list({ state, untilMs, after, limit, owners }: ListOptions): Promise<readonly Entry[]> {
+    await this.#refresh();
+    const wanted = [...this.#entries.get(state)!.values()].filter((entry) => {
+      if (untilMs !== undefined && entry.atMs > untilMs) return false;
+      return (!after || compare(entry, after) > 0) && (!owners || owners.includes(entry.owner!));
+    });
+    return wanted
+      .sort(compare)
+      .slice(0, limit)
+      .map(({ id, atMs }) => ({ id, state, atMs }));
+  }
+
+  #refresh(): Promise<void> {
+    const read = (): Promise<void> => this.#read();
+    const reading = this.#reading.then(read, read);
+    this.#reading = reading;
+    return reading;
+  }
+
+  async #read(): Promise<void> {
+    try {
+      for await (const page of this.#journal.read({ category: CATEGORY, after: this.#position })) {
+        for (const record of page) this.#apply(record);
+        for (const { stream, version } of page) {
+          if (version <= KEPT_RECORDS || version % KEPT_RECORDS !== 0) continue;
+          await this.#journal.retain(stream, { maxRecords: KEPT_RECORDS });
+        }
+      }
+    } catch (error) {
+      if (!(error instanceof JournalError && error.code === 'JOURNAL_REMOVED')) throw error;
+      this.#position = undefined;
+      for (const entries of this.#entries.values()) entries.clear();
+      await this.#read();
+    }
+  }
+
+  #apply({ stream, type, data, position }: JournalRecord): void {
+    const id = stream.slice(CATEGORY.length + 1);
+    this.#position = position;
+    for (const entries of this.#entries.values()) entries.delete(id);
+    if (type === DELETED) return;
+    const state = type as State;
+    this.#entries.get(state)!.set(id, { ...(data as IndexState), id, state });
+  }
+}
+
+function streamOf(id: string): string {
+  return `${CATEGORY}/${id}`;
+}
+
+function compare(a: Entry, b: Entry): number {
+  return a.atMs - b.atMs || Number(a.id > b.id) - Number(a.id < b.id);
+}
