@@ -10,7 +10,7 @@
  * Preguiça et al., "Dotted Version Vectors: Logical Clocks for Optimistic Replication", 2010.
  */
 
-import { assertSameCopy } from '@ds/internal';
+import { assertArgument, assertSameCopy } from '@ds/internal';
 import type { Causality } from './causality.ts';
 import { type Dot, equalDots } from './dot.ts';
 import { ClockError } from './errors.ts';
@@ -22,6 +22,10 @@ export class DottedVersionVector {
   readonly #context: VersionVector;
 
   private constructor(dot: Dot, context: VersionVector) {
+    assertArgument(
+      typeof dot?.id === 'string' && typeof context?.covers === 'function',
+      'use DottedVersionVector.write(id, context)',
+    );
     this.dot = dot;
     this.#context = context;
   }

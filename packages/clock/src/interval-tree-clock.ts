@@ -17,7 +17,7 @@
  * Source: P. S. Almeida, C. Baquero, V. Fonte, "Interval Tree Clocks: A Logical Clock for Dynamic
  * Systems", 2008, section 5.
  */
-import { assertSameCopy } from '@ds/internal';
+import { assertArgument, assertSameCopy } from '@ds/internal';
 import { type Causality, causalityOf } from './causality.ts';
 import {
   compareEvents,
@@ -37,6 +37,8 @@ export class IntervalTreeClock {
 
   /** Prefer {@link seed} and {@link fork}. Trees passed here must be in normal form. */
   constructor(id: Id, events: Events) {
+    const isTree = (tree: unknown): boolean => typeof tree === 'number' || Array.isArray(tree);
+    assertArgument(isTree(id) && isTree(events), 'use IntervalTreeClock.seed() or fork()');
     this.id = id;
     this.events = events;
   }

@@ -33,7 +33,8 @@ export class SiblingSet<V> {
   /** Sorted by id. */
   readonly entries: readonly SiblingEntry<V>[];
 
-  private constructor(entries: readonly SiblingEntry<V>[]) {
+  private constructor(entries: readonly SiblingEntry<V>[] = []) {
+    assertArgument(Array.isArray(entries), 'use SiblingSet.from(entries)');
     this.entries = entries;
   }
 

@@ -12,13 +12,18 @@
  * Source: RFC 9562, sections 5.7 and 6.2 (method 1, with a 16-bit counter).
  */
 import { assertArgument, checkNames } from '@ds/internal';
+import type { Clock } from './clock.ts';
 import { ClockError } from './errors.ts';
 import { HybridLogicalClock } from './hybrid-logical-clock.ts';
 import type { HybridTimestamp } from './hybrid-timestamp.ts';
 
 export interface SortableIdsOptions {
-  /** The hybrid logical clock that the rest of the process uses. @default a new one */
-  readonly clock?: Pick<HybridLogicalClock, 'now'>;
+  /**
+   * The hybrid logical clock that the rest of the process uses, or a `Clock` on which to base a new
+   * one.
+   * @default a new hybrid logical clock on the system clock
+   */
+  readonly clock?: Pick<HybridLogicalClock, 'now'> | Clock;
   /** Returns a number in [0, 1). @default Math.random */
   readonly random?: () => number;
 }
@@ -36,9 +41,12 @@ export class SortableIds {
   constructor(options: SortableIdsOptions = {}) {
     checkNames('SortableIds', options, 'clock random');
     const { clock = new HybridLogicalClock(), random = Math.random } = options;
-    assertArgument(typeof clock?.now === 'function', 'clock must be a HybridLogicalClock');
+    assertArgument(
+      typeof clock?.now === 'function',
+      'clock must be a HybridLogicalClock or a Clock',
+    );
     assertArgument(typeof random === 'function', 'random must be a function');
-    this.#clock = clock;
+    this.#clock = 'monotonic' in clock ? new HybridLogicalClock({ clock }) : clock;
     const bits = (count: number): number => {
       const draw = random();
       assertArgument(draw >= 0 && draw < 1, 'random must return numbers in [0, 1)');
@@ -55,6 +63,7 @@ export class SortableIds {
   next(): string {
     const { wallMs, logical } = this.#clock.now();
     if (wallMs !== this.#wallMs) {
+      assertArgument(wallMs >= 0, 'clock must be a HybridLogicalClock or a Clock');
       const digits = hex(wallMs, 12);
       this.#prefix = `${digits.slice(0, 8)}-${digits.slice(8)}-`;
       this.#wallMs = wallMs;
