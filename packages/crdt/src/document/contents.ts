@@ -1,6 +1,7 @@
 /** The data model of a document. The schema determines which parts are exposed, and how. */
 import type { Key } from '../keys.ts';
 import type { Plain } from '../plain.ts';
+import { fold } from './fold.ts';
 
 /** An operation that can be reverted. It is active unless its author has undone it. */
 export interface Revertible {
@@ -111,6 +112,8 @@ export class Container {
   order: readonly Item[] | undefined;
   /** The insertions and removals of each key of a map or set. */
   readonly entries: Map<Key, OneOrMany<Entry>>;
+  /** Includes every present key. Reads drop the absent ones, and so visit each of them once. */
+  keys: Set<Key> | undefined;
   value: unknown;
   isFresh = false;
 
@@ -137,6 +140,12 @@ export class Characters {
 
 /** Returns the last active operation of a sequence that is sorted in the total order. */
 export function latest<Of extends Revertible>(done: OneOrMany<Of> | undefined): Of | undefined {
-  if (Array.isArray(done)) return done.findLast(({ isActive }) => isActive);
-  return done?.isActive ? done : undefined;
+  const last = Array.isArray(done) ? done.at(-1) : done;
+  if (last?.isActive) return last;
+  return fold<Of, Of | undefined>(
+    all(done),
+    'latest',
+    (found, each) => (each.isActive ? each : found),
+    undefined,
+  );
 }

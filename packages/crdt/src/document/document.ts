@@ -44,6 +44,7 @@ import { bind, type DraftOf, type Field, type ValueOf } from './schema.ts';
 import { isArchive, readArchive, writeArchive } from './serialize.ts';
 import { State, type Touched } from './state.ts';
 import { Transaction } from './transaction.ts';
+import { revertibleOf } from './undo-scope.ts';
 import { type Step, UndoStack } from './undo-stack.ts';
 import { Inbox, updateFor, updateOf } from './update.ts';
 
@@ -147,11 +148,14 @@ export class Document<S extends DocumentSchema> {
   }
 
   /**
-   * Undoes this replica's last change and preserves the changes of others. Returns the update to
-   * send, which is empty if there is nothing to undo.
+   * Undoes this replica's last change and preserves the changes of others. An item that the change
+   * created stays if others have since edited it. Returns the update to send, which is empty if
+   * there is nothing to undo.
    */
   undo(): Uint8Array {
-    return this.#revert('undo', () => this.#steps.undo());
+    return this.#revert('undo', () =>
+      this.#steps.undo((step) => revertibleOf(step, this.#state, this.#commits, this.replica)),
+    );
   }
 
   /** Redoes the last undone change. Returns the update to send. */

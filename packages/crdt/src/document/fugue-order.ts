@@ -18,6 +18,8 @@
 import type { EventGraph, EventRange } from '../text/event-graph.ts';
 import { BEFORE, NO_ID, type SpanCursor, SpanTree } from '../text/span-tree.ts';
 
+const MAX_SCANNED_TOMBSTONES = 8;
+
 export class Elements {
   readonly #graph: EventGraph;
   /** The tree's initial placeholder span supplies the head sentinels, up to the maximum number. */
@@ -146,7 +148,11 @@ export class Elements {
     const tree = this.#tree;
     tree.seekId(head);
     if (tree.offset + 1 < tree.lengthHere) return;
-    while (tree.nextSpan() && tree.idHere() < BEFORE) {
+    for (let hidden = 0; tree.nextSpan(); ) {
+      hidden = tree.visibleHere ? 0 : hidden + 1;
+      // Skip a long run of tombstones. Heads are visible, so the search stops at the next field.
+      if (hidden > MAX_SCANNED_TOMBSTONES) tree.seekNewest(tree.newestBefore());
+      if (tree.idHere() >= BEFORE) return;
       if (tree.visibleHere) visit(tree.idHere(), tree.lengthHere);
     }
   }

@@ -1,17 +1,10 @@
 /** The list field, whose items can be moved concurrently with edits and other moves. */
 import { argument, integer, type Validator, validator } from '@ds/internal';
 import type { Container, Item, Placement } from './contents.ts';
+import { isWhole, matchCopies } from './match-copies.ts';
 import { reuseIfEqual } from './registers.ts';
 import type { ValueOf } from './schema.ts';
-import {
-  bind,
-  type DraftOf,
-  type Field,
-  type GivenOf,
-  isRecord,
-  type Schema,
-  type Type,
-} from './schema.ts';
+import { bind, type DraftOf, type Field, type GivenOf, type Schema, type Type } from './schema.ts';
 import type { State } from './state.ts';
 import { strict } from './strict-draft.ts';
 import type { Transaction } from './transaction.ts';
@@ -137,6 +130,15 @@ export class ListField implements Field {
     });
     const wanted = values.map((each) => named.get(nameOf(each))?.shift());
     const kept = new Set(wanted);
+    const copies = [...values.keys()].filter(
+      (index) => !wanted[index] && typeof values[index] === 'object',
+    );
+    const originals = [...there.keys()].filter((index) => !kept.has(there[index]));
+    for (const [copy, original] of matchCopies(values, copies, shown, originals)) {
+      const each = there[original] as Item;
+      kept.add((wanted[copy] = each));
+      this.items().assign(transaction, each, values[copy]);
+    }
     there.forEach((each, index) => {
       if (kept.has(each)) return;
       // Treat a new object at the same index as an edit, as produced by `todos.map(...)`.
@@ -159,11 +161,6 @@ export class ListField implements Field {
       } else draft.move(index, Math.min(wanted.indexOf(other), draft.length - 1));
     });
   }
-}
-
-/** Whether `given` has every field of `shown`. An omitted field would keep its old value. */
-function isWhole(given: unknown, shown: unknown): boolean {
-  return !isRecord(shown) || Object.keys(shown as object).every((name) => name in Object(given));
 }
 
 class Draft implements ListDraft<object, unknown, unknown> {

@@ -14,7 +14,6 @@ import type { Mark, Write } from './contents.ts';
 import { all, type Container, type Entry, type Item, latest, type OneOrMany } from './contents.ts';
 import { type Cooperative, runYielding } from './cooperative.ts';
 import { ADD, KEEP, NONE, WRITE } from './operation.ts';
-import { concurrentWrites } from './registers.ts';
 import type { State } from './state.ts';
 
 /** A retained write. An addition may include the sum of the additions before it. */
@@ -24,7 +23,8 @@ export interface KeptWrite {
 }
 
 /** Returns the retained writes of a field, by event. */
-export function keptWrites(written: OneOrMany<Write> | undefined): ReadonlyMap<number, KeptWrite> {
+export function keptWrites(state: State, item: Item, key: string): ReadonlyMap<number, KeptWrite> {
+  const written = state.writes(item, key);
   const kept = new Map<number, KeptWrite>();
   // Fast path: most fields are written once.
   if (written !== undefined && !Array.isArray(written)) {
@@ -39,7 +39,8 @@ export function keptWrites(written: OneOrMany<Write> | undefined): ReadonlyMap<n
   for (const write of latestOf.values()) keep(write);
   const numbers = values.filter((write) => kindOf(write) === 'number');
   if (numbers.length > 0) keep(numbers.reduce((a, b) => ((a.value ?? 0) < (b.value ?? 0) ? b : a)));
-  for (const { event, value } of concurrentWrites(written)) kept.set(event, { kind: KEEP, value });
+  for (const { event, value } of state.concurrent.of(item, key))
+    kept.set(event, { kind: KEEP, value });
   const last = latestOf.get('number');
   const added = writes.slice(last ? writes.indexOf(last) + 1 : 0).filter((each) => each.isAddition);
   const total = added.reduce((sum, { value }) => sum + (value as number), 0);

@@ -66,8 +66,9 @@ function entryOf(container: Container | undefined, key: Key): Entry | undefined 
 
 /** Returns the present keys that `accepts` allows, sorted identically on all replicas. */
 function keysOf<K extends Key>(container: Container | undefined, { accepts }: Validator<K>): K[] {
-  const keys = [...(container?.entries.keys() ?? [])] as K[];
-  return keys.filter((key) => accepts(key) && entryOf(container, key)).sort(compareKeys);
+  const keys = container?.keys ?? new Set();
+  for (const key of keys) if (!entryOf(container, key)) keys.delete(key);
+  return ([...keys] as K[]).filter((key) => accepts(key)).sort(compareKeys);
 }
 
 class MapField implements Field {

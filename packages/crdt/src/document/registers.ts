@@ -3,10 +3,12 @@ import { argument, type Validator, validator } from '@ds/internal';
 import type { Plain } from '../plain.ts';
 import { plainCopy } from '../plain.ts';
 import { plain } from '../validators.ts';
-import { all, type Item, latest, type OneOrMany, type Write } from './contents.ts';
+import { all, type Item, latest, type Write } from './contents.ts';
+import { fold } from './fold.ts';
 import type { Field, Type } from './schema.ts';
 import type { State } from './state.ts';
 import { strict } from './strict-draft.ts';
+import type { Transaction } from './transaction.ts';
 
 /** A last-writer-wins register. Of concurrent writes, the same one wins on all replicas. */
 export function lww<T>(initial: T): Type<T, T, T> {
@@ -21,7 +23,7 @@ export function lww<T>(initial: T): Type<T, T, T> {
         if (newest === undefined) return start;
         // Fast path: the newest write nearly always has the field's type.
         if (isValue(newest, accepted)) return newest.value;
-        const found = latest(all(writes).filter((write) => isValue(write, accepted)));
+        const found = all(writes).findLast((write) => write.isActive && isValue(write, accepted));
         return found === undefined ? start : found.value;
       };
       return {
@@ -40,15 +42,8 @@ export function max(initial = 0): Type<number, number, number> {
   return {
     bind: (name) => {
       const key = `r${name}`;
-      const read = (state: State, item: Item): number => {
-        let most = initial;
-        for (const write of all(state.writes(item, key))) {
-          if (write.isActive && isValue(write, finite) && (write.value as number) > most) {
-            most = write.value as number;
-          }
-        }
-        return most;
-      };
+      const read = (state: State, item: Item): number =>
+        Math.max(initial, fold(all(state.writes(item, key)), 'max', higher, -Infinity));
       return {
         read,
         draft: ({ state }, item) => read(state, item),
@@ -104,32 +99,56 @@ export interface MultiValueDraft<T> {
   set(value: T): void;
 }
 
-/** A multi-value register. It keeps all concurrent writes, and always has at least one value. */
-export function multiValue<T>(initial: T): Type<readonly T[], MultiValueDraft<T>, T> {
+/** The arrays that multi-value registers have returned, as opposed to values that are arrays. */
+const valueLists: WeakSet<object> = /* @__PURE__ */ new WeakSet();
+
+/**
+ * A multi-value register. It keeps all concurrent writes, and always has at least one value. It can
+ * be assigned one value, or its array from `value`, as when an item is copied.
+ */
+export function multiValue<T>(
+  initial: T,
+): Type<readonly T[], MultiValueDraft<T>, T | readonly T[]> {
   const accepted = like(initial as Plain);
   const start = plainCopy(initial as Plain);
   return {
     bind: (name) => {
       const key = `r${name}`;
       const read = (state: State, item: Item, before: unknown): readonly Plain[] => {
-        const values = concurrentWrites(state.writes(item, key))
+        const values = state.concurrent
+          .of(item, key)
           .filter((write) => isValue(write, accepted))
           .map(({ value }) => value);
-        return reuseIfEqual(before, values.length === 0 ? [start] : values);
+        if (values.length === 0) values.push(start);
+        valueLists.add(values);
+        return reuseIfEqual(before, values);
       };
-      const assign: Field['assign'] = (transaction, item, value) => {
-        const given = plainCopy(argument(name || 'an item', value, accepted));
-        transaction.keep(item, key, given, concurrentWrites(transaction.state.writes(item, key)));
+      const write = (transaction: Transaction, item: Item, values: readonly unknown[]): void => {
+        values.forEach((value, nth) => {
+          const given = plainCopy(argument(name || 'an item', value, accepted));
+          transaction.keep(
+            item,
+            key,
+            given,
+            nth > 0 ? [] : transaction.state.concurrent.of(item, key),
+          );
+        });
       };
       return {
         read,
-        assign,
+        assign(transaction, item, value) {
+          const isList =
+            Array.isArray(value) &&
+            value.length > 0 &&
+            (valueLists.has(value) || !accepted.accepts(value));
+          write(transaction, item, isList ? value : [value]);
+        },
         draft: (transaction, item): MultiValueDraft<T> =>
           strict({
             get values() {
               return read(transaction.state, item, undefined) as readonly T[];
             },
-            set: (value) => assign(transaction, item, value),
+            set: (value) => write(transaction, item, [value]),
           }),
       };
     },
@@ -176,32 +195,27 @@ function like(initial: Plain): Validator<Plain> {
   );
 }
 
-function sumOf(writes: readonly Write[], initial: number): number {
-  const start = writes.findLastIndex((write) => write.isActive && isValue(write, finite));
-  let total = 0;
-  for (let at = start + 1; at < writes.length; at += 1) {
-    const { isActive, isAddition, value } = writes[at] as Write;
-    if (isActive && isAddition) total += value as number;
-  }
-  // Add the start value last, so that replicas with pruned additions get the same float result.
-  return total + (start < 0 ? initial : (writes[start]?.value as number));
+function isNumber(write: Write): boolean {
+  return write.isActive && isValue(write, finite);
 }
 
-/** Returns the active writes of a multi-value register that no active write supersedes. */
-export function concurrentWrites(written: OneOrMany<Write> | undefined): Write[] {
-  const writes = all(written).filter(({ replaced }) => replaced);
-  const replaced = new Set<number>();
-  const found: Write[] = [];
-  // Fast path: a write usually supersedes only its predecessor, which needs no set lookup.
-  let next: number | undefined;
-  for (let at = writes.length - 1; at >= 0; at -= 1) {
-    const write = writes[at] as Write;
-    const isReplaced = write.event === next || replaced.has(write.event);
-    if (!isReplaced && !write.isActive) continue;
-    if (!isReplaced) found.push(write);
-    const { replaced: those = [] } = write;
-    if (those.length === 1 && those[0] === writes[at - 1]?.event) next = those[0];
-    else for (const event of those) replaced.add(event);
-  }
-  return found.reverse();
+function higher(most: number, write: Write): number {
+  return isNumber(write) ? Math.max(most, write.value as number) : most;
+}
+
+function lastReset(start: number | undefined, write: Write): number | undefined {
+  return isNumber(write) ? (write.value as number) : start;
+}
+
+function addedSinceReset(total: number, write: Write): number {
+  if (isNumber(write)) return 0;
+  return write.isActive && write.isAddition ? total + (write.value as number) : total;
+}
+
+function sumOf(writes: readonly Write[], initial: number): number {
+  // Add the start value last, so that replicas with pruned additions get the same float result.
+  return (
+    fold(writes, 'sum', addedSinceReset, 0) +
+    (fold(writes, 'reset', lastReset, undefined) ?? initial)
+  );
 }

@@ -4,7 +4,7 @@
  * A mark spans two boundaries, each before or after a character, so it covers text that is
  * concurrently inserted between them. Of several marks with one name on a character, the last in
  * the total order wins. The mark's expansion decides whether it covers text typed at its end: bold
- * expands, a link does not.
+ * expands, a link does not. Marks with different names overlap, so each comment has its own name.
  *
  * Cost of a read: O(m log m) for all m marks ever applied, plus the text.
  * Source: G. Litt, S. Lim, M. Kleppmann, P. van Hardenberg, "Peritext: A CRDT for Collaborative
@@ -38,6 +38,11 @@ const MARKS: Validator<object> = /* @__PURE__ */ validator(
     ),
 );
 
+/** The names that a declared mark allows: `'comment:*'` stands for `'comment:'` and any id. */
+type MarkName<Name extends string> = Name extends `${infer Family}:*`
+  ? `${Family}:${string}`
+  : Name;
+
 /** A run of characters with the same marks. */
 export interface Span<Name extends string = string> {
   readonly text: string;
@@ -51,14 +56,19 @@ export interface RichTextDraft<Name extends string> extends TextDraft {
 }
 
 /**
- * A text with the given marks, as in `{ bold: 'expand', link: 'none' }`. It can be assigned a
- * string, or spans from `value`, as when an item is copied.
+ * A text with the given marks, as in `{ bold: 'expand', link: 'none' }`. A name such as
+ * `'comment:*'` declares a family of overlapping marks: `'comment:1'`, `'comment:2'` and so on. The
+ * text can be assigned a string, or spans from `value`, as when an item is copied.
  */
 export function richText<Name extends string>(
   marks: {
     readonly [Each in Name]: MarkExpansion | Growth;
   },
-): Type<readonly Span<Name>[], RichTextDraft<Name>, string | readonly Span<Name>[]> {
+): Type<
+  readonly Span<MarkName<Name>>[],
+  RichTextDraft<MarkName<Name>>,
+  string | readonly Span<MarkName<Name>>[]
+> {
   argument('richText: the marks', marks, MARKS);
   const expansion = new Map<string, MarkExpansion>();
   for (const [name, given] of Object.entries(marks)) {
@@ -91,15 +101,15 @@ class RichTextField extends TextField {
 
   override assign(transaction: Transaction, item: Item, value: unknown): void {
     if (typeof value === 'string') {
-      super.assign(transaction, item, value);
+      new Draft(transaction, item, this).set(value);
       return;
     }
     const spans = argument(this.key.slice(1) || 'an item', value, spansKind);
     const draft = new Draft(transaction, item, this);
     const before = this.read(transaction.state, item, undefined) as readonly Span[];
     draft.set(spans.map(({ text }) => text).join(''));
-    for (const name of this.expansion.keys()) {
-      if (before.some(({ marks }) => name in marks)) draft.mark(0, draft.length, name, null);
+    for (const name of new Set(before.flatMap(({ marks }) => Object.keys(marks)))) {
+      draft.mark(0, draft.length, name, null);
     }
     let position = 0;
     for (const { text, marks } of spans) {
@@ -134,11 +144,43 @@ class Draft extends PlainTextDraft implements RichTextDraft<string> {
     this.#field = field;
   }
 
+  /**
+   * New text goes in front of deleted characters, and so inside a link that ended with them. Such a
+   * link is removed from the new text. Peritext inserts after those characters instead, but pruned
+   * replicas no longer know them.
+   */
+  override insert(position: number, text: string): void {
+    super.insert(position, text);
+    const { state } = this.#transaction;
+    const { elements } = state;
+    const container = state.container(this.#item, this.#field.key);
+    if (text === '' || container?.marks === undefined) return;
+    const end = position + text.length;
+    const next = elements.after(elements.at(container.head, end - 1));
+    if (next < 0 || elements.endOf(container.head, next) > end) return;
+    const { expansion } = this.#field;
+    const inside = new Map<string, Plain>();
+    const following = new Map<string, Plain>();
+    for (const mark of rangesOf(
+      state,
+      container,
+      (name) => expansionOf(expansion, name) === 'none',
+    )) {
+      if (mark.start < end && end <= mark.end) inside.set(mark.name, mark.value);
+      if (mark.start <= end && end < mark.end) following.set(mark.name, mark.value);
+    }
+    for (const [name, value] of inside) {
+      if (value !== null && !isEqual(value, following.get(name)))
+        this.mark(position, text.length, name, null);
+    }
+  }
+
   mark(position: number, count: number, name: string, ...values: readonly Plain[]): void {
     const { expansion, key } = this.#field;
     argument('mark: the position', position, integer(0, this.length));
     argument('mark: the count', count, integer(0, this.length - position));
-    argument('mark: the name', name, oneOf(...expansion.keys()));
+    const kind = typeof name === 'string' ? expansionOf(expansion, name) : undefined;
+    if (kind === undefined) argument('mark: the name', name, oneOf(...expansion.keys()));
     // An explicit undefined, such as a missing URL, is rejected instead of defaulting to true.
     const value = values.length > 0 ? values[0] : true;
     const given = plainCopy(argument('mark: the value', value as Plain, plain));
@@ -149,9 +191,9 @@ class Draft extends PlainTextDraft implements RichTextDraft<string> {
     const first = elements.at(head, position);
     const last = elements.at(head, position + count - 1);
     // Text typed after a link must not be linked, nor text typed next to a range that was unlinked.
-    const grows = expansion.get(name) === 'expand' || given === null;
+    const grows = kind === 'expand' || given === null;
     const from: Gap =
-      expansion.get(name) === 'none' && given === null
+      kind === 'none' && given === null
         ? { element: position === 0 ? NONE : elements.at(head, position - 1), isBefore: false }
         : { element: first, isBefore: true };
     const next = elements.after(last);
@@ -162,6 +204,32 @@ class Draft extends PlainTextDraft implements RichTextDraft<string> {
   }
 }
 
+/** Returns the expansion of a mark or of its family, or undefined if neither is declared. */
+function expansionOf(
+  expansion: ReadonlyMap<string, MarkExpansion>,
+  name: string,
+): MarkExpansion | undefined {
+  return expansion.get(name) ?? expansion.get(name.replace(/:.*/s, ':*'));
+}
+
+/** Returns the active marks that cover visible characters, in the total order. */
+function rangesOf(
+  { elements }: State,
+  text: Container,
+  isWanted: (name: string) => boolean,
+): { name: string; value: Plain; start: number; end: number }[] {
+  const indexOf = ({ element, isBefore }: Gap, end: number): number => {
+    if (element === NONE) return end;
+    return isBefore ? elements.indexOf(text.head, element) : elements.endOf(text.head, element);
+  };
+  return all<Mark>(text.marks)
+    .filter(({ name, isActive }) => isActive && isWanted(name))
+    .map(({ name, value, from, to }) => {
+      return { name, value, start: indexOf(from, 0), end: indexOf(to, text.length) };
+    })
+    .filter(({ start, end }) => start < end);
+}
+
 /** Splits the text into maximal spans with equal marks. */
 function spansOf(
   state: State,
@@ -169,44 +237,34 @@ function spansOf(
   content: string,
   expansion: ReadonlyMap<string, MarkExpansion>,
 ): readonly Span[] {
-  const { elements } = state;
-  const indexOf = ({ element, isBefore }: Gap, end: number): number => {
-    if (element === NONE) return end;
-    return isBefore ? elements.indexOf(text.head, element) : elements.endOf(text.head, element);
-  };
-  const marks = all<Mark>(text.marks)
-    .filter(({ name, isActive }) => isActive && expansion.has(name))
-    .map(({ name, value, from, to }) => {
-      return { name, value, start: indexOf(from, 0), end: indexOf(to, content.length) };
-    })
-    .filter(({ start, end }) => start < end);
+  const marks = rangesOf(state, text, (name) => expansionOf(expansion, name) !== undefined);
   const cuts = new Set([0, content.length, ...marks.flatMap(({ start, end }) => [start, end])]);
   const borders = [...cuts].sort((a, b) => a - b);
   const places = new Map(borders.map((border, index) => [border, index]));
   const found: Record<string, Plain>[] = borders.slice(1).map(() => ({}));
   // Process the newest mark first. A union-find per name skips the intervals that are already
   // decided.
-  const nexts = new Map<string, Int32Array>();
+  const nexts = new Map<string, Map<number, number>>();
   for (const { name, value, start, end } of marks.reverse()) {
     let next = nexts.get(name);
-    if (next === undefined) nexts.set(name, (next = Int32Array.from(borders.keys())));
+    if (next === undefined) nexts.set(name, (next = new Map()));
     const last = places.get(end) as number;
     for (let at = free(next, places.get(start) as number); at < last; at = free(next, at + 1)) {
-      (found[at] as Record<string, Plain>)[name] = value;
-      next[at] = at + 1;
+      if (value !== null) (found[at] as Record<string, Plain>)[name] = value;
+      next.set(at, at + 1);
     }
   }
   return joined(found, borders, content, [...expansion.keys()]);
 }
 
 /** Returns the first interval from `at` on that has no mark of this name yet. */
-function free(next: Int32Array, at: number): number {
+function free(next: Map<number, number>, at: number): number {
   let end = at;
-  while (next[end] !== end) end = next[end] as number;
+  while (next.has(end)) end = next.get(end) as number;
   // Path compression.
   for (let each = at; each !== end; ) {
-    const after = next[each] as number;
-    next[each] = end;
+    const after = next.get(each) as number;
+    next.set(each, end);
     each = after;
   }
   return end;
@@ -222,9 +280,13 @@ function joined(
   found.forEach((marks, index) => {
     const text = content.slice(borders[index], borders[index + 1]);
     const last = spans.at(-1);
-    const shown = names.filter((name) => (marks[name] ?? null) !== null);
+    // Declared marks come first, in the order of the schema, then the members of families.
+    const members = Object.keys(marks).filter((name) => !names.includes(name));
+    const shown = [...names.filter((name) => Object.hasOwn(marks, name)), ...members.sort()];
     const isSame =
-      last !== undefined && names.every((name) => isEqual(last.marks[name], marks[name]));
+      last !== undefined &&
+      Object.keys(last.marks).length === shown.length &&
+      shown.every((name) => isEqual(last.marks[name], marks[name]));
     if (isSame)
       spans[spans.length - 1] = Object.freeze({ text: last.text + text, marks: last.marks });
     else if (text !== '') {

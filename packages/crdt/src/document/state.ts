@@ -14,6 +14,7 @@ import type { EventRange } from '../text/event-graph.ts';
 import { Int32Vector } from '../text/int32-vector.ts';
 import { RevertStates } from '../text/reverts.ts';
 import type { Commits } from './commits.ts';
+import { ConcurrentWrites } from './concurrent-writes.ts';
 import {
   all,
   Characters,
@@ -26,6 +27,7 @@ import {
   type Revertible,
   type Write,
 } from './contents.ts';
+import { invalidateFolds } from './fold.ts';
 import { Elements } from './fugue-order.ts';
 import { MoveResolver } from './move-resolution.ts';
 import {
@@ -70,6 +72,9 @@ export class State {
   readonly #writes: Map<string, Map<number, OneOrMany<Write>>> = new Map();
   readonly #containers: Map<string, Map<number, Container>> = new Map();
   readonly places: MoveResolver = new MoveResolver((a, b) => this.#isBefore(a, b));
+  readonly concurrent: ConcurrentWrites = new ConcurrentWrites((a, b) => this.#isBefore(a, b));
+  /** The map entries that were created after a removal, by map, key and removal. */
+  readonly #recreated: Map<string, Item> = new Map();
   /** The referenceable objects, sorted by event number, and their event numbers. */
   readonly #named: Named[] = [];
   readonly #events: Int32Vector = new Int32Vector();
@@ -86,6 +91,14 @@ export class State {
 
   container(item: Item, key: string): Container | undefined {
     return this.#containers.get(key)?.get(item.id);
+  }
+
+  /** Returns the writes and containers of all fields of an item, including unknown fields. */
+  fieldsOf({ id }: Item): { writes: Write[]; containers: Container[] } {
+    return {
+      writes: [...this.#writes.values()].flatMap((each) => all(each.get(id))),
+      containers: [...this.#containers.values()].flatMap((each) => each.get(id) ?? []),
+    };
   }
 
   /** Records that `value` was read from `item`. */
@@ -161,6 +174,7 @@ export class State {
     const write = { event, isActive: true, value, isAddition: kind === ADD, replaced };
     const writes = mapIn(this.#writes, key);
     writes.set(item.id, this.#with(writes.get(item.id), write));
+    if (replaced) this.concurrent.add(item, key, write);
     this.#change(item, key);
   }
 
@@ -171,12 +185,17 @@ export class State {
     const isThere = kind === ENTER;
     let item: Item | undefined;
     if (isThere && key.startsWith('m')) {
-      item = all(entries).find((entry) => entry.item && entry.after === after)?.item;
+      const name = after === NONE ? '' : JSON.stringify([map.item.id, key, value, after]);
+      item = name
+        ? this.#recreated.get(name)
+        : all(entries).find((entry) => entry.item && entry.after === NONE)?.item;
       item ??= new Item(event, map, value as Key);
+      if (name) this.#recreated.set(name, item);
     }
     const entry: Entry = { event, isActive: true, exists: isThere, after, item };
     if (item && this.#isBefore(entry, { event: item.name })) item.name = event;
     map.entries.set(value as Key, this.#with(entries, entry));
+    (map.keys ??= new Set()).add(value as Key);
     this.#name(event, entry);
     this.#changeAll(map);
   }
@@ -256,6 +275,8 @@ export class State {
       const there = kind < ENTER ? undefined : this.container(item, key);
       const entries = there?.entries.get(value as Key) ?? there?.marks;
       set(there ? entries : this.writes(item, key), event, isActive);
+      if (kind === KEEP) this.concurrent.update(event);
+      there?.keys?.add(value as Key);
       if (there) this.#changeAll(there);
       else this.#change(item, key);
     } else if (kind === TYPE) this.#hide({ start: from, end: to }, -removes);
@@ -352,7 +373,10 @@ export class State {
       }
     }
     if (at === done.length) done.push(added);
-    else done.splice(at, 0, added);
+    else {
+      done.splice(at, 0, added);
+      invalidateFolds(done, at);
+    }
     return done;
   }
 
@@ -392,8 +416,13 @@ function set(
   event: number,
   isActive: boolean,
 ): Revertible | undefined {
-  const found = all(done).findLast((each) => each.event === event);
-  if (found) found.isActive = isActive;
+  const operations = all(done);
+  const index = operations.findLastIndex((each) => each.event === event);
+  const found = operations[index];
+  if (found) {
+    found.isActive = isActive;
+    invalidateFolds(operations, index);
+  }
   return found;
 }
 

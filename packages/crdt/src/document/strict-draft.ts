@@ -35,5 +35,7 @@ function throwUnsupported(draft: object, name: string | symbol = 'all'): never {
   for (let each = draft; each !== Object.prototype; each = Object.getPrototypeOf(each)) {
     names.push(...Object.getOwnPropertyNames(each).filter((other) => other !== 'constructor'));
   }
-  throw new TypeError(`${show(String(name))} cannot be used here; use ${names.join(', ')}`);
+  throw new TypeError(
+    `${show(String(name))} cannot be used here; use ${[...new Set(names)].join(', ')}`,
+  );
 }

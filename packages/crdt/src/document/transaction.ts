@@ -8,7 +8,8 @@ import type { EventRange } from '../text/event-graph.ts';
 import { BEFORE } from '../text/span-tree.ts';
 import { MAX_EVENTS } from '../text/update.ts';
 import type { Commits } from './commits.ts';
-import { all, type Item, latest, type Mark, type Write } from './contents.ts';
+import { all, type Entry, type Item, latest, type Mark, type Write } from './contents.ts';
+import { fold } from './fold.ts';
 import {
   ADD,
   ENTER,
@@ -90,10 +91,19 @@ export class Transaction {
     const target = key < 's' ? removal : NONE;
     const { graph } = this.#commits;
     // Find the last removal, or this author's own insertion since then.
-    const found = all(entries).findLast(({ event, isActive, exists: isThere, after }) => {
-      const isOwn = after === target && graph.replicaOf(event) === this.#replica;
-      return isActive && (isOwn || !isThere);
-    });
+    const isRelevant = ({ event, isActive, exists }: Entry): boolean =>
+      isActive && (!exists || graph.replicaOf(event) === this.#replica);
+    let found = fold<Entry, Entry | undefined>(
+      all(entries),
+      this.#replica,
+      (last, each) => (isRelevant(each) ? each : last),
+      undefined,
+    );
+    if (found?.exists && found.after !== target) {
+      found = all(entries).findLast(
+        (each) => isRelevant(each) && (!each.exists || each.after === target),
+      );
+    }
     if (found?.exists) return found.item as Item;
     return this.state.itemOf(this.#do(ENTER, item.name, key, name, { target })) as Item;
   }

@@ -53,17 +53,19 @@ export class UndoStack {
     this.#undone = this.#undone.filter(stays);
   }
 
-  undo(): Step | undefined {
-    return move(this.#done, this.#undone);
+  /**
+   * Pops the last step, and returns the part of it that `select` chooses. Only that part can be
+   * redone.
+   */
+  undo(select: (step: Step) => Step): Step {
+    const step = select(this.#done.pop() ?? []);
+    if (step.length > 0) this.#undone.push(step);
+    return step;
   }
 
   redo(): Step | undefined {
-    return move(this.#undone, this.#done);
+    const step = this.#undone.pop();
+    if (step !== undefined) this.#done.push(step);
+    return step;
   }
-}
-
-function move(from: Step[], to: Step[]): Step | undefined {
-  const step = from.pop();
-  if (step !== undefined) to.push(step);
-  return step;
 }

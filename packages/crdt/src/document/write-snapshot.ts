@@ -217,7 +217,7 @@ class SnapshotBuilder {
     const writes = item && this.#live.has(item) ? state.writes(item, key) : undefined;
     if (item === undefined || writes === undefined) return;
     let kept = this.#writes.get(writes);
-    if (kept === undefined) this.#writes.set(writes, (kept = keptWrites(writes)));
+    if (kept === undefined) this.#writes.set(writes, (kept = keptWrites(state, item, key)));
     const write = kept.get(event);
     if (write)
       this.#make(event, operation(write.kind, this.#numberOf(item.name), key, write.value));

@@ -150,3 +150,54 @@ describe('assigning an object', () => {
     expect(loaded.value.todos[0]?.size).toBe(0);
   });
 });
+
+describe('assigning reordered copies', () => {
+  it.each([
+    ['a title', { rank: 0, name: '' }, ['milk', 'rent', 'tax']],
+    ['a repeated title', { rank: 0, name: '' }, ['milk', 'rent', 'rent']],
+    ['a number', { name: 0, rank: 0 }, [2, 0, 1]],
+  ])('recognizes each item by %s', (_, fields, names) => {
+    const { a, b, meet } = pair({ todos: list({ ...fields, isDone: false }) });
+    a.change((draft) =>
+      Object.assign(draft, { todos: names.map((name, rank) => ({ name, rank })) }),
+    );
+    meet();
+    const todos = dragged(a.value.todos, 0, 2).map((todo, rank) => ({ ...todo, rank }));
+    a.change((draft) => Object.assign(draft, { todos }));
+    expect(a.value.todos).toEqual(todos);
+    b.change(({ todos }) => Object.assign(todos.at(0), { isDone: true }));
+    meet();
+    expect(a.value.todos.filter(({ isDone }) => isDone)).toEqual([
+      { name: names[0], rank: 2, isDone: true },
+    ]);
+  });
+
+  it('keeps the identity of deep copies when an item is also omitted', () => {
+    const { a } = threeTodos();
+    const keys = a.value.todos.map((todo) => a.keyOf(todo));
+    const todos = structuredClone(a.value.todos.slice(1)).reverse();
+    a.change((draft) => Object.assign(draft, { todos }));
+    expect(a.value.todos.map((todo) => a.keyOf(todo))).toEqual([keys[2], keys[1]]);
+  });
+});
+
+describe('copying an item', () => {
+  it('keeps all concurrent values of a multi-value register, also through JSON', () => {
+    const { a, b, meet } = threeTodos();
+    a.change(({ todos }) => todos.at(0).where.set('roof'));
+    b.change(({ todos }) => todos.at(0).where.set('yard'));
+    meet();
+    const first = a.value.todos[0]!;
+    a.change(({ todos }) => todos.push(first, JSON.parse(JSON.stringify(first))));
+    meet();
+    expect(first.where).toEqual(['roof', 'yard']);
+    expect(b.value.todos.slice(3)).toEqual([first, first]);
+  });
+
+  it('distinguishes the values of a register from a value that is an array', () => {
+    const { a } = pair({ rows: list({ cells: multiValue<number[]>([]) }) });
+    a.change(({ rows }) => rows.push({ cells: [1, 2] }));
+    a.change(({ rows }) => rows.push(a.value.rows[0]!));
+    expect(a.value.rows).toEqual([{ cells: [[1, 2]] }, { cells: [[1, 2]] }]);
+  });
+});

@@ -29,6 +29,8 @@ class Person {
   #seen: unknown;
   #naive: NaiveDocument = new NaiveDocument([]);
   #made: string[] = [];
+  /** The events of the change that each event belongs to. */
+  readonly #changes: Map<string, string[]> = new Map();
 
   constructor(replica: number, all: NaiveEvent[], random: Random, { only, prunes }: Habits) {
     this.#only = only;
@@ -105,8 +107,12 @@ class Person {
 
   #goBack(isUndo: boolean): Uint8Array {
     const [from, to] = isUndo ? [this.#done, this.#undone] : [this.#undone, this.#done];
-    const step = from.pop();
-    if (step !== undefined) {
+    const whole = from.pop() ?? [];
+    const isSameChange = (a: string, b: string): boolean =>
+      this.#changes.get(a) === this.#changes.get(b);
+    const kept = isUndo ? this.#naive.keptOf(whole, isSameChange) : [];
+    const step = whole.filter((id) => !kept.includes(id));
+    if (step.length > 0) {
       to.push(step);
       // One event per run of adjacent characters.
       const runs: string[][] = [];
@@ -135,6 +141,7 @@ class Person {
     const action = this.#naive.make(replica, sequence, what);
     this.#all.push(action);
     this.#made.push(action.id);
+    this.#changes.set(action.id, this.#made);
     return action.id;
   }
 
@@ -256,7 +263,8 @@ class Person {
     if (choice < 2 || count === 0) {
       const character = this.#word();
       essay.insert(at, character);
-      this.#do({ do: 'character', character, seat: this.#naive.seat(field, at) });
+      const id = this.#do({ do: 'character', character, seat: this.#naive.seat(field, at) });
+      this.#unlink(id, at);
       return;
     }
     const visible = this.#naive.visible(field).map(({ id }) => id);
@@ -280,6 +288,29 @@ class Person {
         name === 'bold' || value === null
           ? { id: all[all.indexOf(last) + 1] ?? '', side: 'before' }
           : { id: last, side: 'behind' },
+    });
+  }
+
+  /** Unlinks a new character if it precedes a deleted one and extends a link. */
+  #unlink(id: string, at: number): void {
+    const field = '/essay';
+    const all = this.#naive.elements(field).map((element) => element.id);
+    const visible = this.#naive.visible(field).map((element) => element.id);
+    const next = all[all.indexOf(id) + 1];
+    const [link, following] = this.#naive
+      .marked(field)
+      .slice(at)
+      .map(([, marks]) => marks.link);
+    if (next === undefined || visible.includes(next) || link === undefined || link === following)
+      return;
+    const from = { id: visible[at - 1] ?? '', side: 'behind' } as const;
+    this.#do({
+      do: 'mark',
+      field,
+      name: 'link',
+      value: null,
+      from,
+      to: { id: next, side: 'before' },
     });
   }
 

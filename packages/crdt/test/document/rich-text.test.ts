@@ -125,3 +125,44 @@ it('a rich text can be assigned spans, and keeps its unchanged characters', () =
     expect(set).toThrow('note must be a string, or an array of { text, marks }');
   }
 });
+
+describe('after characters of a link were deleted', () => {
+  it.each([
+    ['its end', 7, 1, 'see [her]++ now'],
+    ['its start', 4, 1, 'see ++[ere] now'],
+    ['all of it', 4, 4, 'see ++ now'],
+    ['its middle', 5, 2, 'see [h++e] now'],
+  ])('text typed in place of %s is linked only inside the link', (_, position, count, expected) => {
+    const [a, b] = pair('see here now');
+    a.change(({ note }) => note.mark(4, 4, 'link', '/docs'));
+    a.change(({ note }) => note.delete(position, count));
+    meet(a, b);
+    b.change(({ note }) => note.insert(position, '+'));
+    b.change(({ note }) => note.insert(position + 1, '+'));
+    meet(a, b);
+    expect(show(a)).toBe(expected);
+  });
+});
+
+it('marks of one family overlap, and are removed and copied individually', () => {
+  const schema = { note: richText({ 'comment:*': 'none' }) };
+  const [a, b] = [new Document({ replica: 1, schema }), new Document({ replica: 2, schema })];
+  b.apply(a.change(({ note }) => note.insert(0, 'abc')));
+  const first = a.change(({ note }) => note.mark(0, 2, 'comment:x', 'Why?'));
+  a.apply(b.change(({ note }) => note.mark(1, 2, 'comment:y')));
+  b.apply(first);
+  expect(b.value).toEqual(a.value);
+  expect(a.value.note).toEqual([
+    { text: 'a', marks: { 'comment:x': 'Why?' } },
+    { text: 'b', marks: { 'comment:x': 'Why?', 'comment:y': true } },
+    { text: 'c', marks: { 'comment:y': true } },
+  ]);
+  a.change(({ note }) => note.mark(0, 3, 'comment:x', null));
+  expect(a.value.note).toEqual([
+    { text: 'a', marks: {} },
+    { text: 'bc', marks: { 'comment:y': true } },
+  ]);
+  b.change((draft) => Object.assign(draft, a.value));
+  expect(b.value).toEqual(a.value);
+  expect(() => a.change(({ note }) => note.mark(0, 1, 'comment' as never))).toThrow('comment:*');
+});

@@ -100,7 +100,7 @@ const wrong: readonly (readonly [string, (draft: never) => unknown, string])[] =
     (draft: { note: { bold: boolean } }) => {
       draft.note.bold = true;
     },
-    'use mark, length, toString, insert, delete, set',
+    'use insert, mark, length, toString, delete, set',
   ],
   [
     'no finite number',

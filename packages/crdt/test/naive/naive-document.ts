@@ -222,6 +222,47 @@ export class NaiveDocument {
     });
   }
 
+  /**
+   * Returns the events of an undo step that must stay: the creation and the initial writes of each
+   * item that contains work from outside the step.
+   */
+  keptOf(step: readonly string[], isSameChange: (a: string, b: string) => boolean): string[] {
+    const isOutside = ({ id }: NaiveEvent): boolean => this.isActive(id) && !step.includes(id);
+    const fieldOf = ({ what }: NaiveEvent): string =>
+      'seat' in what ? what.seat.field : 'field' in what ? what.field : '';
+    const ownerOf = (event: NaiveEvent): string => fieldOf(event).replace(/\/[^/]*$/, '');
+    const createdBy = ({ id, what }: NaiveEvent): string | undefined => {
+      if (what.do === 'enter') return `${what.field}[${what.key}]${what.after}`;
+      return what.do === 'item' ? id : undefined;
+    };
+    const isWork = (event: NaiveEvent): boolean => {
+      const { what } = event;
+      if ('seat' in what) return this.visible(what.seat.field).includes(event);
+      if (!('key' in what)) return true;
+      const same = this.writes(what.field).filter(
+        (each) => (each.what as typeof what).key === what.key,
+      );
+      return what.do === 'enter' && same.findLast(isOutside) === event;
+    };
+    const outside = this.actions.filter(isOutside);
+    const creations = this.actions.filter((event) => step.includes(event.id) && createdBy(event));
+    const kept = creations.filter(
+      (creation) =>
+        outside.some((event) => ownerOf(event) === createdBy(creation) && isWork(event)) &&
+        !outside.some((event) => createdBy(event) === createdBy(creation)),
+    );
+    for (const creation of kept) {
+      if (this.#isRemoved(creation.id)) continue;
+      const moved = outside.findLast(({ what }) => what.do === 'move' && what.item === creation.id);
+      const parent = creations.find((each) => createdBy(each) === ownerOf(moved ?? creation));
+      if (parent && !kept.includes(parent)) kept.push(parent);
+    }
+    const isInitial = (event: NaiveEvent): boolean =>
+      event.what.do === 'write' &&
+      kept.some((each) => createdBy(each) === ownerOf(event) && isSameChange(each.id, event.id));
+    return [...kept, ...this.actions.filter(isInitial)].map(({ id }) => id);
+  }
+
   /** Returns the Fugue position for an insertion at `index`. */
   seat(field: string, index: number): Seat {
     const left = index === 0 ? field : (this.visible(field)[index - 1] as NaiveEvent).id;
