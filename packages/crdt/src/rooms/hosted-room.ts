@@ -6,7 +6,10 @@
  * is saved. Changes that arrive during a write are batched into the next one (group commit).
  */
 import type { Clock } from '@ds/clock';
+import type { Document } from '../document/document.ts';
+import type { DocumentSchema } from '../document/options.ts';
 import { replacesHistory } from '../document/prune.ts';
+import type { DraftOf } from '../document/schema.ts';
 import { CrdtError, prunedError } from '../errors.ts';
 import { totalSizeOf } from '../sync/chunking.ts';
 import { Replicator } from '../sync/replicator.ts';
@@ -18,7 +21,7 @@ import type { Presence } from './presence.ts';
 import { PresenceServer } from './presence-server.ts';
 import type { RoomLog } from './room-log.ts';
 import type { RefusalReason, RoomMessage } from './room-message.ts';
-import { begin, type ServerDocument } from './server-document.ts';
+import { begin, headsOf, replicaOf, type ServerDocument } from './server-document.ts';
 
 export interface RoomDependencies {
   readonly name: string;
@@ -28,6 +31,8 @@ export interface RoomDependencies {
   readonly exchangeMs: number;
   readonly maxDocumentBytes: number;
   readonly send: (to: string, message: RoomMessage) => unknown;
+  /** Called after changes have become durable. Must not throw. */
+  readonly changed: () => void;
   /** Called when writing or pruning fails. The room must then be closed. */
   readonly failed: (error: unknown) => void;
 }
@@ -61,6 +66,12 @@ export class HostedRoom {
   #held: Held[] = [];
   #heldBytes = 0;
   #saving: Promise<void> | undefined;
+  /** The server-side changes that wait for the next write. */
+  readonly #waiting: { resolve(): void; reject(error: unknown): void }[] = [];
+  /** The replica through which the application last read or changed the document. */
+  #view: { readonly schema: DocumentSchema; readonly document: unknown } | undefined;
+  /** Whether events were applied since the last write began. */
+  #hasNewEvents = false;
   #isPruning = false;
   #isClosed = false;
   #deliver: (from: string, message: SyncMessage) => void = () => {};
@@ -171,6 +182,40 @@ export class HostedRoom {
     this.#save();
   }
 
+  /** Returns an up-to-date replica with `schema`. The last one is cached. */
+  view<S extends DocumentSchema>(schema: S): Document<S> {
+    const { log, random } = this.#dependencies;
+    if (this.#view?.schema !== schema) {
+      this.#view = { schema, document: replicaOf(log.document, schema, random) };
+    }
+    const document = this.#view.document as Document<S>;
+    const update = log.document.updateSince(document.version());
+    if (update.length > 0) document.apply(update);
+    return document;
+  }
+
+  /** Applies a server-side change synchronously. Resolves when it is durable. */
+  async change<S extends DocumentSchema>(
+    schema: S,
+    edit: (draft: DraftOf<S>) => unknown,
+  ): Promise<void> {
+    const document = this.view(schema);
+    try {
+      const update = document.change(edit);
+      if (update.length > 0) this.#apply(update);
+    } catch (error) {
+      // The replica has events that the room lacks.
+      this.#view = undefined;
+      throw error;
+    }
+    if (!this.#dependencies.log.isChanged) return;
+    this.#replicator.changed();
+    await new Promise<void>((resolve, reject) => {
+      this.#waiting.push({ resolve, reject });
+      this.#save();
+    });
+  }
+
   /** Resolves when the write in flight has completed or failed. */
   async close(): Promise<void> {
     this.#isClosed = true;
@@ -193,7 +238,12 @@ export class HostedRoom {
       throw prunedError('this room by a client, which must not send a snapshot');
     }
     if (log.isFullWith(update, maxDocumentBytes)) throw FULL;
-    this.#received = log.apply(update);
+    const { events } = log;
+    try {
+      this.#received = log.apply(update);
+    } finally {
+      this.#hasNewEvents ||= log.events > events;
+    }
     return this.#received;
   }
 
@@ -205,11 +255,12 @@ export class HostedRoom {
   }
 
   #sendJoined(peer: string): void {
-    const { name } = this.#dependencies;
+    const { name, log } = this.#dependencies;
     const access = this.members.get(peer) ?? 'read';
     const settled = this.#settledOf(peer);
     this.#settled.set(peer, settled);
-    this.#send(peer, { room: name, kind: 'joined', access, settled });
+    const heads = encodeVersion(headsOf(log.document));
+    this.#send(peer, { room: name, kind: 'joined', access, settled, heads });
   }
 
   #settledOf(peer: string): number {
@@ -230,17 +281,25 @@ export class HostedRoom {
     if (this.#saving !== undefined || !this.#dependencies.log.isChanged) return;
     this.#saving = this.#saveAll().catch((error) => {
       this.#saving = undefined;
+      for (const { reject } of this.#waiting.splice(0)) reject(error);
       this.#dependencies.failed(error);
     });
   }
 
   async #saveAll(): Promise<void> {
-    const { log } = this.#dependencies;
+    const { log, changed } = this.#dependencies;
     while (log.isChanged) {
       const held = this.#held.splice(0);
+      const covered = this.#waiting.length;
+      const hasNewEvents = this.#hasNewEvents;
+      this.#hasNewEvents = false;
       await log.save();
       this.#release(held);
+      for (const { resolve } of this.#waiting.splice(0, covered)) resolve();
+      if (hasNewEvents) changed();
     }
+    // These changed nothing, and waited for the write that was in flight.
+    for (const { resolve } of this.#waiting.splice(0)) resolve();
     this.#saving = undefined;
     this.#release(this.#held.splice(0));
     if (log.isDue && !this.#isPruning) void this.#prune();

@@ -119,6 +119,9 @@ export class Room<P extends Presence = Presence> {
   #isApplyingRemote = false;
   readonly #warnUndecodable: (from: string, error: CrdtError) => void = undecodableWarning();
   #problem: RoomProblem | undefined;
+  /** The events that the server first reported on this connection. */
+  #target: VersionVector | undefined;
+  #isLoaded = false;
   readonly #status: Status<RoomStatus<P>>;
   readonly #presence: PresenceClient<P> | undefined;
   #retry: Timer | undefined;
@@ -228,7 +231,11 @@ export class Room<P extends Presence = Presence> {
       },
       clock: this.#clock,
       exchangeMs: this.#exchangeMs,
-      onReport: (_from, known) => this.#saved(known),
+      onReport: (_from, known) => {
+        // A server of release 3c1e9fa4 sends no heads.
+        this.#target ??= known;
+        this.#saved(known);
+      },
       onRejected: (from, error) => this.#rejected(from, error),
     });
   }
@@ -242,10 +249,11 @@ export class Room<P extends Presence = Presence> {
         }
         // The server is going to prune these edits, so they must no longer be undone.
         this.#document.clearUndo?.(message.settled);
+        this.#target ??= message.heads && decodeVersion(message.heads);
         this.#enter(from, message.access);
         break;
       case 'refused':
-        this.#refused(from, message.reason);
+        this.#refused(from, message.reason, message.limit);
         break;
       case 'saved':
         this.#saved(decodeVersion(message.known));
@@ -264,6 +272,7 @@ export class Room<P extends Presence = Presence> {
 
   #join(server: string): void {
     this.#servers.set(server, undefined);
+    this.#target = undefined;
     // This may be another server, or one that lost data, so treat every event as unacknowledged.
     for (const [replica, count] of this.#version()) this.#unsaved.set(replica, count);
     this.#retryMs = FIRST_RETRY_MS;
@@ -294,8 +303,8 @@ export class Room<P extends Presence = Presence> {
     this.#publishStatus();
   }
 
-  #refused(server: string, reason: RefusalReason): void {
-    if (reason !== 'not-joined') this.#problem = problemOf(reason);
+  #refused(server: string, reason: RefusalReason, limit?: 'rooms'): void {
+    if (reason !== 'not-joined') this.#problem = problemOf(reason, limit);
     if (FINAL.has(reason)) this.#enter(server, 'none');
     else if (reason === 'not-joined' || reason === 'unavailable') this.#enter(server, undefined);
     else this.#publishStatus();
@@ -368,7 +377,19 @@ export class Room<P extends Presence = Presence> {
     const isOver = isConnected && isSaved && !FINAL.has(reason);
     if (isOver) this.#problem = undefined;
     const others = this.#presence?.others ?? NOBODY;
-    return { isConnected, isSaved, access, problem: this.#problem, others };
+    this.#isLoaded ||=
+      isConnected &&
+      !DIVERGED.has(reason) &&
+      this.#target !== undefined &&
+      [...this.#target].every(([replica, count]) => this.#counter.countOf(replica) >= count);
+    return {
+      isConnected,
+      isLoaded: this.#isLoaded,
+      isSaved,
+      access,
+      problem: this.#problem,
+      others,
+    };
   }
 
   /**

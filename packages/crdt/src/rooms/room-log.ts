@@ -134,6 +134,11 @@ export class RoomLog {
     return this.#counter.countOf(replica);
   }
 
+  /** The number of events in the document. */
+  get events(): number {
+    return this.#counter.events;
+  }
+
   get isEmpty(): boolean {
     return this.#counter.events === 0;
   }

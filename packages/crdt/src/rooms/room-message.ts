@@ -4,7 +4,7 @@
  *     client                                                server
  *       | join: document identity and replica id              |
  *       |---------------------------------------------------->|  checks access
- *       | joined: access level and undo floor                 |
+ *       | joined: access level, undo floor and latest events  |
  *       |<----------------------------------------------------|
  *       |            sync messages (replicator.ts)            |
  *       |<--------------------------------------------------->|
@@ -36,9 +36,20 @@ export type RefusalReason =
 
 export type RoomMessage = { readonly room: string } & (
   | { readonly kind: 'join'; readonly origin: Uint8Array; readonly replica: number }
-  | { readonly kind: 'joined'; readonly access: 'write' | 'read'; readonly settled: number }
+  | {
+      readonly kind: 'joined';
+      readonly access: 'write' | 'read';
+      readonly settled: number;
+      /** The server's latest events, as a version. A replica that has them has all earlier ones. */
+      readonly heads?: Uint8Array;
+    }
   | { readonly kind: 'leave' }
-  | { readonly kind: 'refused'; readonly reason: RefusalReason }
+  | {
+      readonly kind: 'refused';
+      readonly reason: RefusalReason;
+      /** Set if `too-much` refers to the number of open rooms instead of the rate. */
+      readonly limit?: 'rooms';
+    }
   | { readonly kind: 'saved'; readonly known: Uint8Array }
   | PresenceMessage
   | SyncMessage
@@ -96,17 +107,32 @@ export function decodeRoomMessage(plain: unknown): RoomMessage {
       return { room, kind, origin, replica: count(replica) };
     case 'joined':
       if (access !== 'write' && access !== 'read') throw malformed('invalid access');
-      return { room, kind, access, settled: count(settled) };
+      return {
+        room,
+        kind,
+        access,
+        settled: count(settled),
+        ...(rest.heads !== undefined && { heads: version(rest.heads) }),
+      };
     case 'refused':
       if (!REASONS.includes(reason as RefusalReason)) throw malformed('invalid reason');
-      return { room, kind, reason: reason as RefusalReason };
+      return {
+        room,
+        kind,
+        reason: reason as RefusalReason,
+        ...(rest.limit === 'rooms' && { limit: 'rooms' }),
+      };
     case 'saved':
-      if (!(known instanceof Uint8Array)) throw malformed('invalid saved version');
-      decodeVersion(known);
-      return { room, kind, known };
+      return { room, kind, known: version(known) };
     default:
       return { room, ...(decodePresenceMessage(plain) ?? decodeSyncMessage(plain)) };
   }
+}
+
+function version(value: unknown): Uint8Array {
+  if (!(value instanceof Uint8Array)) throw malformed('invalid version');
+  decodeVersion(value);
+  return value;
 }
 
 function count(value: unknown): number {

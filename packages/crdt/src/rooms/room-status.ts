@@ -6,6 +6,11 @@ import type { Access, RefusalReason } from './room-message.ts';
 export interface RoomStatus<P extends Presence = Presence> {
   /** Whether the client has joined the room and is syncing. */
   readonly isConnected: boolean;
+  /**
+   * Whether the local replica has received everything that the room held when the client joined. It
+   * stays true after a disconnect.
+   */
+  readonly isLoaded: boolean;
   /** Whether every change in the local replica is durable on the server. */
   readonly isSaved: boolean;
   /** The granted access level. Undefined until the server responds. */
@@ -29,11 +34,13 @@ const MESSAGES: { readonly [reason in RoomProblem['reason']]: string } = {
   'another-document': 'the server has another document under this name: your changes stay local',
   forgotten: 'the server pruned history that this client lacks: your changes stay local',
   'document-full': 'the document is full: your latest changes stay local',
-  'too-much': 'a server limit was exceeded: retrying',
+  'too-much': 'this connection is sending too much data: retrying',
   unavailable: 'the server cannot load or store this document: retrying',
   'replica-taken': 'another writer uses this replica id: reopen the document',
 };
 
-export function problemOf(reason: RoomProblem['reason']): RoomProblem {
-  return { reason, message: MESSAGES[reason] };
+const TOO_MANY_ROOMS = 'too many rooms are open on this connection: leave one to open this one';
+
+export function problemOf(reason: RoomProblem['reason'], limit?: 'rooms'): RoomProblem {
+  return { reason, message: limit ? TOO_MANY_ROOMS : MESSAGES[reason] };
 }

@@ -22,6 +22,9 @@ import {
   renameOptions,
   required,
 } from '@ds/internal';
+import type { DocumentSchema } from '../document/options.ts';
+import { type DraftOf, record, type ValueOf } from '../document/schema.ts';
+import { CrdtError } from '../errors.ts';
 import type { SyncMessage } from '../sync/sync-message.ts';
 import { HostedRoom, type JoinRequest } from './hosted-room.ts';
 import { deletionOf, type PruneSettings, RoomLog, type RoomStore } from './room-log.ts';
@@ -35,6 +38,7 @@ import {
   type RoomMessage,
   type RoomTransport,
 } from './room-message.ts';
+import { replicaOf } from './server-document.ts';
 
 export interface RoomsOptions {
   /** The client listener, such as `openClientListener` of `@ds/transport-ws`. */
@@ -48,8 +52,14 @@ export interface RoomsOptions {
    */
   readonly access: (room: string, peer: string) => Access | Promise<Access>;
   /**
-   * Called when the store fails, a stored document is corrupt, or `access` throws. Other rooms are
-   * unaffected.
+   * Called after changes to a room have become durable, once per write to the store. It may call
+   * `value` and `change`. Clients do not wait for it, and it is not repeated after a crash.
+   * @default undefined
+   */
+  readonly onChange?: (room: string) => unknown;
+  /**
+   * Called when the store fails, a stored document is corrupt, or `access` or `onChange` throws.
+   * Other rooms are unaffected.
    * @default a console warning
    */
   readonly onFailure?: (error: unknown, room: string) => void;
@@ -93,6 +103,7 @@ const FIELDS: Fields<Omit<RoomsOptions, 'forgetAfterMs'>> = {
   transport: required(object<RoomTransport>('a Transport', 'channel', 'peers', 'onPeer')),
   store: required(object<RoomStore>('a KeyValueStore', 'get', 'range', 'write')),
   access: required(callable),
+  onChange: callable,
   onFailure: callable,
   maxDocumentBytes: positive,
   pruneAfterMs: number(60_000),
@@ -119,6 +130,7 @@ export class Rooms {
     const renamed = renameOptions('Rooms', options, { forgetAfterMs: 'pruneAfterMs' });
     const { random = Math.random, ...given } = checkOptions('Rooms', renamed, FIELDS);
     this.#options = {
+      onChange: () => {},
       onFailure: (error, room) => console.warn(`@ds/crdt: room '${room}' failed:`, error),
       maxDocumentBytes: 2 ** 28,
       maxRoomsPerPeer: 100,
@@ -175,6 +187,38 @@ export class Rooms {
     argument('read: the room', room, ROOM_NAME);
     const log = this.#rooms.get(room)?.log ?? this.#logOf(room);
     return log.isEmpty ? undefined : log.document.save();
+  }
+
+  /**
+   * Returns a room's current content as plain data, including changes that are still being written.
+   * While the room is loaded, calls with the same `schema` object share one replica.
+   * @throws {CrdtError} if the stored document is corrupt.
+   */
+  value<S extends DocumentSchema>(room: string, schema: S): ValueOf<S> {
+    argument('value: the room', room, ROOM_NAME);
+    argument('value: the schema', schema, record);
+    const loaded = this.#rooms.get(room)?.view(schema);
+    return (loaded ?? replicaOf(this.#logOf(room).document, schema, this.#options.random)).value;
+  }
+
+  /**
+   * Changes a room's document like `Document.change`, and creates the room if necessary. `edit` runs
+   * synchronously on the latest content, and `access` is not consulted. Resolves when the change is
+   * durable. If `edit` throws, nothing is changed.
+   * @throws {CrdtError} `CRDT_LIMIT` beyond `maxDocumentBytes`, `CRDT_CLOSED` after `close`.
+   */
+  async change<S extends DocumentSchema>(
+    room: string,
+    schema: S,
+    edit: (draft: DraftOf<S>) => unknown,
+  ): Promise<void> {
+    argument('change: the room', room, ROOM_NAME);
+    argument('change: the schema', schema, record);
+    argument('change: the callback', edit, callable);
+    if (this.#isClosed) throw new CrdtError('CRDT_CLOSED', 'the room server was closed');
+    const hosted = this.#open(room);
+    if (hosted.members.size === 0) this.#unloadLater(room, hosted);
+    await hosted.change(schema, edit);
   }
 
   /**
@@ -236,7 +280,7 @@ export class Rooms {
     const { maxRoomsPerPeer, onFailure } = this.#options;
     const { rooms } = connection;
     if (rooms.size >= maxRoomsPerPeer && !rooms.has(name)) {
-      this.#refuse(from, name, 'too-much');
+      this.#refuse(from, name, 'too-much', 'rooms');
       return;
     }
     rooms.add(name);
@@ -278,11 +322,20 @@ export class Rooms {
         name,
         log: this.#logOf(name),
         send: (to, message) => this.#channel.send(to, message),
+        changed: () => void this.#changed(name),
         failed: (error) => this.#failed(name, error),
       });
       this.#rooms.set(name, room);
     }
     return room;
+  }
+
+  async #changed(name: string): Promise<void> {
+    try {
+      await this.#options.onChange(name);
+    } catch (error) {
+      this.#options.onFailure(error, name);
+    }
   }
 
   #logOf(name: string): RoomLog {
@@ -331,9 +384,10 @@ export class Rooms {
     await room?.close();
   }
 
-  #refuse(peer: string, room: string, reason: RefusalReason): void {
+  #refuse(peer: string, room: string, reason: RefusalReason, limit?: 'rooms'): void {
     this.#refused[reason] = (this.#refused[reason] ?? 0) + 1;
-    if (!this.#isClosed) this.#channel.send(peer, { room, kind: 'refused', reason });
+    if (!this.#isClosed)
+      this.#channel.send(peer, { room, kind: 'refused', reason, ...(limit && { limit }) });
   }
 }
 

@@ -10,7 +10,7 @@ import { BASE, Commits } from '../document/commits.ts';
 import type { Cooperative } from '../document/cooperative.ts';
 import { Document, partsOf } from '../document/document.ts';
 import { type Operation, TYPE } from '../document/operation.ts';
-import type { DocumentOptions } from '../document/options.ts';
+import type { DocumentOptions, DocumentSchema } from '../document/options.ts';
 import { prune, pruning, receive, split } from '../document/prune.ts';
 import { operationsOf, readSnapshot } from '../document/read-snapshot.ts';
 import { readArchive } from '../document/serialize.ts';
@@ -72,6 +72,29 @@ export function begin(document: ServerDocument, random: () => number): void {
 /** Returns the estimated memory of a document's state, excluding its encoded history. */
 export function weightOfAll(document: ServerDocument): number {
   return (partsOf(document).state as MeteredState).weight;
+}
+
+/** Returns the events that no other event follows, as a version vector. */
+export function headsOf(document: ServerDocument): VersionVector {
+  const { graph } = partsOf(document).commits;
+  return new Map(graph.heads.map((event) => [graph.replicaOf(event), graph.sequenceOf(event) + 1]));
+}
+
+/**
+ * Returns a replica of `source` with an application's schema. Its id is new, because the server's
+ * own id would be reused after a backup is restored.
+ */
+export function replicaOf<S extends DocumentSchema>(
+  source: ServerDocument,
+  schema: S,
+  random: () => number,
+): Document<S> {
+  const taken = source.version();
+  let replica = Math.floor(random() * 2 ** 32);
+  while (replica === SERVER || taken.has(replica)) replica = (replica + 1) % 2 ** 32;
+  const document = new Document({ replica, schema, pruning, maxUndoSteps: 1 });
+  document.apply(source.updateSince());
+  return document;
 }
 
 /** Returns the version vector of the pruned events, if any. */

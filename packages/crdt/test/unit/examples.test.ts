@@ -24,6 +24,13 @@ describe('the examples print their expected output', () => {
     ]);
   });
 
+  it('a schema migration', async () => {
+    expect(await printed(() => import('../../examples/migration.ts'))).toEqual([
+      [['Ann', 'Ben']],
+      [['Ann', 'Ben', 'Cem']],
+    ]);
+  });
+
   it('a server with a room', async () => {
     expect(await printed(() => import('../../examples/room.ts'))).toEqual([
       ['on the server:', { groceries: ['alice'] }],
