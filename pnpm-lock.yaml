@@ -736,6 +736,12 @@ importers:
       '@ds/internal':
         specifier: workspace:*
         version: link:../internal
+      ioredis:
+        specifier: 6.2.0
+        version: 6.2.0
+      redis:
+        specifier: 6.4.0
+        version: 6.4.0(@opentelemetry/api@1.10.0)
 
   packages/saga:
     dependencies:

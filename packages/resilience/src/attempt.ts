@@ -5,12 +5,15 @@
  * The caller's promise settles immediately on a timeout or abort, even if the operation ignores its
  * signal.
  *
- * Invariant: no timer or listener outlives the attempt. Cost: one timer if there is a timeout. The
- * `AbortSignal` is created lazily, because it costs more than everything else here.
+ * A result such as a `Response` may still be streaming when the attempt ends. If the result is an
+ * object, the caller's signal therefore keeps aborting the attempt's, through a weak reference.
+ *
+ * Invariant: no timer or other listener outlives the attempt. Cost: one timer if there is a
+ * timeout. The `AbortSignal` is created lazily, because it costs more than everything else here.
  */
 
 import type { Clock, Timer } from '@ds/clock';
-import { offAbort, onAbort, type Validator, validator } from '@ds/internal';
+import { eitherSignal, offAbort, onAbort, type Validator, validator } from '@ds/internal';
 
 /** Validates a total number of attempts. */
 export const ATTEMPTS: Validator<number> = /* @__PURE__ */ validator(
@@ -33,7 +36,10 @@ export interface AttemptLimits {
   readonly clock: Clock;
   /** `Infinity` disables the timeout. */
   readonly timeoutMs: number;
+  /** The caller's signal. */
   readonly signal: AbortSignal | undefined;
+  /** Replaces `signal` while the attempt runs, and has no effect on its result. */
+  readonly whileRunning?: AbortSignal;
 }
 
 /**
@@ -43,7 +49,7 @@ export interface AttemptLimits {
 export function attemptOnce<T>(
   operation: Operation<T>,
   attempt: number,
-  { clock, timeoutMs, signal }: AttemptLimits,
+  { clock, timeoutMs, signal: callerSignal, whileRunning: signal = callerSignal }: AttemptLimits,
 ): Promise<T> {
   return new Promise((resolve, reject) => {
     signal?.throwIfAborted();
@@ -67,17 +73,15 @@ export function attemptOnce<T>(
       settle();
       reject(error);
     };
+    const succeed = (value: T): void => {
+      settle();
+      if (callerSignal && Object(value) === value) own.follow(callerSignal, value as object);
+      resolve(value);
+    };
     try {
       const result = operation(own);
-      if (isPromise(result)) {
-        result.then((value) => {
-          settle();
-          resolve(value);
-        }, fail);
-      } else {
-        settle();
-        resolve(result);
-      }
+      if (isPromise(result)) result.then(succeed, fail);
+      else succeed(result);
     } catch (error) {
       fail(error);
     }
@@ -92,9 +96,13 @@ function isPromise<T>(result: T | PromiseLike<T>): result is PromiseLike<T> {
   return typeof (result as PromiseLike<T> | undefined)?.then === 'function';
 }
 
+/** Keeps the link to the caller's signal alive for as long as the result is. */
+const LINKS = /* @__PURE__ */ new WeakMap<object, AbortSignal>();
+
 class OwnSignal implements Attempt {
   readonly attempt: number;
   #controller: AbortController | undefined;
+  #followed: AbortSignal | undefined;
   #ended: { readonly reason: unknown } | undefined;
 
   constructor(attempt: number) {
@@ -103,10 +111,22 @@ class OwnSignal implements Attempt {
 
   get signal(): AbortSignal {
     if (!this.#controller) {
+      if (this.#followed) return this.#followed;
       this.#controller = new AbortController();
       if (this.#ended) this.#controller.abort(this.#ended.reason);
     }
     return this.#controller.signal;
+  }
+
+  /** Keeps forwarding an abort of `signal` after the attempt has produced `result`. */
+  follow(signal: AbortSignal, result: object): void {
+    if (this.#ended) return;
+    this.#followed = signal;
+    const controller = this.#controller;
+    if (!controller) return;
+    const either = eitherSignal(signal, controller.signal);
+    onAbort(either, () => controller.abort(either.reason));
+    LINKS.set(result, either);
   }
 
   abort(reason: unknown): void {

@@ -17,6 +17,7 @@ import {
   signal as signalKind,
 } from '@ds/internal';
 import { ResilienceError } from './errors.ts';
+import { markQueueTimeout } from './queue-timeout.ts';
 
 export interface BulkheadOptions {
   /** Maximum number of concurrent operations. */
@@ -30,11 +31,19 @@ const FIELDS: Fields<BulkheadOptions> = {
   maxQueue: integer(0),
 };
 
+/** A node of the queue. A `Set` would do, but V8 finds its first entry in O(n) after deletions. */
+interface Waiter {
+  readonly enter: () => void;
+  previous: Waiter | undefined;
+  next: Waiter | undefined;
+}
+
 export class Bulkhead {
   readonly #maxConcurrent: number;
   readonly #maxQueue: number;
-  /** Waiting callers in FIFO order. */
-  readonly #queue = new Set<() => void>();
+  #first: Waiter | undefined;
+  #last: Waiter | undefined;
+  #waiting = 0;
   #running = 0;
 
   constructor(options: BulkheadOptions) {
@@ -44,7 +53,7 @@ export class Bulkhead {
   }
 
   status(): { readonly running: number; readonly waiting: number } {
-    return { running: this.#running, waiting: this.#queue.size };
+    return { running: this.#running, waiting: this.#waiting };
   }
 
   /**
@@ -71,7 +80,7 @@ export class Bulkhead {
   /** Resolves when a finishing operation hands its slot to this caller. */
   #acquire(signal: AbortSignal | undefined): Promise<void> {
     return new Promise((resolve, reject) => {
-      if (this.#queue.size >= this.#maxQueue) {
+      if (this.#waiting >= this.#maxQueue) {
         const running = `${this.#maxConcurrent} operations are running and ${this.#maxQueue} are queued`;
         throw new ResilienceError('RESILIENCE_FULL', `the bulkhead is full: ${running}`);
       }
@@ -80,21 +89,34 @@ export class Bulkhead {
         resolve();
       };
       const giveUp = (): void => {
-        this.#queue.delete(enter);
+        this.#unlink(waiter);
+        markQueueTimeout(signal?.reason);
         reject(signal?.reason);
       };
-      this.#queue.add(enter);
+      const waiter: Waiter = { enter, previous: this.#last, next: undefined };
+      if (this.#last) this.#last.next = waiter;
+      else this.#first = waiter;
+      this.#last = waiter;
+      this.#waiting += 1;
       onAbort(signal, giveUp);
     });
   }
 
   #release(): void {
-    const [next] = this.#queue;
+    const next = this.#first;
     if (!next) {
       this.#running -= 1;
       return;
     }
-    this.#queue.delete(next);
-    next();
+    this.#unlink(next);
+    next.enter();
+  }
+
+  #unlink({ previous, next }: Waiter): void {
+    if (previous) previous.next = next;
+    else this.#first = next;
+    if (next) next.previous = previous;
+    else this.#last = previous;
+    this.#waiting -= 1;
   }
 }

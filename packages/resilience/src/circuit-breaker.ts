@@ -13,7 +13,8 @@
  * Invariants:
  * 1. No call is admitted while open, and one trial call at a time while half-open.
  * 2. The outcome of a call that started before the last state change is ignored.
- * 3. A cancelled trial is inconclusive. A hung trial is superseded after the current open duration.
+ * 3. A cancelled trial is inconclusive. After `trialTimeoutMs`, another trial may start, but the
+ *    outcome of the slow one still counts.
  *
  * The core is the synchronous pair {@link CircuitBreaker.admit} and {@link CircuitBreaker.report},
  * which `run` wraps around an operation. Cost: O(1), no timer.
@@ -39,6 +40,8 @@ import {
 } from '@ds/internal';
 import { classifyError } from './classify-error.ts';
 import { ResilienceError } from './errors.ts';
+import { isFailedResult } from './failed-result.ts';
+import { isQueueTimeout } from './queue-timeout.ts';
 
 export type CircuitState = 'closed' | 'open' | 'half-open';
 
@@ -93,7 +96,17 @@ type Settings = {
 
 const OUTCOME = oneOf<Outcome>('success', 'failure', 'unknown');
 
-const RUN_FIELDS = { signal: signalKind };
+export interface CircuitRunOptions {
+  /** The operation's own signal. Errors after it aborts are not counted. */
+  readonly signal?: AbortSignal | undefined;
+  /**
+   * If this call is a trial, how long it excludes other trials. Pass the operation's own timeout.
+   * @default the current open duration, which is also the minimum
+   */
+  readonly trialTimeoutMs?: number | undefined;
+}
+
+const RUN_FIELDS: Fields<CircuitRunOptions> = { signal: signalKind, trialTimeoutMs: positive };
 
 const SAVED: Fields<SavedCircuit> = {
   state: { ...oneOf('closed', 'open'), needed: true },
@@ -109,8 +122,10 @@ export class CircuitBreaker {
   readonly #options: Settings;
   readonly #rate: FailureRate;
   readonly #zeroMs: number;
-  /** Incremented on each state change and each trial, which invalidates earlier permits. */
+  /** Incremented on each state change and each trial. */
   #generation = 0;
+  /** The generation of the last state change. Earlier permits are invalid. */
+  #changedIn = 0;
   #open = false;
   /** Wall time of the last change in ms. Initially 0, so that any saved change is newer. */
   #changedAt = 0;
@@ -151,16 +166,16 @@ export class CircuitBreaker {
 
   /**
    * Runs `operation` unless the circuit is open.
-   * @param options `signal` is the operation's own signal; errors after it aborts are not counted
    * @throws {ResilienceError} `RESILIENCE_OPEN`, with `retryAfterMs`
    */
-  async run<T>(
-    operation: () => T | PromiseLike<T>,
-    options?: { readonly signal?: AbortSignal | undefined },
-  ): Promise<T> {
+  async run<T>(operation: () => T | PromiseLike<T>, options?: CircuitRunOptions): Promise<T> {
     checkOperation('CircuitBreaker.run: the operation', operation);
-    const signal = options && checkOptions('CircuitBreaker.run', options, RUN_FIELDS).signal;
+    const given = options && checkOptions('CircuitBreaker.run', options, RUN_FIELDS);
+    const signal = given?.signal;
     const permit = this.admit();
+    if (this.#open && given?.trialTimeoutMs) {
+      this.#trialAt = Math.max(this.#trialAt, this.#now() + given.trialTimeoutMs);
+    }
     let outcome: Outcome = 'unknown';
     try {
       const result = await operation();
@@ -188,7 +203,7 @@ export class CircuitBreaker {
         'RESILIENCE_OPEN',
         'the circuit is open because the service is failing',
         {
-          retryAfterMs: leftMs,
+          retryAfterMs: Math.min(leftMs, this.#openMs),
         },
       );
     }
@@ -202,15 +217,16 @@ export class CircuitBreaker {
   /** Classifies an error with `isFailure`. */
   outcomeOf(error: unknown): Outcome {
     // The call was rejected locally and never reached the service.
-    if (error instanceof ResilienceError) return 'unknown';
+    if (error instanceof ResilienceError || isQueueTimeout(error)) return 'unknown';
+    if (isFailedResult(error)) return 'failure';
     return classifyError('isFailure', this.#options.isFailure, error) ? 'failure' : 'success';
   }
 
   /** Records the outcome of a call that {@link admit} admitted. */
   report(permit: number, outcome: Outcome): void {
     argument('CircuitBreaker.report: the outcome', outcome, OUTCOME);
-    if (permit !== this.#generation) return;
-    if (this.#open) this.#finishTrial(outcome);
+    if (!Number.isInteger(permit) || permit < this.#changedIn || permit > this.#generation) return;
+    if (this.#open) this.#finishTrial(outcome, permit === this.#generation);
     else if (outcome !== 'unknown') this.#count(outcome === 'failure');
   }
 
@@ -257,15 +273,15 @@ export class CircuitBreaker {
     if (rate.failures >= failureRate * rate.calls) this.#change(true, this.#options.openMs);
   }
 
-  #finishTrial(outcome: Outcome): void {
-    this.#trying = false;
+  #finishTrial(outcome: Outcome, isLatest: boolean): void {
+    if (isLatest) this.#trying = false;
     if (outcome === 'failure') {
       this.#change(true, Math.min(2 * this.#openMs, this.#options.maxOpenMs));
       return;
     }
     if (outcome === 'success') this.#succeeded += 1;
     if (this.#succeeded >= this.#options.trials) this.close();
-    else this.#trialAt = this.#now();
+    else if (isLatest) this.#trialAt = this.#now();
   }
 
   #change(open: boolean, openMs: number): void {
@@ -281,6 +297,7 @@ export class CircuitBreaker {
 
   #enter(open: boolean, openMs: number): void {
     this.#generation += 1;
+    this.#changedIn = this.#generation;
     this.#open = open;
     this.#openMs = openMs;
     this.#trialAt = this.#now() + openMs;

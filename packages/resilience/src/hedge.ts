@@ -6,7 +6,7 @@
  * twenty is duplicated.
  *
  * Invariants: the next attempt starts when all earlier ones have failed, or when the latest has run
- * for `afterMs`. The first success aborts the others. No timer or listener outlives the call.
+ * for `afterMs`. The first success aborts the others. No timer outlives the call.
  *
  * Source: Dean and Barroso, "The Tail at Scale", CACM 2013.
  */
@@ -52,7 +52,12 @@ export async function hedge<T>(operation: Operation<T>, options: HedgeOptions): 
   const { afterMs, attempts = 2, clock = systemClock, signal } = given;
   signal?.throwIfAborted();
   const others = new AbortController();
-  const limits = { clock, timeoutMs: Number.POSITIVE_INFINITY, signal: others.signal };
+  const limits = {
+    clock,
+    timeoutMs: Number.POSITIVE_INFINITY,
+    signal,
+    whileRunning: others.signal,
+  };
   const abort = (): void => others.abort(signal?.reason);
   onAbort(signal, abort);
   let timer: Timer | undefined;

@@ -9,9 +9,9 @@
  * ```
  * absent ──start──▶ started ──result──▶ completed: repeats get the stored result
  *    ▲                 │
- *    │                 ├── failed: the key is released, and the next request retries
+ *    │                 ├── had no effect: the key is released, and the next request retries
  *    └─────────────────┤
- *                      └── crashed or timed out: `whenUncertain` decides
+ *                      └── crashed or failed otherwise: `whenUncertain` decides
  * ```
  *
  * Cost: two durable writes per new key, and one read per known key. Expired keys are removed as new
@@ -33,11 +33,13 @@ import {
   required,
   syncFunction,
   text,
+  type Validator,
   validator,
 } from '@ds/internal';
 import type { KeyValueStore, Operation } from '@ds/storage';
 import { classifyError } from './classify-error.ts';
 import { ResilienceError } from './errors.ts';
+import { isUncertainError } from './uncertain-error.ts';
 
 export interface IdempotentCallsOptions {
   /** Stores keys and results. It may hold other data outside `prefix`. */
@@ -48,6 +50,8 @@ export interface IdempotentCallsOptions {
   readonly retentionMs?: number | undefined;
   /** @deprecated Use `retentionMs`. */
   readonly keepMs?: number | undefined;
+  /** The default for `isUncertain` of `run`. */
+  readonly isUncertain?: ((error: unknown) => boolean) | undefined;
   /** @default systemClock */
   readonly clock?: Clock | undefined;
 }
@@ -66,7 +70,7 @@ export interface IdempotentOptions<T> {
   readonly whenUncertain?: (() => T | PromiseLike<T>) | undefined;
   /**
    * Whether the operation may have taken effect despite this error. Must be synchronous.
-   * @default true for a `TimeoutError`, an `AbortError` and a lost connection
+   * @default true, unless the error proves that the request was not sent or was rolled back
    */
   readonly isUncertain?: ((error: unknown) => boolean) | undefined;
 }
@@ -75,16 +79,17 @@ const FIELDS: Fields<Omit<IdempotentCallsOptions, 'keepMs'>> = {
   store: required(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write')),
   prefix: name,
   retentionMs: positive,
+  isUncertain: syncFunction,
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
 };
 
-const CALL_FIELDS: Fields<IdempotentOptions<unknown>> = {
+export const CALL_FIELDS: Fields<IdempotentOptions<unknown>> = {
   request: text,
   whenUncertain: callable,
   isUncertain: syncFunction,
 };
 
-const KEY = validator<string>(
+export const KEY: Validator<string> = validator<string>(
   'a string of 1 to 200 characters',
   (value) => typeof value === 'string' && value !== '' && value.length <= 200,
   'string',
@@ -115,6 +120,7 @@ export class IdempotentCalls {
   readonly #store: KeyValueStore;
   readonly #prefix: string;
   readonly #retentionMs: number;
+  readonly #isUncertain: (error: unknown) => boolean;
   readonly #clock: Clock;
   /** Keyed by store key. */
   readonly #running: Map<string, Running>;
@@ -125,6 +131,7 @@ export class IdempotentCalls {
     this.#store = given.store;
     this.#prefix = given.prefix ?? 'idempotency/';
     this.#retentionMs = given.retentionMs ?? 24 * 3_600_000;
+    this.#isUncertain = given.isUncertain ?? isUncertainError;
     this.#clock = given.clock ?? systemClock;
     this.#running = RUNNING.get(given.store) ?? new Map();
     RUNNING.set(given.store, this.#running);
@@ -156,7 +163,7 @@ export class IdempotentCalls {
     if (kept) checkRequest(key, request, kept.request);
     if (kept?.answer) return kept.answer.value as T;
     const work = kept ? (given.whenUncertain ?? (() => refuse(key))) : operation;
-    const isUncertain = given.isUncertain ?? hasNoAnswer;
+    const isUncertain = given.isUncertain ?? this.#isUncertain;
     // Register the call synchronously, so that a concurrent call cannot start as well.
     const answer = this.#do(key, request, kept, work, isUncertain).finally(() =>
       this.#running.delete(this.#nameOf(key)),
@@ -247,41 +254,25 @@ export class IdempotentCalls {
   }
 }
 
-function checkRequest(key: string, request: string | undefined, before: string | undefined): void {
+export function checkRequest(
+  key: string,
+  request: string | undefined,
+  before: string | undefined,
+): void {
   if (request === before || request === undefined || before === undefined) return;
   const message = `the key ${JSON.stringify(key)} was already used with another request`;
   throw new ResilienceError('RESILIENCE_KEY_REUSED', message);
 }
 
-function refuse(key: string): never {
+export function refuse(key: string): never {
   throw new ResilienceError(
     'RESILIENCE_UNCERTAIN',
-    `the request ${JSON.stringify(key)} was started, but its outcome is unknown: pass whenUncertain`,
+    `the request ${JSON.stringify(key)} was started, but its outcome is unknown: pass whenUncertain, or isUncertain for errors that had no effect`,
   );
 }
 
-/**
- * Error codes of Node.js and its `fetch` for a connection lost before the response, so the request
- * may have arrived. A failure to connect, such as `ECONNREFUSED`, is not uncertain.
- */
-const LOST = new Set([
-  ...['ECONNRESET', 'ECONNABORTED', 'EPIPE', 'ETIMEDOUT', 'ERR_STREAM_PREMATURE_CLOSE'],
-  ...['UND_ERR_SOCKET', 'UND_ERR_HEADERS_TIMEOUT', 'UND_ERR_BODY_TIMEOUT'],
-]);
-
-/** Also follows `cause`, because `fetch` wraps network errors in a generic one. */
-function hasNoAnswer(error: unknown): boolean {
-  let each = error as { name?: unknown; code?: unknown; cause?: unknown } | null | undefined;
-  for (let depth = 0; each && depth < 5; depth += 1) {
-    if (each.name === 'TimeoutError' || each.name === 'AbortError') return true;
-    if (LOST.has(each.code as string)) return true;
-    each = each.cause as typeof each;
-  }
-  return false;
-}
-
 /** Two 32-bit hashes and the length. Detects accidental key reuse, and is not cryptographic. */
-function digest(request: string): string {
+export function digest(request: string): string {
   let one = 0x811c9dc5;
   let two = 0x9e3779b9;
   for (let at = 0; at < request.length; at += 1) {

@@ -10,6 +10,7 @@ export { Bulkhead, type BulkheadOptions } from './bulkhead.ts';
 export {
   CircuitBreaker,
   type CircuitBreakerOptions,
+  type CircuitRunOptions,
   type CircuitState,
   type Outcome,
   type SavedCircuit,
@@ -22,5 +23,5 @@ export {
 } from './errors.ts';
 export { type HedgeOptions, hedge } from './hedge.ts';
 export { type CallOptions, type Resilient, type ResilientOptions, resilient } from './resilient.ts';
-export { type RetryOptions, retry } from './retry.ts';
+export { type FailedAttempt, type RetryHooks, type RetryOptions, retry } from './retry.ts';
 export { RetryBudget, type RetryBudgetOptions } from './retry-budget.ts';

@@ -24,15 +24,17 @@ import {
   syncFunction,
   validator,
 } from '@ds/internal';
-import { ATTEMPTS, attemptOnce, type Operation } from './attempt.ts';
+import { ATTEMPTS, type AttemptLimits, attemptOnce, type Operation } from './attempt.ts';
 import { Backoff, type BackoffOptions } from './backoff.ts';
 import { Bulkhead } from './bulkhead.ts';
 import { CircuitBreaker, type CircuitBreakerOptions } from './circuit-breaker.ts';
 import { ResilienceError } from './errors.ts';
-import { repeat } from './retry.ts';
-import { RetryBudget } from './retry-budget.ts';
+import { checkResult, isFailedResult } from './failed-result.ts';
+import { markQueueTimeout } from './queue-timeout.ts';
+import { HOOK_FIELDS, type RetryHooks, repeat } from './retry.ts';
+import { RetryBudget, type RetryBudgetOptions } from './retry-budget.ts';
 
-export interface ResilientOptions {
+export interface ResilientOptions extends RetryHooks {
   /** Timeout per attempt, in ms. @default 10_000 */
   readonly timeoutMs?: number | undefined;
   /** Maximum number of attempts. Use more than 1 only for idempotent operations. @default 1 */
@@ -41,6 +43,8 @@ export interface ResilientOptions {
   readonly backoff?: BackoffOptions | undefined;
   /** Whether to retry after an error. Must be synchronous. @default every error */
   readonly retryable?: ((error: unknown) => boolean) | undefined;
+  /** A retry budget to share, options for a new one, or `false` for none. @default a new budget */
+  readonly budget?: RetryBudget | RetryBudgetOptions | false | undefined;
   /** A breaker, options for a new one, or `false` for none. @default a new breaker */
   readonly breaker?: CircuitBreaker | CircuitBreakerOptions | false | undefined;
   /** Maximum number of concurrent operations. @default no limit */
@@ -52,6 +56,11 @@ export interface ResilientOptions {
 }
 
 const FIELDS: Fields<ResilientOptions> = {
+  ...HOOK_FIELDS,
+  budget: validator(
+    'a RetryBudget, options for one, or false',
+    (value) => value === false || (value !== null && typeof value === 'object'),
+  ),
   timeoutMs: positive,
   attempts: ATTEMPTS,
   backoff: object('options for a Backoff'),
@@ -99,9 +108,12 @@ export function resilient(options: ResilientOptions = {}): Resilient {
   backoff();
   const breaker = breakerOf(given.breaker, clock);
   const bulkhead = maxConcurrent ? new Bulkhead({ maxConcurrent, maxQueue }) : undefined;
-  const budget = attempts > 1 ? new RetryBudget() : undefined;
+  const budget = budgetOf(given.budget);
+  const attemptWith = bulkhead ? queuedAttempts(bulkhead) : attemptOnce;
+  const isRepeated = attempts > 1 || given.onFailedAttempt !== undefined;
   const worthIt = (error: unknown): boolean =>
-    !(error instanceof ResilienceError) && breaker?.state !== 'open' && retryable(error);
+    !(error instanceof ResilienceError) && retryable(error);
+  const shouldStop = (): boolean => breaker?.state === 'open';
 
   async function call<T, F = never>(
     operation: Operation<T>,
@@ -110,18 +122,29 @@ export function resilient(options: ResilientOptions = {}): Resilient {
     checkOperation('the operation', operation);
     const { signal, fallback } =
       callOptions === undefined ? NO_OPTIONS : checkOptions('the call', callOptions, CALL_FIELDS);
-    const placed: Operation<T> = bulkhead
-      ? (attempt) => bulkhead.run(() => operation(attempt), { signal: attempt.signal })
-      : operation;
     const limits = { clock, timeoutMs, signal };
     const once = (attempt: number): Promise<T> => {
-      const limited = (): Promise<T> => attemptOnce(placed, attempt, limits);
-      return breaker ? breaker.run(limited, signal && { signal }) : limited();
+      const limited = (): Promise<T> =>
+        checkResult(attemptWith(operation, attempt, limits), given.retryOnResult);
+      if (!breaker) return limited();
+      if (breaker.state === 'closed') return breaker.run(limited, signal && { signal });
+      return breaker.run(limited, { signal, trialTimeoutMs: timeoutMs });
     };
-    const plan = { clock, attempts, signal, budget, retryable: worthIt, backoff };
+    const plan = {
+      clock,
+      attempts,
+      signal,
+      budget,
+      backoff,
+      shouldStop,
+      finalError,
+      hooks: given,
+      retryable: worthIt,
+    };
     try {
-      return await (attempts === 1 ? once(1) : repeat(once, plan));
+      return await (isRepeated ? repeat(once, plan) : once(1));
     } catch (error) {
+      if (isFailedResult(error)) return error.result as T;
       if (!fallback || signal?.aborted) throw error;
       return fallback(error) as F;
     }
@@ -130,6 +153,53 @@ export function resilient(options: ResilientOptions = {}): Resilient {
 }
 
 const NO_OPTIONS: CallOptions<never> = {};
+
+/** A locally rejected retry must not hide that an earlier attempt reached the service. */
+function finalError(last: unknown, previous: unknown): unknown {
+  return last instanceof ResilienceError ? (previous ?? last) : last;
+}
+
+/** A call that waited for at most this share of its timeout gave the service enough time. */
+const NEGLIGIBLE_WAIT = 0.1;
+
+/**
+ * Runs attempts in a bulkhead, and tells timeouts of the service from those of the queue.
+ *
+ * A call that left the queue late may time out against a healthy service. Its timeout counts only
+ * while the service is stalled: a call with enough time has timed out, and none has succeeded since.
+ */
+function queuedAttempts(bulkhead: Bulkhead): typeof attemptOnce {
+  let isStalled = false;
+  return async <T>(operation: Operation<T>, number: number, limits: AttemptLimits): Promise<T> => {
+    const { clock, timeoutMs } = limits;
+    const queuedAt = clock.monotonic();
+    let started: { readonly waitedMs: number; readonly signal: AbortSignal } | undefined;
+    const queued: Operation<T> = (attempt) => {
+      const { signal } = attempt;
+      const start = (): T | PromiseLike<T> => {
+        started = { waitedMs: clock.monotonic() - queuedAt, signal };
+        return operation(attempt);
+      };
+      return bulkhead.run(start, { signal });
+    };
+    try {
+      const result = await attemptOnce(queued, number, limits);
+      isStalled = false;
+      return result;
+    } catch (error) {
+      if (started?.signal.aborted && !limits.signal?.aborted) {
+        if (started.waitedMs <= NEGLIGIBLE_WAIT * timeoutMs) isStalled = true;
+        else if (!isStalled) markQueueTimeout(error);
+      }
+      throw error;
+    }
+  };
+}
+
+function budgetOf(given: ResilientOptions['budget']): RetryBudget | undefined {
+  if (given === false) return undefined;
+  return given && 'take' in given ? given : new RetryBudget(given);
+}
 
 function breakerOf(
   given: CircuitBreaker | CircuitBreakerOptions | false | undefined,

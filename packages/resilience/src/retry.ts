@@ -5,14 +5,16 @@
  * states that with `retryable`. The final rejection is the operation's own last error, so error
  * handling is the same with and without retries.
  *
- * Invariants: one attempt runs at a time, and no timer or listener outlives the call.
+ * Invariants: one attempt runs at a time, and no timer outlives the call.
  */
 
 import { type Clock, sleep, systemClock } from '@ds/clock';
 import {
+  callable,
   checkOperation,
   checkOptions,
   type Fields,
+  invokeSafely,
   object,
   positive,
   signal as signalKind,
@@ -22,9 +24,51 @@ import {
 import { ATTEMPTS, attemptOnce, type Operation } from './attempt.ts';
 import { Backoff, type BackoffOptions } from './backoff.ts';
 import { classifyError } from './classify-error.ts';
+import { checkResult, discardResult, isFailedResult } from './failed-result.ts';
+import { requestedDelayMs } from './retry-after.ts';
 import { RetryBudget } from './retry-budget.ts';
 
-export interface RetryOptions {
+/** The argument of `onFailedAttempt`. */
+export interface FailedAttempt<T = unknown> {
+  /** The attempt number, starting at 1. */
+  readonly attempt: number;
+  /** The error, if the attempt threw or timed out. */
+  readonly error?: unknown;
+  /** The result, if `retryOnResult` selected it. */
+  readonly result?: T;
+  /** The delay before the next attempt, or `undefined` if there is none. */
+  readonly delayMs: number | undefined;
+}
+
+/** Options that `retry` and `resilient` share. */
+export interface RetryHooks<T = unknown> {
+  /**
+   * Whether a result, such as a 503 response, counts as a failed attempt. If no retry follows, the
+   * call resolves with it. Must be synchronous.
+   */
+  retryOnResult?(result: T): boolean;
+  /** Called after each failed attempt, including the last. It is not awaited. */
+  onFailedAttempt?(failure: FailedAttempt<T>): unknown;
+  /**
+   * Waits at least as long as the failure requests. `true` reads `retryAfterMs` or a `Retry-After`
+   * header from the error or result, and a function returns the delay in ms. @default false
+   */
+  readonly retryAfter?: boolean | ((failure: unknown) => number | undefined) | undefined;
+  /** A failure that requests a longer delay is not retried. @default 60_000 */
+  readonly maxRetryAfterMs?: number | undefined;
+}
+
+export const HOOK_FIELDS: Fields<RetryHooks> = {
+  retryOnResult: syncFunction,
+  onFailedAttempt: callable,
+  retryAfter: validator(
+    'true, false or a synchronous function',
+    (value) => typeof value === 'boolean' || syncFunction.accepts(value),
+  ),
+  maxRetryAfterMs: positive,
+};
+
+export interface RetryOptions<T = unknown> extends RetryHooks<T> {
   /** @default systemClock */
   readonly clock?: Clock;
   /** Delays between attempts: a `Backoff`, which is reset on success, or options for a new one. */
@@ -44,6 +88,7 @@ export interface RetryOptions {
 }
 
 const FIELDS: Fields<RetryOptions> = {
+  ...HOOK_FIELDS,
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
   backoff: object('a Backoff, or options for one'),
   attempts: {
@@ -65,21 +110,31 @@ const FIELDS: Fields<RetryOptions> = {
  * deadline passes during an attempt; with the signal's reason on abort.
  * @throws {RangeError} when neither `attempts` nor `deadlineMs` bounds it.
  */
-export async function retry<T>(operation: Operation<T>, options: RetryOptions): Promise<T> {
+export async function retry<T>(
+  operation: Operation<T>,
+  options: RetryOptions<NoInfer<T>>,
+): Promise<T> {
   checkOperation('retry: the operation', operation);
-  const given = checkOptions('retry', options, FIELDS);
+  const given = checkOptions<RetryOptions>('retry', options, FIELDS);
   const { clock = systemClock, signal, deadlineMs, budget, retryable = () => true } = given;
   const { attempts = Number.POSITIVE_INFINITY, timeoutMs = Number.POSITIVE_INFINITY } = given;
   if (deadlineMs === undefined && attempts === Number.POSITIVE_INFINITY) {
     throw new RangeError('retry: retries must be bounded: pass attempts, deadlineMs, or both');
   }
   const backoff = given.backoff instanceof Backoff ? given.backoff : new Backoff(given.backoff);
-  const once = (attempt: number, leftMs: number): Promise<T> =>
-    attemptOnce(operation, attempt, { clock, signal, timeoutMs: Math.min(timeoutMs, leftMs) });
-  const plan = { clock, signal, deadlineMs, budget, retryable, attempts, backoff: () => backoff };
-  const result = await repeat(once, plan);
-  backoff.reset();
-  return result;
+  const once = (attempt: number, leftMs: number): Promise<T> => {
+    const limits = { clock, signal, timeoutMs: Math.min(timeoutMs, leftMs) };
+    return checkResult(attemptOnce(operation, attempt, limits), given.retryOnResult);
+  };
+  const plan = { clock, signal, deadlineMs, budget, retryable, attempts, hooks: given };
+  try {
+    const result = await repeat(once, { ...plan, backoff: () => backoff });
+    backoff.reset();
+    return result;
+  } catch (error) {
+    if (isFailedResult(error)) return error.result as T;
+    throw error;
+  }
 }
 
 /** Validated options of {@link repeat}. */
@@ -90,6 +145,11 @@ export interface RetryPlan {
   readonly signal: AbortSignal | undefined;
   readonly budget: RetryBudget | undefined;
   readonly retryable: (error: unknown) => boolean;
+  readonly hooks: RetryHooks;
+  /** Ends the retries regardless of the failure. */
+  readonly shouldStop?: () => boolean;
+  /** Chooses the rejection, given the last error and the one before it. */
+  readonly finalError?: (last: unknown, previous: unknown) => unknown;
   /** Called after the first failure, because most calls never need a backoff. */
   readonly backoff: () => Backoff;
 }
@@ -100,23 +160,56 @@ export interface RetryPlan {
  */
 export async function repeat<T>(
   once: (attempt: number, leftMs: number) => Promise<T>,
-  { clock, attempts, deadlineMs, signal, budget, retryable, backoff }: RetryPlan,
+  plan: RetryPlan,
 ): Promise<T> {
+  const { clock, deadlineMs, signal, budget, hooks } = plan;
   const endsAt = deadlineMs === undefined ? Infinity : clock.monotonic() + deadlineMs;
   budget?.call();
   let waits: Backoff | undefined;
+  let previous: unknown;
   for (let attempt = 1; ; attempt += 1) {
     try {
       const leftMs = endsAt === Infinity ? Infinity : Math.max(0, endsAt - clock.monotonic());
       return await once(attempt, leftMs);
     } catch (error) {
       signal?.throwIfAborted();
-      if (attempt >= attempts || !classifyError('retryable', retryable, error)) throw error;
-      waits ??= backoff();
-      const delayMs = waits.nextMs();
-      if (clock.monotonic() + delayMs >= endsAt) throw error;
-      if (budget?.take() === false) throw error;
+      let delayMs: number | undefined;
+      if (mayRetry(plan, attempt, error)) {
+        waits ??= plan.backoff();
+        delayMs = delayAfter(plan, isFailedResult(error) ? error.result : error, waits);
+        if (clock.monotonic() + delayMs >= endsAt || budget?.take() === false) delayMs = undefined;
+      }
+      if (hooks.onFailedAttempt) {
+        const cause = isFailedResult(error) ? { result: error.result } : { error };
+        const failure = { attempt, ...cause, delayMs };
+        invokeSafely('@ds/resilience: onFailedAttempt', hooks.onFailedAttempt, failure);
+      }
+      if (delayMs === undefined) throw plan.finalError?.(error, previous) ?? error;
+      if (isFailedResult(error)) discardResult(error);
+      else previous = error;
       await sleep(clock, delayMs, signal);
     }
   }
+}
+
+function mayRetry(plan: RetryPlan, attempt: number, error: unknown): boolean {
+  if (attempt >= plan.attempts || plan.shouldStop?.()) return false;
+  return isFailedResult(error) || classifyError('retryable', plan.retryable, error);
+}
+
+/** Returns `Infinity` if the failure requests more than `maxRetryAfterMs`. */
+function delayAfter({ clock, hooks }: RetryPlan, failure: unknown, waits: Backoff): number {
+  const { retryAfter, maxRetryAfterMs = 60_000 } = hooks;
+  const backoffMs = waits.nextMs();
+  if (!retryAfter) return backoffMs;
+  let requestedMs: number | undefined;
+  try {
+    requestedMs =
+      retryAfter === true ? requestedDelayMs(failure, clock.now()) : retryAfter(failure);
+  } catch (thrown) {
+    console.warn('@ds/resilience: retryAfter threw, so only the backoff applies:', thrown);
+  }
+  if (typeof requestedMs !== 'number' || !(requestedMs > 0)) return backoffMs;
+  // Add the backoff, so that clients that got the same delay do not return together.
+  return requestedMs > maxRetryAfterMs ? Infinity : requestedMs + backoffMs;
 }

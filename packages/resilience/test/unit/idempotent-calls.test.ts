@@ -3,8 +3,9 @@ import type { AddressInfo } from 'node:net';
 import { ManualClock } from '@ds/clock/memory';
 import { sweepValidation } from '@ds/internal/sweep';
 import { MemoryStore } from '@ds/storage/memory';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import * as idempotency from '../../src/idempotency.ts';
+import { MapStore } from '../support/map-store.ts';
 
 const { IdempotentCalls } = idempotency;
 
@@ -13,6 +14,11 @@ sweepValidation(idempotency, {
     args: () => [{ store: new MemoryStore(), prefix: 'calls/', retentionMs: 1_000 }],
     methods: { run: { args: () => ['k1', () => 'done', { request: 'order 1' }] } },
   },
+  SharedIdempotentCalls: {
+    args: () => [{ store: new MapStore(), prefix: 'calls/', retentionMs: 1_000, leaseMs: 100 }],
+    methods: { run: { args: () => ['k1', () => 'done', { request: 'order 1' }] } },
+  },
+  RedisIdempotencyStore: 'only SharedIdempotentCalls calls it, with arguments that it has checked',
 });
 
 describe('idempotent calls', () => {
@@ -38,10 +44,28 @@ describe('idempotent calls', () => {
   });
 
   // A common bug is to store a transient error and replay it after recovery.
-  it('retry a failed request', async () => {
-    const calls = new IdempotentCalls({ store: new MemoryStore() });
+  it('retry a request whose error had no effect', async () => {
+    const isUncertain = (error: unknown) => (error as Error).message !== 'away';
+    const calls = new IdempotentCalls({ store: new MemoryStore(), isUncertain });
     await expect(calls.run('a', () => Promise.reject(new Error('away')))).rejects.toThrow('away');
     expect(await calls.run('a', () => 'back')).toBe('back');
+  });
+
+  const coded = (fields: object) => Object.assign(new Error('failed'), fields);
+  const refused = coded({ code: 'ECONNREFUSED' });
+  it.each([
+    ['an error without a code', new Error('Connection terminated unexpectedly'), 1],
+    ['an unknown code', new TypeError('terminated', { cause: coded({ code: 'UND_ERR_NEW' }) }), 1],
+    ['a database shutdown', coded({ code: '57P01', severity: 'FATAL' }), 1],
+    ['a refused and a lost connection', new AggregateError([refused, new Error('lost')]), 1],
+    ['only refused connections', new AggregateError([refused, refused]), 2],
+    ['an open circuit', coded({ code: 'RESILIENCE_OPEN' }), 2],
+    ['a serialization failure', coded({ code: '40001', severity: 'ERROR' }), 2],
+  ])('repeat a request only if that is provably safe: %s', async (_, error, runs) => {
+    const calls = new IdempotentCalls({ store: new MemoryStore() });
+    const charge = vi.fn(() => Promise.reject(error));
+    for (let i = 0; i < 2; i += 1) await expect(calls.run('a', charge)).rejects.toThrow();
+    expect(charge).toHaveBeenCalledTimes(runs);
   });
 
   it('do not repeat an uncertain request without whenUncertain', async () => {

@@ -1,7 +1,16 @@
 import { getEventListeners } from 'node:events';
+import { sleep } from '@ds/clock';
 import { ManualClock } from '@ds/clock/memory';
 import { describe, expect, it } from 'vitest';
-import { Backoff, CircuitBreaker, type ResilientOptions, resilient } from '../../src/index.ts';
+import {
+  type Attempt,
+  Backoff,
+  CircuitBreaker,
+  hedge,
+  type ResilientOptions,
+  resilient,
+  retry,
+} from '../../src/index.ts';
 
 const steady = { initialMs: 10, jitter: 'none' } as const;
 
@@ -97,5 +106,62 @@ describe('a resilient call', () => {
     expect(() => resilient(Promise.resolve({}) as never)).toThrow('await it');
     expect(() => resilient({ backoff: { initialMs: -1 } })).toThrow(RangeError);
     expect(() => resilient({ maxQueue: 5 })).toThrow('maxConcurrent');
+  });
+});
+
+describe('a slow service', () => {
+  it.each([
+    ['stays closed if it is healthy', 30, 'closed'],
+    ['opens if it hangs', 10_000, 'open'],
+  ])('behind a long queue: the breaker %s', async (_, latencyMs, state) => {
+    const { clock, call } = onClock({ maxConcurrent: 2, maxQueue: 100 });
+    const calls: Promise<unknown>[] = [];
+    for (let i = 0; i < 200; i += 1) {
+      calls.push(call(({ signal }) => sleep(clock, latencyMs, signal)).catch(() => {}));
+      await clock.run(3);
+    }
+    await clock.run(200);
+    await Promise.all(calls);
+    expect(call.breaker?.state).toBe(state);
+  });
+
+  it('closes the breaker with one trial that takes longer than openMs', async () => {
+    const { clock, call } = onClock({ breaker: { openMs: 10 } });
+    call.breaker?.open();
+    await clock.run(10);
+    const trial = call(() => sleep(clock, 90));
+    await clock.run(50);
+    await expect(call(hang)).rejects.toMatchObject({ code: 'RESILIENCE_OPEN' });
+    await clock.run(50);
+    await trial;
+    expect(call.breaker?.state).toBe('closed');
+  });
+
+  it('closes a plain breaker with a trial that was superseded', () => {
+    const clock = new ManualClock();
+    const breaker = new CircuitBreaker({ clock, openMs: 10 });
+    breaker.open();
+    clock.advance(10);
+    const slow = breaker.admit();
+    clock.advance(10);
+    breaker.admit();
+    breaker.report(slow, 'success');
+    expect(breaker.state).toBe('closed');
+  });
+});
+
+describe("the caller's signal still reaches a streaming result", () => {
+  const open = ({ signal }: Attempt) => ({ signal });
+  it.each<[string, (signal: AbortSignal) => Promise<{ signal: AbortSignal }>]>([
+    ['of resilient', (signal) => resilient({ maxConcurrent: 1 })(open, { signal })],
+    ['of retry', (signal) => retry(open, { attempts: 2, signal })],
+    ['of hedge', (signal) => hedge(open, { afterMs: 1_000, signal })],
+    ['that reads its signal late', (signal) => retry((each) => each, { attempts: 2, signal })],
+  ])('%s', async (_, call) => {
+    const controller = new AbortController();
+    const { signal } = await call(controller.signal);
+    expect(signal.aborted).toBe(false);
+    controller.abort('enough');
+    expect(signal.reason).toBe('enough');
   });
 });

@@ -1,0 +1,73 @@
+import { ManualClock } from '@ds/clock/memory';
+import { describe, expect, it, vi } from 'vitest';
+import { type FailedAttempt, RetryBudget, resilient, retry } from '../../src/index.ts';
+
+const backoff = { initialMs: 10, jitter: 'none' } as const;
+const retryOnResult = ({ status }: Response): boolean => status === 503;
+
+describe('retries', () => {
+  it('report every failed attempt, including the last', async () => {
+    const clock = new ManualClock();
+    const [error, onFailedAttempt] = [new Error('down'), vi.fn()];
+    const call = resilient({ clock, backoff, attempts: 2, onFailedAttempt });
+    const failed = expect(call(() => Promise.reject(error))).rejects.toBe(error);
+    await clock.run(100);
+    await failed;
+    expect(onFailedAttempt.mock.calls.flat()).toEqual([
+      { attempt: 1, error, delayMs: 10 },
+      { attempt: 2, error, delayMs: undefined },
+    ]);
+  });
+
+  it('by result cancel discarded bodies, count as failures and return the last result', async () => {
+    const clock = new ManualClock();
+    const call = resilient({ clock, backoff, attempts: 2, retryOnResult });
+    const responses = [1, 2].map((n) => new Response(`busy ${n}`, { status: 503 }));
+    const last = call(({ attempt }) => responses[attempt - 1]!);
+    await clock.run(100);
+    expect(await (await last).text()).toBe('busy 2');
+    expect(responses[0]!.bodyUsed).toBe(true);
+    expect(call.breaker?.status().failures).toBe(2);
+  });
+
+  it.each([
+    ['2', 2_010],
+    ['Thu, 01 Jan 1970 00:00:05 GMT', 4_010],
+    ['Thu Jan  1 00:00:05 1970', 4_010],
+    ['-1', 10],
+    ['3600', undefined],
+  ])('follow Retry-After: %s', async (value, delayMs) => {
+    const clock = new ManualClock({ wallMs: 1_000 });
+    const failures: FailedAttempt[] = [];
+    const busy = () => new Response(null, { status: 503, headers: { 'Retry-After': value } });
+    const hooks = { retryOnResult, onFailedAttempt: (each: FailedAttempt) => failures.push(each) };
+    const last = retry(busy, { clock, backoff, attempts: 2, retryAfter: true, ...hooks });
+    await clock.run(5_000);
+    expect((await last).status).toBe(503);
+    expect(failures[0]!.delayMs).toBe(delayMs);
+  });
+
+  it.each([
+    [{ ratio: 0, capacity: 2 }, 3],
+    [new RetryBudget({ ratio: 0, capacity: 1 }), 2],
+    [false as const, 15],
+  ])('stay within the budget %j', async (budget, calls) => {
+    const clock = new ManualClock();
+    const fail = vi.fn(() => Promise.reject(new Error('down')));
+    const call = resilient({ clock, backoff, attempts: 15, breaker: false, budget });
+    const failed = expect(call(fail)).rejects.toThrow('down');
+    await clock.run(100_000);
+    await failed;
+    expect(fail).toHaveBeenCalledTimes(calls);
+  });
+
+  it("reject with the operation's error if the breaker opens during the backoff", async () => {
+    const clock = new ManualClock();
+    const call = resilient({ clock, backoff, attempts: 2 });
+    const failed = expect(call(() => Promise.reject(new Error('lost')))).rejects.toThrow('lost');
+    await clock.run(5);
+    call.breaker?.open();
+    await clock.run(100);
+    await failed;
+  });
+});
