@@ -6,11 +6,13 @@
  * polled. A backend that fails the check gets no requests until it passes again. If all backends of
  * a service fail, all are used, because the checks themselves may be broken.
  */
-import { readFileSync } from 'node:fs';
 import { arrayOf, recordOf, validator } from '@ds/internal';
+import type { BackendClient } from './backend.ts';
+import { readJsonFile } from './json-file.ts';
 
 const POLL_INTERVAL_MS = 500;
 const CHECK_TIMEOUT_MS = 1_000;
+const CHECK = { method: 'GET', path: '/ready', headers: {}, body: Buffer.alloc(0) };
 
 /** Backend addresses by service, such as `http://10.0.0.1:7001`. */
 export type Backends = Readonly<Record<string, readonly string[]>>;
@@ -18,14 +20,16 @@ export type Backends = Readonly<Record<string, readonly string[]>>;
 const BACKENDS = recordOf(
   arrayOf(
     validator<string>(
-      'an address such as "http://10.0.0.1:7001"',
-      (value) => /^http:\/\/[^/?#\s]+$/.test(String(value)) && URL.canParse(String(value)),
+      'an address such as "http://10.0.0.1:7001", with http or https and no path',
+      (value) =>
+        /^\s*https?:\/\/[^/?#\s]+\/?\s*$/i.test(String(value)) && URL.canParse(String(value)),
     ),
   ),
 );
 
 export interface DiscoveryOptions {
   readonly file: string;
+  readonly client: BackendClient;
   /** Called with the ready backends, initially and on every change. */
   readonly onChange: (ready: Backends) => void;
   readonly onProblem: (problem: string) => void;
@@ -34,6 +38,8 @@ export interface DiscoveryOptions {
 export class Discovery {
   readonly #options: DiscoveryOptions;
   #named: Backends = {};
+  /** Backends whose current TLS failure has been reported. */
+  readonly #untrusted = new Set<string>();
   #ready = '';
   #problem = '';
   #timer: NodeJS.Timeout | undefined;
@@ -59,8 +65,8 @@ export class Discovery {
     this.#read();
     const services = Object.entries(this.#named).map(async ([service, named]) => {
       // Deduplicate backends that are listed twice.
-      const backends = [...new Set(named)];
-      const checks = await Promise.all(backends.map(isReady));
+      const backends = [...new Set(named.map((each) => new URL(each.trim()).href.slice(0, -1)))];
+      const checks = await Promise.all(backends.map((each) => this.#isReady(each)));
       const ready = backends.filter((_, index) => checks[index]);
       return [service, ready.length > 0 ? ready : backends] as const;
     });
@@ -78,7 +84,7 @@ export class Discovery {
     const { file, onProblem } = this.#options;
     let problem = '';
     try {
-      const named: unknown = JSON.parse(readFileSync(file, 'utf8'));
+      const named = readJsonFile(file);
       if (BACKENDS.accepts(named)) this.#named = named as Backends;
       else problem = `${file} must be ${BACKENDS.words}`;
     } catch (error) {
@@ -87,16 +93,22 @@ export class Discovery {
     if (problem !== '' && problem !== this.#problem) onProblem(problem);
     this.#problem = problem;
   }
-}
 
-async function isReady(backend: string): Promise<boolean> {
-  try {
-    const answer = await fetch(`${backend}/ready`, {
-      signal: AbortSignal.timeout(CHECK_TIMEOUT_MS),
-    });
-    await answer.body?.cancel();
-    return answer.status < 500;
-  } catch {
-    return false;
+  async #isReady(backend: string): Promise<boolean> {
+    const { client, onProblem } = this.#options;
+    try {
+      const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS);
+      const answer = await client.ask(backend, CHECK, signal, CHECK_TIMEOUT_MS);
+      this.#untrusted.delete(backend);
+      return answer.resume().statusCode! < 500;
+    } catch (error) {
+      // Unlike an outage, a TLS failure lasts until an operator acts.
+      const { code = '', message } = error as NodeJS.ErrnoException;
+      if (/CERT|SIGNATURE|SSL|TLS|EPROTO/.test(code) && !this.#untrusted.has(backend)) {
+        this.#untrusted.add(backend);
+        onProblem(`${backend}: TLS failed: ${message.trim()}; check its certificate and --ca-file`);
+      }
+      return false;
+    }
   }
 }

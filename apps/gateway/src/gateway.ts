@@ -2,7 +2,7 @@
  * The request pipeline:
  *
  * ```
- * authentication   401   by the X-Api-Key header
+ * authentication   401   by the X-Api-Key header, unless the route has an anonymous plan
  * routing          404   by path prefix
  * rate limit       429   shared by all gateways (@ds/ratelimit)
  * cache            200   per route (@ds/cache)
@@ -14,16 +14,19 @@ import { createHash, randomUUID } from 'node:crypto';
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import type { AsyncLimiter, Priority } from '@ds/ratelimit';
-import { type NodeMiddleware, rateLimit } from '@ds/ratelimit/http';
-import { endToEnd } from './backend.ts';
+import { addressKey, clientAddress, type NodeMiddleware, rateLimit } from '@ds/ratelimit/http';
+import type { BackendClient } from './backend.ts';
+import { remainingForwards, requestHeaders, responseHeaders } from './forwarding.ts';
 import type { Metrics, Outcome } from './metrics.ts';
 import { Problem, problemOf } from './problem.ts';
 import { readBody } from './read-body.ts';
 import { Route } from './route.ts';
 import type { Settings } from './settings.ts';
+import { isBelow, lenientPath, normalizePath, parseTarget, type Target } from './target.ts';
 
 interface Caller {
-  readonly name: string;
+  /** Undefined for requests without a key. */
+  readonly name: string | undefined;
   readonly priority: Priority;
   readonly limit: NodeMiddleware<RoutedRequest>;
 }
@@ -32,8 +35,7 @@ interface Caller {
 interface RequestContext {
   readonly caller: Caller;
   readonly route: Route;
-  /** Normalized path and query, without segments such as `/../`. */
-  readonly path: string;
+  readonly target: Target;
   /** The outcome to record if the request ends now. */
   outcome: Outcome;
 }
@@ -41,36 +43,42 @@ interface RequestContext {
 type RoutedRequest = IncomingMessage & RequestContext;
 
 const MAX_BODY_BYTES = 2 ** 20;
+/** The metrics label of requests without a key. No caller's name contains a space. */
+const ANONYMOUS = 'no key';
 
 export interface GatewayOptions {
   readonly settings: Settings;
   /** By plan. */
   readonly limiters: Readonly<Record<string, AsyncLimiter>>;
   readonly metrics: Metrics;
+  readonly client: BackendClient;
 }
 
 export class Gateway {
-  /** Sorted by descending path length, for longest-prefix matching. */
+  /** Sorted by descending prefix length, for longest-prefix matching. */
   readonly routes: readonly Route[];
   /** Callers by key hash. */
   readonly #callers: ReadonlyMap<string, Caller>;
+  /** Callers without a key, by plan. */
+  readonly #anonymous: ReadonlyMap<string | undefined, Caller>;
   readonly #metrics: Metrics;
 
-  constructor({ settings, limiters, metrics }: GatewayOptions) {
-    const routes = Object.entries(settings.routes).map(([path, route]) => new Route(path, route));
-    this.routes = routes.sort((a, b) => b.path.length - a.path.length);
-    const limits = new Map(
+  constructor({ settings, limiters, metrics, client }: GatewayOptions) {
+    const { routes, plans, callers, trustedProxies = 0 } = settings;
+    this.routes = Object.entries(routes)
+      .map(([path, route]) => new Route(path, route, client))
+      .sort((a, b) => b.prefix.length - a.prefix.length);
+    const key = (request: RoutedRequest): string =>
+      request.caller.name ?? `${ANONYMOUS} ${addressKey(clientAddress(request, trustedProxies))}`;
+    this.#anonymous = new Map(
       Object.entries(limiters).map(([plan, limiter]) => {
-        return [
-          plan,
-          rateLimit<RoutedRequest>(limiter, { name: plan, key: ({ caller }) => caller.name }),
-        ];
+        const limit = rateLimit<RoutedRequest>(limiter, { name: plan, key });
+        return [plan, { name: undefined, priority: plans[plan]!.priority ?? 'normal', limit }];
       }),
     );
     this.#callers = new Map(
-      Object.entries(settings.callers).map(([name, { keyHash, plan }]) => {
-        const { priority = 'normal' } = settings.plans[plan]!;
-        return [keyHash, { name, priority, limit: limits.get(plan)! }];
+      Object.entries(callers).map(([name, { keyHash, plan }]) => {
+        return [keyHash.toLowerCase(), { ...this.#anonymous.get(plan)!, name }];
       }),
     );
     this.#metrics = metrics;
@@ -87,7 +95,7 @@ export class Gateway {
       const { caller, route } = visit;
       response.once('close', () => {
         const elapsedMs = performance.now() - beganAt;
-        this.#metrics.count(caller.name, route.path, visit.outcome, elapsedMs);
+        this.#metrics.count(caller.name ?? ANONYMOUS, route.path, visit.outcome, elapsedMs);
       });
       caller.limit(visit, response, (error) => {
         if (error) problemOf(error).send(response);
@@ -99,39 +107,51 @@ export class Gateway {
   };
 
   #recognize({ headers, url }: IncomingMessage): RequestContext {
-    const key = hashOf(String(headers['x-api-key'] ?? ''));
-    const caller = this.#callers.get(key);
+    const target = parseTarget(url!);
+    const path = normalizePath(target.pathname);
+    const route = this.routes.find(({ prefix }) => isBelow(path, prefix));
+    const key = headers['x-api-key'];
+    const caller = key ? this.#callers.get(hashOf(String(key))) : this.#admitAnonymous(route, path);
     if (!caller) throw new Problem(401, 'the header X-Api-Key is missing or has an unknown key');
-    if (!URL.canParse(url!, 'http://gateway'))
-      throw new Problem(400, 'the request target is not a valid URL');
-    const { pathname, search } = new URL(url!, 'http://gateway');
-    const route = this.routes.find((each) => each.has(pathname));
-    if (!route) throw new Problem(404, `no route matches ${pathname}`);
-    return { caller, route, path: pathname + search, outcome: 'limited' };
+    if (!route) throw new Problem(404, `no route matches ${path}`);
+    return { caller, route, target, outcome: 'limited' };
+  }
+
+  /** A path needs a key if a lenient backend could read it as one outside the anonymous route. */
+  #admitAnonymous(route: Route | undefined, path: string): Caller | undefined {
+    if (route?.anonymousPlan === undefined) return undefined;
+    const lenient = lenientPath(path);
+    const isAmbiguous = this.routes
+      .slice(0, this.routes.indexOf(route))
+      .some((each) => !each.anonymousPlan && isBelow(lenient, lenientPath(each.prefix)));
+    if (isAmbiguous || /\/\.\.?(\/|$)/.test(lenient)) return undefined;
+    return this.#anonymous.get(route.anonymousPlan);
   }
 
   async #answer(visit: RoutedRequest, response: ServerResponse): Promise<void> {
-    const { caller, route, method = 'GET', path, socket } = visit;
+    const { caller, route, method = 'GET', target } = visit;
     const left = new AbortController();
-    response.once('close', () => left.abort());
+    response.once('close', () => response.writableFinished || left.abort());
     try {
       const body = await readBody(visit, MAX_BODY_BYTES);
       visit.outcome = 'admitted';
-      // Also drop `X_Caller`, which some servers treat as `X-Caller`.
-      const { 'x-api-key': _, host: __, x_caller: ___, ...headers } = endToEnd(visit.headers);
-      // Read the original headers, because a client can strip fields from `headers` through
-      // `Connection`.
-      const { 'x-forwarded-for': before = [], 'x-request-id': id } = visit.headers;
-      const forwarded = [before, socket.remoteAddress ?? []].flat().join(', ');
-      const known = { 'x-caller': caller.name, 'x-forwarded-for': forwarded, 'x-request-id': id };
-      const question = { method, path, headers: { ...headers, ...known }, body };
+      if (remainingForwards(visit) === 0) {
+        // The gateway is the final recipient, and does not implement TRACE.
+        response.writeHead(method === 'OPTIONS' ? 204 : 501).end();
+        return;
+      }
+      const headers = requestHeaders(visit, caller.name, target.host ?? visit.headers.host);
+      const question = { method, path: target.pathname + target.search, headers, body };
       const answer = await route.ask(question, { priority: caller.priority, signal: left.signal });
       if (answer.isCached) visit.outcome = 'cached';
-      // Overwrite the id: services often echo it, and a cached response carries another request's
-      // id.
-      response.writeHead(answer.status, { ...answer.headers, 'x-request-id': id });
+      if (answer.status >= 500) visit.outcome = 'broken';
+      response.writeHead(answer.status, responseHeaders(response, answer.headers));
       if (Buffer.isBuffer(answer.body)) response.end(answer.body);
-      else await pipeline(answer.body, response);
+      else {
+        // Node holds headers back until the first chunk, which a stream may send much later.
+        if (answer.body.readableLength === 0) response.flushHeaders();
+        await pipeline(answer.body, response);
+      }
     } catch (error) {
       const problem = problemOf(error);
       visit.outcome = problem.outcome;

@@ -2,7 +2,7 @@
 import { Counter, collectDefaultMetrics, Histogram, Registry } from 'prom-client';
 
 /**
- * - `admitted`: a backend responded.
+ * - `admitted`: a backend responded with a status below 500.
  * - `cached`: served from the cache.
  * - `limited`: the caller exceeded its rate limit.
  * - `shed`: dropped because of overload.

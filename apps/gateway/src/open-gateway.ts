@@ -10,6 +10,7 @@ import { HashRing } from '@ds/hashring';
 import { DistributedLimiter } from '@ds/ratelimit/distributed';
 import type { CircuitState } from '@ds/resilience';
 import { openWebSocketTransport } from '@ds/transport-ws';
+import { BackendClient } from './backend.ts';
 import { Discovery } from './discovery.ts';
 import { Gateway } from './gateway.ts';
 import { type Flow, Metrics } from './metrics.ts';
@@ -23,6 +24,8 @@ export interface OpenGatewayOptions {
   readonly servicesFile: string;
   /** The secret that the gateways share: 16 bytes or more. */
   readonly key: Uint8Array;
+  /** PEM certificates to trust for HTTPS backends. @default those of Node.js */
+  readonly ca?: string | undefined;
   readonly onProblem: (problem: string) => void;
 }
 
@@ -52,15 +55,20 @@ export async function openGateway(options: OpenGatewayOptions): Promise<OpenGate
   const here = gateways[self];
   if (!here) throw new RangeError(`there is no gateway '${self}' in the settings`);
   const metrics = new Metrics();
+  const client = new BackendClient(options.ca);
   let isReady = false;
+  /** Without any backend, for example if the services file is invalid, every request would fail. */
+  const hasBackends = (): boolean => gateway.routes.some(({ service }) => service.size > 0);
 
-  const inner = createServer(async ({ url }, response) => {
+  const inner = createServer(async (request, response) => {
+    const [url] = request.url!.split('?');
     if (url === '/live') response.end('live');
-    else if (url === '/ready') response.writeHead(isReady ? 200 : 503).end();
+    else if (url === '/ready') response.writeHead(isReady && hasBackends() ? 200 : 503).end();
     else if (url === '/metrics') {
       response.writeHead(200, { 'Content-Type': metrics.contentType });
       response.end(await metrics.text());
     } else if (url === '/status') {
+      response.writeHead(200, { 'Content-Type': 'application/json' });
       response.end(JSON.stringify(await status()));
     } else response.writeHead(404).end();
   });
@@ -82,7 +90,7 @@ export async function openGateway(options: OpenGatewayOptions): Promise<OpenGate
       ownerOf: (who) => ring.ownerOf(who),
     });
   });
-  const gateway = new Gateway({ settings, limiters, metrics });
+  const gateway = new Gateway({ settings, limiters, metrics, client });
   const status = async (): Promise<GatewayStatus> => ({
     flows: await metrics.flows(),
     breakers: Object.fromEntries(
@@ -91,6 +99,7 @@ export async function openGateway(options: OpenGatewayOptions): Promise<OpenGate
   });
   const discovery = await Discovery.open({
     file,
+    client,
     onProblem,
     onChange: (ready) => {
       for (const { path, service, serviceName } of gateway.routes) {
@@ -126,7 +135,7 @@ export async function openGateway(options: OpenGatewayOptions): Promise<OpenGate
 }
 
 function listen(server: Server, address: string): Promise<void> {
-  const [, host, port] = /^(.*):(\d+)$/.exec(address)!;
+  const [, host, port] = /^\[?(.*?)\]?:(\d+)$/.exec(address)!;
   return new Promise((resolve, reject) => {
     server.once('error', reject).listen(Number(port), host, resolve);
   });

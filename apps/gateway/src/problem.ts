@@ -17,6 +17,7 @@ export class Problem extends Error {
 
   send(response: ServerResponse): void {
     const { status, message: detail } = this;
+    if (status === 401) response.setHeader('WWW-Authenticate', 'ApiKey header="X-Api-Key"');
     if (status === 503) response.setHeader('Retry-After', '1');
     response.writeHead(status, { 'Content-Type': 'application/problem+json' });
     response.end(JSON.stringify({ title: STATUS_CODES[status], status, detail }));

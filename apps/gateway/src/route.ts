@@ -1,21 +1,36 @@
 /** One route: its service, its concurrency limit and its response cache. */
+import type { IncomingHttpHeaders } from 'node:http';
 import type { Readable } from 'node:stream';
 import { Cache } from '@ds/cache';
 import { ConcurrencyLimiter, type Priority, RateLimitError } from '@ds/ratelimit';
-import { type BackendRequest, endToEnd } from './backend.ts';
+import { BackendClient, type BackendRequest, endToEnd } from './backend.ts';
+import { VIA_NAME } from './forwarding.ts';
+import {
+  ageMs,
+  bypassesCache,
+  forbidsStale,
+  isNotModified,
+  lifetimeMs,
+  variesFor,
+} from './http-cache.ts';
 import { readBody } from './read-body.ts';
-import { Service } from './service.ts';
+import { ATTEMPTS, Service } from './service.ts';
 import type { RouteSettings } from './settings.ts';
+import { isBelow, normalizePath, prefixOf, replacePrefix } from './target.ts';
 
 export interface RouteResponse {
   readonly status: number;
-  readonly headers: NodeJS.Dict<string | string[]>;
+  readonly headers: IncomingHttpHeaders;
   readonly body: Buffer | Readable;
   readonly isCached?: boolean;
 }
 
 type Loaded = RouteResponse & { readonly body: Readable };
-type CachedResponse = RouteResponse & { readonly body: Buffer };
+type CachedResponse = RouteResponse & {
+  readonly body: Buffer;
+  /** When the service created it, on the scale of `performance.now()`. */
+  readonly createdAt: number;
+};
 /** Responses by path and query. `undefined` marks an uncacheable response. */
 type Answers = Cache<string, CachedResponse | undefined>;
 
@@ -27,6 +42,10 @@ export interface AskOptions {
 const CACHE_BYTES = 64 * 2 ** 20;
 /** How long an expired response may be served while its service fails. */
 const STALE_MS = 60_000;
+
+const LOAD_TIMEOUT_MS = 30_000;
+const SAFE = new Set(['GET', 'HEAD', 'OPTIONS', 'TRACE']);
+const LOCATIONS = ['location', 'content-location'] as const;
 
 const ORDER: readonly Priority[] = ['high', 'normal', 'low'];
 
@@ -40,20 +59,38 @@ class ShedError extends Error {
   }
 }
 
+/** A 5xx response, thrown so that the cache serves a stale response if it has one. */
+class FailedResponse extends Error {
+  readonly response: CachedResponse;
+
+  constructor(response: CachedResponse) {
+    super(`the service answered ${response.status}`);
+    this.response = response;
+  }
+}
+
 export class Route {
+  /** The pattern, as written in the settings. */
   readonly path: string;
+  readonly prefix: string;
+  readonly anonymousPlan: string | undefined;
   readonly serviceName: string;
   readonly service: Service;
   readonly #concurrency: ConcurrencyLimiter;
   readonly #cache: Answers | undefined;
+  /** The prefix that replaces `prefix` in backend requests. */
+  readonly #rewrite: string | undefined;
+  readonly #cacheMs: number;
 
-  constructor(
-    path: string,
-    { service, cacheMs, maxConcurrent = 100, timeoutMs = 2_000 }: RouteSettings,
-  ) {
+  constructor(path: string, settings: RouteSettings, client: BackendClient = new BackendClient()) {
+    const { service, cacheMs, rewrite, maxConcurrent = 100, timeoutMs = 2_000 } = settings;
     this.path = path;
+    this.prefix = prefixOf(path);
+    this.anonymousPlan = settings.anonymousPlan;
     this.serviceName = service;
-    this.service = new Service({ maxConcurrent, timeoutMs });
+    this.service = new Service({ client, maxConcurrent, timeoutMs });
+    this.#rewrite = rewrite === undefined ? undefined : prefixOf(rewrite);
+    this.#cacheMs = cacheMs ?? 0;
     // The limit scales with the number of backends, so a failure sheds low-priority requests first.
     const limit = (): number => maxConcurrent * Math.max(1, this.service.size);
     this.#concurrency = new ConcurrencyLimiter({ limit });
@@ -63,28 +100,48 @@ export class Route {
         weigh: (answer) => answer!.body.length + 1_000,
         ttlMs: cacheMs,
         staleIfErrorMs: STALE_MS,
+        loadTimeoutMs: LOAD_TIMEOUT_MS + ATTEMPTS * timeoutMs,
       });
     }
   }
 
-  /** Whether the path is at or below this route: `/a` matches `/a/b` but not `/ab`. */
-  has(path: string): boolean {
-    return `${path}/`.startsWith(this.path.endsWith('/') ? this.path : `${this.path}/`);
-  }
-
-  /** Rejects if the service is overloaded or fails. */
+  /** Rejects if the service is overloaded or does not respond. */
   async ask(question: BackendRequest, options: AskOptions): Promise<RouteResponse> {
-    const isKept = question.method === 'GET' && question.body.length === 0;
-    if (!this.#cache || !isKept) return this.#load(question, options);
-    // Drop the caller's headers, because a shared response must not depend on one caller.
-    const headers = { 'x-request-id': question.headers['x-request-id'] };
+    const { method, headers, body } = question;
+    const cache = this.#cache;
+    if (cache && !SAFE.has(method)) return this.#write(cache, question, options);
+    if (!cache || method !== 'GET' || body.length > 0 || bypassesCache(headers)) {
+      return this.#load(question, options);
+    }
     try {
-      return await this.#share(this.#cache, { ...question, headers }, options);
+      return await this.#share(cache, question, options);
     } catch (error) {
+      if (error instanceof FailedResponse) return error.response;
       if (!(error instanceof ShedError)) throw error;
       const isMoreImportant = ORDER.indexOf(options.priority) < ORDER.indexOf(error.priority);
       if (isMoreImportant) return this.ask(question, options);
       throw error.cause;
+    }
+  }
+
+  /** Invalidates the path, with any query, and those that the response names (RFC 9111, 4.4). */
+  async #write(cache: Answers, question: BackendRequest, options: AskOptions): Promise<Loaded> {
+    let answer: Loaded | undefined;
+    try {
+      answer = await this.#load(question, options);
+      return answer;
+    } finally {
+      // A write without a response may have taken effect too. Its entries remain as stale ones.
+      if (!answer) cache.expireTag(tagOf(question.path));
+      else if (answer.status < 400) {
+        const base = `http://gateway${question.path}`;
+        cache.deleteTag(tagOf(question.path));
+        for (const name of LOCATIONS) {
+          const location = answer.headers[name];
+          if (!location || !URL.canParse(location, base)) continue;
+          cache.deleteTag(tagOf(new URL(location, base).pathname));
+        }
+      }
     }
   }
 
@@ -94,26 +151,34 @@ export class Route {
     question: BackendRequest,
     options: AskOptions,
   ): Promise<RouteResponse> {
-    let own: RouteResponse | undefined;
+    // Drop the caller's headers, because a shared response must not depend on one caller.
+    const headers = { 'x-request-id': question.headers['x-request-id'], via: `1.1 ${VIA_NAME}` };
+    const shared = { ...question, headers };
+    let own: Loaded | CachedResponse | undefined;
     const kept = await cache.fetch(
       question.path,
       async (_, { signal, keep }) => {
-        const answer = await this.#load(question, { ...options, signal }).catch((error) => {
+        const answer = await this.#load(shared, { ...options, signal }).catch((error) => {
           throw error instanceof RateLimitError ? new ShedError(options.priority, error) : error;
         });
-        if (answer.status < 500 && isUncacheable(answer)) {
+        const freshMs = lifetimeMs(answer.headers) - ageMs(answer.headers);
+        if (answer.status < 500 && freshMs <= 0) {
           own = answer;
           return undefined;
         }
         const whole = await this.#buffer(answer);
-        if (whole.status !== 200) keep({ ttlMs: 1 });
+        keep({ ttlMs: whole.status === 200 ? Math.min(this.#cacheMs, freshMs) : 1 });
         own = whole;
         return whole;
       },
-      { signal: options.signal },
+      { signal: options.signal, tags: [tagOf(question.path)] },
     );
-    if (own) return own;
-    return kept ? { ...kept, isCached: true } : this.#load(question, options);
+    const found = own ?? kept;
+    if (found && variesFor(question.headers, found.headers)) {
+      if (!Buffer.isBuffer(found.body)) found.body.destroy();
+      return this.#load(question, options);
+    }
+    return own ?? (kept && reuse(kept, question.headers)) ?? this.#load(shared, options);
   }
 
   /** Buffers a response for the cache, without its cookies, which belong to one caller. */
@@ -125,20 +190,65 @@ export class Route {
         cause,
       });
     });
-    if (status >= 500) throw new Error(`${this.serviceName} answered ${status}`);
-    return { status, headers: forAll, body: whole };
+    const createdAt = performance.now() - ageMs(headers);
+    const response = { status, headers: forAll, body: whole, createdAt };
+    if (status >= 500) throw new FailedResponse(response);
+    return response;
   }
 
   async #load(question: BackendRequest, options: AskOptions): Promise<Loaded> {
+    const forwarded = { ...question, path: this.#backendPath(question.path) };
     const answer = await this.#concurrency.run(
-      () => this.service.ask(question, options.signal),
+      () => this.service.ask(forwarded, options.signal),
       options,
     );
-    return { status: answer.statusCode!, headers: endToEnd(answer.headers), body: answer };
+    const headers = endToEnd(answer.headers);
+    for (const name of LOCATIONS) {
+      const location = headers[name];
+      if (location) headers[name] = this.#publicLocation(location, question.headers);
+    }
+    return { status: answer.statusCode!, headers, body: answer };
+  }
+
+  #backendPath(target: string): string {
+    if (this.#rewrite === undefined) return target;
+    const [path, search] = splitTarget(target);
+    return replacePrefix(path, this.prefix, this.#rewrite) + search;
+  }
+
+  /** Removes a backend's address from a URL, and reverses the rewrite of its path. */
+  #publicLocation(location: string, request: IncomingHttpHeaders): string {
+    const [, origin = '', rest] = /^(https?:\/\/[^/?#]+)?(.*)$/is.exec(location)!;
+    const url = URL.canParse(origin) ? new URL(origin) : undefined;
+    const isBackend = url !== undefined && this.service.has(url.origin);
+    const isGateway = url ? url.host === request['x-forwarded-host'] : /^\/(?!\/)/.test(location);
+    if (!isBackend && !isGateway) return location;
+    const [given, search] = splitTarget(rest!);
+    let path = given || '/';
+    if (this.#rewrite !== undefined && isBelow(normalizePath(path), this.#rewrite)) {
+      path = replacePrefix(path, this.#rewrite, this.prefix);
+    }
+    // Without its origin, a path that starts with two slashes would name another host.
+    return (isBackend ? '' : origin) + path.replace(/^\/(?=[/\\])/, '/./') + search;
   }
 }
 
-/** Whether `Cache-Control` forbids sharing the response or reusing it without revalidation. */
-function isUncacheable({ headers }: RouteResponse): boolean {
-  return /\b(no-store|no-cache|private)\b/i.test(String(headers['cache-control']));
+/** Answers from a cached response, unless it is stale and the service forbids that. */
+function reuse(kept: CachedResponse, request: IncomingHttpHeaders): RouteResponse | undefined {
+  const elapsedMs = performance.now() - kept.createdAt;
+  if (forbidsStale(kept.headers) && elapsedMs >= lifetimeMs(kept.headers)) return undefined;
+  const headers = { ...kept.headers, age: String(Math.floor(elapsedMs / 1_000)) };
+  const status = kept.status === 200 && isNotModified(request, headers) ? 304 : kept.status;
+  return { status, headers, body: kept.body, isCached: true };
+}
+
+/** Splits a target before its query or fragment. */
+function splitTarget(target: string): [path: string, rest: string] {
+  const end = target.search(/[?#]|$/);
+  return [target.slice(0, end), target.slice(end)];
+}
+
+/** The cache tag that all queries of a path share. */
+function tagOf(target: string): string {
+  return normalizePath(splitTarget(target)[0]);
 }

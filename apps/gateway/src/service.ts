@@ -7,7 +7,11 @@
  *        └─ its breaker ( timeout ( bulkhead ( request )))
  * ```
  *
- * A request is retried only if it was never sent or its method is idempotent.
+ * A request is retried only if it was never sent or its method is idempotent. If no retry follows,
+ * the last response is passed on, whatever its status.
+ *
+ * A 500 makes the balancer avoid the backend. It does not count for the breaker, or one URL that
+ * always fails would take the whole service down.
  */
 import type { IncomingMessage } from 'node:http';
 import { LeastOutstanding } from '@ds/hashring';
@@ -20,18 +24,26 @@ import {
   resilient,
   retry,
 } from '@ds/resilience';
-import { ask, type BackendRequest, wasNotSent } from './backend.ts';
+import { type BackendClient, type BackendRequest, wasNotSent } from './backend.ts';
 import { Problem } from './problem.ts';
 
 export interface ServiceOptions {
+  readonly client: BackendClient;
   /** Timeout per attempt. */
   readonly timeoutMs: number;
   /** Maximum concurrent requests per backend. */
   readonly maxConcurrent: number;
 }
 
-const ATTEMPTS = 3;
-const SAFE = new Set(['GET', 'HEAD', 'OPTIONS', 'PUT', 'DELETE']);
+export const ATTEMPTS = 3;
+const IDEMPOTENT = new Set(['GET', 'HEAD', 'OPTIONS', 'TRACE', 'PUT', 'DELETE']);
+/** Minimum idle timeout for a response that has started. */
+const IDLE_MS = 30_000;
+
+/** Whether this backend cannot serve now, although another one may. */
+function isUnavailable({ statusCode }: IncomingMessage): boolean {
+  return statusCode === 502 || statusCode === 503 || statusCode === 504;
+}
 
 export class Service {
   readonly #options: ServiceOptions;
@@ -58,14 +70,31 @@ export class Service {
     else this.#balancer = new LeastOutstanding(members);
   }
 
-  /** Resolves when a backend's response starts. Rejects if all attempts fail. */
+  /** Whether `origin` is the address of a backend. */
+  has(origin: string): boolean {
+    return this.#calls.has(origin);
+  }
+
+  /** Resolves when a backend's response starts. Rejects if the last attempt gets none. */
   ask(question: BackendRequest, signal: AbortSignal): Promise<IncomingMessage> {
-    const retryable = (error: unknown): boolean =>
-      SAFE.has(question.method) || wasNotSent(error) || error instanceof ResilienceError;
-    const plan = { attempts: ATTEMPTS, backoff: { initialMs: 10 }, budget: this.#budget };
-    const once = (attempt: Attempt): Promise<IncomingMessage> =>
-      this.#askOne(question, attempt.signal);
-    return retry(once, { ...plan, retryable, signal });
+    const isIdempotent = IDEMPOTENT.has(question.method);
+    let attempts = 0;
+    const once = (attempt: Attempt): Promise<IncomingMessage> => {
+      attempts += 1;
+      return this.#askOne(question, attempt.signal);
+    };
+    // After `Retry-After`, retry only while there are other backends to ask.
+    const mayAskAgain = ({ headers }: IncomingMessage): boolean =>
+      headers['retry-after'] === undefined || attempts < this.size;
+    return retry(once, {
+      attempts: ATTEMPTS,
+      backoff: { initialMs: 10 },
+      budget: this.#budget,
+      signal,
+      retryable: (error) => isIdempotent || wasNotSent(error) || error instanceof ResilienceError,
+      retryOnResult: (answer) => isIdempotent && isUnavailable(answer) && mayAskAgain(answer),
+      onFailedAttempt: ({ result, delayMs }) => delayMs !== undefined && result?.resume(),
+    });
   }
 
   /** The circuit state of each backend. */
@@ -78,8 +107,12 @@ export class Service {
     const { node, end } = this.#balancer.begin();
     try {
       const call = this.#calls.get(node)!;
-      const answer = await call((attempt) => ask(node, question, attempt.signal), { signal });
-      answer.once('close', () => end());
+      const { client, timeoutMs } = this.#options;
+      const idleMs = Math.max(IDLE_MS, timeoutMs);
+      const send = (attempt: Attempt) => client.ask(node, question, attempt.signal, idleMs);
+      const answer = await call(send, { signal });
+      if (answer.statusCode === 500 || isUnavailable(answer)) end({ failed: true });
+      else answer.once('close', () => end());
       return answer;
     } catch (error) {
       end({ failed: !signal.aborted });
@@ -91,6 +124,7 @@ export class Service {
     const { timeoutMs, maxConcurrent } = this.#options;
     // Allow a queue, so that a backend can absorb the requests of one that failed.
     const bulkhead = { maxConcurrent, maxQueue: maxConcurrent };
-    return resilient({ timeoutMs, ...bulkhead, breaker: { openMs: 1_000 } });
+    const breaker = { openMs: 1_000 };
+    return resilient({ timeoutMs, ...bulkhead, breaker, retryOnResult: isUnavailable });
   }
 }

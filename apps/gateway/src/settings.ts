@@ -1,6 +1,5 @@
 /** The settings file, which all gateways share. */
 import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import {
   checkOptions,
   type Fields,
@@ -13,6 +12,8 @@ import {
   validator,
 } from '@ds/internal';
 import type { Period, Priority } from '@ds/ratelimit';
+import { readJsonFile } from './json-file.ts';
+import { prefixOf } from './target.ts';
 
 export interface Settings {
   readonly gateways: Readonly<Record<string, Addresses>>;
@@ -20,6 +21,8 @@ export interface Settings {
   readonly callers: Readonly<Record<string, Caller>>;
   /** Routes by path prefix. The longest match wins. */
   readonly routes: Readonly<Record<string, RouteSettings>>;
+  /** Proxies in front of the gateway that append to `X-Forwarded-For`. @default 0 */
+  readonly trustedProxies?: number;
 }
 
 /** Both are `host:port`. */
@@ -49,8 +52,12 @@ export interface Caller {
 export interface RouteSettings {
   /** The service's name in the services file. */
   readonly service: string;
+  /** Admits requests without a key, and limits them by this plan per client address. */
+  readonly anonymousPlan?: string;
+  /** Replaces the route's prefix in backend requests; `/` removes it. @default unchanged */
+  readonly rewrite?: string;
   /**
-   * TTL for responses to GET, except those marked `no-store`, `no-cache` or `private`. They must be
+   * Maximum TTL for responses to GET, except those marked `no-store`, `no-cache` or `private`. They must be
    * the same for all callers, and at most 64 MiB.
    * @default no caching
    */
@@ -69,7 +76,13 @@ const ADDRESS = required(
   validator<string>("'host:port'", (value) => /^\S+:\d+$/.test(String(value)), 'string'),
 );
 
-const SETTINGS: Fields<Settings> = { gateways: NAMED, plans: NAMED, callers: NAMED, routes: NAMED };
+const SETTINGS: Fields<Settings> = {
+  gateways: NAMED,
+  plans: NAMED,
+  callers: NAMED,
+  routes: NAMED,
+  trustedProxies: integer(0, 100),
+};
 const GATEWAY: Fields<Addresses> = { listen: ADDRESS, internal: ADDRESS };
 const PLAN: Fields<Plan> = {
   limit: required(integer(1)),
@@ -80,11 +93,13 @@ const PLAN: Fields<Plan> = {
 const CALLER: Fields<Caller> = {
   plan: required(name),
   keyHash: required(
-    validator('64 hexadecimal digits', (value) => /^[\da-f]{64}$/.test(String(value)), 'string'),
+    validator('64 hexadecimal digits', (value) => /^[\da-f]{64}$/i.test(String(value)), 'string'),
   ),
 };
 const ROUTE: Fields<RouteSettings> = {
   service: required(name),
+  anonymousPlan: name,
+  rewrite: validator('a path that starts with /', (value) => /^\//.test(String(value)), 'string'),
   cacheMs: positive,
   maxConcurrent: integer(1),
   timeoutMs: positive,
@@ -92,9 +107,8 @@ const ROUTE: Fields<RouteSettings> = {
 
 /** @throws {Error} with the file name and the invalid setting */
 export function readSettings(file: string): Settings {
-  const text = readFileSync(file, 'utf8');
   try {
-    const settings = JSON.parse(text) as Settings;
+    const settings = readJsonFile(file) as Settings;
     checkSettings(settings);
     return settings;
   } catch (cause) {
@@ -116,15 +130,35 @@ function checkSettings(settings: Settings): void {
     // The name is sent to services in a header.
     if (!/^[!-~]+$/.test(caller))
       throw new RangeError(`caller '${caller}': its name must be printable ASCII without spaces`);
-    const other = byKey.get(keyHash);
+    const other = byKey.get(keyHash.toLowerCase());
     if (other) throw new RangeError(`caller '${caller}' has the same keyHash as ${other}`);
-    byKey.set(keyHash, `'${caller}'`);
+    byKey.set(keyHash.toLowerCase(), `'${caller}'`);
   }
-  for (const path of Object.keys(settings.routes)) {
-    // Requests are matched after normalization, so an unnormalized route would never match.
-    const { pathname } = new URL(path, 'http://gateway');
-    if (path !== pathname) throw new RangeError(`route '${path}' must be written '${pathname}'`);
+  const byPrefix = new Map<string, string>();
+  for (const [path, { anonymousPlan, rewrite }] of Object.entries(settings.routes)) {
+    checkPattern(`route '${path}'`, path);
+    if (rewrite !== undefined) checkPattern(`route '${path}': rewrite '${rewrite}'`, rewrite);
+    if (anonymousPlan !== undefined && !Object.hasOwn(settings.plans, anonymousPlan)) {
+      throw new RangeError(`route '${path}': there is no plan '${anonymousPlan}'`);
+    }
+    const other = byPrefix.get(prefixOf(path));
+    if (other)
+      throw new RangeError(`route '${path}' matches the same paths as '${other}'; remove one`);
+    byPrefix.set(prefixOf(path), path);
   }
+}
+
+/** Wildcards, parameters and regular expressions of other routers, which would match literally. */
+const UNSUPPORTED = /[*{}<>^|[\]]|\/[:(]|\.\+|\$(\d|$)/;
+
+function checkPattern(subject: string, path: string): void {
+  if (UNSUPPORTED.test(path.replace(/\/\*{1,2}$/, ''))) {
+    const remedy = "write a prefix such as '/api', which covers all paths below it";
+    throw new RangeError(`${subject}: wildcards and parameters are not supported; ${remedy}`);
+  }
+  // Requests are matched after normalization, so an unnormalized route would never match.
+  const { pathname } = new URL(path, 'http://gateway');
+  if (path !== pathname) throw new RangeError(`${subject} must be written '${pathname}'`);
 }
 
 function checkEach<T>(what: string, all: Readonly<Record<string, T>>, fields: Fields<T>): void {

@@ -42,12 +42,55 @@ it.each([
     'must be printable ASCII',
   ],
   ['a path without /', { routes: { prices: { service: 'a' } } }, "written '/prices'"],
+  ['a wildcard in the middle', { routes: { '/a/*/b': { service: 'a' } } }, 'not supported'],
+  ['a path parameter', { routes: { '/a/:id': { service: 'a' } } }, 'not supported'],
+  [
+    'a shadowed route',
+    { routes: { '/a': { service: 'a' }, '/a/*': { service: 'b' } } },
+    'same paths',
+  ],
+  [
+    'an unknown anonymous plan',
+    { routes: { '/a': { service: 'a', anonymousPlan: 'x' } } },
+    "no plan 'x'",
+  ],
+  [
+    'a rewrite with a capture',
+    { routes: { '/a': { service: 'a', rewrite: '/$1' } } },
+    'not supported',
+  ],
   ['a path with a query', { routes: { '/a?b': { service: 'a' } } }, "written '/a'"],
   ['a path that is not encoded', { routes: { '/ä': { service: 'a' } } }, "written '/%C3%A4'"],
 ])('%s is rejected', (_, mistake, words) => {
   expect(read(GOOD)).toEqual(GOOD);
   expect(() => read({ ...GOOD, ...mistake })).toThrow(words);
   expect(() => read({ ...GOOD, ...mistake })).toThrow(join(directory, 'settings.json'));
+});
+
+const TEXT = `\uFEFF${JSON.stringify(GOOD, null, 2).replaceAll('\n', '\r\n')}`;
+
+function readSaved(content: string | Buffer): unknown {
+  writeFileSync(join(directory, 'settings.json'), content);
+  return readSettings(join(directory, 'settings.json'));
+}
+
+it.each([
+  ['UTF-8', Buffer.from(TEXT)],
+  ['UTF-16LE', Buffer.from(TEXT, 'utf16le')],
+  ['UTF-16BE', Buffer.from(TEXT, 'utf16le').swap16()],
+])('a file in %s with a byte order mark is read', (_, bytes) => {
+  expect(readSaved(bytes)).toEqual(GOOD);
+});
+
+it.each([
+  ['line 2: "a" appears twice', '{ "a": 1,\n"a": 2 }'],
+  ['line 1: JSON allows no trailing comma', '{ "a": 1, }'],
+  ['line 1: JSON allows no comments', '// a\n{}'],
+  ['U+00A0', '{\u00A0}'],
+  ['gzip', Buffer.from([0x1f, 0x8b, 8])],
+  ['save it as UTF-8', Buffer.from('{ "é": 1 }', 'latin1')],
+])('a malformed file is rejected with its cause: %s', (cause, content) => {
+  expect(() => readSaved(content)).toThrow(cause);
 });
 
 it('every error names the settings file', () => {

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,6 +15,8 @@ export type Serve = (request: IncomingMessage, response: ServerResponse) => void
 export interface DeploymentOptions {
   readonly gateways?: number;
   readonly plan?: Plan;
+  readonly ca?: string;
+  readonly trustedProxies?: number;
   readonly routes?: Readonly<Record<string, Partial<RouteSettings>>>;
 }
 
@@ -27,7 +30,13 @@ export class Deployment {
   #internal: readonly string[] = [];
 
   /** Every route leads to the service `shop`. */
-  async open({ gateways = 1, plan = PLENTY, routes = {} }: DeploymentOptions = {}): Promise<void> {
+  async open({
+    gateways = 1,
+    plan = PLENTY,
+    routes = {},
+    ca,
+    trustedProxies = 0,
+  }: DeploymentOptions = {}): Promise<void> {
     const names = Array.from({ length: gateways }, (_, index) => `g${index}`);
     const ports = await freePorts(2 * gateways);
     this.#internal = names.map((_, index) => `127.0.0.1:${ports[2 * index]}`);
@@ -48,11 +57,13 @@ export class Deployment {
       plans: { standard: plan },
       callers: Object.fromEntries(callers),
       routes: Object.fromEntries(shop),
+      trustedProxies,
     };
     const key = new Uint8Array(32);
     const options = {
       settings,
       key,
+      ca,
       servicesFile: this.#file,
       onProblem: (problem: string) => void this.problems.push(problem),
     };
@@ -64,14 +75,18 @@ export class Deployment {
   }
 
   /** Starts a fake backend. */
-  async serve(serve: Serve): Promise<{ url: string; stop(): Promise<void> }> {
-    const server = createServer((request, response) => {
+  async serve(
+    serve: Serve,
+    tls?: { cert: string; key: string },
+  ): Promise<{ url: string; stop(): Promise<void> }> {
+    const listener: Serve = (request, response) => {
       if (request.url === '/ready') response.end();
       else serve(request, response);
-    });
+    };
+    const server = tls ? createTlsServer(tls, listener) : createServer(listener);
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     this.#servers.push(server);
-    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const url = `${tls ? 'https' : 'http'}://127.0.0.1:${(server.address() as AddressInfo).port}`;
     return { url, stop: () => stop(server) };
   }
 
