@@ -12,7 +12,7 @@ export { type SagaProgress, type StepProgress, toMermaid } from './definition/me
 export type {
   DecidedSaga,
   FallbackOptions,
-  ForEachOptions,
+  FanOutOptions,
   ReversibleStepOptions,
   ReversibleTransactionOptions,
   Saga,
@@ -25,6 +25,7 @@ export type {
   Definition,
   Outcome,
   RetryPolicy,
+  SagaIdentity,
   StepContext,
   TransactionContext,
 } from './definition/steps.ts';

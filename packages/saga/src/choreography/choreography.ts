@@ -25,7 +25,7 @@ import {
   undo,
 } from '../definition/builder.ts';
 import type { ReversibleStepOptions, Typed, With } from '../definition/saga.ts';
-import type { Definition, Sequence } from '../definition/steps.ts';
+import type { Definition, SagaIdentity, Sequence } from '../definition/steps.ts';
 import { NonRetryableError } from '../non-retryable-error.ts';
 import { type Events, heardBy, STARTED } from './events.ts';
 
@@ -35,7 +35,8 @@ export interface ChoreographyOptions extends SagaOptions {
 }
 
 /** A service's action, in the form of a saga step. `input` is the payload of the event. */
-export interface Reaction<Input, Result> extends ReversibleStepOptions<Input, object, Result> {}
+export interface Reaction<Input, Result, Extra = unknown>
+  extends ReversibleStepOptions<Input, object, Result, Extra> {}
 
 /** The events that a service consumes and emits. */
 export interface Trigger<On, Emits> {
@@ -52,7 +53,7 @@ export interface Choreography<Input, Heard>
   /** Adds a service that this worker runs. */
   service<On extends keyof Heard & string, Emits extends string, Result>(
     name: string,
-    options: Trigger<On, Emits> & Reaction<Heard[On], Result>,
+    options: Trigger<On, Emits> & Reaction<Heard[On], Result, SagaIdentity>,
   ): Choreography<Input, With<Heard, Emits, Result>>;
   /** Declares a service that another worker runs. */
   service<Result = unknown, Emits extends string = string>(
@@ -158,8 +159,7 @@ class Builder implements ChoreographyDefinition {
     });
     const steps = saga<unknown>(name, { version })
       .step(STARTED, {
-        run: ({ idempotencyKey, attempt, input }) => {
-          const id = idempotencyKey.slice(0, idempotencyKey.lastIndexOf('/'));
+        run: ({ sagaId: id, attempt, input }) => {
           if (new TextEncoder().encode(id).length > MAX_ID_BYTES) {
             throw new NonRetryableError(
               `the id of a choreography has at most ${MAX_ID_BYTES} bytes`,
@@ -167,20 +167,18 @@ class Builder implements ChoreographyDefinition {
           }
           return events.begin(id, attempt, input);
         },
-        compensate: ({ idempotencyKey }) => {
-          return events.undo(idempotencyKey.slice(0, idempotencyKey.lastIndexOf('/started/')), '');
-        },
+        compensate: ({ sagaId }) => events.undo(sagaId, ''),
         retry: JOURNAL_RETRY,
       })
       .parallel(Object.fromEntries(heard))
       .pivot('completed', {
-        run: async ({ idempotencyKey, results }) => {
+        run: async ({ sagaId, results }) => {
           const missing = services.filter(({ emits }) => !Object.hasOwn(results, emits));
           if (missing.length > 0) {
             const which = missing.map(({ emits, name }) => `'${emits}' from ${name}`).join(', ');
             throw new NonRetryableError(`after ${timeoutMs} ms there is no ${which}`);
           }
-          await events.complete(idempotencyKey.slice(0, idempotencyKey.lastIndexOf('/')));
+          await events.complete(sagaId);
         },
       });
     // If an operator abandons the choreography, it counts as completed and no service compensates.

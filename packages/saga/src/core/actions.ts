@@ -18,7 +18,7 @@ export interface Scope {
   readonly prefix: string;
   readonly input: unknown;
   readonly results: StepResults;
-  /** For a `forEach`, whose input is the array of items: how many may be in progress. */
+  /** For a fan-out, whose input is the array of items: how many may be in progress. */
   readonly concurrency: number | undefined;
   /** How far each sequence has been walked in the current direction. */
   readonly cursors: Map<Sequence, Cursor>;
@@ -114,7 +114,7 @@ export function forward(
   return walk(steps, scope, order, (node) => forwardNode(node, scope, progress, actions));
 }
 
-/** Visits the first nodes that are not done: one, or up to the concurrency of a `forEach`. */
+/** Visits the first nodes that are not done: one, or up to the concurrency of a fan-out. */
 function walk(
   steps: Sequence,
   scope: Scope,
@@ -135,7 +135,7 @@ function walk(
   return open.length === 0;
 }
 
-/** Expands a `forEach` into one sub-saga per item, named by its index. */
+/** Expands a fan-out into one sub-saga per item, named by its index. */
 function itemsOf(steps: Sequence, { input }: Scope): readonly SubSagaNode[] {
   return (input as readonly unknown[]).map((item, index) => {
     return { kind: 'saga', name: String(index), saga: '', steps, input: () => item };

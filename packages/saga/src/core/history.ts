@@ -71,7 +71,7 @@ export type SagaEvent =
       readonly error: RecordedError;
     } & Consequence)
   | { readonly type: 'chosen'; readonly step: string; readonly branch: string }
-  /** A sub-saga or a `forEach` starts or ends. */
+  /** A sub-saga or a fan-out starts or ends. */
   | {
       readonly type: 'entered';
       readonly step: string;

@@ -4,7 +4,7 @@
  */
 import { argument, requireSync, show } from '@ds/internal';
 import { duration } from '../definition/builder.ts';
-import type { Context, Node, Sequence, SignalNode } from '../definition/steps.ts';
+import type { Context, Node, SagaIdentity, Sequence, SignalNode } from '../definition/steps.ts';
 import type { Action, Effect, Scope } from './actions.ts';
 import { decideOnFailure, recorded } from './failure-policy.ts';
 import type { SagaEvent } from './history.ts';
@@ -63,7 +63,7 @@ export function checkedPayload({ check }: SignalNode, payload: unknown): unknown
 
 const signalCache = new WeakMap<Sequence, ReadonlyMap<string, SignalNode>>();
 
-/** The signal steps by qualified name, in which `*` stands for the index of a `forEach` item. */
+/** The signal steps by qualified name, in which `*` stands for the index of a fan-out item. */
 export function signalsIn(steps: Sequence): ReadonlyMap<string, SignalNode> {
   const signals =
     signalCache.get(steps) ??
@@ -115,7 +115,10 @@ function begin(action: Begin, core: RunCore, nowMs: number): SagaEvent {
 }
 
 /** The fields that every callback of a saga receives. */
-export function contextOf({ id }: RunCore, { input, results }: Scope): Context<unknown, unknown> {
+export function contextOf(
+  { id }: RunCore,
+  { input, results }: Scope,
+): Context<unknown, unknown> & SagaIdentity {
   return { sagaId: id, input, results: results.snapshot() };
 }
 

@@ -441,7 +441,7 @@ export class RunCore {
   }
 }
 
-/** The result of a sub-saga; for a `forEach`, the array of its items' results. */
+/** The result of a sub-saga; for a fan-out, the array of its items' results. */
 function resultOf({ input, results, concurrency }: Scope): unknown {
   if (concurrency === undefined) return results.copy();
   return Object.freeze((input as readonly unknown[]).map((_, index) => results.get(String(index))));

@@ -17,7 +17,7 @@ import {
   validator,
 } from '@ds/internal';
 import type { Transaction } from '@ds/storage';
-import type { ForEachOptions, Saga } from './saga.ts';
+import type { FanOutOptions, Saga } from './saga.ts';
 import {
   type ChoiceNode,
   type Definition,
@@ -185,7 +185,14 @@ class Builder implements Definition {
     return this.#add({ kind: 'signal', name, timeoutMs, check: check as undefined });
   }
 
-  parallel(branches: Readonly<Record<string, () => unknown>>): Builder {
+  parallel(
+    branches: Readonly<Record<string, () => unknown>> | string,
+    saga?: Builder,
+    items?: () => unknown,
+    options?: FanOutOptions,
+  ): Builder {
+    if (typeof branches === 'string' || saga !== undefined)
+      return this.#fanOut(branches as string, saga!, items!, options);
     return this.#add({
       kind: 'parallel',
       branches: this.#branches('parallel', 'parallel', branches),
@@ -207,8 +214,8 @@ class Builder implements Definition {
     return this.#addSubSaga(`include '${checkName(name)}'`, name, saga, input);
   }
 
-  forEach(name: string, saga: Builder, items: () => unknown, options?: ForEachOptions): Builder {
-    const who = `forEach '${checkName(name)}'`;
+  #fanOut(name: string, saga: Builder, items: () => unknown, options?: FanOutOptions): Builder {
+    const who = `parallel '${checkName(name)}'`;
     const fields = { concurrency: integer(1, 1_000) };
     const { concurrency = DEFAULT_CONCURRENCY } = checkOptions(who, options, fields);
     return this.#addSubSaga(who, name, saga, items, concurrency);

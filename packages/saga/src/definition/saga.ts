@@ -11,45 +11,50 @@ import type {
   Definition,
   Outcome,
   RetryPolicy,
+  SagaIdentity,
   StepContext,
   TransactionContext,
 } from './steps.ts';
 
-export interface StepOptions<Input, Results, Result> {
+export interface StepOptions<Input, Results, Result, Extra = unknown> {
   /**
    * Performs an external effect, such as a service call, and returns JSON data. It runs at least
    * once: see `idempotencyKey`. Throw a `NonRetryableError` if it had no effect and a retry is
    * pointless.
    */
-  readonly run: (context: StepContext<Input, Results>) => Result | Promise<Result>;
+  readonly run: (context: StepContext<Input, Results> & Extra) => Result | Promise<Result>;
   readonly retry?: RetryPolicy | undefined;
   /** After this time the attempt's signal is aborted. @default 60_000 */
   readonly timeoutMs?: number | undefined;
 }
 
-export interface ReversibleStepOptions<Input, Results, Result>
-  extends StepOptions<Input, Results, Result> {
+export interface ReversibleStepOptions<Input, Results, Result, Extra = unknown>
+  extends StepOptions<Input, Results, Result, Extra> {
   /** Reverses the step. Null declares that it needs no compensation. */
-  readonly compensate: ((context: StepContext<Input, Results> & Outcome<Result>) => unknown) | null;
+  readonly compensate:
+    | ((context: StepContext<Input, Results> & Extra & Outcome<Result>) => unknown)
+    | null;
 }
 
 /** A transaction of an embedded store is synchronous. */
 type InTime<Tx, Result> = Tx extends Transaction ? never : Promise<Result>;
 
-export interface TransactionOptions<Input, Results, Result, Tx> {
+export interface TransactionOptions<Input, Results, Result, Tx, Extra = unknown> {
   /**
    * Reads and writes your data atomically with the saga's history, and so exactly once. Must be
    * synchronous in an embedded store. If it throws, it is rolled back and the saga compensates.
    */
-  readonly run: (context: TransactionContext<Input, Results, Tx>) => Result | InTime<Tx, Result>;
+  readonly run: (
+    context: TransactionContext<Input, Results, Tx> & Extra,
+  ) => Result | InTime<Tx, Result>;
 }
 
-export interface ReversibleTransactionOptions<Input, Results, Result, Tx>
-  extends TransactionOptions<Input, Results, Result, Tx> {
+export interface ReversibleTransactionOptions<Input, Results, Result, Tx, Extra = unknown>
+  extends TransactionOptions<Input, Results, Result, Tx, Extra> {
   /** Reverses the step, also exactly once. Null declares that it needs no compensation. */
   readonly compensate:
     | ((
-        context: TransactionContext<Input, Results, Tx> & Outcome<Result>,
+        context: TransactionContext<Input, Results, Tx> & Extra & Outcome<Result>,
       ) => void | InTime<Tx, void>)
     | null;
 }
@@ -60,12 +65,12 @@ export interface FallbackOptions<Input, Results, Fallback> {
    * return value becomes the step's result, and the saga continues. Must be synchronous and free of
    * effects. If it throws, the failure takes its normal course.
    */
-  readonly catch?:
-    | ((context: Context<Input, Results> & { readonly error: unknown }) => Fallback)
-    | undefined;
+  readonly catch: (
+    context: Context<Input, Results> & SagaIdentity & { readonly error: unknown },
+  ) => Fallback;
 }
 
-export interface ForEachOptions {
+export interface FanOutOptions {
   /** The maximum number of items in progress, also during compensation. @default 10 */
   readonly concurrency?: number | undefined;
 }
@@ -101,26 +106,31 @@ export interface Typed<Input, Results> {
 export interface Saga<Input = void, Results = object, Tx = Transaction>
   extends Definition,
     Typed<Input, Results> {
-  /** Adds a step with an external effect. */
-  step<Name extends string, Result, Fallback = never>(
+  /** Adds a step whose final failure is caught. */
+  step<Name extends string, Result, Fallback>(
     name: Name,
-    options: ReversibleStepOptions<Input, Results, Result> &
+    options: ReversibleStepOptions<Input, Results, Result, SagaIdentity> &
       FallbackOptions<Input, Results, Fallback>,
   ): Saga<Input, With<Results, Name, Result | Fallback>, Tx>;
+  /** Adds a step with an external effect. */
+  step<Name extends string, Result>(
+    name: Name,
+    options: ReversibleStepOptions<Input, Results, Result, SagaIdentity>,
+  ): Saga<Input, With<Results, Name, Result>, Tx>;
   /** Adds a step that changes your data in the journal's store. */
   transaction<Name extends string, Result>(
     name: Name,
-    options: ReversibleTransactionOptions<Input, Results, Result, Tx>,
+    options: ReversibleTransactionOptions<Input, Results, Result, Tx, SagaIdentity>,
   ): Saga<Input, With<Results, Name, Result>, Tx>;
   /** Adds the point of no return. Once it has completed, the saga is never compensated. */
   pivot<Name extends string, Result>(
     name: Name,
-    options: StepOptions<Input, Results, Result>,
+    options: StepOptions<Input, Results, Result, SagaIdentity>,
   ): DecidedSaga<Input, With<Results, Name, Result>, Tx>;
   /** Adds a durable timer, which survives restarts. */
   sleep(
     name: string,
-    durationMs: number | ((context: Context<Input, Results>) => number),
+    durationMs: number | ((context: Context<Input, Results> & SagaIdentity) => number),
   ): Saga<Input, Results, Tx>;
   /** Waits for `sagas.signal(id, name, payload)`. */
   signal<Name extends string, Payload = unknown>(
@@ -131,50 +141,58 @@ export interface Saga<Input = void, Results = object, Tx = Transaction>
   parallel<B extends Branches<Saga<Input, Results, Tx>, Saga<Input, object, Tx>>>(
     branches: B,
   ): Saga<Input, Results & Union<ResultsOf<B>>, Tx>;
+  /** Fan-out: runs a sub-saga for each item. The result is the array of their results. */
+  parallel<Name extends string, Item, InnerResults>(
+    name: Name,
+    saga: Saga<Item, InnerResults, Tx>,
+    items: (context: Context<Input, Results> & SagaIdentity) => readonly Item[],
+    options?: FanOutOptions,
+  ): Saga<Input, With<Results, Name, readonly InnerResults[]>, Tx>;
   /** Runs the branch whose name `choose` returns. */
   choice<
     Name extends string,
     B extends Branches<Saga<Input, Results, Tx>, Saga<Input, object, Tx>>,
   >(
     name: Name,
-    choose: (context: Context<Input, Results>) => keyof B & string,
+    choose: (context: Context<Input, Results> & SagaIdentity) => keyof B & string,
     branches: B,
   ): Saga<Input, With<Results, Name, keyof B & string> & Partial<Union<ResultsOf<B>>>, Tx>;
   /** Includes another saga as a sub-saga. If that one compensates, so does this one. */
   include<Name extends string, InnerInput, InnerResults>(
     name: Name,
     saga: Saga<InnerInput, InnerResults, Tx>,
-    input: (context: Context<Input, Results>) => InnerInput,
+    input: (context: Context<Input, Results> & SagaIdentity) => InnerInput,
   ): Saga<Input, With<Results, Name, InnerResults>, Tx>;
-  /** Runs a sub-saga for each item. The result is an array of their results, in item order. */
-  forEach<Name extends string, Item, InnerResults>(
-    name: Name,
-    saga: Saga<Item, InnerResults, Tx>,
-    items: (context: Context<Input, Results>) => readonly Item[],
-    options?: ForEachOptions,
-  ): Saga<Input, With<Results, Name, readonly InnerResults[]>, Tx>;
   /**
    * Restarts the saga with the returned input and a fresh history. Unconsumed signals carry over.
    * To let the saga end, put this in one branch of a `choice`.
    */
-  continueAsNew(input: (context: Context<Input, Results>) => Input): Saga<Input, Results, Tx>;
+  continueAsNew(
+    input: (context: Context<Input, Results> & SagaIdentity) => Input,
+  ): Saga<Input, Results, Tx>;
 }
 
 /** A saga past its pivot. Failed steps are retried or parked, never compensated. */
 export interface DecidedSaga<Input, Results, Tx = Transaction>
   extends Definition,
     Typed<Input, Results> {
-  step<Name extends string, Result, Fallback = never>(
+  /** Adds a step whose final failure is caught. */
+  step<Name extends string, Result, Fallback>(
     name: Name,
-    options: StepOptions<Input, Results, Result> & FallbackOptions<Input, Results, Fallback>,
+    options: StepOptions<Input, Results, Result, SagaIdentity> &
+      FallbackOptions<Input, Results, Fallback>,
   ): DecidedSaga<Input, With<Results, Name, Result | Fallback>, Tx>;
+  step<Name extends string, Result>(
+    name: Name,
+    options: StepOptions<Input, Results, Result, SagaIdentity>,
+  ): DecidedSaga<Input, With<Results, Name, Result>, Tx>;
   transaction<Name extends string, Result>(
     name: Name,
-    options: TransactionOptions<Input, Results, Result, Tx>,
+    options: TransactionOptions<Input, Results, Result, Tx, SagaIdentity>,
   ): DecidedSaga<Input, With<Results, Name, Result>, Tx>;
   sleep(
     name: string,
-    durationMs: number | ((context: Context<Input, Results>) => number),
+    durationMs: number | ((context: Context<Input, Results> & SagaIdentity) => number),
   ): DecidedSaga<Input, Results, Tx>;
   signal<Name extends string, Payload = unknown>(
     name: Name,
@@ -188,11 +206,11 @@ export interface DecidedSaga<Input, Results, Tx = Transaction>
     B extends Branches<DecidedSaga<Input, Results, Tx>, DecidedSaga<Input, object, Tx>>,
   >(
     name: Name,
-    choose: (context: Context<Input, Results>) => keyof B & string,
+    choose: (context: Context<Input, Results> & SagaIdentity) => keyof B & string,
     branches: B,
   ): DecidedSaga<Input, With<Results, Name, keyof B & string> & Partial<Union<ResultsOf<B>>>, Tx>;
   /** As in {@link Saga}. The next round can be compensated until it reaches its own pivot. */
   continueAsNew(
-    input: (context: Context<Input, Results>) => Input,
+    input: (context: Context<Input, Results> & SagaIdentity) => Input,
   ): DecidedSaga<Input, Results, Tx>;
 }

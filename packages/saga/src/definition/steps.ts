@@ -4,10 +4,14 @@
  */
 import type { StreamWrite } from '@ds/journal';
 
-/** The argument of every saga callback. */
-export interface Context<Input, Results> {
+/** Added to the argument of every callback that is passed to the builder. */
+export interface SagaIdentity {
   /** The id that was passed to `start`. */
   readonly sagaId: string;
+}
+
+/** The argument of every saga callback. */
+export interface Context<Input, Results> {
   readonly input: Input;
   /** The results of earlier steps, by step name. */
   readonly results: Results;
@@ -97,7 +101,7 @@ export interface SubSagaNode {
   readonly input: Callback;
   readonly saga: string;
   readonly steps: Sequence;
-  /** Set by `forEach`: the input is an array, and the steps run once for each of its items. */
+  /** Set for a fan-out: the input is an array, and the steps run once for each of its items. */
   readonly concurrency?: number | undefined;
 }
 

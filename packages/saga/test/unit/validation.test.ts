@@ -45,7 +45,6 @@ sweepValidation(package_, {
         args: () => ['one', () => 'left', { left: (branch: package_.Saga) => branch }],
         anyKey: ['2'],
       },
-      forEach: { args: () => ['one', definition, () => [], { concurrency: 2 }], anyKey: ['1'] },
       continueAsNew: { args: () => [() => undefined] },
       include: { args: () => ['one', definition, () => undefined], anyKey: ['1'] },
     },

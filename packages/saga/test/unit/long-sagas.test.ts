@@ -1,0 +1,68 @@
+import { openJournal } from '@ds/journal';
+import { expect, it } from 'vitest';
+import { RunCore } from '../../src/core/run-core.ts';
+import { StepResults } from '../../src/core/step-results.ts';
+import { type Saga, saga } from '../../src/index.ts';
+import { Fixture } from './fixture.ts';
+
+const step = { run: () => 1, compensate: () => {} };
+
+function chain(count: number, add = (to: Saga, n: number): Saga => to.step(`s${n}`, step)): Saga {
+  let definition: Saga = saga('long');
+  for (let n = 0; n < count; n += 1) definition = add(definition, n);
+  return definition;
+}
+
+it('each event visits a constant number of steps, in both directions', () => {
+  const count = 1_000;
+  let visits = 0;
+  const steps = chain(count).steps.map((node) => {
+    const get = (_: unknown, name: string): unknown => {
+      visits += 1;
+      return Reflect.get(node, name);
+    };
+    return new Proxy<typeof node>(node, { get });
+  });
+  const core = new RunCore({ name: 'long', version: 1, steps }, 'a1');
+  core.apply({ type: 'started', saga: 'long', version: 1, input: null, atMs: 0, by: 'me' });
+  for (let n = 0; n < count; n += 1) core.apply({ type: 'ended', step: `s${n}`, result: n });
+  core.apply({ type: 'cancelled', reason: 'test' });
+  for (let n = count - 1; n >= 0; n -= 1) core.apply({ type: 'compensated', step: `s${n}` });
+  expect(core.next()).toEqual([{ do: 'finish', ending: 'compensated' }]);
+  expect(visits).toBeLessThan(50 * count);
+});
+
+it('a saga that sleeps often does not reread its history each time', async () => {
+  const definition = chain(200, (to, n) => to.sleep(`s${n}`, 1));
+  const place = new Fixture({ sagas: [definition] });
+  const journal = await openJournal({ store: place.store, clock: place.clock });
+  const read = journal.read.bind(journal);
+  let records = 0;
+  journal.read = async function* (options) {
+    for await (const page of read(options)) {
+      records += page.length;
+      yield page;
+    }
+  };
+  const sagas = await place.open({ journal });
+  await place.until((await place.until(sagas.start(definition, 'a1'))).result());
+  expect(records).toBeLessThan(3_000);
+});
+
+it('sagas that share a prefix do not share later steps', () => {
+  const prefix = chain(1);
+  const [left, right] = [prefix.step('next', step), prefix.sleep('next', 1)];
+  const kinds = [prefix, left, right].map(({ steps }) => steps.map(({ kind }) => kind));
+  expect(kinds).toEqual([['step'], ['step', 'step'], ['step', 'sleep']]);
+});
+
+it('a snapshot of many results behaves like a frozen copy', () => {
+  const results = new StepResults();
+  for (let n = 0; n < 300; n += 1) results.add(`s${n}`, n);
+  const [snapshot, copy] = [results.snapshot(), results.copy()];
+  results.add('later', 1);
+  expect([snapshot.s299, snapshot.later, 'later' in snapshot]).toEqual([299, undefined, false]);
+  expect(() => Object.assign(snapshot, { s0: 5 })).toThrow(TypeError);
+  expect(Object.isFrozen(snapshot)).toBe(true);
+  expect(JSON.stringify(snapshot)).toBe(JSON.stringify(copy));
+});
