@@ -1,5 +1,6 @@
 /** Keys that are denied until a given time, regardless of their limit. */
 import { grown } from './algorithms/algorithm.ts';
+import type { Decision } from './limiter.ts';
 import { NO_SLOT, Slots, type Usage } from './slots.ts';
 
 class Ends implements Usage {
@@ -44,4 +45,14 @@ export class Blocklist {
     const slot = this.#slots.find(key);
     if (slot !== NO_SLOT) this.#slots.release(slot);
   }
+}
+
+/** Turns the algorithm's decision into the denial of a key that is blocked for `leftMs`. */
+export function blockedDecision(decision: Decision, leftMs: number): Decision {
+  return {
+    allowed: false,
+    remaining: 0,
+    retryAfterMs: Math.max(Math.ceil(leftMs), decision.retryAfterMs),
+    resetAfterMs: Math.max(Math.ceil(leftMs), decision.resetAfterMs),
+  };
 }

@@ -31,6 +31,7 @@ export const WHEN_UNAVAILABLE: Validator<WhenUnavailable> = /* @__PURE__ */ vali
 
 export class FallbackLimiter {
   readonly #limiter: CustomFallback | undefined;
+  readonly #local: RateLimiter | undefined;
   readonly #allowsAll: boolean;
   /** Total cost allowed by the fallback, outside the shared limit. */
   allowed = 0;
@@ -38,8 +39,8 @@ export class FallbackLimiter {
   constructor(whenUnavailable: WhenUnavailable, options: RateLimiterOptions) {
     this.#allowsAll = whenUnavailable === 'allow';
     const isLocal = ['local', 'alone'].includes(whenUnavailable as string);
-    if (isLocal) this.#limiter = new RateLimiter(options);
-    else if (typeof whenUnavailable === 'object') this.#limiter = whenUnavailable;
+    this.#local = isLocal ? new RateLimiter(options) : undefined;
+    this.#limiter = typeof whenUnavailable === 'object' ? whenUnavailable : this.#local;
   }
 
   /** @throws {RateLimitError} `RATELIMIT_UNAVAILABLE` if the fallback is `'deny'` */
@@ -53,6 +54,11 @@ export class FallbackLimiter {
   /** Like `decide`, but consumes nothing. */
   async peek(key: string, cost: number, why: string, cause?: unknown): Promise<Decision> {
     return this.#limiter?.peek(key, cost) ?? this.#fixed(why, cause);
+  }
+
+  /** Returns cost to the `'local'` fallback, which may have consumed it. */
+  refund(key: string, cost: number): void {
+    this.#local?.refund(key, cost);
   }
 
   #fixed(why: string, cause: unknown): Decision {

@@ -1,4 +1,5 @@
 export type { ShedOptions } from './http/admit-request.ts';
+export type { Limit, RequestLimit } from './http/choose-limiter.ts';
 export { addressKey, clientAddress, type IncomingRequest } from './http/client-address.ts';
 export { ExpressStore, type ExpressStoreOptions } from './http/express-store.ts';
 export {
@@ -8,10 +9,11 @@ export {
 } from './http/fastify.ts';
 export { type Handler, type HonoContext, rateLimitFetch, rateLimitHono } from './http/fetch.ts';
 export { type NodeMiddleware, type OutgoingResponse, rateLimit } from './http/node.ts';
-export type { GateOptions, Limit } from './http/rate-limit-request.ts';
+export type { GateOptions } from './http/rate-limit-request.ts';
+export type { ClosingResponse } from './http/request-end.ts';
+export type { DeniedResponse } from './http/response.ts';
 export {
   type Capacity,
-  type ClosingResponse,
   shedLoad,
   shedLoadFastify,
   shedLoadFetch,

@@ -1,9 +1,8 @@
 /**
  * Invokes a user callback, such as a middleware's `key`, in the middle of a decision.
  *
- * Such callbacks must be synchronous, and a failure never admits the request. Option validation
+ * A failure never admits the request. Where a callback must be synchronous, option validation
  * rejects `async` functions, and this file rejects other functions that return a promise.
- * Asynchronous work, such as a user lookup, belongs before or after the limiter.
  */
 import { argument, rejectPromise, show, type Validator } from '@ds/internal';
 
@@ -29,6 +28,31 @@ export function invokeSync<Subject, Answer>(
   const late = 'must be synchronous, but returned a promise: do async work beforehand';
   rejectPromise(answer, `${who}: ${name}() ${late}`);
   return argument(`${who}: the result of ${name}()`, answer, kind);
+}
+
+/** Like {@link invokeSync}, but the callback may return a promise. */
+export function invokeAsync<Subject, Answer>(
+  who: string,
+  name: string,
+  callback: (subject: Subject) => unknown,
+  subject: Subject,
+  kind: Validator<Answer>,
+): Answer | Promise<Answer> {
+  const fail = (thrown: unknown): never => {
+    throw errorOf(`${who}: ${name}()`, thrown);
+  };
+  const check = (answer: unknown): Answer =>
+    kind.accepts(answer)
+      ? (answer as Answer)
+      : argument(`${who}: the result of ${name}()`, answer, kind);
+  let answer: unknown;
+  try {
+    answer = callback(subject);
+  } catch (thrown) {
+    fail(thrown);
+  }
+  const isLater = typeof (answer as PromiseLike<unknown> | undefined)?.then === 'function';
+  return isLater ? Promise.resolve(answer).then(check, fail) : check(answer);
 }
 
 /**

@@ -12,8 +12,9 @@ import { FixedWindow } from './algorithms/fixed-window.ts';
 import { SlidingLog } from './algorithms/sliding-log.ts';
 import { SlidingWindow } from './algorithms/sliding-window.ts';
 import { TokenBucket } from './algorithms/token-bucket.ts';
-import { Blocklist } from './blocklist.ts';
+import { Blocklist, blockedDecision } from './blocklist.ts';
 import type { Decision, Limiter } from './limiter.ts';
+import { provideNextQuota } from './next-quota.ts';
 import { type Policy, type RateLimiterOptions, readPolicy } from './policy.ts';
 import { NO_SLOT, Slots } from './slots.ts';
 
@@ -56,6 +57,7 @@ export class RateLimiter implements Limiter {
     else this.#algorithm = new TokenBucket(policy);
     this.#slots = new Slots(this.#algorithm, maxKeys);
     this.#blocks = new Blocklist(maxKeys);
+    provideNextQuota(this, (key, { remaining }) => this.peek(key, remaining + 1).retryAfterMs);
   }
 
   decide(key: string, cost = 1): Decision {
@@ -118,13 +120,7 @@ export class RateLimiter implements Limiter {
 
   #blocked(key: string, now: number, cost: number, left: number): Decision {
     const decision = this.#algorithm.decide(this.#slots.find(key), now, cost, false);
-    const leftMs = Math.ceil(left / this.#policy.ticksPerMs);
-    return {
-      allowed: false,
-      remaining: 0,
-      retryAfterMs: Math.max(leftMs, decision.retryAfterMs),
-      resetAfterMs: Math.max(leftMs, decision.resetAfterMs),
-    };
+    return blockedDecision(decision, left / this.#policy.ticksPerMs);
   }
 }
 

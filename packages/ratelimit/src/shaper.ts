@@ -89,6 +89,10 @@ export class Shaper {
       };
       const abort = (): void => {
         this.#queue.delete(start);
+        if (this.#queue.size === 0) {
+          this.#timer?.cancel();
+          this.#timer = undefined;
+        }
         reject(signal?.reason);
       };
       onAbort(signal, abort);

@@ -35,18 +35,13 @@ export class SlidingWindow implements Algorithm {
   }
 
   decide(slot: number, now: number, cost: number, isTaking: boolean): Decision {
-    const { limit, window, ticksPerMs } = this.#policy;
+    const { limit, window } = this.#policy;
     this.#slide(slot, now);
     const left = this.#starts[slot]! + window - now;
     const allowed = this.#weight(slot, now) + cost * window <= limit * window;
     if (allowed && isTaking) this.#counts[slot]! += cost;
-    const reset = this.#counts[slot]! > 0 ? left + window : this.#before[slot]! > 0 ? left : 0;
-    return {
-      allowed,
-      remaining: Math.max(0, Math.floor(limit - this.#weight(slot, now) / window)),
-      retryAfterMs: allowed ? 0 : Math.ceil(this.#waitFor(slot, left, cost) / ticksPerMs),
-      resetAfterMs: Math.ceil(reset / ticksPerMs),
-    };
+    const counts = { count: this.#counts[slot]!, before: this.#before[slot]!, left };
+    return windowDecision(this.#policy, counts, cost, allowed);
   }
 
   charge(slot: number, now: number, cost: number): void {
@@ -83,13 +78,44 @@ export class SlidingWindow implements Algorithm {
       this.#starts[slot]! += window;
     }
   }
+}
 
-  /** Ticks until `cost` fits, either in this window or in the next one. */
-  #waitFor(slot: number, left: number, cost: number): number {
-    const { limit, window } = this.#policy;
-    if (cost > limit) return Number.POSITIVE_INFINITY;
-    const room = limit - cost - this.#counts[slot]!;
-    if (room >= 0) return left - Math.floor((room * window) / this.#before[slot]!);
-    return left + window - Math.floor(((limit - cost) * window) / this.#counts[slot]!);
-  }
+export interface WindowCounts {
+  readonly count: number;
+  /** The count of the previous window. */
+  readonly before: number;
+  /** Ticks until the current window ends. */
+  readonly left: number;
+}
+
+/** @param counts include this request if it was consumed */
+export function windowDecision(
+  policy: Policy,
+  counts: WindowCounts,
+  cost: number,
+  allowed: boolean,
+): Decision {
+  const { limit, window, ticksPerMs } = policy;
+  const { count, before, left } = counts;
+  const reset = count > 0 ? left + window : before > 0 ? left : 0;
+  return {
+    allowed,
+    remaining: Math.max(0, Math.floor(limit - (before * left + count * window) / window)),
+    retryAfterMs: allowed ? 0 : windowWaitMs(policy, counts, cost),
+    resetAfterMs: Math.ceil(reset / ticksPerMs),
+  };
+}
+
+/** Time until `cost` fits, either in this window or in the next one. */
+export function windowWaitMs(policy: Policy, counts: WindowCounts, cost: number): number {
+  const { limit, window, ticksPerMs } = policy;
+  const { count, before, left } = counts;
+  if (cost > limit) return Number.POSITIVE_INFINITY;
+  const room = limit - cost - count;
+  if (room >= 0 && before === 0) return 0;
+  const ticks =
+    room >= 0
+      ? left - Math.floor((room * window) / before)
+      : left + window - Math.floor(((limit - cost) * window) / count);
+  return Math.max(0, Math.ceil(ticks / ticksPerMs));
 }

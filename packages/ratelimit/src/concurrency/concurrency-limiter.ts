@@ -176,6 +176,7 @@ export class ConcurrencyLimiter {
       };
       const abort = (): void => {
         this.#queue.leave(waiter);
+        this.#armTimer();
         reject(signal?.reason);
       };
       onAbort(signal, abort);
@@ -202,7 +203,8 @@ export class ConcurrencyLimiter {
 
   #shedWaiter(waiter: Waiter): void {
     this.#shed += 1;
-    const why = 'overloaded: no slot became free in time; retry later';
+    const why =
+      'overloaded: no slot became free in time; retry later, or raise maxWaitMs and maxWaiting';
     waiter.refuse(new RateLimitError('RATELIMIT_OVERLOADED', why));
   }
 

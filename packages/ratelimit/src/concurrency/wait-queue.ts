@@ -11,6 +11,8 @@
  * Sources: Nichols and Jacobson, "Controlling queue delay", ACM Queue 2012, as adapted in Maurer,
  * "Fail at scale", ACM Queue 2015.
  */
+import { type Link, LinkedQueue } from '../linked-queue.ts';
+
 export type Priority = 'high' | 'normal' | 'low';
 
 const ORDER: readonly Priority[] = ['high', 'normal', 'low'];
@@ -29,7 +31,8 @@ interface Entry<Waiter> {
 export class PriorityWaitQueue<Waiter> {
   readonly #options: WaitQueueOptions;
   /** One queue per priority, oldest entry first. */
-  readonly #queues: readonly Entry<Waiter>[][] = ORDER.map(() => []);
+  readonly #queues: readonly LinkedQueue<Entry<Waiter>>[] = ORDER.map(() => new LinkedQueue());
+  readonly #links = new Map<Waiter, readonly [LinkedQueue<Entry<Waiter>>, Link<Entry<Waiter>>]>();
   /**
    * For each priority, the last time at which no entry of that or a higher priority was waiting.
    */
@@ -40,7 +43,7 @@ export class PriorityWaitQueue<Waiter> {
   }
 
   get length(): number {
-    return this.#queues.reduce((sum, line) => sum + line.length, 0);
+    return this.#links.size;
   }
 
   /**
@@ -52,37 +55,39 @@ export class PriorityWaitQueue<Waiter> {
       const isEmpty = this.#queues.slice(0, least + 1).every((line) => line.length === 0);
       if (isEmpty) this.#emptyAtMs[least] = nowMs;
     }
-    this.#queues[place]!.push({ waiter, sinceMs: nowMs });
+    const queue = this.#queues[place]!;
+    this.#links.set(waiter, [queue, queue.push({ waiter, sinceMs: nowMs })]);
     if (this.length <= this.#options.maxWaiting) return undefined;
-    return this.#queues.findLast((line) => line.length > 0)!.shift()!.waiter;
+    return this.#dequeued(this.#queues.findLast((line) => line.length > 0)!.shift()!);
   }
 
   leave(waiter: Waiter): void {
-    for (const line of this.#queues) {
-      const place = line.findIndex((each) => each.waiter === waiter);
-      if (place !== -1) line.splice(place, 1);
-    }
+    const [queue, link] = this.#links.get(waiter) ?? [];
+    if (queue && link) this.#dequeued(queue.remove(link));
   }
 
   /** Dequeues the next waiter to serve. */
   next(nowMs: number): Waiter | undefined {
     const priority = this.#queues.findIndex((line) => line.length > 0);
     const line = this.#queues[priority];
-    return (this.#isStanding(priority, nowMs) ? line?.pop() : line?.shift())?.waiter;
+    return line && this.#dequeued(this.#isStanding(priority, nowMs) ? line.pop()! : line.shift()!);
   }
 
   /** Removes and returns the waiters that have timed out. */
   expired(nowMs: number): Waiter[] {
     return this.#queues.flatMap((line, priority) => {
       const longestMs = this.#longestMs(priority, nowMs);
-      const first = line.findIndex(({ sinceMs }) => nowMs - sinceMs < longestMs);
-      return line.splice(0, first === -1 ? line.length : first).map(({ waiter: who }) => who);
+      const expired: Waiter[] = [];
+      while (line.first && nowMs - line.first.sinceMs >= longestMs) {
+        expired.push(this.#dequeued(line.shift()!));
+      }
+      return expired;
     });
   }
 
   /** The time of the next timeout, or `Infinity` if the queue is empty. */
   expiresAtMs(nowMs: number): number {
-    const times = this.#queues.map(([oldest], priority) => {
+    const times = this.#queues.map(({ first: oldest }, priority) => {
       if (!oldest) return Infinity;
       const { sinceMs } = oldest;
       const standsAtMs = this.#emptyAtMs[priority]! + this.#options.maxWaitMs;
@@ -91,6 +96,11 @@ export class PriorityWaitQueue<Waiter> {
       return standsAtMs > nowMs ? Math.min(endsAtMs, Math.max(standsAtMs, sinceMs)) : endsAtMs;
     });
     return Math.min(...times);
+  }
+
+  #dequeued({ waiter }: Entry<Waiter>): Waiter {
+    this.#links.delete(waiter);
+    return waiter;
   }
 
   #longestMs(priority: number, nowMs: number): number {

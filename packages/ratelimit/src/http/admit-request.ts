@@ -10,9 +10,9 @@ import {
 import type { Priority } from '../concurrency/wait-queue.ts';
 import { RateLimitError } from '../errors.ts';
 import { invokeSync } from '../invoke-callback.ts';
+import { detectPerRequestLimiter } from '../warnings.ts';
 import { POLICY_NAME } from './rate-limit-request.ts';
-import { type LimitResponse, overloaded } from './response.ts';
-import { detectPerRequestLimiter } from './warnings.ts';
+import { overloaded, type Refusal } from './response.ts';
 
 export interface ShedOptions<Request> {
   /** Returns the request's priority. Must be synchronous. @default 'normal' */
@@ -26,9 +26,7 @@ const LIMITER = object<ConcurrencyLimiter>('a ConcurrencyLimiter', 'run', 'statu
 const PRIORITY = oneOf<Priority>('high', 'normal', 'low');
 
 /** The handler's result, or the error response for a shed request. */
-export type Served<Result> =
-  | { readonly result: Result }
-  | { readonly shed: Required<LimitResponse> };
+export type Served<Result> = { readonly result: Result } | { readonly shed: Refusal };
 
 /** Thrown for a 5xx status, so that the adaptive limit counts it as a failure. */
 class Failed<Result> {
@@ -43,7 +41,7 @@ class Failed<Result> {
  * @param isReentrant whether a request can reach the same limiter again while it is being served;
  *   if false, a repeated request object counts as a new request
  * @returns a function that calls `serve` once the request has a slot, and holds it until
- *   `serve` settles
+ *   `serve` settles. A request whose `signal` aborts leaves the queue, and counts as shed.
  */
 export function admitRequest<Request extends object>(
   who: string,
@@ -54,6 +52,7 @@ export function admitRequest<Request extends object>(
   request: Request,
   serve: () => Promise<Result>,
   statusOf: (result: Result) => number,
+  signal: AbortSignal | undefined,
 ) => Promise<Served<Result>> {
   const checked = checkOptions(who, options, FIELDS as Fields<ShedOptions<Request>>);
   const { priority: priorityOf = () => 'normal', name = 'default' } = checked;
@@ -64,22 +63,25 @@ export function admitRequest<Request extends object>(
   // If the middleware is mounted twice, a request must not wait for the slot that it already holds.
   const begun = new WeakSet<object>();
   const watch = isLimiter ? undefined : detectPerRequestLimiter(who);
-  return async (request, serve, statusOf) => {
+  return async (request, serve, statusOf, signal) => {
     watch?.();
     if (isReentrant && begun.has(request)) return { result: await serve() };
     const priority = invokeSync(who, 'priority', priorityOf, request, PRIORITY);
+    let hasStarted = false;
     const work = async () => {
+      hasStarted = true;
       begun.add(request);
       const result = await serve().finally(() => begun.delete(request));
       if (statusOf(result) >= 500) throw new Failed(result);
       return { result };
     };
     try {
-      return await limiter.run(work, { priority });
+      return await limiter.run(work, signal ? { priority, signal } : { priority });
     } catch (error) {
       if (error instanceof Failed) return { result: error.result };
       const isShed = error instanceof RateLimitError && error.code === 'RATELIMIT_OVERLOADED';
-      if (!isShed) throw error;
+      const hasLeft = !hasStarted && signal?.aborted;
+      if (!isShed && !hasLeft) throw error;
       return { shed: overloaded(name) };
     }
   };

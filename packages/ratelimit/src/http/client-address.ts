@@ -44,28 +44,40 @@ export function clientAddress(request: IncomingRequest, trustedProxies = 0): str
 
 /**
  * Normalizes an address to one key per client: IPv4 unchanged, and IPv6 by its first 64 bits, so
- * `2001:db8::1` becomes `2001:db8:0:0::/64`. Text without a colon is truncated to 64 characters.
+ * `2001:db8::1` becomes `2001:db8:0:0::/64`. An IPv6 address that stands for an IPv4 client
+ * becomes that client's address. Text without a colon is truncated to 64 characters.
  */
 export function addressKey(address: string): string {
   argument('addressKey: the address', address, text);
   const plain = address.replace(/^\[|\](:\d+)?$|%.*$/g, '').toLowerCase();
-  const mapped = /^::ffff:(\d+\.\d+\.\d+\.\d+)$/.exec(plain);
-  if (mapped) return mapped[1]!;
-  // An IPv4-mapped address in hexadecimal, as some proxies write it.
-  const groupsOfIpv4 = /^::ffff:([\da-f]{1,4}):([\da-f]{1,4})$/.exec(plain);
-  if (groupsOfIpv4) {
-    const halves = groupsOfIpv4.slice(1).map((group) => Number.parseInt(group, 16));
-    return halves.flatMap((half) => [half >> 8, half & 255]).join('.');
-  }
   const withPort = /^(\d+\.\d+\.\d+\.\d+):\d+$/.exec(plain);
   if (withPort) return withPort[1]!;
   if (!plain.includes(':')) return plain.slice(0, 64);
-  const [head = '', tail] = plain.split('::');
+  const groups = groupsOf(plain);
+  const full = groups.join(':');
+  // Under the local-use translation prefix (RFC 8215), the IPv4 address has no fixed position.
+  if (full.startsWith('64:ff9b:1:')) return full.slice(0, 64);
+  if (!EMBEDS_IPV4.test(full)) return `${groups.slice(0, 4).join(':')}::/64`;
+  const halves = groups.slice(6).map((group) => Number.parseInt(group, 16));
+  return halves.flatMap((half) => [half >> 8, half & 255]).join('.');
+}
+
+/**
+ * The /96 prefixes that precede an IPv4 address: IPv4-mapped (RFC 4291), IPv4-translated (RFC 2765),
+ * and the well-known translation prefix (RFC 6052).
+ */
+const EMBEDS_IPV4 = /^(0:0:0:0:0:ffff|0:0:0:0:ffff:0|64:ff9b:0:0:0:0)(:[\da-f]{1,4}){2}$/;
+
+/** Expands an IPv6 address to its groups, in hexadecimal without leading zeros. */
+function groupsOf(address: string): string[] {
+  const hex = address.replace(
+    /:(\d+)\.(\d+)\.(\d+)\.(\d+)$/,
+    (_, a, b, c, d) =>
+      `:${(a * 256 + Number(b)).toString(16)}:${(c * 256 + Number(d)).toString(16)}`,
+  );
+  const [head = '', tail = ''] = hex.split('::');
   const first = head === '' ? [] : head.split(':');
-  const last = tail === undefined || tail === '' ? [] : tail.split(':');
-  // A trailing IPv4 address occupies two groups.
-  const groups = 8 - last.length - (last.at(-1)?.includes('.') ? 1 : 0);
-  while (first.length < groups) first.push('0');
-  const network = [...first, ...last].slice(0, 4);
-  return `${network.map((group) => group.replace(/^0+(?=.)/, '')).join(':')}::/64`;
+  const last = tail === '' ? [] : tail.split(':');
+  while (first.length + last.length < 8) first.push('0');
+  return [...first, ...last].map((group) => group.replace(/^0+(?=.)/, ''));
 }

@@ -1,7 +1,9 @@
 /** Rate-limiting hook for Fastify. */
 
+import type { RequestLimit } from './choose-limiter.ts';
 import type { IncomingRequest } from './client-address.ts';
-import { type GateOptions, type Limit, requestLimiter } from './rate-limit-request.ts';
+import { type GateOptions, requestLimiter } from './rate-limit-request.ts';
+import { onFinish } from './request-end.ts';
 import { mergeHeader } from './response.ts';
 
 /** The subset of Fastify's request and reply that the hook uses. */
@@ -18,15 +20,16 @@ export interface FastifyReply {
 
 /** A hook, as in `app.addHook('onRequest', rateLimitFastify({ limit: 100, per: 'minute' }))`. */
 export function rateLimitFastify<Request extends FastifyRequest = FastifyRequest>(
-  limit: Limit,
+  limit: RequestLimit<Request>,
   options?: GateOptions<Request>,
 ): (request: Request, reply: FastifyReply) => Promise<unknown> {
   const decide = requestLimiter('rateLimitFastify', limit, options, ({ raw }) => raw);
   return async (request, reply) => {
-    const { headers, refusal } = await decide(request);
+    const { headers, refusal, onResponse } = await decide(request);
     for (const name in headers) {
       reply.header(name, mergeHeader(reply.getHeader(name), name, headers[name]!));
     }
+    if (onResponse) onFinish((reply as { raw?: unknown }).raw, onResponse);
     if (!refusal) return undefined;
     reply.code(refusal.status);
     // An async hook that has replied must return the reply, or Fastify continues to the route.

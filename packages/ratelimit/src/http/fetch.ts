@@ -1,6 +1,7 @@
 /** Rate limiting for Fetch API handlers: workers, Bun, Deno, Next.js and Hono. */
 import { argument, callable } from '@ds/internal';
-import { type GateOptions, type Limit, requestLimiter } from './rate-limit-request.ts';
+import type { RequestLimit } from './choose-limiter.ts';
+import { type GateOptions, requestLimiter } from './rate-limit-request.ts';
 import { mergeHeader } from './response.ts';
 
 export type Handler<Rest extends unknown[]> = (
@@ -15,15 +16,22 @@ export type Handler<Rest extends unknown[]> = (
  */
 export function rateLimitFetch<Rest extends unknown[]>(
   handler: Handler<Rest>,
-  limit: Limit,
+  limit: RequestLimit<Request>,
   options: GateOptions<Request>,
 ): (request: Request, ...rest: Rest) => Promise<Response> {
   argument('rateLimitFetch: the handler', handler, callable);
   const decide = requestLimiter('rateLimitFetch', limit, options);
   return async (request, ...rest) => {
-    const { headers, refusal } = await decide(request);
+    const { headers, refusal, onResponse } = await decide(request);
     if (refusal) return new Response(refusal.body, { status: refusal.status, headers });
-    const response = await handler(request, ...rest);
+    let response: Response;
+    try {
+      response = await handler(request, ...rest);
+    } catch (error) {
+      onResponse?.(500);
+      throw error;
+    }
+    onResponse?.(response.status);
     // A WebSocket upgrade (101) or a network error response cannot be copied.
     if (response.status < 200) return response;
     // Copy the response, because the headers of a fetched one are immutable.
@@ -47,15 +55,26 @@ export interface HonoContext {
  * @param options must include `key`, because access to the client address depends on the runtime
  */
 export function rateLimitHono<Context extends HonoContext>(
-  limit: Limit,
+  limit: RequestLimit<Context>,
   options: GateOptions<Context>,
 ): (context: Context, next: () => Promise<void>) => Promise<Response | void> {
   const decide = requestLimiter('rateLimitHono', limit, options);
   return async (context, next) => {
-    const { headers, refusal } = await decide(context);
-    if (refusal) return context.body(refusal.body, refusal.status as never, { ...headers });
+    const { headers, refusal, onResponse } = await decide(context);
     // Append, to keep the headers of earlier limiters.
-    for (const name in headers) context.header(name, headers[name]!, { append: true });
+    for (const name in headers) {
+      context.header(name, headers[name]!, { append: name.startsWith('RateLimit') });
+    }
+    if (refusal) return context.body(refusal.body, refusal.status as never, {});
     await next();
+    const { res: response } = context as { res?: Response };
+    if (!response) return;
+    onResponse?.(response.status);
+    if (response.status < 200) return;
+    // Hono adds the headers above to `c.text()` and the like, but not to a handler's own `Response`.
+    for (const name in headers) {
+      if (response.headers.get(name)?.includes(headers[name]!)) continue;
+      context.header(name, headers[name]!, { append: true });
+    }
   };
 }

@@ -1,5 +1,5 @@
 /**
- * Wraps an arbitrary limiter with a timeout and validation of its results.
+ * Calls arbitrary limiters with a timeout, and validates their results.
  *
  * Invariant: every call settles within `timeoutMs`. A limiter that throws, rejects or times out
  * counts as unavailable, with a throttled warning. A result that is not a decision is a programming
@@ -8,10 +8,10 @@
 
 import type { Clock, Timer } from '@ds/clock';
 import { argument } from '@ds/internal';
+import type { RefundingLimiter } from '../all-of.ts';
 import { type AsyncLimiter, DECISION, type Decision } from '../limiter.ts';
 
 export interface GuardedLimiterOptions {
-  readonly limiter: AsyncLimiter;
   /** The public function to name in errors. */
   readonly who: string;
   readonly timeoutMs: number;
@@ -30,8 +30,11 @@ export class GuardedLimiter {
   }
 
   /** Returns undefined if the limiter is unavailable. */
-  decide(key: string, cost: number): Decision | undefined | Promise<Decision | undefined> {
-    const { limiter } = this.#options;
+  decide(
+    limiter: AsyncLimiter,
+    key: string,
+    cost: number,
+  ): Decision | undefined | Promise<Decision | undefined> {
     let answer: ReturnType<AsyncLimiter['decide']>;
     try {
       answer = limiter.decide(key, cost);
@@ -45,6 +48,15 @@ export class GuardedLimiter {
       (decision) => this.#checked(decision),
       (error) => this.#unavailable(error),
     );
+  }
+
+  /** Never rejects. After a failure the request stays counted, so the limit is not exceeded. */
+  async refund(limiter: RefundingLimiter, key: string, cost: number): Promise<void> {
+    try {
+      await limiter.refund(key, cost);
+    } catch (error) {
+      this.#unavailable(error);
+    }
   }
 
   #checked(decision: Decision): Decision {

@@ -1,9 +1,11 @@
 /** Rate-limiting middleware for `node:http`, Express, Connect and compatible servers. */
 import { argument, callable } from '@ds/internal';
 import { errorOf } from '../invoke-callback.ts';
+import type { RequestLimit } from './choose-limiter.ts';
 import type { IncomingRequest } from './client-address.ts';
-import { type GateOptions, type Limit, requestLimiter } from './rate-limit-request.ts';
-import { mergeHeader } from './response.ts';
+import { type GateOptions, requestLimiter } from './rate-limit-request.ts';
+import { onFinish } from './request-end.ts';
+import { type LimitResponse, mergeHeader } from './response.ts';
 
 export interface OutgoingResponse {
   statusCode: number;
@@ -23,13 +25,13 @@ export type NodeMiddleware<
  * `Retry-After`. Example: `app.use(rateLimit({ limit: 100, per: 'minute' }))`.
  */
 export function rateLimit<Request extends IncomingRequest = IncomingRequest>(
-  limit: Limit,
+  limit: RequestLimit<Request>,
   options?: GateOptions<Request>,
 ): NodeMiddleware<Request> {
   const decide = requestLimiter('rateLimit', limit, options, (request) => request);
   return (request, response, next) => {
     argument('rateLimit: next', next, callable);
-    const answer = ({ headers, refusal }: Awaited<ReturnType<typeof decide>>): void => {
+    const answer = ({ headers, refusal, onResponse }: LimitResponse): void => {
       for (const name in headers) {
         response.setHeader(name, mergeHeader(response.getHeader?.(name), name, headers[name]!));
       }
@@ -37,6 +39,7 @@ export function rateLimit<Request extends IncomingRequest = IncomingRequest>(
         response.statusCode = refusal.status;
         response.end(refusal.body);
       } else {
+        if (onResponse) onFinish(response, onResponse);
         next();
       }
     };

@@ -2,7 +2,7 @@
 
 import { type Clock, systemClock } from '@ds/clock';
 import {
-  argument,
+  callable,
   checkOptions,
   type Fields,
   integer,
@@ -13,37 +13,48 @@ import {
   type Validator,
   validator,
 } from '@ds/internal';
-import { invokeSync } from '../invoke-callback.ts';
+import type { RefundingLimiter } from '../all-of.ts';
+import { invokeAsync, invokeSync } from '../invoke-callback.ts';
 import type { AsyncLimiter, Decision } from '../limiter.ts';
-import type { RateLimiterOptions } from '../policy.ts';
-import { RateLimiter } from '../rate-limiter.ts';
-import {
-  addressKey,
-  clientAddress,
-  type IncomingRequest,
-  TRUSTED_PROXIES,
-} from './client-address.ts';
+import { nextQuotaMs } from '../next-quota.ts';
+import { detectPerRequestLimiter } from '../warnings.ts';
+import { chooseLimiter, isLimiter, type RequestLimit } from './choose-limiter.ts';
+import { type IncomingRequest, TRUSTED_PROXIES } from './client-address.ts';
 import { GuardedLimiter } from './guarded-limiter.ts';
-import { type LimitResponse, responseFor, unavailable } from './response.ts';
-import { detectPerRequestLimiter } from './warnings.ts';
-
-/** The options of a new {@link RateLimiter}, or an existing limiter. */
-export type Limit = RateLimiterOptions | AsyncLimiter;
+import { keyByAddress } from './request-address.ts';
+import {
+  customized,
+  type DeniedResponse,
+  type LimitResponse,
+  responseFor,
+  unavailable,
+} from './response.ts';
 
 export interface GateOptions<Request> {
   /**
-   * Returns the request's key, such as an API key, or `false` to exempt it. Must be synchronous,
-   * like `cost`.
+   * Returns the request's key, such as an API key, or `false` to exempt it. May be asynchronous.
    * @default the client's address, or its /64 network for IPv6
    */
-  readonly key?: (request: Request) => string | false;
-  /** Returns the request's cost. @default 1 */
+  readonly key?: (request: Request) => string | false | PromiseLike<string | false>;
+  /** Returns the request's cost. Must be synchronous. @default 1 */
   readonly cost?: (request: Request) => number;
   /**
    * The number of your own proxies in front of the server. A higher value lets clients forge their
-   * address in `X-Forwarded-For`. @default 0 (use the socket's address)
+   * address in `X-Forwarded-For`.
+   * @default the proxy setting of Express or Fastify, and otherwise 0 (the socket's address)
    */
   readonly trustedProxies?: number;
+  /**
+   * Which requests count; a status of 400 or more is a failure. Every request consumes its cost
+   * first, so that concurrent ones cannot exceed the limit, and is refunded once its response is
+   * complete. @default 'all'
+   */
+  readonly count?: 'all' | 'failed' | 'successful';
+  /** Customizes the response to a request over the limit. May be asynchronous. */
+  readonly deniedResponse?: (
+    request: Request,
+    decision: Decision,
+  ) => DeniedResponse | PromiseLike<DeniedResponse>;
   /** The policy's name in headers and errors. @default 'default' */
   readonly name?: string;
   /**
@@ -65,7 +76,9 @@ export const POLICY_NAME: Validator<string> = validator(
 );
 
 const FIELDS: Fields<GateOptions<never>> = {
-  key: syncFunction,
+  key: callable as Validator<never>,
+  count: oneOf('all', 'failed', 'successful'),
+  deniedResponse: callable as Validator<never>,
   cost: syncFunction,
   trustedProxies: TRUSTED_PROXIES,
   name: POLICY_NAME,
@@ -80,14 +93,19 @@ const KEY = validator<string | false>(
   (value) => value === false || typeof value === 'string',
 );
 const COST = integer(0);
-const LIMITER = validator<AsyncLimiter>(
-  'the options of a RateLimiter, or a limiter with decide() and policy: { limit, windowMs }',
-  (value) => {
-    const { decide, policy } = value as Partial<AsyncLimiter>;
-    const numbers = [policy?.limit, policy?.windowMs];
-    return typeof decide === 'function' && numbers.every((each) => typeof each === 'number');
-  },
-);
+const DENIED_RESPONSE = object<DeniedResponse>('{ status, headers, body }');
+const DENIED_FIELDS: Fields<DeniedResponse> = {
+  status: validator(
+    'a status from 200 to 599 that permits a body',
+    (value) => integer(200, 599).accepts(value) && ![204, 205, 304].includes(value as number),
+    'number',
+  ),
+  headers: object('an object of header names and values'),
+  body: validator(
+    'a string or an object',
+    (value) => typeof value === 'string' || typeof value === 'object',
+  ),
+};
 
 const ALLOWED: LimitResponse = { headers: {} };
 const MAX_KEY_LENGTH = 1_024;
@@ -98,37 +116,67 @@ const MAX_KEY_LENGTH = 1_024;
  */
 export function requestLimiter<Request>(
   who: string,
-  limit: Limit,
+  limit: RequestLimit<Request>,
   options: GateOptions<Request> | undefined,
   addressOf?: (request: Request) => IncomingRequest,
 ): (request: Request) => LimitResponse | Promise<LimitResponse> {
   const checked = checkOptions(who, options, FIELDS as Fields<GateOptions<Request>>);
   const { name = 'default', whenUnavailable = 'deny', trustedProxies, cost = () => 1 } = checked;
-  const { timeoutMs = 5_000, clock = systemClock } = checked;
-  const isLimiter = typeof limit === 'object' && limit !== null && 'decide' in limit;
-  const limiter = isLimiter
-    ? argument(`${who}: the limit`, limit, LIMITER)
-    : new RateLimiter(limit);
-  const watch = isLimiter ? undefined : detectPerRequestLimiter(who);
-  const byAddress = (request: Request): string =>
-    addressKey(clientAddress(addressOf!(request), trustedProxies));
-  const { key: keyOf = addressOf && byAddress } = checked;
+  const { timeoutMs = 5_000, clock = systemClock, count = 'all', deniedResponse } = checked;
+  const limiterOf = chooseLimiter(who, limit, count !== 'all');
+  const watch = isLimiter(limit) ? undefined : detectPerRequestLimiter(who);
+  const { key: keyOf = addressOf && keyByAddress(addressOf, trustedProxies) } = checked;
   if (!keyOf)
     throw new TypeError(`${who} needs the option 'key', because the request has no client address`);
 
-  const asked = new GuardedLimiter({ limiter, who, timeoutMs, clock });
-  const answer = (decision: Decision | undefined): LimitResponse => {
-    if (decision) return responseFor(decision, limiter.policy, name);
-    return whenUnavailable === 'allow' ? ALLOWED : unavailable(name);
+  const guard = new GuardedLimiter({ who, timeoutMs, clock });
+
+  const deny = (request: Request, decision: Decision, standard: LimitResponse) => {
+    if (!deniedResponse) return standard;
+    const respond = () => deniedResponse(request, decision);
+    return andThen(
+      invokeAsync(who, 'deniedResponse', respond, request, DENIED_RESPONSE),
+      (custom) =>
+        customized(
+          standard,
+          checkOptions(`${who}: the result of deniedResponse()`, custom, DENIED_FIELDS),
+        ),
+    );
   };
+
+  const decide = (request: Request, limiter: AsyncLimiter, key: string) => {
+    const taken = invokeSync(who, 'cost', cost, request, COST);
+    return andThen(guard.decide(limiter, key, taken), (decision) => {
+      if (!decision) return whenUnavailable === 'allow' ? ALLOWED : unavailable(name);
+      const nextMs = decision.allowed ? nextQuotaMs(limiter, key, decision) : 0;
+      const response = responseFor(decision, limiter.policy, name, nextMs);
+      if (!decision.allowed) return deny(request, decision, response);
+      if (count === 'all') return response;
+      const onResponse = (status: number): void => {
+        const outcome = status >= 400 ? 'failed' : 'successful';
+        if (outcome !== count) void guard.refund(limiter as RefundingLimiter, key, taken);
+      };
+      return { ...response, onResponse };
+    });
+  };
+
   return (request) => {
     watch?.();
     // Validate here, so that a bug in a callback is not mistaken for an unavailable limiter.
-    const key = invokeSync(who, 'key', keyOf, request, KEY);
-    if (key === false) return ALLOWED;
-    const taken = invokeSync(who, 'cost', cost, request, COST);
-    // Long keys are truncated, so those with a common prefix share a limit.
-    const decision = asked.decide(key.slice(0, MAX_KEY_LENGTH), taken);
-    return decision && 'then' in decision ? decision.then(answer) : answer(decision);
+    return andThen(invokeAsync(who, 'key', keyOf, request, KEY), (key) => {
+      if (key === false) return ALLOWED;
+      // Long keys are truncated, so those with a common prefix share a limit.
+      return andThen(limiterOf(request), (limiter) =>
+        decide(request, limiter, key.slice(0, MAX_KEY_LENGTH)),
+      );
+    });
   };
+}
+
+/** Like `then`, but stays synchronous for a value that is not a promise. */
+function andThen<Value>(
+  value: Value | Promise<Value>,
+  next: (value: Value) => LimitResponse | Promise<LimitResponse>,
+): LimitResponse | Promise<LimitResponse> {
+  return value instanceof Promise ? value.then(next) : next(value);
 }

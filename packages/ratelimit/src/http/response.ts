@@ -6,34 +6,67 @@
  */
 
 import type { AsyncLimiter, Decision } from '../limiter.ts';
-import { warnOnce } from './warnings.ts';
+import { warnOnce } from '../warnings.ts';
 
 export interface LimitResponse {
   readonly headers: Readonly<Record<string, string>>;
   /** The error response to send instead of serving the request. Undefined if it is allowed. */
   readonly refusal?: { readonly status: number; readonly body: string };
+  /** Must be called with the status of the completed response, which decides whether it counts. */
+  readonly onResponse?: (status: number) => void;
 }
+
+/** Replaces parts of the default 429 response. */
+export interface DeniedResponse {
+  /** From 200 to 599, and one that permits a body. @default 429 */
+  readonly status?: number;
+  /** Added to `RateLimit`, `Retry-After` and the other default headers, or replacing them. */
+  readonly headers?: Readonly<Record<string, string>>;
+  /** A string is sent as plain text, and an object as JSON. @default RFC 9457 problem details */
+  readonly body?: string | object;
+}
+
+export type Refusal = Required<Omit<LimitResponse, 'onResponse'>>;
 
 const TYPES = 'https://iana.org/assignments/http-problem-types#';
 
 const seconds = (ms: number): number => Math.ceil(ms / 1_000);
 
-/** @param name the policy's name in the headers */
+/**
+ * @param name the policy's name in the headers
+ * @param nextQuotaMs the time until more quota is available, if the request is allowed
+ */
 export function responseFor(
   decision: Decision,
   policy: AsyncLimiter['policy'],
   name: string,
+  nextQuotaMs: number,
 ): LimitResponse {
-  const { allowed, remaining, retryAfterMs, resetAfterMs } = decision;
+  const { allowed, remaining, retryAfterMs } = decision;
   const headers: Record<string, string> = {
     'RateLimit-Policy': `"${name}";q=${policy.limit};w=${seconds(policy.windowMs)}`,
-    RateLimit: `"${name}";r=${remaining};t=${seconds(allowed ? resetAfterMs : retryAfterMs)}`,
+    RateLimit: `"${name}";r=${remaining};t=${seconds(allowed ? nextQuotaMs : retryAfterMs)}`,
   };
   if (allowed) return { headers };
   // Omit the retry time if the cost exceeds the capacity, since no retry can succeed.
   if (retryAfterMs === Number.POSITIVE_INFINITY) headers.RateLimit = `"${name}";r=${remaining}`;
   else headers['Retry-After'] = String(seconds(retryAfterMs));
   return refuse(429, headers, 'quota-exceeded', 'Too many requests', name);
+}
+
+/** Applies the user's changes to a 429 response. */
+export function customized({ headers, refusal }: LimitResponse, custom: DeniedResponse): Refusal {
+  const { status = refusal!.status, body = refusal!.body } = custom;
+  const isText = typeof body === 'string';
+  const merged = { ...headers };
+  if (custom.body !== undefined) {
+    merged['Content-Type'] = isText ? 'text/plain; charset=utf-8' : 'application/json';
+  }
+  // `Headers` rejects invalid names and values here, before a part of the response is written.
+  new Headers(custom.headers).forEach((value, name) => {
+    merged[Object.keys(merged).find((known) => known.toLowerCase() === name) ?? name] = value;
+  });
+  return { headers: merged, refusal: { status, body: isText ? body : JSON.stringify(body) } };
 }
 
 /**
@@ -53,13 +86,13 @@ export function mergeHeader(before: unknown, name: string, value: string): strin
 }
 
 /** The 503 response for an unavailable limiter. */
-export function unavailable(name: string): Required<LimitResponse> {
+export function unavailable(name: string): Refusal {
   const headers = { 'Retry-After': '1' };
   return refuse(503, headers, 'temporary-reduced-capacity', 'Cannot count requests now', name);
 }
 
 /** The 503 response for a shed request. */
-export function overloaded(name: string): Required<LimitResponse> {
+export function overloaded(name: string): Refusal {
   const headers = { 'Retry-After': '1' };
   return refuse(503, headers, 'temporary-reduced-capacity', 'Too many requests at a time', name);
 }
@@ -70,7 +103,7 @@ function refuse(
   type: string,
   title: string,
   name: string,
-): Required<LimitResponse> {
+): Refusal {
   const problem = { type: TYPES + type, title, status, 'violated-policies': [name] };
   return {
     headers: {

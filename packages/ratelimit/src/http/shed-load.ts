@@ -1,5 +1,5 @@
 /** Load-shedding middleware for each supported server. */
-import { argument, callable } from '@ds/internal';
+import { argument, callable, onAbort } from '@ds/internal';
 import type {
   ConcurrencyLimiter,
   ConcurrencyLimiterOptions,
@@ -10,17 +10,11 @@ import type { IncomingRequest } from './client-address.ts';
 import type { FastifyReply, FastifyRequest } from './fastify.ts';
 import type { Handler, HonoContext } from './fetch.ts';
 import type { NodeMiddleware, OutgoingResponse } from './node.ts';
-import type { LimitResponse } from './response.ts';
+import { type ClosingResponse, requestEnd } from './request-end.ts';
+import type { Refusal } from './response.ts';
 
 /** The options of a new {@link ConcurrencyLimiter}, or an existing one. */
 export type Capacity = ConcurrencyLimiterOptions | ConcurrencyLimiter;
-
-/** The subset of a `node:http` response that signals the end of a request. */
-export interface ClosingResponse {
-  readonly destroyed: boolean;
-  readonly statusCode: number;
-  once(event: 'close', listener: () => void): unknown;
-}
 
 /**
  * For `node:http`, Express and Connect. Calls `next` once the request has a slot, and responds to
@@ -34,8 +28,9 @@ export function shedLoad<Request extends IncomingRequest = IncomingRequest>(
   const admit = admitRequest('shedLoad', capacity, options);
   return (request, response, next) => {
     argument('shedLoad: next', next, callable);
-    const refuse = ({ headers, refusal }: Required<LimitResponse>): void => {
-      if (response.headersSent || response.destroyed) return;
+    const ended = requestEnd(request, response);
+    const refuse = ({ headers, refusal }: Refusal): void => {
+      if (response.headersSent || ended.aborted) return;
       for (const name in headers) response.setHeader(name, headers[name]!);
       response.statusCode = refusal.status;
       response.end(refusal.body);
@@ -47,8 +42,9 @@ export function shedLoad<Request extends IncomingRequest = IncomingRequest>(
     };
     admit(
       request,
-      () => closed(response, begin),
+      () => serveUntil(ended, begin),
       () => response.statusCode,
+      ended,
     ).then(
       (served) => {
         if ('shed' in served) refuse(served.shed);
@@ -70,9 +66,10 @@ export function shedLoadFastify<Request extends FastifyRequest = FastifyRequest>
   const admit = admitRequest('shedLoadFastify', capacity, options);
   return (request, reply) =>
     new Promise((proceed, fail) => {
-      const serve = (): Promise<void> => closed(reply.raw, () => proceed(undefined));
-      admit(request, serve, () => reply.raw.statusCode).then((served) => {
-        if (!('shed' in served)) return;
+      const ended = requestEnd(request.raw, reply.raw);
+      const serve = (): Promise<void> => serveUntil(ended, () => proceed(undefined));
+      admit(request, serve, () => reply.raw.statusCode, ended).then((served) => {
+        if (!('shed' in served) || ended.aborted) return;
         const { headers, refusal } = served.shed;
         for (const name in headers) reply.header(name, headers[name]!);
         reply.code(refusal.status);
@@ -92,7 +89,7 @@ export function shedLoadFetch<Rest extends unknown[]>(
   const admit = admitRequest('shedLoadFetch', capacity, options, false);
   return async (request, ...rest) => {
     const serve = async (): Promise<Response> => handler(request, ...rest);
-    const served = await admit(request, serve, ({ status }) => status);
+    const served = await admit(request, serve, ({ status }) => status, request.signal);
     if ('result' in served) return served.result;
     const { headers, refusal } = served.shed;
     return new Response(refusal.body, { status: refusal.status, headers });
@@ -106,7 +103,8 @@ export function shedLoadHono<Context extends HonoContext & { readonly res: Respo
 ): (context: Context, next: () => Promise<void>) => Promise<Response | void> {
   const admit = admitRequest('shedLoadHono', capacity, options);
   return async (context, next) => {
-    const served = await admit(context, next, () => context.res.status);
+    const signal = (context as { req?: { raw?: Request } }).req?.raw?.signal;
+    const served = await admit(context, next, () => context.res.status, signal);
     if ('result' in served) return undefined;
     const { headers, refusal } = served.shed;
     return context.body(refusal.body, refusal.status as never, { ...headers });
@@ -114,11 +112,11 @@ export function shedLoadHono<Context extends HonoContext & { readonly res: Respo
 }
 
 /** Starts serving, and resolves when the response is complete or the client disconnects. */
-function closed(response: ClosingResponse, begin: () => void): Promise<void> {
+function serveUntil(ended: AbortSignal, begin: () => void): Promise<void> {
   return new Promise((resolve) => {
-    // The client disconnected while the request was queued.
-    if (response.destroyed) return resolve();
-    response.once('close', () => resolve());
+    // The client disconnected just as the request left the queue.
+    if (ended.aborted) return resolve();
+    onAbort(ended, resolve);
     begin();
   });
 }

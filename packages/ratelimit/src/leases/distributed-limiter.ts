@@ -27,6 +27,8 @@ import { RateLimitError } from '../errors.ts';
 import { FallbackLimiter, WHEN_UNAVAILABLE, type WhenUnavailable } from '../fallback.ts';
 import { invokeSync } from '../invoke-callback.ts';
 import type { AsyncLimiter, Decision } from '../limiter.ts';
+import { LinkedQueue } from '../linked-queue.ts';
+import { nextTokenMs, provideNextQuota } from '../next-quota.ts';
 import { BUCKET_FIELDS, type BucketOptions, readPolicy } from '../policy.ts';
 import { checkKeyAndCost, RateLimiter } from '../rate-limiter.ts';
 import { type Ended, LeaseClient } from './lease-client.ts';
@@ -124,7 +126,7 @@ interface Waiter extends Need<unknown> {
 
 /** FIFO queue of the calls that are waiting for one key's owner. */
 interface Queue {
-  readonly waiters: Waiter[];
+  readonly waiters: LinkedQueue<Waiter>;
   /** Total cost of the queued calls. */
   cost: number;
   /** Earliest time for the next lease request. */
@@ -161,6 +163,7 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
     const bucket = { limit, per, windowMs, burst, maxKeys, clock } as BucketOptions;
     const { window, ticksPerMs, burst: capacity } = readPolicy(bucket, 'DistributedLimiter');
     this.policy = { limit, windowMs: window / ticksPerMs };
+    provideNextQuota(this, nextTokenMs(this.policy, capacity));
     this.#clock = clock;
     this.#self = transport.self;
     this.#ownerOf = (key) =>
@@ -216,7 +219,12 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
   async refund(key: string, cost = 1): Promise<void> {
     checkKeyAndCost(key, cost);
     const name = key.toWellFormed();
-    await this.#settle(name, (nowMs) => this.#client.refund(name, cost, nowMs) || undefined);
+    try {
+      await this.#settle(name, (nowMs) => this.#client.refund(name, cost, nowMs) || undefined);
+    } catch (error) {
+      this.#fallback.refund(name, cost);
+      throw error;
+    }
   }
 
   /**
@@ -251,7 +259,7 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
     this.#timer?.cancel();
     this.#stopListening();
     for (const { waiters } of this.#queues.values()) {
-      for (const { reject } of waiters) reject(closedError());
+      while (waiters.length > 0) waiters.shift()!.reject(closedError());
     }
     this.#queues.clear();
     this.#giveBack(this.#client.clear(Number.POSITIVE_INFINITY));
@@ -290,7 +298,7 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
     if (!owner) return need.fallback(`the owner of '${key}' is unknown`);
     let queue = this.#queues.get(key);
     if (!queue) {
-      queue = { waiters: [], cost: 0, requestAtMs: nowMs };
+      queue = { waiters: new LinkedQueue(), cost: 0, requestAtMs: nowMs };
       this.#queues.set(key, queue);
     }
     queue.cost += need.cost;
@@ -310,14 +318,14 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
 
   /** Completes as many queued calls as possible, and requests a lease for the next one. */
   #serve(key: string, queue: Queue, nowMs: number): void {
-    for (let next = queue.waiters[0]; next; next = queue.waiters[0]) {
+    for (let next = queue.waiters.first; next; next = queue.waiters.first) {
       const result = next.attempt(nowMs);
       if (!result) break;
       queue.waiters.shift();
       queue.cost -= next.cost;
       next.resolve(result);
     }
-    const [next] = queue.waiters;
+    const next = queue.waiters.first;
     if (!next) this.#queues.delete(key);
     else if (queue.requestAtMs <= nowMs && this.#client.mayRequest(key, nowMs))
       this.#requestLease(key, next.cost, nowMs, queue.cost);
@@ -346,7 +354,7 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
 
   /** Applies the fallback to queued calls whose deadline has passed. */
   #giveUp(key: string, queue: Queue, nowMs: number): void {
-    while (queue.waiters.length > 0 && queue.waiters[0]!.deadlineMs <= nowMs) {
+    while (queue.waiters.length > 0 && queue.waiters.first!.deadlineMs <= nowMs) {
       const next = queue.waiters.shift()!;
       queue.cost -= next.cost;
       try {
@@ -398,7 +406,7 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
   #tick(nowMs: number): void {
     this.#giveBack(this.#client.clear(nowMs));
     for (const [key, queue] of this.#queues) {
-      if (queue.waiters[0]!.deadlineMs <= nowMs) {
+      if (queue.waiters.first!.deadlineMs <= nowMs) {
         const owner = this.#knownOwnerOf(key);
         if (owner) this.#unreachable.add(owner.node);
         this.#giveUp(key, queue, nowMs);

@@ -2,9 +2,11 @@
  * Runs the Lua script through an `ioredis` or `redis` client.
  *
  * Calls made in the same microtask are batched into one multi-key script call, which is much
- * cheaper for the server. Redis Cluster rejects the first batch that spans hash slots. From then
- * on, each key gets its own call.
+ * cheaper for the server. A cluster cannot run a script across hash slots, so there each key gets
+ * its own call. A client that does not identify itself as a cluster's is recognized by the first
+ * `CROSSSLOT` reply.
  */
+import type { ServerHealth } from './server-health.ts';
 import type { TimeoutGuard } from './timeout-guard.ts';
 
 /** The required subset of an `ioredis` client, for a single server or a cluster. */
@@ -30,17 +32,17 @@ export type RedisClient = IoredisClient | NodeRedisClient;
 export interface Step {
   readonly key: string;
   readonly change: number;
-  readonly how: 'take' | 'look' | 'force';
+  readonly how: 'take' | 'look' | 'force' | 'reset' | 'block';
 }
 
 interface Call {
   readonly step: Step;
-  resolve(reply: number): void;
+  resolve(reply: Reply): void;
   reject(error: unknown): void;
 }
 
-/** For each key, the numeric reply described in script.ts, or an error message. */
-type Replies = readonly (number | string)[];
+/** The numbers for one key; see script.ts. */
+export type Reply = number | readonly number[];
 
 /** A script blocks the server. A batch of this size takes a fraction of a millisecond. */
 const MAX_STEPS = 128;
@@ -51,17 +53,22 @@ export class ScriptRunner {
   /** The script's SHA-1, for `EVALSHA`. */
   readonly #name: string;
   readonly #guard: TimeoutGuard;
+  readonly #health: ServerHealth;
   #calls: Call[] = [];
-  #isCluster = false;
+  #isCluster: boolean;
 
-  constructor(client: RedisClient, script: string, guard: TimeoutGuard) {
+  constructor(client: RedisClient, script: string, guard: TimeoutGuard, health: ServerHealth) {
+    this.#health = health;
+    // `isCluster` belongs to ioredis, and `getSlotMaster` to node-redis.
+    this.#isCluster =
+      (client as { isCluster?: unknown }).isCluster === true || 'getSlotMaster' in client;
     this.#client = client;
     this.#guard = guard;
     this.#script = script;
     this.#name = sha1(script);
   }
 
-  run(step: Step): Promise<number> {
+  run(step: Step): Promise<Reply> {
     return new Promise((resolve, reject) => {
       const call = { step, resolve, reject };
       if (this.#isCluster) return void this.#send([call]);
@@ -82,24 +89,40 @@ export class ScriptRunner {
   async #send(calls: readonly Call[]): Promise<void> {
     try {
       const keys = calls.map(({ step }) => step.key);
-      const replies = await this.#guard.wait(() => this.#evaluate(keys, given(calls)));
-      calls.forEach(({ resolve, reject }, i) => {
-        const reply = replies[i]!;
-        if (typeof reply === 'number') resolve(reply);
-        else reject(new Error(reply));
-      });
+      const amounts = given(calls);
+      if (this.#health.shouldInspect()) amounts.push('inspect');
+      const replies = await this.#guard.wait(() => this.#evaluate(keys, amounts));
+      if (!Array.isArray(replies) || replies.length < calls.length) {
+        throw new TypeError(
+          'the client did not return the reply of the script: pass a client whose commands return promises, not a pipeline or a legacy client',
+        );
+      }
+      if (replies.length > calls.length) this.#health.inspected(String(replies.at(-1)));
+      calls.forEach((call, i) => void this.#settle(call, readReply(replies[i])));
     } catch (error) {
       if (calls.length > 1 && /^(ERR )?CROSSSLOT/.test(String((error as Error | null)?.message))) {
         this.#isCluster = true;
         for (const call of calls) void this.#send([call]);
         return;
       }
+      this.#health.failed(error, false);
       for (const { reject } of calls) reject(error);
     }
   }
 
+  #settle({ step, resolve, reject }: Call, reply: Reply | Error): void {
+    if (reply instanceof Error) {
+      this.#health.failed(reply, true);
+      reject(reply);
+      return;
+    }
+    const isAllowed = typeof reply === 'number' ? reply >= 0 : reply.length > 2 && reply[0] === 1;
+    this.#health.succeeded(isAllowed && step.how !== 'look' && step.change > 0);
+    resolve(reply);
+  }
+
   /** Runs the script by its hash, and resends its text if the server does not have it. */
-  async #evaluate(keys: string[], given: string[]): Promise<Replies> {
+  async #evaluate(keys: string[], given: string[]): Promise<unknown> {
     const client = this.#client;
     const run = (how: 'name' | 'text'): Promise<unknown> => {
       const input = { keys, arguments: given };
@@ -114,12 +137,23 @@ export class ScriptRunner {
         : client.eval(this.#script, keys.length, ...all);
     };
     try {
-      return (await run('name')) as Replies;
+      return await run('name');
     } catch (error) {
       if (!String((error as Error | null)?.message).startsWith('NOSCRIPT')) throw error;
-      return (await run('text')) as Replies;
+      return run('text');
     }
   }
+}
+
+/**
+ * Clients may map integers to strings (`stringNumbers` of ioredis, `typeMapping` of node-redis),
+ * and strings to buffers. Any other text is an error message.
+ */
+function readReply(reply: unknown): Reply | Error {
+  if (typeof reply === 'number') return reply;
+  if (Array.isArray(reply)) return reply.map(Number);
+  const text = String(reply);
+  return /^-?\d+$/.test(text) ? Number(text) : new Error(text);
 }
 
 /** Builds ARGV. If all steps are the same, which is usual, it is sent only once. */

@@ -2,7 +2,8 @@
  * Caches keys whose bucket Redis reported as empty, so that repeated requests cause no round trips.
  *
  * Another process may refund tokens at any time, so an entry is trusted for at most one second.
- * Entries are evicted in FIFO order.
+ * Entries are dropped a generation at a time, because repeatedly deleting the first entry of a
+ * `Map` takes quadratic time.
  */
 const TRUSTED_MS = 1_000;
 
@@ -14,7 +15,9 @@ interface Denial {
 
 export class DenyCache {
   readonly #maxKeys: number;
-  readonly #denials = new Map<string, Denial>();
+  #current = new Map<string, Denial>();
+  #previous = new Map<string, Denial>();
+  #rotateAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(maxKeys: number) {
     this.#maxKeys = maxKeys;
@@ -22,24 +25,25 @@ export class DenyCache {
 
   /** Time until `key` has a token, or 0 if the server must be consulted. */
   emptyForMs(key: string, nowMs: number): number {
-    if (this.#denials.size === 0) return 0;
-    const denial = this.#denials.get(key);
+    if (this.#current.size + this.#previous.size === 0) return 0;
+    const denial = this.#current.get(key) ?? this.#previous.get(key);
     if (!denial || denial.trustedUntilMs <= nowMs) return 0;
     return Math.max(0, denial.tokenAtMs - nowMs);
   }
 
   /** @param askedAtMs when the denied request was sent */
   add(key: string, askedAtMs: number, emptyForMs: number): void {
-    this.forget(key);
-    const tokenAtMs = askedAtMs + emptyForMs;
-    this.#denials.set(key, { tokenAtMs, trustedUntilMs: askedAtMs + TRUSTED_MS });
-    for (const [oldest, { trustedUntilMs }] of this.#denials) {
-      if (trustedUntilMs > askedAtMs && this.#denials.size <= this.#maxKeys) break;
-      this.#denials.delete(oldest);
+    if (askedAtMs >= this.#rotateAtMs || 2 * this.#current.size >= this.#maxKeys) {
+      this.#previous = this.#current;
+      this.#current = new Map();
+      this.#rotateAtMs = askedAtMs + TRUSTED_MS;
     }
+    const tokenAtMs = askedAtMs + emptyForMs;
+    this.#current.set(key, { tokenAtMs, trustedUntilMs: askedAtMs + TRUSTED_MS });
   }
 
   forget(key: string): void {
-    this.#denials.delete(key);
+    this.#current.delete(key);
+    this.#previous.delete(key);
   }
 }

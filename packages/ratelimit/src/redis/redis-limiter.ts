@@ -1,37 +1,39 @@
 /**
- * A rate limit shared through Redis or Valkey: one token bucket per key, updated by a Lua script in
- * one round trip.
+ * A rate limit shared through Redis or Valkey: one token bucket or sliding window per key, updated
+ * by a Lua script in one round trip.
  *
- * A denial is cached locally until the next token is due, for at most one second. While the server
- * is unavailable, the `whenUnavailable` fallback decides, and periodic probes detect recovery.
+ * While the server is unavailable or rejects writes, the `whenUnavailable` fallback decides.
+ * Periodic probes detect the end of an outage.
  */
 
 import { type Clock, systemClock } from '@ds/clock';
 import {
+  argument,
   checkOptions,
   type Fields,
   name,
+  oneOf,
   positive,
   renameOptions,
   required,
   validator,
 } from '@ds/internal';
-import {
-  allowance,
-  type BucketSize,
-  denial,
-  MAX_DEBT,
-  sizeOf,
-} from '../algorithms/token-bucket.ts';
+import { MAX_DEBT } from '../algorithms/token-bucket.ts';
 import type { WhenAway } from '../deprecated.ts';
 import { RateLimitError } from '../errors.ts';
 import { FallbackLimiter, WHEN_UNAVAILABLE, type WhenUnavailable } from '../fallback.ts';
 import type { AsyncLimiter, Decision } from '../limiter.ts';
-import { BUCKET_FIELDS, type BucketOptions, readPolicy } from '../policy.ts';
+import { provideNextQuota } from '../next-quota.ts';
+import {
+  BUCKET_FIELDS,
+  type BucketOptions,
+  type RateLimiterOptions,
+  readPolicy,
+} from '../policy.ts';
 import { checkKeyAndCost } from '../rate-limiter.ts';
-import { type RedisClient, ScriptRunner, type Step } from './client.ts';
-import { DenyCache } from './deny-cache.ts';
-import { scriptOf } from './script.ts';
+import { type RedisAlgorithm, slidingWindow, tokenBucket } from './algorithms.ts';
+import { type RedisClient, type Reply, ScriptRunner, type Step } from './client.ts';
+import { ServerHealth } from './server-health.ts';
 import { TimeoutGuard } from './timeout-guard.ts';
 
 export interface RedisLimiterOptions extends BucketOptions {
@@ -40,7 +42,9 @@ export interface RedisLimiterOptions extends BucketOptions {
    * it.
    */
   readonly client: RedisClient;
-  /** Distinguishes limiters that share a server. @default 'default' */
+  /** As for `RateLimiter`. @default 'token-bucket' */
+  readonly algorithm?: 'token-bucket' | 'leaky-bucket' | 'gcra' | 'sliding-window';
+  /** Limiters share their counts if they have the same name and policy. @default 'default' */
   readonly name?: string;
   /** How long a decision waits for the server. @default 250 */
   readonly timeoutMs?: number;
@@ -53,8 +57,12 @@ export interface RedisLimiterOptions extends BucketOptions {
 }
 
 export interface RedisLimiterStatus {
-  /** Whether the server is marked unavailable. */
+  /** Whether the server is unreachable or rejects writes. */
   readonly isAway: boolean;
+  /** The last error from the client or the server. Absent once the server has recovered. */
+  readonly problem?: string;
+  /** The server's `maxmemory-policy`, if it may evict keys and thereby reset their limits. */
+  readonly evictionPolicy?: string;
   /** Requests denied from the local cache, without a round trip. */
   readonly shielded: number;
   /** Total cost allowed by the `whenUnavailable` fallback, outside the shared limit. */
@@ -71,6 +79,7 @@ const FIELDS: Fields<Omit<RedisLimiterOptions, 'whenAway'>> = {
         ['evalsha', 'evalSha'].some((method) => method in (value as object)),
     ),
   ),
+  algorithm: oneOf('token-bucket', 'leaky-bucket', 'gcra', 'sliding-window'),
   name,
   timeoutMs: positive,
   retryMs: positive,
@@ -84,8 +93,9 @@ export class RedisLimiter implements AsyncLimiter {
   readonly #script: ScriptRunner;
   readonly #prefix: string;
   readonly #clock: Clock;
-  readonly #size: BucketSize;
-  readonly #denyCache: DenyCache;
+  readonly #ticksPerMs: number;
+  readonly #algorithm: RedisAlgorithm;
+  readonly #health: ServerHealth;
   readonly #fallback: FallbackLimiter;
   readonly #guard: TimeoutGuard;
   #refusedHere = 0;
@@ -94,16 +104,25 @@ export class RedisLimiter implements AsyncLimiter {
     const renamed = renameOptions('RedisLimiter', options, { whenAway: 'whenUnavailable' });
     const checked = checkOptions('RedisLimiter', renamed, FIELDS);
     const { limit, per, windowMs, burst, maxKeys = 1_000_000, clock = systemClock } = checked;
-    const bucket = { limit, per, windowMs, burst, maxKeys, clock } as BucketOptions;
-    const policy = readPolicy(bucket, 'RedisLimiter');
+    const { algorithm } = checked;
+    const local = { limit, per, windowMs, burst, algorithm, maxKeys, clock } as RateLimiterOptions;
+    const policy = readPolicy(local, 'RedisLimiter');
     this.policy = { limit, windowMs: policy.window / policy.ticksPerMs };
     this.#prefix = `ratelimit:${checked.name ?? 'default'}:`;
     this.#clock = clock;
-    this.#size = sizeOf(policy);
-    this.#denyCache = new DenyCache(maxKeys);
-    this.#fallback = new FallbackLimiter(checked.whenUnavailable ?? 'local', bucket);
+    this.#ticksPerMs = policy.ticksPerMs;
+    this.#algorithm =
+      algorithm === 'sliding-window' ? slidingWindow(policy) : tokenBucket(policy, maxKeys);
+    this.#health = new ServerHealth(clock);
+    this.#fallback = new FallbackLimiter(checked.whenUnavailable ?? 'local', local);
     this.#guard = new TimeoutGuard(clock, checked.timeoutMs ?? 250, checked.retryMs ?? 1_000);
-    this.#script = new ScriptRunner(checked.client, scriptOf(this.#size), this.#guard);
+    this.#script = new ScriptRunner(
+      checked.client,
+      this.#algorithm.script,
+      this.#guard,
+      this.#health,
+    );
+    provideNextQuota(this, this.#algorithm.nextQuotaMs);
   }
 
   /** @throws {RateLimitError} `RATELIMIT_UNAVAILABLE`, with `whenUnavailable: 'deny'` */
@@ -119,68 +138,81 @@ export class RedisLimiter implements AsyncLimiter {
   /** Returns cost that was consumed but not used. */
   async refund(key: string, cost = 1): Promise<void> {
     checkKeyAndCost(key, cost);
-    await this.#charge(key, -cost);
+    try {
+      await this.#update(key, -cost * this.#algorithm.unit, 'force');
+    } catch (error) {
+      this.#fallback.refund(key, cost);
+      throw error;
+    }
   }
 
   /** Consumes `cost` even beyond the limit, for example after a failed login. */
   async penalize(key: string, cost = 1): Promise<void> {
     checkKeyAndCost(key, cost);
-    await this.#charge(key, cost);
+    await this.#update(key, cost * this.#algorithm.unit, 'force');
   }
 
-  /** Clears the key's usage. */
+  /** Denies all requests for `key` for the duration, in all processes. Replaces an earlier block. */
+  async block(key: string, durationMs: number): Promise<void> {
+    checkKeyAndCost(key, 0);
+    argument('block: durationMs', durationMs, positive);
+    await this.#update(key, Math.ceil(durationMs * this.#ticksPerMs), 'block');
+  }
+
+  /** Clears the key's usage and any block. */
   async reset(key: string): Promise<void> {
     checkKeyAndCost(key, 0);
-    await this.#charge(key, Number.NEGATIVE_INFINITY);
+    await this.#update(key, -MAX_DEBT, 'reset');
   }
 
   status(): RedisLimiterStatus {
-    const { isUnavailable: isAway } = this.#guard;
-    return { isAway, shielded: this.#refusedHere, allowedAlone: this.#fallback.allowed };
+    const { problem, evictionPolicy } = this.#health;
+    return {
+      isAway: this.#guard.isUnavailable || problem !== undefined,
+      shielded: this.#refusedHere,
+      allowedAlone: this.#fallback.allowed,
+      ...(problem !== undefined && { problem }),
+      ...(evictionPolicy !== undefined && { evictionPolicy }),
+    };
   }
 
   async #ask(key: string, cost: number, isTaking: boolean): Promise<Decision> {
     checkKeyAndCost(key, cost);
-    const { window, full, refillPerMs } = this.#size;
-    const nowMs = this.#clock.monotonic();
-    const shieldedMs = isTaking && cost > 0 ? this.#denyCache.emptyForMs(key, nowMs) : 0;
-    if (shieldedMs > 0) return this.#cachedDenial(shieldedMs, cost);
-    let reply: number;
+    const algorithm = this.#algorithm;
+    const request = { key, cost, isTaking, askedAtMs: this.#clock.monotonic() };
+    const cached = isTaking && cost > 0 && algorithm.cachedDenial?.(request);
+    if (cached) {
+      this.#refusedHere += 1;
+      return cached;
+    }
+    let reply: Reply;
     try {
-      reply = await this.#run(key, cost * window, isTaking ? 'take' : 'look');
+      reply = await this.#run(key, cost * algorithm.unit, isTaking ? 'take' : 'look');
     } catch (cause) {
       return this.#fallback[isTaking ? 'decide' : 'peek'](key, cost, UNAVAILABLE, cause);
     }
-    if (reply >= 0) return allowance(this.#size, isTaking ? reply : reply - cost * window);
-    const debt = -1 - reply;
-    const emptyForMs = (debt + window - full) / refillPerMs;
-    if (emptyForMs > 0) this.#denyCache.add(key, nowMs, emptyForMs);
-    return denial(this.#size, debt, cost);
+    return algorithm.decode(reply, request);
   }
 
-  /** Builds a denial, deriving the bucket's debt from the time until its next token. */
-  #cachedDenial(leftMs: number, cost: number): Decision {
-    this.#refusedHere += 1;
-    const { window, full, refillPerMs } = this.#size;
-    return denial(this.#size, full - window + leftMs * refillPerMs, cost);
-  }
-
-  async #charge(key: string, cost: number): Promise<void> {
-    const change = Math.max(-MAX_DEBT, Math.min(MAX_DEBT, cost * this.#size.window));
-    this.#denyCache.forget(key);
+  async #update(key: string, amount: number, how: Step['how']): Promise<void> {
+    this.#algorithm.forgetDenial?.(key);
     try {
-      await this.#run(key, change, 'force');
+      await this.#run(key, Math.max(-MAX_DEBT, Math.min(MAX_DEBT, amount)), how);
     } catch (cause) {
       throw new RateLimitError('RATELIMIT_UNAVAILABLE', UNAVAILABLE, { cause });
     } finally {
       // A denial that was in flight may have been cached meanwhile, and is now outdated.
-      this.#denyCache.forget(key);
+      this.#algorithm.forgetDenial?.(key);
     }
   }
 
-  #run(key: string, change: number, how: Step['how']): Promise<number> {
+  #run(key: string, change: number, how: Step['how']): Promise<Reply> {
     this.#guard.throwIfUnavailable();
     // The braces are a hash tag, which puts all limits of one key on the same cluster node.
-    return this.#script.run({ key: `${this.#prefix}{${key}}`, change, how });
+    return this.#script.run({
+      key: `${this.#prefix}{${key}}${this.#algorithm.suffix}`,
+      change,
+      how,
+    });
   }
 }

@@ -1,71 +1,168 @@
 /**
- * The token bucket of algorithms/token-bucket.ts as a Lua script. Debts and times are integers. It
- * uses the server's clock, so client clocks do not matter.
+ * The token bucket and the sliding window of ../algorithms as Lua scripts. Counts and times are
+ * integers. They use the server's clock, so client clocks do not matter. docs/format.md describes
+ * the keys and values.
  *
- * One command writes the debt and the expiry. A key that was persisted or restored without an
+ * One command writes the state and the expiry. A key that was persisted or restored without an
  * expiry still refills, and gets one on its next write. If the server's clock goes back, refilling
- * continues from the new time. A value that is not a bucket counts as a new bucket.
+ * continues from the new time. A value of another format counts as a new key.
  *
- * KEYS: the buckets.
- * ARGV: the change in debt and a mode, either once for all keys or once per key. The modes are
- * `take`, `look` (dry run) and `force` (apply regardless of the limit).
- * Reply, per key: the new debt if allowed, or -1 minus the current debt if denied. If the server
- * rejects the write, for example when out of memory, the reply is the error text and nothing is
- * consumed.
+ * KEYS: the states.
+ * ARGV: an amount and a mode, either once for all keys or once per key. The modes are `take`,
+ * `look` (dry run), `force` (apply regardless of the limit), `reset` and `block` (the amount is a
+ * duration in ticks). One extra argument appends the server's eviction policy to the reply.
+ * Reply, per key: the algorithm's numbers, described below. If the server rejects the write, for
+ * example when out of memory, the reply is the error text and nothing is consumed. `READONLY` fails
+ * the whole call instead, because clients only fail over on an error reply.
  *
- * Commands dominate the cost, so one `MGET` reads all buckets, and written states are reused for
+ * Commands dominate the cost, so one `MGET` reads all states, and written states are reused for
  * repeated keys. The policy's constants are inlined, because parsing them from ARGV costs a third
  * of the run time.
  */
-import { type BucketSize, MAX_DEBT } from '../algorithms/token-bucket.ts';
+import { MAX_DEBT, sizeOf } from '../algorithms/token-bucket.ts';
+import type { Policy } from '../policy.ts';
 
-export function scriptOf({ limit, full, refillPerMs }: BucketSize): string {
+/**
+ * The amount is a change in debt. The reply is the new debt if allowed, -1 minus the current debt
+ * if denied, and `{ debt, blocked ticks }` if blocked.
+ *
+ * Release 3c1e9fa4 stored a bucket under the key without its suffix. That debt counts for as long
+ * as it is the larger one. The old key is in the same hash slot, but is not declared in KEYS: a
+ * cluster rejects a call with a missing second key while the slot migrates.
+ */
+export function bucketScript(policy: Policy, suffix: string): string {
+  const { limit, full, refillPerMs } = sizeOf(policy);
+  const algorithm = `
+local oldKeys = {}
+for i = 1, #KEYS do oldKeys[i] = sub(KEYS[i], 1, ${-1 - suffix.length}) end
+local oldStates = pcall('MGET', unpack(oldKeys))
+local function read(state)
+  if not state or (#state ~= 16 and #state ~= 24) then return 0, now, 0 end
+  local debt, at = unpackTo('>dd', state)
+  if now > at then debt = max(0, debt - (now - at) * ${limit}) end
+  return debt, at, #state == 24 and blockOf(state) or 0
+end
+local function save(key, debt, blocked)
+  return write(key, pack('>dd', debt, now), ceil(debt / ${refillPerMs}), blocked)
+end
+local function decide(key, state, change, how, i)
+  local debt, at, blocked = read(state)
+  if oldStates[i] then
+    local old = states[oldKeys[i]]
+    if old == nil then old = oldStates[i] end
+    old = read(old)
+    debt = max(debt, old)
+    if change < 0 then
+      local failure = save(oldKeys[i], max(0, old + change), 0)
+      if failure then return failure end
+    end
+  end
+  local wanted = debt + change
+  if how == 'take' or how == 'look' then
+    if blocked > 0 then return { debt, blocked } end
+    if wanted > ${full} then
+      if now < at then save(key, debt, 0) end
+      return -1 - debt
+    end
+    if how == 'look' then return wanted end
+  elseif how == 'block' then
+    wanted, blocked = debt, change
+  elseif how == 'reset' then
+    wanted, blocked = 0, 0
+  else
+    wanted = max(0, min(${MAX_DEBT}, wanted))
+  end
+  return save(key, wanted, blocked) or wanted
+end`;
+  return scriptOf(policy, algorithm);
+}
+
+/**
+ * The amount is a cost. The reply is `{ 1 if allowed, count, previous count, ticks left in the
+ * window, blocked ticks }`.
+ */
+export function windowScript(policy: Policy): string {
+  const { limit, window, ticksPerMs } = policy;
+  const algorithm = `
+local function decide(key, state, cost, how)
+  local start, count, before, blocked = now, 0, 0, 0
+  if state and (#state == 24 or #state == 32) and how ~= 'reset' then
+    start, count, before = unpackTo('>ddd', state)
+    if #state == 32 then blocked = blockOf(state) end
+  end
+  local mustWrite = now < start
+  if mustWrite then start = now end
+  if now - start >= 2 * ${window} then
+    count, before = 0, 0
+  elseif now - start >= ${window} then
+    start, count, before = start + ${window}, 0, count
+  end
+  if count == 0 and before == 0 then start = now end
+  local left, allowed = start + ${window} - now, true
+  if how == 'take' or how == 'look' then
+    allowed = blocked == 0 and before * left + (count + cost) * ${window} <= ${limit * window}
+    if allowed and how == 'take' then count, mustWrite = count + cost, true end
+  else
+    mustWrite = true
+    if how == 'block' then blocked = cost end
+    if how == 'force' then count = min(${MAX_DEBT}, count + cost) end
+    if count < 0 then count, before = 0, max(0, before + count) end
+  end
+  if mustWrite then
+    local ticks = count > 0 and left + ${window} or before > 0 and left or 0
+    local failure = write(key, pack('>ddd', start, count, before), ceil(ticks / ${ticksPerMs}), blocked)
+    if failure then return failure end
+  end
+  return { allowed and 1 or 0, count, before, left, blocked }
+end`;
+  return scriptOf(policy, algorithm);
+}
+
+/** @param algorithm defines `decide(key, state, amount, mode, index)` */
+function scriptOf({ ticksPerMs }: Policy, algorithm: string): string {
   const now =
-    refillPerMs === limit
+    ticksPerMs === 1
       ? 'time[1] * 1000 + math.floor(time[2] / 1000)'
       : 'time[1] * 1000000 + time[2]';
   return `
-local pcall, pack, unpackTo = redis.pcall, struct.pack, struct.unpack
-local max, ceil = math.max, math.ceil
+local pcall, pack, unpackTo, sub = redis.pcall, struct.pack, struct.unpack, string.sub
+local max, min, ceil = math.max, math.min, math.ceil
 local time = redis.call('TIME')
 local now = ${now}
-local states = {}
-local function write(key, debt)
-  local state, reply = false
-  if debt > 0 then
-    state = pack('>dd', debt, now)
-    reply = pcall('PSETEX', key, ceil(debt / ${refillPerMs}), state)
+local states, readOnly = {}
+local function blockOf(state)
+  return max(0, unpackTo('>d', state, #state - 7) - now)
+end
+local function write(key, state, ttlMs, blocked)
+  if blocked > 0 then
+    state, ttlMs = state .. pack('>d', now + blocked), max(ttlMs, ceil(blocked / ${ticksPerMs}))
+  end
+  local reply
+  if ttlMs > 0 then
+    reply = pcall('PSETEX', key, ttlMs, state)
   else
-    reply = pcall('DEL', key)
+    state, reply = false, pcall('DEL', key)
   end
-  if type(reply) == 'table' and reply.err then return reply.err end
+  if type(reply) == 'table' and reply.err then
+    if string.find(reply.err, 'READONLY', 1, true) then readOnly = reply end
+    return reply.err
+  end
   states[key] = state
-  return debt
-end
-local function decide(key, state, change, how)
-  local debt, at = 0, now
-  if state and #state == 16 then
-    debt, at = unpackTo('>dd', state)
-    if now > at then debt = max(0, debt - (now - at) * ${limit}) end
-  end
-  local wanted = debt + change
-  if how == 'force' then
-    wanted = max(0, math.min(${MAX_DEBT}, wanted))
-  elseif wanted > ${full} then
-    if now < at then write(key, debt) end
-    return -1 - debt
-  elseif how == 'look' then
-    return wanted
-  end
-  return write(key, wanted)
-end
+end${algorithm}
 local replies = redis.call('MGET', unpack(KEYS))
-local change, how = tonumber(ARGV[1]), ARGV[2]
-for i, key in ipairs(KEYS) do
-  if #ARGV > 2 then change, how = tonumber(ARGV[2 * i - 1]), ARGV[2 * i] end
+local amount, how, isMixed = tonumber(ARGV[1]), ARGV[2], #ARGV > 3
+for i = 1, #KEYS do
+  if isMixed then amount, how = tonumber(ARGV[2 * i - 1]), ARGV[2 * i] end
+  local key = KEYS[i]
   local state = states[key]
   if state == nil then state = replies[i] end
-  replies[i] = decide(key, state, change, how)
+  replies[i] = decide(key, state, amount, how, i)
+end
+if readOnly then return readOnly end
+if #ARGV % 2 == 1 then
+  local info = pcall('INFO', 'memory')
+  local isBounded = type(info) == 'string' and string.find(info, 'maxmemory:[1-9]')
+  replies[#KEYS + 1] = isBounded and string.match(info, 'maxmemory_policy:([%w-]+)') or 'noeviction'
 end
 return replies
 `;

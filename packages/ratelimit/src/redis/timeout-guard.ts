@@ -52,18 +52,25 @@ export class TimeoutGuard {
       this.#timer.set(wait.endsAtMs);
       ask().then(
         (answer) => {
-          this.#waits.delete(wait);
+          this.#endWait(wait);
           this.#outage = undefined;
           resolve(answer);
         },
         (error) => {
-          const isInTime = this.#waits.delete(wait);
+          const isInTime = this.#endWait(wait);
           if (isInTime && !REPLY.test(String((error as Error | null)?.message)))
             this.#markUnavailable(error);
           reject(error);
         },
       );
     });
+  }
+
+  /** @returns whether the call was still within its timeout */
+  #endWait(wait: Wait): boolean {
+    const wasWaiting = this.#waits.delete(wait);
+    if (this.#waits.size === 0) this.#timer.cancel();
+    return wasWaiting;
   }
 
   #markUnavailable(cause: unknown): void {

@@ -5,24 +5,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ManualClock } from '@ds/clock/memory';
 import { Cluster, Redis } from 'ioredis';
-import { createClient } from 'redis';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { createClient, RESP_TYPES } from 'redis';
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { rateLimit } from '../../src/http.ts';
 import { sha1 } from '../../src/redis/client.ts';
 import { RedisLimiter, type RedisLimiterOptions } from '../../src/redis.ts';
-import { bucketSuite, POLICY, type Subject } from '../conformance/bucket-suite.ts';
+import { POLICY } from '../conformance/bucket-suite.ts';
+import { AGE } from './age.ts';
 import { describeWithRedis, freePort, type RedisServer, startRedis } from './server.ts';
-
-/** Moves all buckets' timestamps into the past. */
-const AGE = `
-for _, key in ipairs(redis.call('KEYS', '*')) do
-  local debt, at = struct.unpack('>dd', redis.call('GET', key))
-  redis.call('SET', key, struct.pack('>dd', debt, at - ARGV[1]), 'KEEPTTL')
-end`;
 
 /** A long timeout, for busy hosts. */
 const LONG_TIMEOUT = { ...POLICY, timeoutMs: 20_000 };
 
+const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
 let server: RedisServer;
 let direct: Redis;
 const closing: (() => unknown)[] = [];
@@ -60,22 +55,12 @@ describeWithRedis('on Redis', () => {
     await direct.flushall();
   });
   afterAll(async () => {
+    warn.mockRestore();
     direct.disconnect();
     await server.kill();
   });
 
   for (const [name, connect] of Object.entries({ ioredis, redis: nodeRedis })) {
-    bucketSuite(`with ${name}`, async (policy): Promise<Subject> => {
-      const clock = new ManualClock();
-      const client = await connect();
-      const limiter = new RedisLimiter({ ...(policy as typeof POLICY), client, clock });
-      const advance = async (ms: number): Promise<void> => {
-        clock.advance(ms);
-        await direct.eval(AGE, 0, String(ms * 1_000));
-      };
-      return { limiter, advance };
-    });
-
     it(`${name} resends the script after a script flush`, async () => {
       const limiter = new RedisLimiter({ ...LONG_TIMEOUT, client: await connect() });
       await limiter.decide('a');
@@ -107,8 +92,8 @@ describeWithRedis('on Redis', () => {
 
     it('that holds another value counts as a new bucket', async () => {
       const limiter = new RedisLimiter({ ...LONG_TIMEOUT, client: await ioredis() });
-      await direct.set('ratelimit:default:{a}', 'something else');
-      await direct.rpush('ratelimit:default:{b}', 'a list');
+      await direct.set('ratelimit:default:{a}:b3/3600000', 'something else');
+      await direct.rpush('ratelimit:default:{b}:b3/3600000', 'a list');
       for (const key of ['a', 'b']) {
         expect(await limiter.decide(key)).toMatchObject({ allowed: true, remaining: 2 });
       }
@@ -207,10 +192,83 @@ describeWithRedis('on Redis', () => {
       const unavailable = { reason: { code: 'RATELIMIT_UNAVAILABLE' } };
       expect([a, b]).toMatchObject([unavailable, unavailable]);
       expect(usedUp).toMatchObject({ value: { allowed: false, remaining: 0 } });
+      await limiter.peek('a');
+      expect(limiter.status()).toMatchObject({
+        isAway: true,
+        problem: expect.stringMatching(/OOM/),
+      });
     } finally {
       await direct.config('SET', 'maxmemory', '0');
     }
     expect((await limiter.decide('a', 3)).allowed).toBe(true);
+    expect(limiter.status().isAway).toBe(false);
+  });
+
+  it('a server that may evict keys is reported', async () => {
+    const clock = new ManualClock();
+    const limiter = new RedisLimiter({ ...POLICY, client: await ioredis(), clock });
+    await limiter.decide('a');
+    expect(limiter.status().evictionPolicy).toBeUndefined();
+    await direct.config('SET', 'maxmemory', '1gb', 'maxmemory-policy', 'volatile-lru');
+    closing.push(() => direct.config('SET', 'maxmemory', '0', 'maxmemory-policy', 'noeviction'));
+    clock.advance(10_000);
+    await limiter.decide('a');
+    expect(limiter.status().evictionPolicy).toBe('volatile-lru');
+    expect(warn).toHaveBeenCalledWith(expect.stringContaining('maxmemory-policy volatile-lru'));
+    expect(clock.pendingTimers).toBe(0);
+  });
+
+  it('a server that became a replica is reported, and the client sees READONLY', async () => {
+    const reconnectOnError = vi.fn((_: Error) => false);
+    const client = new Redis(server.port, '127.0.0.1', { reconnectOnError });
+    closing.unshift(
+      () => client.disconnect(),
+      () => direct.replicaof('NO', 'ONE'),
+    );
+    const limiter = new RedisLimiter({ ...LONG_TIMEOUT, client });
+    const primary = await startRedis();
+    closing.push(() => primary.kill());
+    await direct.replicaof('127.0.0.1', primary.port);
+    await limiter.decide('a');
+    expect(reconnectOnError.mock.lastCall?.[0].message).toMatch(/^READONLY/);
+    expect(limiter.status()).toMatchObject({ isAway: true, allowedAlone: 1 });
+    // The fallback consumed the token, so it also gets the refund.
+    await expect(limiter.refund('a')).rejects.toMatchObject({ code: 'RATELIMIT_UNAVAILABLE' });
+    expect((await limiter.decide('a')).remaining).toBe(2);
+  });
+
+  const nodeRedisWith = async (options: object): Promise<RedisLimiterOptions['client']> => {
+    const client = createClient({ url: `redis://127.0.0.1:${server.port}`, ...options });
+    closing.push(() => client.destroy());
+    return client.connect();
+  };
+  const ioredisWith = async (options: object): Promise<Redis> => {
+    const client = new Redis(server.port, '127.0.0.1', options);
+    closing.push(() => client.disconnect());
+    return client;
+  };
+  const typeMapping = { [RESP_TYPES.NUMBER]: String, [RESP_TYPES.BLOB_STRING]: Buffer };
+  const user = { username: 'limited', password: 'test' };
+  it.each([
+    ['ioredis', { stringNumbers: true }],
+    ['ioredis', { keyPrefix: 'app:', enableAutoPipelining: true, protocol: 2, db: 2 }],
+    ['ioredis', { ...user, enableReadyCheck: false }],
+    ['redis', { commandOptions: { typeMapping } }],
+    ['redis', { keyPrefix: 'app:', RESP: 2, database: 2 }],
+    ['redis', user],
+  ])('the limit is shared through %s with %j', async (name, options) => {
+    await direct.acl('SETUSER', 'limited', 'on', '>test', '~ratelimit:*', '+@all', '-@dangerous');
+    const client = await (name === 'ioredis' ? ioredisWith : nodeRedisWith)(options);
+    for (const algorithm of ['token-bucket', 'sliding-window'] as const) {
+      const create = () =>
+        new RedisLimiter({ ...LONG_TIMEOUT, algorithm, client, whenUnavailable: 'deny' });
+      expect(await create().decide('a', 2)).toMatchObject({ allowed: true, remaining: 1 });
+      expect(await create().decide('a', 2)).toMatchObject({ allowed: false, remaining: 1 });
+    }
+    if ('keyPrefix' in options) {
+      const keys = await (await ioredisWith({ db: 2 })).keys('app:ratelimit:*');
+      expect(keys).toHaveLength(2);
+    }
   });
 
   describe('while the server is unavailable', () => {

@@ -137,7 +137,6 @@ describe.each(Object.entries(servers))(
 describe('an async function is rejected up front where a synchronous one is required', () => {
   const later = (async () => 1) as never;
   it.each<[string, () => unknown]>([
-    ['key', () => rateLimit(limit, { key: later })],
     ['cost', () => rateLimit(limit, { cost: later })],
     ['priority', () => shedLoad(place, { priority: later })],
     ['limit', () => new ConcurrencyLimiter({ limit: later })],

@@ -1,5 +1,6 @@
 import { ManualClock } from '@ds/clock/memory';
 import { describe, expect, it } from 'vitest';
+import { PriorityWaitQueue } from '../../src/concurrency/wait-queue.ts';
 import { ConcurrencyLimiter, type ConcurrencyLimiterOptions, Shaper } from '../../src/index.ts';
 
 type Outcome = 'waiting' | 'running' | 'done' | 'shed' | 'aborted';
@@ -250,4 +251,25 @@ describe('a shaper', () => {
     await shaper.turn();
     await expect(shaper.turn()).rejects.toMatchObject({ code: 'RATELIMIT_OVERLOADED' });
   });
+});
+
+it('cancelling a long queue from its end takes linear time and leaves no timer', async () => {
+  const clock = new ManualClock();
+  const limiter = new ConcurrencyLimiter({ limit: () => 0, clock });
+  const shaper = new Shaper({ limit: 1, per: 'hour', clock });
+  await shaper.turn();
+  const cancel = new AbortController();
+  const calls = [
+    limiter.run(() => 1, { signal: cancel.signal }),
+    shaper.turn({ signal: cancel.signal }),
+  ];
+  cancel.abort();
+  await Promise.allSettled(calls);
+  expect(clock.pendingTimers).toBe(0);
+
+  // With a search for each waiter, this would take minutes.
+  const queue = new PriorityWaitQueue<number>({ maxWaiting: 200_000, maxWaitMs: 1, targetMs: 1 });
+  for (let i = 0; i < 200_000; i += 1) queue.join(i, 'normal', 0);
+  for (let i = 199_999; i > 0; i -= 1) if (i !== 7) queue.leave(i);
+  expect(queue.expired(1)).toEqual([0, 7]);
 });

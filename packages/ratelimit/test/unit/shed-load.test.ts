@@ -1,4 +1,6 @@
 /** Load shedding in front of real servers, over real sockets. */
+import { connect as connectHttp2, constants } from 'node:http2';
+import { connect } from 'node:net';
 import express from 'express';
 import fastify from 'fastify';
 import { type Context, Hono } from 'hono';
@@ -139,8 +141,9 @@ it('a client that disconnects while queued is not served and holds no slot', asy
   leaving.abort();
   await expect(second).rejects.toThrow();
   await until(() => left === 1);
+  await until(() => limiter.status().waiting === 0);
   const third = fetch(url);
-  await until(() => limiter.status().waiting === 2);
+  await until(() => limiter.status().waiting === 1);
   work.end();
   expect((await first).status).toBe(200);
   await until(() => work.begun === 1);
@@ -169,4 +172,59 @@ it('a handler that throws is not called again, and its error is not hidden', asy
   await answer;
   for (const listener of before) process.on('unhandledRejection', listener);
   expect(calls).toBe(1);
+});
+
+describe('a disconnect releases slots and queue entries', () => {
+  const options = { limit: 2, maxWaitMs: 60_000, targetMs: 60_000 };
+  const load = (limiter: ConcurrencyLimiter): number =>
+    limiter.status().running + limiter.status().waiting;
+
+  it('of pipelined requests', async () => {
+    const limiter = new ConcurrencyLimiter(options);
+    const shed = shedLoad(limiter);
+    let served = 0;
+    const url = await listen((request, response) =>
+      shed(request, response, () => void (served += 1)),
+    );
+    const socket = connect(Number(new URL(url).port), '127.0.0.1');
+    socket.write('GET / HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(20));
+    await until(() => load(limiter) === 20);
+    socket.destroy();
+    await until(() => load(limiter) === 0);
+    expect(served).toBe(2);
+  });
+
+  it('of HTTP/2 streams', async () => {
+    const limiter = new ConcurrencyLimiter(options);
+    const work = new Work();
+    const app = fastify({ http2: true });
+    app.addHook('onRequest', shedLoadFastify(limiter));
+    app.get('/', () => work.do());
+    const session = connectHttp2(await app.listen({ host: '127.0.0.1', port: 0 }));
+    closing.push(
+      () => session.destroy(),
+      () => app.close(),
+    );
+    const streams = [0, 1, 2, 3].map(() => session.request({ ':path': '/' }).resume());
+    await until(() => load(limiter) === 4);
+    for (const stream of streams.slice(2)) stream.close(constants.NGHTTP2_CANCEL);
+    await until(() => load(limiter) === 2);
+    work.end();
+    work.end();
+    await until(() => load(limiter) === 0);
+    expect(work.begun).toBe(0);
+  });
+
+  it.each(['a fetch handler', 'Hono'])('of %s', async (name) => {
+    const limiter = new ConcurrencyLimiter({ ...options, limit: () => 0 });
+    const handler =
+      name === 'Hono'
+        ? new Hono().use(shedLoadHono(limiter)).fetch
+        : shedLoadFetch(() => new Response(), limiter);
+    const cancel = new AbortController();
+    const response = handler(new Request('http://localhost', { signal: cancel.signal }));
+    await until(() => load(limiter) === 1);
+    cancel.abort();
+    expect([(await response).status, load(limiter)]).toEqual([503, 0]);
+  });
 });

@@ -81,6 +81,7 @@ sweepValidation(redis, {
       peek: key,
       refund: key,
       penalize: key,
+      block: { args: () => ['a', 50] },
       reset: { args: () => ['a'] },
       status: none,
     },

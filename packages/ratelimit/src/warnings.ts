@@ -6,11 +6,15 @@
  */
 const warned = new Set<string>();
 
+export function warn(advice: string): void {
+  console.warn(`@ds/ratelimit: ${advice}`);
+}
+
 export function warnOnce(about: string, advice: string): void {
   if (warned.has(about)) return;
   // The set is bounded by the number of distinct mistakes in the program.
   warned.add(about);
-  console.warn(`@ds/ratelimit: ${advice}`);
+  warn(advice);
 }
 
 /** Occurrences after which a unit test is an unlikely explanation. */

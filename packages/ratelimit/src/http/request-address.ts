@@ -1,0 +1,50 @@
+/**
+ * The default key of a request: its client's address. `trustedProxies` decides if it is set, and
+ * otherwise the framework's own proxy setting does.
+ */
+import { warn } from '../warnings.ts';
+import { addressKey, clientAddress, type IncomingRequest } from './client-address.ts';
+
+/** What Express and Fastify add to a request. */
+interface FrameworkRequest {
+  readonly ip?: unknown;
+  readonly ips?: unknown;
+  readonly raw?: unknown;
+  readonly app?: { get?(setting: string): unknown };
+}
+
+export function keyByAddress<Request>(
+  rawOf: (request: Request) => IncomingRequest,
+  trustedProxies: number | undefined,
+): (request: Request) => string {
+  let isChecked = false;
+  return (request) => {
+    const raw = rawOf(request);
+    const direct = clientAddress(raw, trustedProxies);
+    if (trustedProxies !== undefined) return addressKey(direct);
+    const { ip } = request as FrameworkRequest;
+    const address = typeof ip === 'string' ? ip : direct;
+    if (!isChecked && (raw.headers['x-forwarded-for'] ?? raw.headers.forwarded) !== undefined) {
+      isChecked = true;
+      if (trustsEveryAddress(request as FrameworkRequest)) warn(FORGEABLE);
+      else if (address === direct) warn(IGNORED);
+    }
+    return addressKey(address);
+  };
+}
+
+const FORGEABLE =
+  'the server trusts every proxy, so a client can evade the limit by forging X-Forwarded-For: ' +
+  'set trustedProxies to the number of your proxies';
+const IGNORED =
+  'a request has an X-Forwarded-For or Forwarded header that is ignored, so all clients behind a ' +
+  'proxy share one limit: set trustedProxies to the number of your proxies, or to 0';
+
+function trustsEveryAddress(request: FrameworkRequest): boolean {
+  if (request.app?.get?.('trust proxy') === true) return true;
+  if (!request.raw || !Array.isArray(request.ips)) return false;
+  // Fastify does not expose `trustProxy`, so evaluate its getter on a chain of RFC 5737 addresses.
+  const headers = { 'x-forwarded-for': '192.0.2.1, 198.51.100.1' };
+  const raw = { headers, socket: { remoteAddress: '203.0.113.1' } };
+  return Reflect.get(request, 'ip', { raw }) === '192.0.2.1';
+}
