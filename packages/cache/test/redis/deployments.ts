@@ -78,7 +78,11 @@ export async function startSentinel(): Promise<ReplicatedDeployment> {
 }
 
 /** Three primaries. With `replicas`, which `failover` needs, each has one replica. */
-export async function startCluster({ replicas = true } = {}): Promise<ClusterDeployment> {
+export async function startCluster({
+  replicas = true,
+}: {
+  replicas?: boolean;
+} = {}): Promise<ClusterDeployment> {
   const busPorts = await Promise.all(Array.from({ length: replicas ? 6 : 3 }, freePort));
   const nodes = await Promise.all(
     busPorts.map((port) => startNode(['--cluster-enabled', 'yes', '--cluster-port', `${port}`])),
