@@ -452,6 +452,9 @@ importers:
       keyv:
         specifier: 5.6.0
         version: 5.6.0
+      redis:
+        specifier: 6.4.0
+        version: 6.4.0(@opentelemetry/api@1.10.0)
 
   packages/clock:
     devDependencies:

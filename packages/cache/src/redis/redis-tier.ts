@@ -2,15 +2,14 @@
  * Redis or Valkey as the shared tier behind an in-memory cache.
  *
  * With `CLIENT TRACKING`, the server pushes an invalidation whenever a key that this process has
- * read changes. The tier opens two connections, one for commands and one for invalidations. It
- * replaces both after any error, so that no command is resent and no reply is mismatched.
+ * read changes. The tier opens two connections to each primary, one for commands and one for
+ * invalidations, and replaces them all after an error.
  *
  * Invariants:
- * - Data written before the server's last start is never read, because keys include its run id.
- *   Otherwise a server restored from an older snapshot would serve deleted values.
+ * - Data written before a primary's restart or promotion is never read: see namespace.ts.
  * - Every entry has a TTL, so unreachable entries expire.
  * - Each entry embeds its key, so a reply to a different request is detected.
- * - Deletions that the server missed are replayed before the next read.
+ * - Deletions that the server missed or refused are replayed before the next read.
  *
  * Sources: the Redis documentation, "Client-side caching"; for claims, the leases in Nishtala and
  * others, "Scaling Memcache at Facebook", NSDI 2013.
@@ -29,14 +28,21 @@ import {
 } from '@ds/internal';
 import { tierUnavailable } from '../diagnostics.ts';
 import { CacheError } from '../errors.ts';
-import { type Instant, instant, Lease } from '../lease.ts';
-import { ConnectionPair, type RedisClient } from './connection-pair.ts';
-import type { Found, Taken, Tier } from './tier.ts';
+import { instant, type Lease } from '../lease.ts';
+import { type Driver, driverOf, type RedisClient } from './clients.ts';
+import { Session } from './session.ts';
+import type { Found, SetOptions, Stamp, StoreOptions, Taken, Tier } from './tier.ts';
 
 export interface RedisTierOptions {
-  /** An `ioredis` client. Only its settings are used, since the tier opens its own connections. */
+  /**
+   * An `ioredis` or `node-redis` client for a single server, Sentinel or Cluster. Only its settings
+   * are used, since the tier opens its own connections.
+   */
   readonly redis: RedisClient;
-  /** Prefix of all Redis keys. Unrelated caches need different prefixes. @default 'cache' */
+  /**
+   * Prefix of all Redis keys, after the client's `keyPrefix`. Unrelated caches need different
+   * prefixes. @default 'cache'
+   */
   readonly prefix?: string;
   /** How long memory may serve values without contact with the server. @default 5_000 */
   readonly maxStaleMs?: number;
@@ -52,14 +58,11 @@ export interface RedisTierOptions {
   readonly random?: () => number;
 }
 
-const REDIS: Validator<RedisClient> = validator(
-  'a client of ioredis for a single server, not a cluster',
-  (value) => {
-    const client = value as { duplicate?: unknown; call?: unknown; isCluster?: unknown } | null;
-    const isClient = typeof client?.duplicate === 'function' && typeof client.call === 'function';
-    return isClient && client.isCluster !== true;
-  },
-);
+const REDIS: Validator<RedisClient> = validator('a client of ioredis or node-redis', (value) => {
+  const client = value as Partial<RedisClient> | null;
+  const send = client?.call ?? client?.sendCommand;
+  return typeof client?.duplicate === 'function' && typeof send === 'function';
+});
 
 const FIELDS: Fields<RedisTierOptions> = {
   redis: required(REDIS),
@@ -71,26 +74,6 @@ const FIELDS: Fields<RedisTierOptions> = {
   random: validator('a function', (value) => typeof value === 'function'),
 };
 
-/** The first character of an entry distinguishes a value from a load claim. */
-const VALUE = '=';
-const CLAIM = '?';
-
-/** Replaces the claim with the value, then reads the key so that the server tracks it. */
-const FILL = `
-if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
-redis.call('SET', KEYS[1], ARGV[2], 'PX', ARGV[3])
-redis.call('GET', KEYS[1])
-return 1`;
-/** Extends a claim. Any write ends the tracking of a key, so the script reads it again. */
-const RENEW = `
-if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
-redis.call('PEXPIRE', KEYS[1], ARGV[2])
-redis.call('GET', KEYS[1])
-return 1`;
-const RELEASE = `
-if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
-return redis.call('DEL', KEYS[1])`;
-
 /**
  * Maximum number of deletions buffered during an outage. Beyond it, the tier is cleared on
  * reconnect.
@@ -100,28 +83,36 @@ const MAX_RETRY_MS = 2_000;
 
 export class RedisTier implements Tier {
   readonly maxStaleMs: number;
-  readonly #options: Required<RedisTierOptions>;
-  #lease = new Lease();
-  #session: ConnectionPair | undefined;
+  readonly #options: Required<Omit<RedisTierOptions, 'redis'>> & { readonly driver: Driver };
+  /** The lease of the last session that became available. */
+  #lease: Lease | undefined;
+  #session: Session | undefined;
+  #opening: Session | undefined;
   #problem: Error | undefined;
+  /** Settles when the first connection attempt succeeds or fails. */
   readonly #connected: Promise<void>;
   #listener: (key: string | undefined) => void = () => {};
-  #missedDeletions = new Set<string>();
+  readonly #missedKeys = new Set<string>();
+  readonly #missedTags = new Set<string>();
   #missedClear = false;
-  #claims = 0;
-  /** This process's claims and their next renewal times, by Redis key. */
-  readonly #loading = new Map<string, { readonly claim: string; renewAtMs: number }>();
   #retryMs = 0;
   #timer: Timer | undefined;
   #closed = false;
 
   constructor(options: RedisTierOptions) {
     const given = checkOptions('RedisTier', options, FIELDS);
-    const { redis, prefix = 'cache', clock = systemClock, random = Math.random } = given;
+    const { redis, clock = systemClock, random = Math.random } = given;
     const { maxStaleMs = 5_000, timeoutMs = 1_000, claimMs = 5_000 } = given;
+    const driver = driverOf(redis);
+    const prefix = driver.keyPrefix + (given.prefix ?? 'cache');
+    if (/[\p{Surrogate}\uFFFD]/u.test(prefix)) {
+      throw new TypeError(
+        `RedisTier: keyPrefix and prefix must be valid Unicode text, got ${JSON.stringify(prefix)}`,
+      );
+    }
     this.maxStaleMs = maxStaleMs;
-    this.#options = { redis, prefix, maxStaleMs, timeoutMs, claimMs, clock, random };
-    this.#connected = this.#open();
+    this.#options = { driver, prefix, maxStaleMs, timeoutMs, claimMs, clock, random };
+    this.#connected = new Promise((resolve) => void this.#open(resolve));
   }
 
   get problem(): Error | undefined {
@@ -132,88 +123,78 @@ export class RedisTier implements Tier {
     this.#listener = listener;
   }
 
-  get(key: string): Promise<Found | undefined> {
-    return this.#use(async (session) => {
-      const lease = this.#lease;
-      const entry = await session.redis.get(session.nameOf(key));
-      return entry?.startsWith(VALUE) ? foundIn(entry, key, session, lease) : undefined;
-    });
+  get(key: string, staleMs = 0): Promise<Found | undefined> {
+    return this.#use((session) => session.get(key, staleMs));
   }
 
   take(key: string): Promise<Taken> {
-    const { random, claimMs } = this.#options;
-    return this.#use(async (session) => {
-      const { redis } = session;
-      const lease = this.#lease;
-      const name = session.nameOf(key);
-      for (;;) {
-        const entry = await redis.get(name);
-        if (entry?.startsWith(CLAIM)) return { type: 'busy' };
-        const found = entry === null ? undefined : foundIn(entry, key, session, lease);
-        if (found !== undefined) return { type: 'value', ...found };
-        // The entry has expired by the local estimate of server time, but Redis has not removed it
-        // yet.
-        if (entry !== null) await redis.del(name);
-        this.#claims += 1;
-        const claim = `${CLAIM}${this.#claims}.${Math.floor(random() * 2 ** 48)}`;
-        const [set] = await Promise.all([
-          redis.set(name, claim, 'PX', Math.ceil(claimMs), 'NX'),
-          // Track the key, so that a deletion during the load stops later callers from joining it.
-          redis.get(name),
-        ]);
-        if (set === 'OK') {
-          this.#loading.set(name, { claim, renewAtMs: this.#renewalMs() });
-          return { type: 'load', claim, lease };
-        }
-      }
-    });
+    return this.#use((session) => session.take(key));
   }
 
-  fill(key: string, claim: string, value: string, ttlMs: number): Promise<boolean> {
-    return this.#use(async (session) => {
-      const name = session.nameOf(key);
-      this.#loading.delete(name);
-      const entry = `${VALUE}${Math.round(session.now() + ttlMs)}${headOf(key)}${value}`;
-      return (await session.redis.eval(FILL, 1, name, claim, entry, Math.ceil(ttlMs))) === 1;
-    });
+  claimRefresh(key: string): Promise<string | undefined> {
+    return this.#use((session) => session.claimRefresh(key));
+  }
+
+  stamp(tags: readonly string[], ttlMs: number): Promise<Stamp> {
+    return this.#use((session) => session.stamp(tags, ttlMs));
+  }
+
+  fill(
+    key: string,
+    claim: string,
+    value: string,
+    ttlMs: number,
+    options: StoreOptions = {},
+  ): Promise<boolean> {
+    return this.#use((session) => session.fill(key, claim, value, ttlMs, options));
   }
 
   release(key: string, claim: string): Promise<void> {
-    return this.#use(async (session) => {
-      const name = session.nameOf(key);
-      this.#loading.delete(name);
-      await session.redis.eval(RELEASE, 1, name, claim);
-    });
+    return this.#use((session) => session.release(key, claim));
   }
 
-  async delete(key: string): Promise<void> {
-    try {
-      await this.#use((session) => session.redis.del(session.nameOf(key)));
-    } catch (error) {
-      if (this.#missedDeletions.size < MAX_MISSED_DELETIONS) this.#missedDeletions.add(key);
-      else this.#missedClear = true;
-      throw error;
-    }
+  async set(key: string, value: string, ttlMs: number, options: SetOptions = {}): Promise<void> {
+    const { staleMs = 0, tags = [] } = options;
+    const refusal = await this.#invalidate(
+      (session) => session.set(key, value, ttlMs, staleMs, tags),
+      () => this.#missedKeys.add(key),
+    );
+    if (refusal !== undefined) throw unavailableError(refusal);
   }
 
-  async clear(): Promise<void> {
-    try {
-      await this.#use((session) => session.newGeneration());
-    } catch (error) {
-      this.#missedClear = true;
-      throw error;
-    }
+  delete(key: string): Promise<void> {
+    return this.#invalidate(
+      (session) => session.delete(key),
+      () => this.#missedKeys.add(key),
+    );
+  }
+
+  deleteTag(tag: string): Promise<void> {
+    return this.#invalidate(
+      (session) => session.deleteTag(tag),
+      () => this.#missedTags.add(tag),
+    );
+  }
+
+  clear(): Promise<void> {
+    return this.#invalidate(
+      (session) => session.clear(),
+      () => {
+        this.#missedClear = true;
+      },
+    );
   }
 
   close(): void {
     this.#closed = true;
     this.#timer?.cancel();
-    this.#session?.end();
+    this.#opening?.redis.lose(new Error('the tier is closed'));
+    this.#session?.redis.end();
     this.#session = undefined;
-    this.#lease.end();
+    this.#lease?.end();
   }
 
-  async #use<T>(work: (session: ConnectionPair) => Promise<T>): Promise<T> {
+  async #use<T>(work: (session: Session) => Promise<T>): Promise<T> {
     // Wait only for the initial connection. During a reconnect, fail fast.
     if (this.#session === undefined && this.#problem === undefined) await this.#connected;
     const session = this.#session;
@@ -226,99 +207,121 @@ export class RedisTier implements Tier {
     }
   }
 
-  async #open(): Promise<void> {
-    const { redis: client, prefix, timeoutMs, random, clock } = this.#options;
-    let session: ConnectionPair;
+  /** Runs a write that makes a value obsolete. If it fails, `remember` records it for replay. */
+  async #invalidate<T>(work: (session: Session) => Promise<T>, remember: () => void): Promise<T> {
     try {
-      session = new ConnectionPair({
-        ...{ client, prefix, timeoutMs, random, clock },
-        onChange: (key) => this.#listener(key),
-        onLost: (error) => this.#lost(error),
-      });
+      return await this.#use(work);
     } catch (error) {
-      this.#lost(errorOf(error));
-      return;
+      if (this.#missed < MAX_MISSED_DELETIONS) remember();
+      else this.#missedClear = true;
+      // No session may read before the replay.
+      this.#session?.redis.lose(errorOf((error as Error).cause));
+      throw error;
     }
+  }
+
+  get #missed(): number {
+    return this.#missedKeys.size + this.#missedTags.size;
+  }
+
+  /** Connects, and calls `done` on success or failure, even if the client never settles. */
+  async #open(done: () => void = () => {}): Promise<void> {
+    const { timeoutMs, clock } = this.#options;
     const timer = clock.setTimer(2 * timeoutMs, () => {
-      session.lose(new Error(`no answer within ${2 * timeoutMs} ms`));
+      session.redis.lose(new Error(`no answer within ${2 * timeoutMs} ms`));
     });
-    try {
-      const openedAt = instant(clock);
-      await session.open();
-      // More deletions may be buffered during the replay.
-      while (this.#missedClear || this.#missedDeletions.size > 0)
-        await this.#replayDeletions(session);
-      if (this.#closed) session.end();
-      if (!session.isEnded) this.#begin(session, openedAt);
-    } catch (error) {
-      session.lose(errorOf(error));
-    } finally {
+    const finish = (): void => {
       timer.cancel();
+      this.#opening = undefined;
+      done();
+    };
+    const session = new Session({
+      ...this.#options,
+      onChange: (key) => this.#listener(key),
+      onLost: (error) => {
+        finish();
+        this.#lost(error);
+      },
+    });
+    this.#opening = session;
+    try {
+      session.lease.extend(instant(clock), this.maxStaleMs);
+      await session.open();
+      const full = await session.ping();
+      // More deletions may be buffered during the replay.
+      while (this.#missedClear || this.#missed > 0) await this.#replayDeletions(session);
+      if (session.redis.isEnded) return;
+      finish();
+      this.#begin(session, full);
+    } catch (error) {
+      session.redis.lose(errorOf(error));
     }
   }
 
-  #renewalMs(): number {
-    return this.#options.clock.monotonic() + this.#options.claimMs / 3;
-  }
-
-  /** Renews the claims of long-running loads. */
-  #renewClaims({ redis }: ConnectionPair): void {
-    const { clock, claimMs } = this.#options;
-    for (const [name, load] of this.#loading) {
-      if (clock.monotonic() < load.renewAtMs) continue;
-      load.renewAtMs = this.#renewalMs();
-      // The heartbeat detects a failed connection.
-      redis.eval(RENEW, 1, name, load.claim, Math.ceil(claimMs)).catch(() => {});
-    }
-  }
-
-  #begin(session: ConnectionPair, openedAt: Instant): void {
-    // Claims made on the previous connection expire through their TTL.
-    this.#loading.clear();
-    this.#lease.end();
-    this.#lease = new Lease();
-    this.#lease.extend(openedAt, this.maxStaleMs);
+  #begin(session: Session, full: Error | undefined): void {
+    this.#lease?.end();
+    this.#lease = session.lease;
     // Clear memory: values loaded during the outage may be older than those in Redis.
     if (this.#problem !== undefined) this.#listener(undefined);
     this.#session = session;
     this.#problem = undefined;
+    this.#report(full);
     this.#retryMs = 0;
     this.#heartbeat(session);
   }
 
-  /** Replays the deletions that the server missed while it was unavailable. */
-  async #replayDeletions(session: ConnectionPair): Promise<void> {
-    if (this.#missedClear) {
-      await session.newGeneration();
-      this.#missedClear = false;
-      this.#missedDeletions.clear();
+  /** Replays the deletions that the server missed or refused. */
+  async #replayDeletions(session: Session): Promise<void> {
+    // Taken out first, so that a deletion that is missed during the replay is replayed again.
+    const [isClear, keys, tags] = [this.#missedClear, [...this.#missedKeys], [...this.#missedTags]];
+    this.#missedClear = false;
+    this.#missedKeys.clear();
+    this.#missedTags.clear();
+    try {
+      if (isClear) await session.clear();
+      else {
+        const deletions = keys.map((key) => session.delete(key));
+        await Promise.all([...deletions, ...tags.map((tag) => session.deleteTag(tag))]);
+      }
+    } catch (error) {
+      this.#missedClear ||= isClear;
+      for (const key of keys) this.#missedKeys.add(key);
+      for (const tag of tags) this.#missedTags.add(tag);
+      // Another session may have opened in the meantime.
+      this.#session?.redis.lose(errorOf(error));
+      throw error;
     }
-    const owed = [...this.#missedDeletions];
-    if (owed.length > 0) await session.redis.del(...owed.map((key) => session.nameOf(key)));
-    for (const key of owed) this.#missedDeletions.delete(key);
   }
 
-  /** Pings the server several times per `timeoutMs`, and extends the lease on each reply. */
-  #heartbeat(session: ConnectionPair): void {
+  /** Pings the servers several times per `timeoutMs`, and extends the lease on each reply. */
+  #heartbeat(session: Session): void {
     const { clock, timeoutMs, maxStaleMs } = this.#options;
-    const lease = this.#lease;
+    const { redis, lease } = session;
     const sentAt = instant(clock);
+    const intervalMs = Math.min(timeoutMs, maxStaleMs) / 4;
     let isAnswered = false;
-    this.#renewClaims(session);
     session.ping().then(
-      () => {
+      (full) => {
+        if (redis.isEnded) return;
         isAnswered = true;
         lease.extend(sentAt, maxStaleMs);
+        this.#report(full);
       },
-      (error: Error) => session.lose(error),
+      (error: Error) => redis.lose(error),
     );
     const look = (): void => {
-      if (session.isEnded) return;
+      if (redis.isEnded) return;
       if (isAnswered) this.#heartbeat(session);
-      else if (clock.monotonic() - sentAt.monotonicMs < timeoutMs) this.#after(timeoutMs / 4, look);
-      else session.lose(new Error(`no answer within ${timeoutMs} ms`));
+      else if (clock.monotonic() - sentAt.monotonicMs < timeoutMs) this.#after(intervalMs, look);
+      else redis.lose(new Error(`no answer within ${timeoutMs} ms`));
     };
-    this.#after(timeoutMs / 4, look);
+    this.#after(intervalMs, look);
+  }
+
+  /** Records whether a connected server is out of memory. */
+  #report(error: Error | undefined): void {
+    if (error !== undefined && this.#problem === undefined) tierUnavailable.publish({ error });
+    this.#problem = error;
   }
 
   #after(delayMs: number, act: () => void): void {
@@ -335,31 +338,6 @@ export class RedisTier implements Tier {
     this.#after(this.#retryMs * (0.5 + this.#options.random()), () => void this.#open());
     this.#retryMs = Math.min(MAX_RETRY_MS, 2 * this.#retryMs + 50);
   }
-}
-
-/** The header that embeds the key in an entry, to detect mismatched replies. */
-function headOf(key: string): string {
-  return `:${key.length}:${key}`;
-}
-
-/** Parses an entry: `=`, the expiry time on the server's clock, the key header, and the value. */
-function foundIn(
-  entry: string,
-  key: string,
-  session: ConnectionPair,
-  lease: Lease,
-): Found | undefined {
-  const head = headOf(key);
-  const colon = entry.indexOf(':');
-  if (!entry.startsWith(head, colon)) {
-    const error = new Error(`the reply for '${key}' belongs to another request`);
-    session.lose(error);
-    throw error;
-  }
-  const remainingMs = Number(entry.slice(VALUE.length, colon)) - session.now();
-  return remainingMs > 0
-    ? { text: entry.slice(colon + head.length), remainingMs, lease }
-    : undefined;
 }
 
 function errorOf(thrown: unknown): Error {

@@ -12,6 +12,7 @@
 import { type Clock, sleep, systemClock } from '@ds/clock';
 import {
   argument,
+  arrayOf,
   callable,
   checkOptions,
   deepFreeze,
@@ -30,7 +31,14 @@ import { Cache, type CacheStatus, type LoadContext, type Loader } from '../cache
 import { CacheError } from '../errors.ts';
 import { instant, Lease } from '../lease.ts';
 import { CACHE_FIELDS, type CacheOptions } from '../options.ts';
-import type { Taken, Tier } from './tier.ts';
+import { LONE_SURROGATE } from './entry.ts';
+import type { Found, Stamp, Taken, Tier } from './tier.ts';
+
+/** Converts values to and from the text in the store. */
+export interface Serializer<V> {
+  serialize(value: V): string;
+  deserialize(text: string): V;
+}
 
 export interface TieredCacheOptions<V>
   extends Pick<
@@ -41,11 +49,23 @@ export interface TieredCacheOptions<V>
   readonly tier: Tier;
   /** Time to live, in ms. Every stored value must have one. @default 86_400_000 (one day) */
   readonly ttlMs?: number;
+  /**
+   * For this long after its TTL, `fetch` returns a value immediately while one process reloads it.
+   * A deleted value is never served this way. @default 0
+   */
+  readonly staleWhileRevalidateMs?: number;
+  /** All caches that share the store's keys must use the same format. @default JSON */
+  readonly serializer?: Serializer<V>;
 }
 
-export interface TieredFetchOptions {
+export interface TieredSetOptions {
   /** Overrides the cache's `ttlMs`. */
   readonly ttlMs?: number | undefined;
+  /** Tags for `deleteTag`. A value has the tags of the call that stored it. */
+  readonly tags?: readonly string[] | undefined;
+}
+
+export interface TieredFetchOptions extends TieredSetOptions {
   /** Cancels this caller's wait. The load is aborted when its last caller cancels. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -60,6 +80,8 @@ export interface TieredCacheStatus extends CacheStatus {
 interface Held {
   readonly value: unknown;
   readonly lease: Lease;
+  /** When the value becomes stale, on the monotonic clock. Set only if stale values are kept. */
+  readonly staleAtMs?: number;
 }
 
 const { maxEntries, maxWeight, weigh, loadTimeoutMs, policy, clock, random } = CACHE_FIELDS;
@@ -70,11 +92,17 @@ const FIELDS: Fields<TieredCacheOptions<never>> = {
     object<Tier>('a Tier', 'get', 'take', 'fill', 'release', 'delete', 'clear', 'onChange'),
   ),
   ttlMs: positive,
+  staleWhileRevalidateMs: number(0),
+  serializer: object<Serializer<never>>('a Serializer', 'serialize', 'deserialize'),
 };
-const FETCH_FIELDS: Fields<TieredFetchOptions> = { ttlMs: positive, signal: signalKind };
-/** The shared tier does not support tags. */
+const SET_FIELDS: Fields<TieredSetOptions> = { ttlMs: positive, tags: arrayOf(text) };
+const FETCH_FIELDS: Fields<TieredFetchOptions> = { ...SET_FIELDS, signal: signalKind };
+/** Tags must be known before the load, or their deletion during the load would be missed. */
 const KEEP_FIELDS: Fields<Pick<TieredFetchOptions, 'ttlMs'>> = { ttlMs: number(0) };
 
+const JSON_SERIALIZER = { serialize: lenientJsonText, deserialize: JSON.parse };
+const NO_TAGS: readonly string[] = [];
+const MAX_REFRESHES = 10_000;
 const DAY_MS = 86_400_000;
 /** Polling interval for a key that another process is loading, in case its invalidation is lost. */
 const POLL_MS = 200;
@@ -84,6 +112,10 @@ export class TieredCache<V> implements Disposable {
   readonly #tier: Tier;
   readonly #clock: Clock;
   readonly #ttlMs: number;
+  readonly #staleMs: number;
+  readonly #serializer: Serializer<V>;
+  /** Coalesces and times out background refreshes, and spaces them `POLL_MS` apart. */
+  readonly #refreshes: Cache<string, true> | undefined;
   /** Store reads in flight. A read is removed when its key changes. */
   readonly #reads = new Map<string, Promise<Held | undefined>>();
   /** Loads in flight. A load cannot be joined after its lease expires. */
@@ -96,46 +128,88 @@ export class TieredCache<V> implements Disposable {
   constructor(options: TieredCacheOptions<V>) {
     const fields = FIELDS as Fields<TieredCacheOptions<V>>;
     const given = checkOptions('TieredCache', options, fields);
-    const { tier, ttlMs = DAY_MS, weigh: weighValue, ...local } = given;
+    const { tier, ttlMs = DAY_MS, weigh: weighValue, ...rest } = given;
+    const { staleWhileRevalidateMs = 0, serializer = JSON_SERIALIZER, ...local } = rest;
     this.#tier = tier;
+    this.#staleMs = staleWhileRevalidateMs;
+    this.#serializer = serializer;
     this.#clock = given.clock ?? systemClock;
     this.#ttlMs = ttlMs;
     this.#cache = new Cache<string, Held>({
       ...local,
       ...(weighValue && { weigh: (held, key) => weighValue(held.value as V, key) }),
     });
+    if (staleWhileRevalidateMs > 0) {
+      this.#require('claimRefresh', 'staleWhileRevalidateMs');
+      this.#refreshes = new Cache({
+        ...{
+          maxEntries: MAX_REFRESHES,
+          ttlMs: POLL_MS,
+          clock: this.#clock,
+          policy: 'lru' as const,
+        },
+        ...(given.loadTimeoutMs !== undefined && { loadTimeoutMs: given.loadTimeoutMs }),
+      });
+    }
     tier.onChange((key) => this.#changed(key));
   }
 
   /** Returns the value from memory if it is valid. Does not contact the store. */
   get(key: string): V | undefined {
     const held = this.#cache.get(key);
-    return held?.lease.holds(this.#clock) ? (held.value as V) : undefined;
+    return held?.lease.holds(this.#clock) && !this.#isStale(held) ? (held.value as V) : undefined;
   }
 
   /**
    * Returns the value of `key` from memory, from the store, or from `load`, which runs in one
-   * process at a time. The value is round-tripped through JSON, and frozen because callers share
-   * it.
+   * process at a time. The value is round-tripped through the serializer, and frozen because
+   * callers share it.
    */
   async fetch(key: string, load: Loader<string, V>, options: TieredFetchOptions = {}): Promise<V> {
     argument('TieredCache.fetch: the key', key, text);
     argument('TieredCache.fetch: load', load, callable);
     const given = checkOptions('TieredCache.fetch', options, FETCH_FIELDS);
     const { signal, ttlMs = this.#ttlMs } = given;
+    const tags = this.#tagsOf(given);
     this.#checkOpen();
     signal?.throwIfAborted();
     const held = this.#cache.get(key);
-    if (held?.lease.holds(this.#clock)) return held.value as V;
-    const stored = await (this.#reads.get(key) ?? this.#read(key));
-    if (stored !== undefined) return stored.value as V;
+    const stored = held?.lease.holds(this.#clock)
+      ? held
+      : await (this.#reads.get(key) ?? this.#read(key));
+    if (stored !== undefined) {
+      if (this.#isStale(stored)) this.#refresh(key, { load, ttlMs, tags }, stored.value as V);
+      return stored.value as V;
+    }
     signal?.throwIfAborted();
     const running = this.#finds.get(key);
     if (running?.lease.holds(this.#clock) === false) this.#cache.delete(key);
     const find = (_: string, context: LoadContext<Held>): Promise<Held> => {
-      return this.#find(key, { load, ttlMs, context });
+      return this.#find(key, { load, ttlMs, tags, context });
     };
-    return (await this.#cache.fetch(key, find, { signal })).value as V;
+    return (await this.#cache.fetch(key, find, { signal, tags: given.tags })).value as V;
+  }
+
+  /**
+   * Stores a value for all processes. A load of the key that is in flight is not stored.
+   * @throws {CacheError} `CACHE_TIER_AWAY` if the store is unavailable. The old value is then
+   * deleted as soon as possible.
+   */
+  async set(key: string, value: V, options: TieredSetOptions = {}): Promise<void> {
+    argument('TieredCache.set: the key', key, text);
+    const given = checkOptions('TieredCache.set', options, SET_FIELDS);
+    const [{ ttlMs = this.#ttlMs }, tags] = [given, this.#tagsOf(given)];
+    this.#require('set', 'set');
+    if (value === undefined || value === null) {
+      throw new TypeError(`TieredCache.set: the value must not be ${value}; use delete instead`);
+    }
+    this.#checkOpen();
+    const written = this.#serialize(value);
+    await this.#invalidate(key, () => {
+      return this.#tier.set!(key, written, ttlMs, { staleMs: this.#staleMs, tags });
+    });
+    // Reading it back puts it in memory, and subscribes to its invalidation.
+    await this.#read(key);
   }
 
   /**
@@ -145,18 +219,26 @@ export class TieredCache<V> implements Disposable {
   async delete(key: string): Promise<void> {
     argument('TieredCache.delete: the key', key, text);
     this.#checkOpen();
-    this.#changed(key);
-    await this.#tier.delete(key);
-    // Drop any value that was read from the store during the deletion.
-    this.#changed(key);
+    await this.#invalidate(key, () => this.#tier.delete(key));
+  }
+
+  /** Like {@link delete}, for all values with the tag. */
+  async deleteTag(tag: string): Promise<void> {
+    argument('TieredCache.deleteTag: the tag', tag, text);
+    this.#require('deleteTag', 'deleteTag');
+    this.#checkOpen();
+    const forget = (): void => {
+      this.#cache.deleteTag(tag);
+      this.#reads.clear();
+    };
+    forget();
+    await this.#tier.deleteTag!(tag).finally(forget);
   }
 
   /** Like {@link delete}, for all keys. */
   async clear(): Promise<void> {
     this.#checkOpen();
-    this.#changed(undefined);
-    await this.#tier.clear();
-    this.#changed(undefined);
+    await this.#invalidate(undefined, () => this.#tier.clear());
   }
 
   status(): TieredCacheStatus {
@@ -180,17 +262,96 @@ export class TieredCache<V> implements Disposable {
     if (this.#closed) throw new CacheError('CACHE_CLOSED', 'the cache is closed');
   }
 
+  #require(method: keyof Tier, feature: string): void {
+    if (typeof this.#tier[method] !== 'function')
+      throw new TypeError(`TieredCache: the tier must implement ${method} to support ${feature}`);
+  }
+
+  #tagsOf({ tags }: TieredSetOptions): readonly string[] {
+    if (tags === undefined || tags.length === 0) return NO_TAGS;
+    this.#require('stamp', 'tags');
+    return [...tags];
+  }
+
+  async #invalidate(key: string | undefined, write: () => Promise<void>): Promise<void> {
+    this.#changed(key);
+    try {
+      await write();
+    } finally {
+      // Drop any value that was read from the store during the write.
+      this.#changed(key);
+    }
+  }
+
+  #serialize(value: V): string {
+    const written: unknown = this.#serializer.serialize(value);
+    if (typeof written === 'string' && !LONE_SURROGATE.test(written)) return written;
+    const got = typeof written === 'string' ? 'half of a surrogate pair' : typeof written;
+    throw new TypeError(`serializer.serialize must return valid Unicode text, got ${got}`);
+  }
+
+  #deserialize(written: string): V {
+    const value = this.#serializer.deserialize(written);
+    deepFreeze(value);
+    return value;
+  }
+
+  #hold(value: unknown, lease: Lease, remainingMs: number): Held {
+    if (this.#staleMs === 0) return { value, lease };
+    return { value, lease, staleAtMs: this.#clock.monotonic() + remainingMs };
+  }
+
+  #holdFound({ text: written, lease, remainingMs }: Found): Held {
+    return this.#hold(this.#deserialize(written), lease, remainingMs);
+  }
+
+  #isStale({ staleAtMs }: Held): boolean {
+    return staleAtMs !== undefined && this.#clock.monotonic() >= staleAtMs;
+  }
+
+  /** Reloads a stale value in the background, unless another process is doing so. */
+  #refresh(key: string, request: LoadRequest<V>, previous: V): void {
+    const tier = this.#tier;
+    const reload = async (_: string, { signal }: LoadContext<true>): Promise<true> => {
+      const claim = await tier.claimRefresh!(key);
+      if (claim === undefined) return true;
+      const stamp = await this.#stamp(request);
+      const loaded = await this.#load(key, request, { signal, previous });
+      signal.throwIfAborted();
+      await this.#store(key, claim, loaded, stamp);
+      this.#changed(key);
+      await this.#read(key);
+      return true;
+    };
+    // A failure is published on `ds:cache:load-failed`, and the stale value stays in use.
+    this.#refreshes!.fetch(key, reload).catch(() => {});
+  }
+
+  async #stamp({ tags, ttlMs }: LoadRequest<V>): Promise<Stamp | undefined> {
+    return tags.length === 0 ? undefined : this.#tier.stamp!(tags, ttlMs + this.#staleMs);
+  }
+
+  /** Fills or releases a claim. Returns whether the value was stored. */
+  async #store(key: string, claim: string, loaded: Loaded, stamp?: Stamp): Promise<boolean> {
+    const { text: written, ttlMs } = loaded;
+    if (written !== undefined && ttlMs > 0)
+      return this.#tier.fill(key, claim, written, ttlMs, { staleMs: this.#staleMs, stamp });
+    await this.#tier.release(key, claim);
+    return false;
+  }
+
   /** Fast path for a memory miss: reads the store without the overhead of setting up a load. */
   async #read(key: string): Promise<Held | undefined> {
     const read = async (): Promise<Held | undefined> => {
       try {
-        const found = await this.#tier.get(key).catch(ignoreUnavailable);
-        const held = found && { value: frozen(found.text), lease: found.lease };
+        const found = await this.#tier.get(key, this.#staleMs).catch(ignoreUnavailable);
+        const held = found && this.#holdFound(found);
         // The key changed during the read. Return the value to existing callers, but do not cache
         // it.
         if (this.#reads.get(key) !== reading) return held;
-        const ttlMs = found?.remainingMs ?? 0;
-        if (ttlMs > 0) this.#cache.set(key, held!, { ttlMs });
+        const ttlMs = found === undefined ? 0 : found.remainingMs + this.#staleMs;
+        const tags = found?.tags?.length ? found.tags : undefined;
+        if (ttlMs > 0) this.#cache.set(key, held!, { ttlMs, tags });
         // Drop the invalid entry in memory. The check avoids invalidating a load in flight.
         else if (this.#cache.has(key)) this.#cache.delete(key);
         return held;
@@ -226,8 +387,8 @@ export class TieredCache<V> implements Disposable {
         return this.#loadForAll(key, taken, work, find);
       }
       if (taken.type === 'value') {
-        context.keep({ ttlMs: taken.remainingMs });
-        return { value: frozen(taken.text), lease: taken.lease };
+        context.keep({ ttlMs: taken.remainingMs + this.#staleMs, tags: taken.tags });
+        return this.#holdFound(taken);
       }
       await this.#untilChanged(key, context.signal);
     }
@@ -250,53 +411,65 @@ export class TieredCache<V> implements Disposable {
     // If the release is lost, the claim expires.
     const release = (): void => void this.#tier.release(key, claim).catch(() => {});
     let loaded: Loaded;
+    let stamp: Stamp | undefined;
     onAbort(signal, release);
     try {
-      loaded = await this.#load(key, work);
+      if (work.tags.length > 0) {
+        stamp = await this.#stamp(work).catch(ignoreUnavailable);
+        if (stamp === undefined) {
+          release();
+          return await this.#loadAlone(key, work, find);
+        }
+        find.lease = stamp.lease;
+      }
+      loaded = await this.#load(key, work, { signal, previous: undefined });
     } catch (error) {
       release();
       throw error;
     } finally {
       offAbort(signal, release);
     }
-    const { value, text: written, ttlMs } = loaded;
-    const stored =
-      written === undefined || ttlMs === 0
-        ? this.#tier.release(key, claim)
-        : this.#tier.fill(key, claim, written, ttlMs);
-    if (!(await stored.catch(ignoreUnavailable))) {
+    const held = this.#hold(loaded.value, stamp?.lease ?? lease, loaded.ttlMs);
+    work.context.keep({ ttlMs: loaded.ttlMs + this.#staleMs });
+    const isStored = await this.#store(key, claim, loaded, stamp).catch((error) => {
+      // A server that is out of memory refuses the value, but still releases the claim.
+      release();
+      return ignoreUnavailable(error);
+    });
+    if (!isStored) {
       // The value was not stored, for example after a deletion. Only existing callers may receive
       // it.
       find.lease = new Lease();
       work.context.keep({ ttlMs: 0 });
     }
-    return { value, lease };
+    return held;
   }
 
   async #loadAlone(key: string, work: Work<V>, find: Find): Promise<Held> {
+    const { context } = work;
     const lease = this.#maxStaleLease();
     find.lease = lease;
     this.#loadsAlone += 1;
-    const { value } = await this.#load(key, work);
-    return { value, lease };
+    const loaded = await this.#load(key, work, { signal: context.signal, previous: undefined });
+    context.keep({ ttlMs: loaded.ttlMs });
+    return { value: loaded.value, lease };
   }
 
-  async #load(key: string, { load, ttlMs, context }: Work<V>): Promise<Loaded> {
+  async #load(
+    key: string,
+    { load, ttlMs }: LoadRequest<V>,
+    context: Omit<LoadContext<V>, 'keep'>,
+  ): Promise<Loaded> {
     let keepMs = ttlMs;
     const value = await load(key, {
-      signal: context.signal,
-      previous: undefined,
+      ...context,
       keep: (more) => {
-        context.keep(checkOptions('keep', more, KEEP_FIELDS));
-        keepMs = more.ttlMs ?? keepMs;
+        keepMs = checkOptions('keep', more, KEEP_FIELDS).ttlMs ?? keepMs;
       },
     });
-    const isMissing = value === undefined || value === null;
-    if (isMissing) keepMs = 0;
-    context.keep({ ttlMs: keepMs });
-    if (isMissing) return { value, text: undefined, ttlMs: keepMs };
-    const written = lenientJsonText(value);
-    return { value: frozen(written), text: written, ttlMs: keepMs };
+    if (value === undefined || value === null) return { value, text: undefined, ttlMs: 0 };
+    const written = this.#serialize(value);
+    return { value: this.#deserialize(written), text: written, ttlMs: keepMs };
   }
 
   #changed(key: string | undefined): void {
@@ -327,9 +500,13 @@ interface Find {
   lease: Lease;
 }
 
-interface Work<V> {
+interface LoadRequest<V> {
   readonly load: Loader<string, V>;
   readonly ttlMs: number;
+  readonly tags: readonly string[];
+}
+
+interface Work<V> extends LoadRequest<V> {
   readonly context: LoadContext<Held>;
 }
 
@@ -339,12 +516,6 @@ interface Loaded {
   /** The serialized value, or undefined if the loader found nothing. */
   readonly text: string | undefined;
   readonly ttlMs: number;
-}
-
-function frozen(written: string): unknown {
-  const parsed: unknown = JSON.parse(written);
-  deepFreeze(parsed);
-  return parsed;
 }
 
 function ignoreUnavailable(error: unknown): undefined {

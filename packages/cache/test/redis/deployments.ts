@@ -120,6 +120,11 @@ export async function startCluster({
     const isReplica = new RegExp(`^${idOf(replica)} \\S+ \\S*slave`, 'm');
     for (const node of nodes) await until(() => says(node, isReplica, 'CLUSTER', 'NODES'));
     await replica.call('CLUSTER', 'FAILOVER');
+    // In a cluster this young the election can fail, and Redis retries it only after a minute.
+    let polls = 0;
+    const isPromoted = () => says(replica, /role:master/, 'INFO', 'replication');
+    await until(async () => (await isPromoted()) || (polls += 1) > 200);
+    if (!(await isPromoted())) await replica.call('CLUSTER', 'FAILOVER', 'TAKEOVER');
     await untilOwned(await slotOf(key), replica);
   };
   const migrate = async (key: string, midway?: () => Promise<void>): Promise<void> => {

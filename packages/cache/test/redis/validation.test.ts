@@ -19,6 +19,9 @@ const tier: redis.Tier = {
   release: () => Promise.resolve(),
   delete: () => Promise.resolve(),
   clear: () => Promise.resolve(),
+  set: () => Promise.resolve(),
+  deleteTag: () => Promise.resolve(),
+  claimRefresh: () => Promise.resolve(undefined),
   onChange: () => {},
   close: () => {},
 };
@@ -38,7 +41,7 @@ sweepValidation(redis, {
     args: () => [
       {
         ...{ tier, maxEntries: 3, maxWeight: 10, weigh: () => 1, ttlMs: 5 },
-        ...{ loadTimeoutMs: 50, policy: 'lru', random: () => 0.5 },
+        ...{ loadTimeoutMs: 50, policy: 'lru', staleWhileRevalidateMs: 5, random: () => 0.5 },
       },
     ],
     anyKey: ['0.tier'],
@@ -46,6 +49,8 @@ sweepValidation(redis, {
       get: { args: () => ['a'] },
       fetch: { args: () => ['a', () => 1, { ttlMs: 5 }] },
       delete: { args: () => ['a'] },
+      set: { args: () => ['a', 1, { ttlMs: 5 }] },
+      deleteTag: { args: () => ['team'] },
       clear: { args: () => [] },
       status: { args: () => [] },
     },

@@ -1,0 +1,196 @@
+/**
+ * Opens the tier's own connections from the settings of an `ioredis` or `node-redis` client.
+ *
+ * Addresses, credentials, TLS, the database and address mappings are copied. Settings that retry a
+ * command, reshape a reply, cache it or read from a replica are overridden. `keyPrefix` is applied
+ * by the tier, because invalidations name keys in full.
+ */
+
+/** A client of `ioredis` or `node-redis`, for a single server, Sentinel or Cluster. */
+export interface RedisClient {
+  duplicate(...options: never[]): object;
+  call?(...command: never[]): unknown;
+  sendCommand?(...command: never[]): unknown;
+}
+
+/** A RESP2 connection that never reconnects, and sends commands in call order. */
+export interface Connection {
+  connect(): Promise<unknown>;
+  send(command: string[]): Promise<unknown>;
+  /** `keys` is an array of key names, or null after a flush. */
+  onInvalidation(listener: (keys: unknown) => void): Promise<unknown>;
+}
+
+/** The lifetime of a set of connections. */
+export interface Scope {
+  readonly timeoutMs: number;
+  /** Registers a clean-up. Runs it and throws if the scope has already ended. */
+  defer(close: () => void): void;
+  lose(error: Error): void;
+}
+
+export interface Driver {
+  readonly isCluster: boolean;
+  readonly keyPrefix: string;
+  /** Finds the current primaries, and returns a connection factory for each. */
+  primaries(scope: Scope): Promise<(() => Connection)[]>;
+}
+
+interface Emitter {
+  on(event: string, listener: (first: never, second: never) => void): void;
+  connect(): Promise<unknown>;
+}
+
+interface IoRedis extends Emitter {
+  readonly isCluster?: boolean;
+  readonly options?: { readonly keyPrefix?: unknown; readonly redisOptions?: object };
+  /** Has the database that a `SELECT` chose after connecting. */
+  readonly condition?: { readonly select?: number } | null;
+  duplicate(...settings: object[]): IoRedis;
+  nodes(role: 'master'): IoRedis[];
+  call(...command: string[]): Promise<unknown>;
+  subscribe(channel: string): Promise<unknown>;
+  disconnect(): void;
+}
+
+interface NodeRedis extends Emitter {
+  readonly isOpen: boolean;
+  readonly options?: { readonly socket?: object };
+  readonly _keyPrefix?: unknown;
+  readonly masters?: readonly object[];
+  duplicate(settings: object): NodeRedis;
+  nodeClient(node: object): Promise<NodeRedis>;
+  getMasterNode?(): unknown;
+  _execute(isReadonly: boolean, use: (client: NodeRedis) => Promise<NodeRedis>): Promise<NodeRedis>;
+  sendCommand(command: string[]): Promise<unknown>;
+  subscribe(channel: string, listener: (keys: unknown) => void): Promise<unknown>;
+  destroy(): unknown;
+}
+
+const INVALIDATIONS = '__redis__:invalidate';
+
+export function driverOf(client: RedisClient): Driver {
+  return typeof client.call === 'function'
+    ? ioRedisDriver(client as unknown as IoRedis)
+    : nodeRedisDriver(client as unknown as NodeRedis);
+}
+
+function ioRedisDriver(client: IoRedis): Driver {
+  const isCluster = client.isCluster === true;
+  const primaries = async (scope: Scope): Promise<IoRedis[]> => {
+    if (!isCluster) return [client];
+    const cluster = client.duplicate([], {
+      ...{ lazyConnect: true, clusterRetryStrategy: () => null, enableReadyCheck: false },
+      ...{ slotsRefreshTimeout: scope.timeoutMs, shardedSubscribers: false },
+      redisOptions: { ...client.options?.redisOptions, enableReadyCheck: false },
+    });
+    let problem: unknown;
+    cluster.on('error', (error: { lastNodeError?: Error }) => {
+      problem = error.lastNodeError ?? error;
+    });
+    scope.defer(() => cluster.disconnect());
+    await cluster.connect().catch((error) => Promise.reject(problem ?? error));
+    const nodes = cluster.nodes('master');
+    cluster.disconnect();
+    return nodes;
+  };
+  return {
+    isCluster,
+    keyPrefix: String(client.options?.keyPrefix ?? ''),
+    primaries: async (scope) =>
+      (await primaries(scope)).map((node) => () => ioRedisConnection(node, scope)),
+  };
+}
+
+function ioRedisConnection(template: IoRedis, scope: Scope): Connection {
+  const db = template.condition?.select;
+  const redis = template.duplicate({
+    ...{ lazyConnect: true, keyPrefix: '', enableReadyCheck: false, monitor: false },
+    ...{ enableAutoPipelining: true, autoPipeliningIgnoredCommands: [], ...(db && { db }) },
+    // Do not wait for an unresponsive server to acknowledge a disconnect.
+    ...{ connectTimeout: scope.timeoutMs, disconnectTimeout: 1 },
+    ...{ commandTimeout: undefined, socketTimeout: undefined },
+    // Never retry: a resent command could reach a different server.
+    ...{ retryStrategy: () => null, sentinelRetryStrategy: () => null, reconnectOnError: null },
+    ...{ enableOfflineQueue: false, autoResendUnfulfilledCommands: false, autoResubscribe: false },
+    // A deposed primary accepts writes until Sentinel reconfigures it, so follow its announcements.
+    ...{ role: 'master', readOnly: false, failoverDetector: true },
+    ...{ protocol: 2, replyMapping: 'legacy', maintNotifications: 'disabled' },
+  });
+  let problem: Error | undefined;
+  redis.on('error', (error: Error) => {
+    problem = error;
+  });
+  redis.on('close', () => scope.lose(problem ?? new Error('the connection was closed')));
+  scope.defer(() => redis.disconnect());
+  return {
+    connect: () => redis.connect().catch((error) => Promise.reject(problem ?? error)),
+    send: (command) => redis.call(...command),
+    onInvalidation: (listener) => {
+      redis.on('messageBuffer', (_channel, keys) => listener(keys));
+      return redis.subscribe(INVALIDATIONS);
+    },
+  };
+}
+
+function nodeRedisDriver(client: NodeRedis): Driver {
+  const isCluster = client.masters !== undefined;
+  const primaries = async (scope: Scope): Promise<NodeRedis[]> => {
+    if (!isCluster && client.getMasterNode === undefined) return [client];
+    const finder = client.duplicate({
+      clientSideCache: undefined,
+      ...(isCluster
+        ? { minimizeConnections: true, useReplicas: false }
+        : { masterPoolSize: 1, replicaPoolSize: 0, reserveClient: false }),
+    });
+    // A failed discovery rejects `connect`, and the connections report their own failures.
+    finder.on('error', () => {});
+    await connectNodeRedis(finder, scope);
+    if (isCluster) {
+      const nodes = await Promise.all(finder.masters!.map((node) => finder.nodeClient(node)));
+      destroy(finder);
+      return nodes;
+    }
+    finder.on('topology-change', ({ type }: { type: string }) => {
+      if (type === 'MASTER_CHANGE') scope.lose(new Error('Sentinel promoted another primary'));
+    });
+    // A Sentinel client exposes the settings of its data connections in no other way.
+    return [await finder._execute(false, async (primary) => primary)];
+  };
+  return {
+    isCluster,
+    keyPrefix: String(client._keyPrefix ?? ''),
+    primaries: async (scope) =>
+      (await primaries(scope)).map((node) => () => nodeRedisConnection(node, scope)),
+  };
+}
+
+function nodeRedisConnection(template: NodeRedis, scope: Scope): Connection {
+  const redis = template.duplicate({
+    ...{ RESP: 2, keyPrefix: undefined, readonly: false, maintNotifications: 'disabled' },
+    ...{ clientSideCache: undefined, emitInvalidate: false, pingInterval: undefined },
+    ...{ commandOptions: { timeout: undefined }, commandsQueueMaxLength: undefined },
+    socket: {
+      ...template.options?.socket,
+      ...{ reconnectStrategy: false, connectTimeout: scope.timeoutMs, socketTimeout: undefined },
+    },
+  });
+  redis.on('error', (error: Error) => scope.lose(error));
+  return {
+    connect: () => connectNodeRedis(redis, scope),
+    send: (command) => redis.sendCommand(command),
+    onInvalidation: (listener) => redis.subscribe(INVALIDATIONS, listener),
+  };
+}
+
+async function connectNodeRedis(client: NodeRedis, scope: Scope): Promise<void> {
+  scope.defer(() => destroy(client));
+  await client.connect();
+  // The scope may have ended while the socket was still connecting.
+  scope.defer(() => destroy(client));
+}
+
+function destroy(client: NodeRedis): void {
+  // `destroy` throws or rejects if the client is already closed, which is the goal.
+  (async () => client.destroy())().catch(() => {});
+}

@@ -1,0 +1,101 @@
+/** The common suite on one server, and servers that are connected but not healthy. */
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { type Deployment, hasRedis, startStandalone } from './deployments.ts';
+import { eventually, LIBRARIES, never, useCaches } from './fixture.ts';
+import { KEYS, testTier } from './suite.ts';
+
+const AWAY = { code: 'CACHE_TIER_AWAY' };
+
+describe.skipIf(!hasRedis).each(LIBRARIES)('one server with %s', { timeout: 60_000 }, (library) => {
+  let server: Deployment;
+  const admin = (...command: (string | number)[]) => server.nodes[0]!.call(...command);
+  const fixture = useCaches(library, () => server);
+  const { open, names } = fixture;
+  const heal = () => admin('CONFIG', 'SET', 'maxmemory', 0, 'min-replicas-to-write', 0);
+  beforeAll(async () => {
+    server = await startStandalone();
+  });
+  afterEach(heal);
+  afterAll(() => server?.close());
+
+  testTier(library, fixture);
+
+  it('reports refused writes, and replays them as deletions', async () => {
+    const cache = open();
+    for (const key of ['a', 'b', 'c', 'kept']) await cache.set(key, 'old', { tags: [key] });
+    await admin('CONFIG', 'SET', 'min-replicas-to-write', 1);
+    await expect(cache.delete('a')).rejects.toMatchObject(AWAY);
+    await expect(cache.set('b', 'new')).rejects.toMatchObject(AWAY);
+    await expect(cache.deleteTag('c')).rejects.toMatchObject(AWAY);
+    expect(cache.status().problem?.message).toContain('NOREPLICAS');
+    for (const key of ['a', 'b', 'c']) expect(await cache.fetch(key, () => 'new')).toBe('new');
+    await heal();
+    await eventually(() => expect(cache.status().problem).toBeUndefined());
+    const other = open();
+    for (const key of ['a', 'b', 'c']) expect(await other.fetch(key, () => 'new')).toBe('new');
+    expect(await other.fetch('kept', never)).toBe('old');
+  });
+
+  it('reports a full server, and still reads, deletes and clears', async () => {
+    const [one, other] = [open({ maxStaleMs: 1_000 }), open()];
+    for (const key of ['a', 'b']) await other.set(key, 'old');
+    await admin('CONFIG', 'SET', 'maxmemory-policy', 'noeviction', 'maxmemory', 1);
+    await eventually(() => expect(one.status().problem?.message).toContain('OOM'));
+    await expect(one.set('a', 'new')).rejects.toMatchObject(AWAY);
+    await eventually(() => expect(other.get('a')).toBeUndefined());
+    expect([await one.fetch('a', () => 'new'), await one.fetch('b', never)]).toEqual([
+      'new',
+      'old',
+    ]);
+    await one.clear();
+    await eventually(() => expect(other.get('b')).toBeUndefined());
+    await heal();
+    await eventually(() => expect(one.status().problem).toBeUndefined());
+  });
+
+  it('drops the values that its own writes evict', async () => {
+    const cache = open();
+    for (const key of KEYS) await cache.set(key, 'old', { ttlMs: 100_000 });
+    const used = Number(/used_memory:(\d+)/.exec(String(await admin('INFO', 'memory')))![1]);
+    await admin('CONFIG', 'SET', 'maxmemory-policy', 'volatile-ttl', 'maxmemory', used + 500_000);
+    for (let i = 0; (await names('*:key*')).length > 0; i += 1)
+      await cache.fetch(`page${i}`, () => 'x'.repeat(100_000));
+    await eventually(() => expect(KEYS.filter((key) => cache.get(key))).toEqual([]));
+  });
+
+  it('does not restore a generation that was cleared and then evicted', async () => {
+    const cache = open();
+    await cache.set('key', 'old');
+    const name = (await names('generation'))[0]!;
+    const signal = name.replace('generation', 'cleared');
+    const clearThenEvict = `for _, key in ipairs(KEYS) do
+      redis.call('SET', key, 'x'); redis.call('DEL', key) end`;
+    await admin('EVAL', clearThenEvict, 2, name, signal);
+    await eventually(async () => expect(await cache.fetch('key', () => 'new')).toBe('new'));
+  });
+
+  it('shares values between users with and without INFO, and detects a new server run', async () => {
+    await admin('ACL', 'SETUSER', 'app', 'on', '>secret', '~p*', '&*', '+@all', '-@dangerous');
+    const client = { username: 'app', password: 'secret' };
+    await open({ client }).set('key', 'old');
+    expect(await open({ client }).fetch('key', never)).toBe('old');
+    // A restart empties the script cache.
+    await admin('SCRIPT', 'FLUSH');
+    const restricted = open({ client });
+    expect(await restricted.fetch('key', () => 'new')).toBe('new');
+    await open().set('key', 'newer');
+    await eventually(async () => expect(await restricted.fetch('key', never)).toBe('newer'));
+  });
+
+  it('reports the permission that its user lacks', async () => {
+    await admin('ACL', 'SETUSER', 'deaf', 'on', '>secret', '~*', 'resetchannels', '+@all');
+    const cache = open({ client: { username: 'deaf', password: 'secret' } });
+    expect(await cache.fetch('key', () => 'loaded')).toBe('loaded');
+    expect(cache.status().problem?.message).toMatch(/NOPERM.*channel/);
+  });
+
+  it("uses the client's database", async () => {
+    await open({ client: { db: 1, database: 1 } }).set('key', 'value');
+    expect(await names('*')).toEqual([]);
+  });
+});
