@@ -1,9 +1,9 @@
 #!/usr/bin/env node
-/** The `ds-journal` command: inspects, tails, exports and imports a journal. */
+/** The `ds-journal` command: inspects, tails, exports, imports and migrates a journal. */
 import { createReadStream } from 'node:fs';
-import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
-import { importLines, read, streams } from './bin/commands.ts';
+import { exportAll, importAll, read, streams } from './bin/commands.ts';
+import { writeLines } from './bin/lines.ts';
 import { openTarget } from './bin/open-target.ts';
 import type { ReadOptions } from './journal.ts';
 
@@ -15,26 +15,30 @@ of a process that serves a journal (requires --node NAME and --key FILE).
   streams  list the name, version and last append time of each stream
   read     print records as JSON Lines
   follow   like read, then print new records as they are appended
-  export   alias of read; redirect the output to a file
-  import   append an exported FILE, or standard input, to an empty journal
+  export   print all records, checkpoints, sagas and read models; with a filter, like read
+  import   restore an exported FILE, or standard input, into an empty journal
+  migrate  create or upgrade the tables in PostgreSQL
 
   --stream NAME, --category NAME  read only this stream or category
   --after N    start after this position, or this version with --stream
   --since TIME start at this time, such as 2026-12-24 or 2026-12-24T18:00Z
   --reverse    newest first
-  --limit N    read at most N records`;
+  --limit N    read at most N records
+  --schema NAME   the PostgreSQL schema (default: journal; sagas use saga)
+  --with-keys     export the encryption keys of sealed fields too
+  --journal-only  import without the saga index, read models and other data`;
 
 const text = { type: 'string' } as const;
 const flag = { type: 'boolean' } as const;
 const OPTIONS = {
   ...{ stream: text, category: text, after: text, since: text, reverse: flag, limit: text },
-  ...{ node: text, key: text, help: flag },
+  ...{ node: text, key: text, schema: text, help: flag },
+  ...{ 'with-keys': flag, 'journal-only': flag },
 };
 
-const COMMANDS = new Set(['streams', 'read', 'follow', 'export', 'import']);
+const COMMANDS = new Set(['streams', 'read', 'follow', 'export', 'import', 'migrate']);
 
-// The reader of the pipe may exit early, as `head` does.
-process.stdout.on('error', () => process.exit());
+const warn = (message: string): void => console.error(`warning: ${message}`);
 
 run().catch((error: unknown) => {
   console.error(error instanceof Error ? error.message : error);
@@ -51,15 +55,30 @@ async function run(): Promise<void> {
   const target = await openTarget(place, { ...values, mayBegin: command === 'import' });
   try {
     if (command === 'import') {
-      const count = await importLines(target.journal, linesOf(file));
-      console.error(`${count} records`);
+      const input = () => (file === undefined ? process.stdin : createReadStream(file));
+      const isJournalOnly = values['journal-only'] === true;
+      console.error(`${await importAll(target, input, { isJournalOnly, warn })} records`);
       return;
     }
-    const lines = command === 'streams' ? streams : read;
-    for await (const line of lines(target.journal, options)) {
-      // Backpressure from standard output.
-      if (!process.stdout.write(`${line}\n`)) await drained();
+    if (command === 'migrate') {
+      if (target.migrate === undefined) throw new Error('migrate requires a postgres:// URL');
+      await target.migrate();
+      console.error('the tables are up to date');
+      return;
     }
+    const isFiltered = Object.values(options).some(
+      (value) => value !== undefined && value !== false,
+    );
+    const isFullExport = command === 'export' && !isFiltered;
+    const source = await target.open(isFullExport);
+    const lines = isFullExport
+      ? exportAll(source, { withKeys: values['with-keys'] === true, warn })
+      : (command === 'streams' ? streams : read)(source.journal, options);
+    await writeLines(lines, command === 'follow').catch((error: Error) => {
+      // The reader of the pipe may exit early, as `head` does. For a backup, that is a failure.
+      const { code } = (error.cause ?? {}) as { code?: string };
+      if (code !== 'EPIPE' || isFullExport) throw error;
+    });
   } finally {
     await target.close();
   }
@@ -83,18 +102,9 @@ function readOptions(
   };
 }
 
-/** Opens the file lazily, because Node drops lines that are emitted before iteration starts. */
-async function* linesOf(file: string | undefined): AsyncGenerator<string> {
-  yield* createInterface({ input: file === undefined ? process.stdin : createReadStream(file) });
-}
-
 function timeOf(text: string): number {
   const ms = Date.parse(text);
   if (Number.isNaN(ms))
     throw new Error(`--since must be a date or time such as 2026-12-24, got '${text}'`);
   return ms;
-}
-
-function drained(): Promise<void> {
-  return new Promise((resolve) => process.stdout.once('drain', () => resolve()));
 }

@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 /** The `ds-saga` command: administers the sagas of a running worker through its `operatorPage`. */
 import { parseArgs } from 'node:util';
+import { migrate } from './bin/migrate.ts';
 import type { Entry } from './driver/run-index.ts';
 import type { RunStatus } from './driver/run-status.ts';
 import type { HistoryEntry } from './driver/sagas.ts';
@@ -17,8 +18,10 @@ const USAGE = `usage: ds-saga COMMAND, with DS_SAGA_TOKEN set to the token of th
   give-up ID [REASON]     abandon a parked saga without compensation
   cancel ID [REASON]      compensate a running saga
   signal ID NAME [DATA]   send a signal; DATA is JSON
+  migrate URL             create or upgrade the tables in PostgreSQL; needs no worker or token
 
   --at URL                the operator page (default: DS_SAGA_URL, or http://127.0.0.1:7300)
+  --schema NAME           the schema for migrate (default: saga)
   --json                  print list and show as JSON`;
 
 type Command = (...args: string[]) => Call;
@@ -57,10 +60,16 @@ async function run(args: readonly string[]): Promise<void> {
   const { positionals, values } = parseArgs({
     args: [...args],
     allowPositionals: true,
-    options: { at: { type: 'string' }, json: { type: 'boolean' }, help: { type: 'boolean' } },
+    options: {
+      at: { type: 'string' },
+      schema: { type: 'string' },
+      json: { type: 'boolean' },
+      help: { type: 'boolean' },
+    },
   });
   if (values.help) return console.log(USAGE);
   const [name = '', ...rest] = positionals;
+  if (name === 'migrate') return migrate(rest, values.schema);
   const command = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
   if (!command || rest.length < command[0] || rest.length > command[1]) throw new Error(USAGE);
   const result = await ask(values.at, command[2](...rest));

@@ -6,23 +6,24 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { argument } from '@ds/internal';
 import type { KeyValueStore } from '@ds/storage';
 import { nodeFileSystem } from '@ds/storage/node';
 import type { Transport } from '@ds/transport';
-import { openJournal } from '../embedded/open-journal.ts';
-import type { Journal } from '../journal.ts';
-import { openPostgresJournal, type PostgresClient, type PostgresPool } from '../postgres.ts';
+import { schemaName } from '../postgres/open-postgres-journal.ts';
+import type { PostgresClient, PostgresPool } from '../postgres.ts';
 import { connectJournal } from '../remote.ts';
-
-export interface Target {
-  readonly journal: Journal<never>;
-  close(): Promise<void>;
-}
+import { postgresTarget } from './postgres-target.ts';
+import { remoteTarget } from './remote-target.ts';
+import { storeTarget } from './store-target.ts';
+import type { Target } from './target.ts';
 
 export interface TargetOptions {
   /** For a remote journal: the server's node name, and the file with the cluster key. */
   readonly node?: string | undefined;
   readonly key?: string | undefined;
+  /** For a database: the schema of the journal. */
+  readonly schema?: string | undefined;
   /** Whether to create the journal if it does not exist. */
   readonly mayBegin: boolean;
 }
@@ -31,6 +32,7 @@ type OpenStore = (options: object) => Promise<KeyValueStore>;
 
 export async function openTarget(place: string, options: TargetOptions): Promise<Target> {
   if (/^postgres(ql)?:/.test(place)) return openDatabase(place, options);
+  if (options.schema !== undefined) throw new Error('--schema requires a postgres:// URL');
   if (/^wss?:/.test(place)) return connect(place, options);
   const isBtree = existsSync(join(place, 'tree.data'));
   const hasStore = isBtree || existsSync(join(place, 'lsm-current'));
@@ -38,39 +40,17 @@ export async function openTarget(place: string, options: TargetOptions): Promise
   const engine = isBtree ? '@ds/storage-btree' : '@ds/storage-lsm';
   const name = isBtree ? 'openBtreeStore' : 'openLsmStore';
   const open = (await installed<Record<string, OpenStore>>(engine))[name]!;
-  const store = await open({ directory: place, fileSystem: nodeFileSystem() });
-  const journal = await openJournal({ store });
-  return {
-    journal: journal as Journal<never>,
-    async close() {
-      await journal.close();
-      await store.close();
-    },
-  };
+  return storeTarget(await open({ directory: place, fileSystem: nodeFileSystem() }));
 }
 
-async function openDatabase(
-  connectionString: string,
-  { mayBegin }: TargetOptions,
-): Promise<Target> {
-  type Pool = PostgresPool & Pick<PostgresClient, 'query' | 'on'> & { end(): Promise<void> };
+async function openDatabase(connectionString: string, options: TargetOptions): Promise<Target> {
+  const schema = argument('--schema', options.schema ?? 'journal', schemaName);
+  type Pool = PostgresPool & Pick<PostgresClient, 'on'> & { end(): Promise<void> };
   const pg = await installed<{ default: { Pool: new (options: object) => Pool } }>('pg');
-  const pool = new pg.default.Pool({ connectionString });
+  const pool = new pg.default.Pool({ connectionString, connectionTimeoutMillis: 10_000 });
   // Ignores errors of idle connections. A query reports its own failure.
   pool.on('error', () => {});
-  const { rows } = await pool.query("SELECT 1 WHERE to_regclass('journal.state') IS NOT NULL");
-  if (rows.length === 0 && !mayBegin) {
-    await pool.end();
-    throw new Error('there is no journal in this database');
-  }
-  const journal = await openPostgresJournal({ pool });
-  return {
-    journal: journal as Journal<never>,
-    async close() {
-      await journal.close();
-      await pool.end();
-    },
-  };
+  return postgresTarget(pool, schema);
 }
 
 async function connect(url: string, { node, key }: TargetOptions): Promise<Target> {
@@ -86,13 +66,10 @@ async function connect(url: string, { node, key }: TargetOptions): Promise<Targe
     key: new Uint8Array(readFileSync(key)),
   });
   const journal = connectJournal({ transport, to: node });
-  return {
-    journal,
-    async close() {
-      await journal.close();
-      await transport.close();
-    },
-  };
+  return remoteTarget(journal, async () => {
+    await journal.close();
+    await transport.close();
+  });
 }
 
 /** Imports a package from the project in the working directory. */

@@ -27,6 +27,7 @@ import {
   CATEGORY,
   decodeList,
   encodeList,
+  firstOfBlock,
   type Gaps,
   type ListKind,
   lastPosition,
@@ -161,6 +162,43 @@ export class Appender {
     entry.list = undefined;
     entry.ids = undefined;
     this.#change(entry);
+  }
+
+  /**
+   * Appends the one record of an imported write with its original position, version and time. The
+   * position must be past the end. A version above 1 starts a stream whose oldest records were
+   * removed.
+   */
+  restore(write: PreparedWrite, at: RecordLocation & { readonly recordedAt: number }): void {
+    const { position, version, recordedAt } = at;
+    // A batch has consecutive positions and one timestamp.
+    if (recordedAt !== this.#end.recordedAt) this.#finishBatch();
+    this.skipTo(position - 1);
+    this.#end.recordedAt = recordedAt;
+    const plan = this.#plan(write);
+    const { entry, category } = plan;
+    const record = write.records[0]!;
+    if (record.type === DELETED) {
+      if (entry.list !== undefined) this.deleteStream(write.stream, recordedAt);
+      else {
+        const place = this.#addRecord(write.stream, record, version, category);
+        this.#keys.put(numberKey(SPACE.tombstone, place), NOTHING);
+      }
+      return;
+    }
+    if (entry.list !== undefined || version === 1) return void this.#add(plan);
+    const list = listOf(entry, position);
+    list.length = list.removed = version - 1;
+    this.#add(plan);
+    // Blocks are aligned by version. Readers skip the places of removed records.
+    list.newest = new Array<number>(version - firstOfBlock(list.removed) + 1).fill(list.newest[0]!);
+  }
+
+  /** Leaves the positions up to `position` unused. */
+  skipTo(position: number): void {
+    if (position <= this.#end.position) return;
+    this.#finishBatch();
+    this.#end.position = position;
   }
 
   /**
@@ -332,6 +370,8 @@ function checkVersion({ stream, expectedVersion }: PreparedWrite, version: numbe
 }
 
 const FORMAT = 4;
+/** Stands in place of the format while an import is unfinished. */
+export const IMPORT_MARKER = 0;
 /** The key that formats 1 and 2 used instead of {@link JOURNAL_KEY}. */
 const FORMER_KEY = Uint8Array.of(0xff, 0x6a, 0x00);
 
@@ -340,6 +380,10 @@ export function readEnd(store: Pick<Reader, 'get'>): JournalEnd {
   if (value === undefined) return { position: 0, recordedAt: 0, removed: 0, forgotten: 0 };
   const reader = new ByteReader(value, 'the end of the journal');
   const format = reader.u8();
+  if (format === IMPORT_MARKER) {
+    const message = 'an import into this journal was interrupted; run `ds-journal import` again';
+    throw new JournalError('JOURNAL_CORRUPT', message);
+  }
   if (format !== FORMAT) {
     const message = `this journal has format ${format}, but this version reads format ${FORMAT}; export it with the version that wrote it and import it into a new journal`;
     throw new JournalError('JOURNAL_CORRUPT', message);

@@ -89,17 +89,28 @@ export async function appendAll(
       return { refused };
     }
   });
-  if (planner.rows.length > 0) await insert(client, schema, planner, recordedAt);
+  if (planner.rows.length > 0) {
+    await insertRows(
+      client,
+      schema,
+      planner,
+      planner.rows.map(() => recordedAt),
+    );
+  }
   return results;
 }
 
-async function insert(
+/** @param times the timestamp of each row */
+export async function insertRows(
   client: PostgresClient,
   schema: string,
   { rows, streams, position }: AppendPlanner,
-  recordedAt: number,
+  times: readonly number[],
 ): Promise<void> {
-  const changed = [...new Set(rows.map(({ stream }) => stream))];
+  // An imported tombstone has no stream.
+  const changed = [...new Set(rows.map(({ stream }) => stream))].filter((name) =>
+    streams.has(name),
+  );
   const states = changed.map((stream) => streams.get(stream)!);
   const column = <Name extends keyof (typeof rows)[0]>(name: Name): unknown[] =>
     rows.map((row) => row[name] ?? null);
@@ -107,25 +118,26 @@ async function insert(
     `WITH added AS (
        INSERT INTO ${schema}.records
          (position, stream, version, category, type, data, bytes, metadata, id, recorded_at)
-       SELECT *, $10::bigint FROM unnest($1::bigint[], $2::text[], $3::bigint[], $4::text[],
-         $5::text[], $6::json[], $7::bytea[], $8::json[], $9::text[])
+       SELECT * FROM unnest($1::bigint[], $2::text[], $3::bigint[], $4::text[],
+         $5::text[], $6::json[], $7::bytea[], $8::json[], $9::text[], $10::bigint[])
      ), grown AS (
        INSERT INTO ${schema}.streams (stream, first, version, position)
        SELECT * FROM unnest($11::text[], $12::bigint[], $13::bigint[], $14::bigint[])
        ON CONFLICT (stream) DO UPDATE
        SET version = excluded.version, position = excluded.position
      ), ended AS (
-       UPDATE ${schema}.state SET position = $15, recorded_at = $10
+       UPDATE ${schema}.state SET position = $15, recorded_at = $16
      )
      SELECT pg_notify('${unquoted(schema)}', '')`,
     [
       ...[column('position'), column('stream'), column('version'), column('category')],
       ...[column('type'), column('data'), column('bytes'), column('metadata'), column('id')],
-      recordedAt,
+      times,
       changed,
       ...[states.map(({ first }) => first), states.map(({ version }) => version)],
       states.map((state) => state.position),
       position,
+      times.at(-1),
     ],
   );
 }

@@ -4,7 +4,15 @@
  * if `CI=true`.
  */
 import { execFileSync, spawn } from 'node:child_process';
-import { chownSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import {
+  chownSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
@@ -17,6 +25,12 @@ const programs = [
   ...(existsSync(DEBIAN) ? readdirSync(DEBIAN) : []).map((name) => join(DEBIAN, name, 'bin')),
 ].find((folder) => ['initdb', 'pg_basebackup'].every((name) => existsSync(join(folder, name))));
 
+const pooler = [...(process.env.PATH ?? '').split(delimiter), '/usr/sbin']
+  .map((folder) => join(folder, 'pgbouncer'))
+  .find((file) => existsSync(file));
+
+export const hasPooler: boolean = pooler !== undefined || process.env.CI === 'true';
+
 export function describeWithPostgres(name: string, tests: () => void): void {
   describe.skipIf(!programs && process.env.CI !== 'true')(name, tests);
 }
@@ -28,6 +42,8 @@ export interface PostgresServer {
   crash(): Promise<void>;
   /** Starts a read-only streaming replica, which `stop` also ends. */
   startReplica(): Promise<{ readonly folder: string }>;
+  /** Starts PgBouncer in transaction mode on port 6432 of the returned socket directory. */
+  startPooler(): Promise<string>;
   stop(): Promise<void>;
 }
 
@@ -53,6 +69,7 @@ export async function startPostgres(): Promise<PostgresServer> {
     };
   };
   let end = await start(data, folder);
+  let endPooler: (() => void) | undefined;
   const endReplicas: End[] = [];
   return {
     folder,
@@ -68,7 +85,23 @@ export async function startPostgres(): Promise<PostgresServer> {
       endReplicas.push(await start(copy, sockets));
       return { folder: sockets };
     },
+    async startPooler() {
+      if (pooler === undefined) throw new Error('install pgbouncer (Debian: apt-get install it)');
+      const settings = [
+        ...['[databases]', `postgres = host=${folder} user=postgres`, '[pgbouncer]'],
+        ...[`unix_socket_dir = ${folder}`, 'auth_type = any', 'pool_mode = transaction'],
+      ];
+      writeFileSync(join(folder, 'pooler.ini'), `${settings.join('\n')}\n`);
+      const child = spawn(pooler, ['pooler.ini'], options);
+      endPooler = () => child.kill('SIGKILL');
+      while (!existsSync(join(folder, '.s.PGSQL.6432'))) {
+        if (child.exitCode !== null) throw new Error(`pgbouncer ended with ${child.exitCode}`);
+        await setTimeout(20);
+      }
+      return folder;
+    },
     async stop() {
+      endPooler?.();
       for (const endReplica of endReplicas) await endReplica('SIGINT');
       await end('SIGINT');
       rmSync(folder, { recursive: true, force: true });

@@ -7,7 +7,8 @@ import { Requests, type Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { openWebSocketTransport } from '@ds/transport-ws';
 import { describe, expect, it } from 'vitest';
-import { importLines } from '../../src/bin/commands.ts';
+import { importAll } from '../../src/bin/commands.ts';
+import { remoteTarget } from '../../src/bin/remote-target.ts';
 
 interface Subject extends JournalUnderTest<never> {
   journal: Journal<never>;
@@ -154,13 +155,17 @@ it('an import is split to fit messages', async () => {
   const served = await openJournal({ store: new MemoryStore() });
   using _ = serveJournal({ journal: served, transport: network.join('near') });
   const journal = connectJournal({ transport: network.join('far'), to: 'near' });
-  async function* lines(): AsyncGenerator<string> {
+  async function* lines(): AsyncGenerator<Buffer> {
     for (let i = 0; i < 1_500; i += 1) {
       const data = 'x'.repeat(i % 500 === 0 ? 900_000 : 2_000);
-      yield JSON.stringify({ stream: 'a', type: 'noted', data });
+      yield Buffer.from(`${JSON.stringify({ stream: 'a', type: 'noted', data })}\n`);
     }
   }
-  expect(await importLines(journal, lines())).toBe(1_500);
+  const target = remoteTarget(journal, () => journal.close());
+  const warnings: string[] = [];
+  const options = { isJournalOnly: false, warn: (text: string) => void warnings.push(text) };
+  expect(await importAll(target, lines, options)).toBe(1_500);
+  expect(warnings).toEqual([expect.stringContaining('new positions')]);
   expect(await served.head('a')).toBe(1_500);
   await journal.close();
   await served.close();

@@ -1,32 +1,9 @@
-import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { build } from 'tsup';
-import { afterAll, beforeAll, expect, it } from 'vitest';
-// @boundaries-ignore how programs are built for tests is decided once, at the root
-import program from '../../../../scripts/build/program.ts';
+import { expect, it } from 'vitest';
+import { useCli } from '../cli.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'ds-journal-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
-
-const source = (path: string): string => new URL(path, import.meta.url).pathname;
-
-/** Creates a project with the storage engine installed. */
-beforeAll(async () => {
-  const engine = join(folder, 'node_modules/@ds/storage-lsm');
-  mkdirSync(engine, { recursive: true });
-  writeFileSync(join(engine, 'package.json'), '{ "main": "index.mjs" }');
-  await build(program({ index: source('../../../storage-lsm/src/index.ts') }, engine));
-  await build(program({ bin: source('../../src/bin.ts') }, folder));
-}, 60_000);
-
-const run = (args: readonly string[], input = ''): string =>
-  execFileSync(process.execPath, [join(folder, 'bin.mjs'), ...args], {
-    ...{ cwd: folder, encoding: 'utf8', stdio: ['pipe', 'pipe', 'pipe'], input },
-    // Omits NODE_PATH, which would expose the packages of other projects.
-    env: { PATH: process.env.PATH },
-  });
+const { folder, run } = useCli();
 
 const LINES = [
   { stream: 'order/1', type: 'placed', data: { total: 40 }, id: 'x', metadata: { by: 'ada' } },
@@ -58,8 +35,10 @@ it('reports each error with a clear message', () => {
   expect(() => run(['import', 'a'], '{}')).toThrow('import requires an empty journal');
   expect(() => run(['import', 'c'], '{}')).toThrow('line 1: a line must have');
   const many = Array.from({ length: 1_001 }, () => JSON.stringify(LINES[0]));
-  const halfway = /line 1002: a line must have.*The first 1000 lines are in the journal/;
-  expect(() => run(['import', 'e'], [...many, '{}'].join('\n'))).toThrow(halfway);
+  expect(() => run(['import', 'e'], [...many, '{}'].join('\n'))).toThrow(
+    'line 1002: a line must have',
+  );
+  expect(run(['export', 'e'])).toBe('');
   expect(() => run(['read'])).toThrow('usage: ds-journal');
   expect(() => run(['read', 'a', '--limit', 'many'])).toThrow('limit must be');
   expect(() => run(['read', 'a', '--since', 'yesterday'])).toThrow(
