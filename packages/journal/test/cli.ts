@@ -18,7 +18,7 @@ export interface Cli {
 
 const source = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 
-export function useCli({ withPg = false } = {}): Cli {
+export function useCli({ withPg = false }: { readonly withPg?: boolean } = {}): Cli {
   const folder = mkdtempSync(join(tmpdir(), 'ds-journal-'));
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
   beforeAll(async () => {
