@@ -10,6 +10,8 @@ export class ConnectionPair {
   #aheadMs = 0;
   /** Identifies this run of the server. Undefined if `INFO` is not available. */
   runId: string | undefined;
+  /** False if the user may not receive invalidations. */
+  isTracking = false;
 
   constructor(connection: () => Connection, clock: Clock) {
     this.commands = connection();
@@ -27,12 +29,17 @@ export class ConnectionPair {
     const [runId, other] = infos.map((info) => /^run_id:(\w{12})/m.exec(String(info))?.[1]);
     if (runId !== other) throw new Error('the two connections do not report the same run_id');
     this.runId = runId;
+    await this.#track(listener).catch(ignoreDenied);
+  }
+
+  async #track(listener: (names: string[] | undefined) => void): Promise<void> {
     const id = String(await this.#listening.send(['client', 'ID']));
     await this.#listening.onInvalidation((keys) => {
       listener(Array.isArray(keys) ? keys.map(String) : undefined);
     });
     // No NOLOOP: it also hides the evictions that this connection's commands cause.
     await this.commands.send(['client', 'TRACKING', 'ON', 'REDIRECT', id]);
+    this.isTracking = true;
   }
 
   /** Resolves once the invalidations of all earlier changes have arrived. */
@@ -55,6 +62,6 @@ export class ConnectionPair {
 
 /** Ignores the error of a command that an ACL denies, or that the server has disabled. */
 export function ignoreDenied(error: Error): undefined {
-  if (/^(NOPERM|ERR unknown command)/.test(error.message)) return undefined;
+  if (/^(NOPERM|ERR unknown (sub)?command)/.test(error.message)) return undefined;
   throw error;
 }

@@ -139,7 +139,7 @@ export class Namespace {
     const redis = this.#redis;
     const wasOnlyEvicted = async (): Promise<boolean> => {
       await redis.drain();
-      return this.#doubts === this.#doubtsAtRead;
+      return redis.isTracking && this.#doubts === this.#doubtsAtRead;
     };
     const isRestored = await wasOnlyEvicted();
     const generation = isRestored ? this.#generation : this.#options.randomId();

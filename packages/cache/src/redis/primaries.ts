@@ -33,6 +33,8 @@ export class Primaries implements Scope {
   #probes: string[] = [];
   /** Counts redirections. A key that has moved is no longer tracked until it is read again. */
   redirects = 0;
+  /** Whether all primaries push invalidations. */
+  isTracking = false;
   isEnded = false;
 
   constructor(options: PrimariesOptions) {
@@ -45,6 +47,7 @@ export class Primaries implements Scope {
     const primaries = await driver.primaries(this);
     this.pairs = primaries.map((connection) => new ConnectionPair(connection, clock));
     await Promise.all(this.pairs.map((pair) => pair.open(listener)));
+    this.isTracking = this.pairs.every((pair) => pair.isTracking);
     if (driver.isCluster) await this.#remap();
     else this.#probes = [`${prefix}:probe`];
   }

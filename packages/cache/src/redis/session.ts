@@ -4,7 +4,7 @@
  * The server also reports this process's own writes. So when a recently written key is invalidated,
  * the session reads it again, and reports a change only if it differs from what was written.
  */
-import { Lease } from '../lease.ts';
+import { instant, Lease } from '../lease.ts';
 import {
   CLAIM,
   decodeEntry,
@@ -21,6 +21,7 @@ import type { Found, Stamp, StoreOptions, Taken } from './tier.ts';
 
 export interface SessionOptions extends PrimariesOptions {
   readonly claimMs: number;
+  readonly maxStaleMs: number;
   readonly random: () => number;
   /** Called with a key that another process changed, or `undefined` if any key may have changed. */
   readonly onChange: (key: string | undefined) => void;
@@ -110,17 +111,19 @@ export class Session {
 
   async get(key: string, staleMs: number): Promise<Found | undefined> {
     const name = this.#nameOf(key);
+    const lease = this.#readLease();
     const entry = await this.#read(name);
-    return entry?.startsWith(VALUE) ? this.#found(key, name, entry, staleMs) : undefined;
+    return entry?.startsWith(VALUE) ? this.#found(key, entry, staleMs, lease) : undefined;
   }
 
   async take(key: string): Promise<Taken> {
-    const { redis, lease } = this;
+    const { redis } = this;
     for (;;) {
+      const lease = this.#readLease();
       const name = this.#nameOf(key);
       const entry = await this.#read(name);
       if (entry?.startsWith(CLAIM)) return { type: 'busy' };
-      const found = entry === null ? undefined : await this.#found(key, name, entry, 0);
+      const found = entry === null ? undefined : await this.#found(key, entry, 0, lease);
       if (found !== undefined) return { type: 'value', ...found };
       const claim = `${CLAIM}${this.#uniqueId()}`;
       const claimMs = Math.ceil(this.#options.claimMs);
@@ -207,6 +210,7 @@ export class Session {
   }
 
   async stamp(tags: readonly string[], ttlMs: number): Promise<Stamp> {
+    const lease = this.#readLease();
     const [leastMs, extendedMs] = [Math.ceil(ttlMs), Math.ceil(2 * ttlMs) + TAG_SLACK_MS];
     const stampOne = async (tag: string): Promise<[string, string]> => {
       const name = this.#namespace.current + tagSuffix(tag);
@@ -215,7 +219,7 @@ export class Session {
       return [tag, version as string];
     };
     const versions = await Promise.all([...new Set(tags)].map(stampOne));
-    return { versions, lease: this.#tags.narrow(this.lease, versions) ?? new Lease() };
+    return { versions, lease: this.#tags.narrow(lease, versions) ?? new Lease() };
   }
 
   delete(key: string): Promise<void> {
@@ -248,7 +252,15 @@ export class Session {
     }
   }
 
-  async #found(key: string, name: string, stored: string, staleMs: number) {
+  /** The lease for a read that starts now. Without invalidations, no heartbeat may extend it. */
+  #readLease(): Lease {
+    if (this.redis.isTracking) return this.lease;
+    const lease = new Lease();
+    lease.extend(instant(this.#options.clock), this.#options.maxStaleMs);
+    return lease;
+  }
+
+  async #found(key: string, stored: string, staleMs: number, base: Lease) {
     const entry = decodeEntry(key, stored);
     if (entry === undefined) {
       const error = new Error(`the reply for '${key}' belongs to another request`);
@@ -256,12 +268,12 @@ export class Session {
       throw error;
     }
     const { versions, text, expiresAtMs } = entry;
-    let lease: Lease | undefined = this.lease;
+    let lease: Lease | undefined = base;
     if (versions.length > 0) {
       await Promise.all(versions.map(([tag]) => this.#readTag(tag)));
       lease = this.#tags.narrow(lease, versions);
     }
-    const remainingMs = expiresAtMs - this.redis.ownerOf(name).now();
+    const remainingMs = expiresAtMs - this.redis.ownerOf(this.#nameOf(key)).now();
     if (lease === undefined || !(remainingMs > -staleMs)) return undefined;
     return { text, remainingMs, lease, tags: versions.map(([tag]) => tag) } satisfies Found;
   }

@@ -59,6 +59,7 @@ for (const [kind, start] of Object.entries(STARTERS)) {
       const name = (await names('*:key'))[0]!;
       const entry = String(await call('GET', name));
       await one.delete('key');
+      const deposed = await servers.primaryOf(name);
       await servers.failover(name);
       // The new primary did not receive the deletion.
       await eventually(() => call('SET', name, entry));
@@ -73,6 +74,11 @@ for (const [kind, start] of Object.entries(STARTERS)) {
       for (const key of KEYS) expect(await other.fetch(key, never)).toBe('old');
       for (const key of KEYS) await one.delete(key);
       await eventually(() => expect(KEYS.filter((key) => other.get(key))).toEqual([]));
+
+      await one.set('kept', 'value');
+      await deposed.kill();
+      const later = open();
+      await eventually(async () => expect(await later.fetch('kept', never)).toBe('value'));
     });
   });
 }

@@ -87,11 +87,37 @@ describe.skipIf(!hasRedis).each(LIBRARIES)('one server with %s', { timeout: 60_0
     await eventually(async () => expect(await restricted.fetch('key', never)).toBe('newer'));
   });
 
-  it('reports the permission that its user lacks', async () => {
+  it('bounds staleness for a user that may not subscribe to invalidations', async () => {
     await admin('ACL', 'SETUSER', 'deaf', 'on', '>secret', '~*', 'resetchannels', '+@all');
-    const cache = open({ client: { username: 'deaf', password: 'secret' } });
+    const cache = open({ client: { username: 'deaf', password: 'secret' }, maxStaleMs: 100 });
+    const other = open();
+    await other.set('key', 'old');
+    expect([await cache.fetch('key', never), cache.status().problem]).toEqual(['old', undefined]);
+    await other.set('key', 'new');
+    await eventually(async () => expect(await cache.fetch('key', never)).toBe('new'));
+  });
+
+  it('reports the permission that its user lacks', async () => {
+    await admin('ACL', 'SETUSER', 'plain', 'on', '>secret', '~*', '&*', '+@all', '-eval');
+    const cache = open({ client: { username: 'plain', password: 'secret' } });
     expect(await cache.fetch('key', () => 'loaded')).toBe('loaded');
-    expect(cache.status().problem?.message).toMatch(/NOPERM.*channel/);
+    expect(cache.status().problem?.message).toMatch(/NOPERM.*eval/);
+  });
+
+  it('reports a demotion to replica before any write fails', async () => {
+    const cache = open({ maxStaleMs: 200 });
+    await cache.set('key', 'old');
+    await admin('REPLICAOF', server.seeds[0]!.host, server.seeds[0]!.port);
+    await eventually(() => expect(cache.status().problem?.message).toContain('READONLY'));
+    await eventually(() => expect(cache.get('key')).toBeUndefined());
+    await admin('REPLICAOF', 'NO', 'ONE');
+    await eventually(() => expect(cache.status().problem).toBeUndefined());
+  });
+
+  it('serves no value from an earlier term of the same primary', async () => {
+    await open().set('key', 'old');
+    await admin('SET', (await names('run-of-generation'))[0]!, 'another-primary');
+    expect(await open().fetch('key', () => 'new')).toBe('new');
   });
 
   it("uses the client's database", async () => {
