@@ -761,6 +761,9 @@ importers:
         specifier: workspace:*
         version: link:../storage
     devDependencies:
+      '@ds/cluster':
+        specifier: workspace:*
+        version: link:../cluster
       '@ds/internal':
         specifier: workspace:*
         version: link:../internal

@@ -42,6 +42,7 @@ import { Attempt, type AttemptListener } from './attempt.ts';
 import { MAX_TIMER_MS } from './constants.ts';
 import type { Deadlines } from './deadlines.ts';
 import { type HistoryStore, isConflict, isTransient } from './history-store.ts';
+import { checkResultSize, JournalIndex } from './journal-index.ts';
 import type { Ownership } from './membership.ts';
 import type { RunIndex } from './run-index.ts';
 import { faultOf, transacting } from './transaction.ts';
@@ -374,11 +375,17 @@ export class ActiveRun<Tx> implements AttemptListener {
     this.#attemptFinished(attempt, () => {
       if (what === 'compensate') return { type: 'compensated', step };
       try {
-        return { type: 'ended', step, result: recordable('what it returned', value) };
+        return { type: 'ended', step, result: this.#storable('what it returned', value) };
       } catch (error) {
         return this.#failure(step, new ResultError(recorded(error).message));
       }
     });
+  }
+
+  #storable(subject: string, value: unknown): unknown {
+    const result = recordable(subject, value);
+    if (this.#deps.index instanceof JournalIndex) checkResultSize(result);
+    return result;
   }
 
   failed(attempt: Attempt, error: unknown): void {
@@ -469,7 +476,7 @@ export class ActiveRun<Tx> implements AttemptListener {
           ...contextOf(this.#core!, action.scope),
           error,
         } as never);
-        const result = recordable(
+        const result = this.#storable(
           'what catch returned',
           requireSync('catch', value, 'await in a later step'),
         );

@@ -21,6 +21,18 @@ const CATEGORY = 'saga-index';
 /** The stream of a long-lived saga is trimmed to this many records whenever as many were added. */
 const KEPT_RECORDS = 256;
 
+/** An append to a cluster has at most 1,000,000 bytes, including the events that follow a result. */
+const MAX_RESULT_BYTES = 900_000;
+
+/** @throws {RangeError} if a step's result could never be appended, so that the step must fail */
+export function checkResultSize(result: unknown): void {
+  const bytes = new TextEncoder().encode(JSON.stringify(result)).length;
+  if (bytes <= MAX_RESULT_BYTES) return;
+  throw new RangeError(
+    `what it returned has ${bytes} bytes, and this journal allows ${MAX_RESULT_BYTES}; store large data elsewhere`,
+  );
+}
+
 export class JournalIndex<Tx> implements RunIndex<Tx> {
   readonly #journal: Journal<Tx>;
   readonly #entries = new Map<State, Map<string, Entry>>(STATES.map((state) => [state, new Map()]));

@@ -17,11 +17,14 @@ const second = saga('order', { version: 2 }).signal('paid', { check: positive })
 async function shared() {
   const place = new Fixture({ sagas: [], leaseMs: LEASE_MS });
   const inner = await openJournal({ store: place.store, clock: place.clock });
+  const heartbeats = { areLost: false };
   const join = (...sagas: Definition[]) => {
     const journal = {
       store: null,
       append: (writes, options) => {
         expect(options?.with).toBeUndefined();
+        const isHeartbeat = writes[0]!.records[0]!.type === 'alive';
+        if (isHeartbeat && heartbeats.areLost) return Promise.reject(new Error('no route'));
         return inner.append(writes, options);
       },
       read: (options) => inner.read(options),
@@ -34,7 +37,7 @@ async function shared() {
   const pass = async (leases: number): Promise<void> => {
     for (let beat = 0; beat < 3 * leases; beat += 1) await place.clock.run(LEASE_MS / 3);
   };
-  return { place, join, pass };
+  return { place, join, pass, heartbeats };
 }
 
 describe('during a rolling deploy', () => {
@@ -122,8 +125,31 @@ describe('a client without definitions', () => {
   });
 });
 
+it('a worker whose heartbeat is overdue starts no step until it has renewed its lease', async () => {
+  const { place, join, pass, heartbeats } = await shared();
+  let calls = 0;
+  const definition = saga('a').step('one', { run: () => ++calls, compensate: null });
+  const worker = await join(definition);
+  heartbeats.areLost = true;
+  await pass(1);
+  const run = await place.until(worker.start(definition, 'a1'));
+  await pass(1);
+  expect(calls).toBe(0);
+  heartbeats.areLost = false;
+  expect(await place.until(run.result())).toEqual({ one: 1 });
+});
+
 it('a journal without transactions rejects a saga that has one', async () => {
   const { join } = await shared();
   const error = await errorOf(join(saga('a').transaction('local', step)));
   expect(error.message).toMatch(/has the transaction 'local'/);
+});
+
+it('a result that is too large for the journal of a cluster fails its step', async () => {
+  const { place, join } = await shared();
+  const definition = saga('a').step('one', { run: () => 'x'.repeat(1_000_000), compensate: null });
+  const run = await place.until((await join(definition)).start(definition, 'a1'));
+  expect((await errorOf(place.until(run.result()))).message).toMatch(
+    /was undone: .* allows 900000/,
+  );
 });
