@@ -14,6 +14,7 @@
 import { type Bounds, isResourceExhausted, type KeyValueStore, type Operation } from '@ds/storage';
 import { JournalError } from '../errors.ts';
 import { Appender, type Changed, type JournalEnd, readEnd } from './appender.ts';
+import { StreamFilter } from './stream-filter.ts';
 import { WriteSet } from './write-set.ts';
 
 /** State shared by the steps of one group. */
@@ -165,10 +166,12 @@ class OpenGroup implements Group {
 
   constructor(store: KeyValueStore, end: JournalEnd) {
     this.#store = store;
+    const filter = new StreamFilter(store);
     const keys = {
-      get: (key: Uint8Array) => store.get(key),
+      get: (key: Uint8Array) => filter.get(key),
       range: (bounds?: Bounds) => store.range(bounds),
       put: (key: Uint8Array, value: Uint8Array) => {
+        filter.add(key);
         this.#operations.push({ type: 'put', key, value });
         this.#bytes += value.length;
       },

@@ -29,7 +29,7 @@ export function ignoreIdleErrors(pool: PostgresPool): void {
 export async function connect<Client extends PostgresClient>(
   database: Database<Client>,
 ): Promise<Connection<Client>> {
-  const connecting = database.pool.connect();
+  const connecting = Promise.resolve(database.pool.connect());
   const client = await new Promise<Client>((resolve, reject) => {
     const timer = systemClock.setTimer(database.timeoutMs, () => {
       reject(new Error(`the pool provided no connection within ${database.timeoutMs} ms`));
