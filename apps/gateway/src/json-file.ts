@@ -32,8 +32,10 @@ function decode(bytes: Buffer): string {
   }
 }
 
-/** A string with an optional colon, a brace, a comment, a trailing comma, or a non-ASCII character. */
-const TOKEN = /("(?:[^"\\\n]|\\.)*")(\s*:)?|[{}]|\/[/*]|,(?=\s*[}\]])|[^\t\n\r -~]/gu;
+/** A string with an optional colon, a brace, a comment, a trailing comma, a word, or other text. */
+const TOKEN =
+  /("(?:[^"\\\n]|\\.)*")(\s*:)?|[{}]|\/[/*]|,(?=\s*[}\]])|\b[a-z]\w*|[`']+|[^\t\n\r -~]/giu;
+const LITERALS = new Set(['true', 'false', 'null']);
 
 /** Finds mistakes that `JSON.parse` reports obscurely, and duplicate names, which it ignores. */
 function checkTokens(text: string): void {
@@ -49,7 +51,9 @@ function checkTokens(text: string): void {
     } else if (token === '{') objects.push(new Set());
     else if (token === '}') objects.pop();
     else if (token === ',') fail('JSON allows no trailing comma; remove it');
-    else if (token.startsWith('/')) fail('JSON allows no comments or unquoted text');
+    else if (token.startsWith('/')) fail('JSON allows no comments');
+    else if (LITERALS.has(token)) continue;
+    else if (/^[ -~]/.test(token)) fail(`${token} is not JSON; text must be in double quotes`);
     else {
       const code = token.codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0');
       fail(`the character U+${code} is outside a string; use plain spaces and straight quotes`);

@@ -163,6 +163,8 @@ export class Route {
         });
         const freshMs = lifetimeMs(answer.headers) - ageMs(answer.headers);
         if (answer.status < 500 && freshMs <= 0) {
+          // The load outlives its caller if others wait for it, and none of them may read this body.
+          if (options.signal.aborted) answer.body.destroy();
           own = answer;
           return undefined;
         }

@@ -86,6 +86,7 @@ it.each([
   ['line 2: "a" appears twice', '{ "a": 1,\n"a": 2 }'],
   ['line 1: JSON allows no trailing comma', '{ "a": 1, }'],
   ['line 1: JSON allows no comments', '// a\n{}'],
+  ['line 2: NaN is not JSON', '[1e3, true,\nNaN]'],
   ['U+00A0', '{\u00A0}'],
   ['gzip', Buffer.from([0x1f, 0x8b, 8])],
   ['save it as UTF-8', Buffer.from('{ "é": 1 }', 'latin1')],
