@@ -43,7 +43,7 @@ describe('a replicated journal', () => {
   it.each([
     ['nested too deeply to be sent', 1, `${'['.repeat(10_000)}${']'.repeat(10_000)}`, 'deep'],
     ['with a number outside the range of JSON', 1, '1e999', 'Infinity'],
-    ['with a count that exceeds the input', 2 ** 40, '1', 'end too early'],
+    ['with a count that exceeds the input', 2 ** 40, '1', 'unexpected end of data'],
   ])('rejects a record %s', async (_what, count, text, why) => {
     const writer = new ByteWriter();
     const name = new TextEncoder().encode('name');
