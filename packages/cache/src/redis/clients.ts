@@ -64,7 +64,9 @@ interface NodeRedis extends Emitter {
   _execute(isReadonly: boolean, use: (client: NodeRedis) => Promise<NodeRedis>): Promise<NodeRedis>;
   sendCommand(command: string[]): Promise<unknown>;
   subscribe(channel: string, listener: (keys: unknown) => void): Promise<unknown>;
-  destroy(): unknown;
+  destroy?(): unknown;
+  /** The name of `destroy` before version 5. */
+  disconnect(): unknown;
 }
 
 const INVALIDATIONS = '__redis__:invalidate';
@@ -192,5 +194,5 @@ async function connectNodeRedis(client: NodeRedis, scope: Scope): Promise<void> 
 
 function destroy(client: NodeRedis): void {
   // `destroy` throws or rejects if the client is already closed, which is the goal.
-  (async () => client.destroy())().catch(() => {});
+  (async () => (client.destroy ? client.destroy() : client.disconnect()))().catch(() => {});
 }

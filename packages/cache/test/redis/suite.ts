@@ -6,6 +6,17 @@ import { eventually, type Fixture, type Library, never, startLoad } from './fixt
 export const KEYS: readonly string[] = Array.from({ length: 12 }, (_, i) => `key${i}`);
 
 export function testTier(library: Library, { open, names, call }: Fixture): void {
+  it('leaves no socket open after close, even while it is connecting', async () => {
+    const sockets = () => process.getActiveResourcesInfo().filter((kind) => /TCP/.test(kind));
+    const before = sockets().length;
+    open().close();
+    const cache = open();
+    await cache.set('key', 'value');
+    expect(sockets().length).toBeGreaterThan(before);
+    cache.close();
+    await eventually(() => expect(sockets().length).toBeLessThanOrEqual(before));
+  });
+
   it('loads each key once for all processes, then serves it from memory', async () => {
     const caches = [open(), open()];
     await Promise.all(caches.map((cache) => cache.delete('connected')));
