@@ -1,9 +1,23 @@
 /**
  * Compares the cache with `lru-cache` (the most used), `mnemonist` (the fastest), `quick-lru` and
  * `tiny-lru`: with the default policy, and with LRU, which the peers implement.
+ *
+ * `--capacity N` sets the number of entries. `--against PEER` runs only the default configurations
+ * of ours and that peer, which is much quicker.
  */
+import { parseArgs } from 'node:util';
 import type { Bench, Measure } from '../bench.ts';
 import { OPERATIONS } from './operations.ts';
+
+const PEERS = ['lru-cache', 'mnemonist', 'mnemonist-object', 'quick-lru', 'tiny-lru'];
+
+function chosenPeers(): string[] {
+  const options = { against: { type: 'string', default: 'all' } } as const;
+  const against = String(parseArgs({ options, strict: false }).values.against);
+  if (against === 'all') return PEERS;
+  if (PEERS.includes(against)) return [against];
+  throw new RangeError(`--against must be all or one of ${PEERS.join(', ')}, got ${against}`);
+}
 
 function measure(
   name: string,
@@ -18,8 +32,8 @@ function measure(
 export const bench: Bench = {
   package: 'cache',
   ours: 'ours',
-  peers: ['lru-cache', 'mnemonist', 'mnemonist-object', 'quick-lru', 'tiny-lru'],
-  settings: { capacity: '10000', keys: 'strings' },
+  peers: chosenPeers(),
+  settings: { capacity: '10000', keys: 'strings', against: 'all' },
   measures: [
     ...OPERATIONS.map((each) => measure(`default: ${each}`, 'CPU ns', 'ratio >= 1', 'lru-cache')),
     ...OPERATIONS.map((each) => measure(`LRU: ${each}`, 'CPU ns', 'ratio >= 1')),

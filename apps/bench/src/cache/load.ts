@@ -17,11 +17,14 @@ const { values: given } = parseArgs({
   options: {
     capacity: { type: 'string', default: '10000' },
     keys: { type: 'string', default: 'strings' },
+    against: { type: 'string', default: 'all' },
     variant: { type: 'string' },
     only: { type: 'string' },
   },
 });
 const CAPACITY = Number(given.capacity);
+/** Distinct keys in the workload, limited so that a round with a large cache stays short. */
+const KEYS = Math.max(3 * CAPACITY, Math.min(10 * CAPACITY, 1_000_000));
 const ENTRIES_WEIGHED = 1_000_000;
 /** Operations between clock readings. */
 const REQUESTS = 1 << 16;
@@ -52,6 +55,13 @@ export async function run<Name extends string>(
     const make = variants[given.variant as Name];
     const measurements = given.only === 'bytes' ? { bytes: weigh(make) } : operations(make);
     await runContender(about, measurements, { warmUpMs: 250, durationMs: 300 });
+    return;
+  }
+  if (given.against !== 'all') {
+    // The first variant is the library's default configuration.
+    const figures = apart(Object.keys(variants)[0]!, 'operations') as Figures;
+    const report = { ...about, configuration: 'defaults', figures: times('default', figures) };
+    console.log(JSON.stringify(report satisfies RoundReport));
     return;
   }
   const measured = Object.keys(variants).map((variant) => {
@@ -95,59 +105,62 @@ const key: (i: number) => Key =
 
 function operations(make: Variant): Measurements {
   const draw = draws(1);
-  const present = Array.from({ length: CAPACITY }, (_, i) => key(i));
-  const absent = Array.from({ length: CAPACITY }, (_, i) => key(CAPACITY + i));
+  const all = Array.from({ length: KEYS }, (_, i) => key(i));
+  const present = all.slice(0, CAPACITY);
+  const absent = all.slice(CAPACITY, 2 * CAPACITY);
   const any = (keys: readonly Key[]): Key[] =>
-    Array.from({ length: REQUESTS }, () => keys[Math.floor(draw() * keys.length)]!);
+    Array.from(
+      { length: Math.max(REQUESTS, CAPACITY) },
+      () => keys[Math.floor(draw() * keys.length)]!,
+    );
   const full = (): Store => {
     const cache = make(CAPACITY);
     for (const each of present) cache.set(each, 1);
     return cache;
   };
+  // These run in order, and only `evict` changes which keys the shared cache holds.
+  const [cache, hits] = [full(), any(present)];
   return {
-    hit: reads(full(), any(present)),
-    miss: reads(full(), any(absent)),
-    update: writes(full(), any(present)),
-    evict: writes(
-      full(),
-      Array.from({ length: 8 * CAPACITY }, (_, i) => key(CAPACITY + i)),
-    ),
-    zipf: readsOrWrites(make(CAPACITY), zipf(10 * CAPACITY, draw)),
+    hit: reads(cache, hits),
+    miss: reads(cache, any(absent)),
+    update: writes(cache, hits),
+    evict: writes(cache, all.slice(CAPACITY)),
+    zipf: readsOrWrites(full(), zipf(all, draw)),
   };
 }
 
 function reads(cache: Store, keys: readonly Key[]): Measurements[string] {
   let found = 0;
-  return cpuNsPerKey(keys, () => {
-    for (let i = 0; i < keys.length; i += 1) if (cache.get(keys[i]!) !== undefined) found += 1;
+  return cpuNsPerKey(keys, (from, to) => {
+    for (let i = from; i < to; i += 1) if (cache.get(keys[i]!) !== undefined) found += 1;
     return found;
   });
 }
 
 function writes(cache: Store, keys: readonly Key[]): Measurements[string] {
-  return cpuNsPerKey(keys, () => {
-    for (let i = 0; i < keys.length; i += 1) cache.set(keys[i]!, i);
+  return cpuNsPerKey(keys, (from, to) => {
+    for (let i = from; i < to; i += 1) cache.set(keys[i]!, i);
   });
 }
 
 function readsOrWrites(cache: Store, keys: readonly Key[]): Measurements[string] {
-  return cpuNsPerKey(keys, () => {
-    for (let i = 0; i < keys.length; i += 1) {
+  return cpuNsPerKey(keys, (from, to) => {
+    for (let i = from; i < to; i += 1) {
       if (cache.get(keys[i]!) === undefined) cache.set(keys[i]!, i);
     }
   });
 }
 
 /** Many requests, of which the key of rank r gets a share of 1 / r. */
-function zipf(keys: number, draw: () => number): Key[] {
+function zipf(all: readonly Key[], draw: () => number): Key[] {
+  const keys = all.length;
   const sums = new Float64Array(keys);
   let sum = 0;
   for (let i = 0; i < keys; i += 1) {
     sum += 1 / (i + 1);
     sums[i] = sum;
   }
-  const all = Array.from({ length: keys }, (_, i) => key(i));
-  return Array.from({ length: 16 * REQUESTS }, () => {
+  return Array.from({ length: Math.max(16 * REQUESTS, 2 * CAPACITY) }, () => {
     const wanted = draw() * sum;
     let [low, high] = [0, keys - 1];
     while (low < high) {
@@ -159,15 +172,22 @@ function zipf(keys: number, draw: () => number): Key[] {
   });
 }
 
-/** Repeats `work` for about `durationMs` of CPU time. */
-function cpuNsPerKey(keys: readonly Key[], work: () => unknown): Measurements[string] {
+/** Runs `work` on successive ranges of the keys, for about `durationMs` of CPU time. */
+function cpuNsPerKey(
+  keys: readonly Key[],
+  work: (from: number, to: number) => unknown,
+): Measurements[string] {
+  let from = 0;
   return async (durationMs) => {
     const start = process.cpuUsage();
-    for (let rounds = 1; ; rounds += 1) {
-      work();
+    for (let done = 0; ; ) {
+      const to = Math.min(keys.length, from + REQUESTS);
+      work(from, to);
+      done += to - from;
+      from = to % keys.length;
       const { user, system } = process.cpuUsage(start);
       if (user + system >= durationMs * 1_000) {
-        return ((user + system) * 1_000) / (rounds * keys.length);
+        return ((user + system) * 1_000) / done;
       }
     }
   };
