@@ -127,7 +127,7 @@ export class Cache<K, V> {
     }
     if (this.#slides) this.#slide(slot);
     this.#hits += 1;
-    if (this.#hits % MAX_READS_PER_SAMPLE === 0) this.#time.invalidate();
+    if ((this.#hits & (MAX_READS_PER_SAMPLE - 1)) === 0) this.#time.invalidate();
     entries.touch(slot);
     return entries.valueAt(slot);
   }

@@ -11,6 +11,7 @@
 import type { Clock } from '@ds/clock';
 
 const RESOLUTION_MS = 1;
+/** A power of two. */
 export const MAX_READS_PER_SAMPLE = 4_096;
 
 export class CachedClock {

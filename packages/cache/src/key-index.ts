@@ -4,7 +4,7 @@
  * A full cache removes one key and inserts another on each miss. That takes 100 ns in a `Map` and
  * 20 ns here, because the insert reuses the hash from the failed lookup.
  *
- * A string's hash samples {@link SAMPLED} characters: the positions that vary most among the
+ * A string's hash samples 6 or 10 characters: the positions that vary most among the
  * current keys, chosen whenever the table grows. In `user:12345:session` these are the digits. An
  * attacker can craft collisions for such a hash. If chains get too long, the positions are chosen
  * again. If that fails, the index switches permanently to a `Map`, whose hash is seeded.
@@ -15,6 +15,9 @@ import { hashKey } from './policies/hash-key.ts';
 import { grown } from './policies/lists.ts';
 
 const SAMPLED = 6;
+/** Six digits distinguish only a million keys, so larger or colliding tables sample more. */
+const SAMPLED_WIDE = 10;
+const WIDE_FROM_SIZE = 2 ** 16;
 /**
  * Positions beyond this are never sampled, which bounds the length of strings that are hashed in
  * full.
@@ -58,6 +61,12 @@ export class KeyIndex<K> {
   #d = 3;
   #e = 4;
   #f = 5;
+  #isWide = false;
+  #g = 0;
+  #h = 0;
+  #i = 0;
+  /** The last sampled position, which is the tenth if the hash is wide. */
+  #last = 5;
   /** The key and hash of the last failed lookup, valid until the next insert. */
   #missing: K | undefined;
   #isMissing = false;
@@ -157,7 +166,7 @@ export class KeyIndex<K> {
   }
 
   #hashOf(key: K): number {
-    if (typeof key !== 'string' || key.length <= this.#f) return hashKey(key);
+    if (typeof key !== 'string' || key.length <= this.#last) return hashKey(key);
     const one =
       key.charCodeAt(this.#a) ^
       (key.charCodeAt(this.#b) << 8) ^
@@ -166,6 +175,17 @@ export class KeyIndex<K> {
     const other = key.charCodeAt(this.#e) ^ (key.charCodeAt(this.#f) << 8) ^ (key.length << 16);
     // Two independent multiplications, which the CPU runs in parallel.
     const hash = Math.imul(one, 0x9e3779b1) ^ Math.imul(other, 0x85ebca6b);
+    return this.#isWide ? this.#widen(hash, key) : hash ^ (hash >>> 16);
+  }
+
+  #widen(narrow: number, key: string): number {
+    const more =
+      key.charCodeAt(this.#g) ^
+      (key.charCodeAt(this.#h) << 8) ^
+      (key.charCodeAt(this.#i) << 16) ^
+      (key.charCodeAt(this.#last) << 24);
+    const mixed = narrow ^ Math.imul(more, 0xc2b2ae35);
+    const hash = Math.imul(mixed ^ (mixed >>> 15), 0x27d4eb2f);
     return hash ^ (hash >>> 16);
   }
 
@@ -197,7 +217,10 @@ export class KeyIndex<K> {
     this.#longChains = 0;
     const step = Math.ceil(this.#keys.length / SAMPLE_KEYS);
     const texts = this.#keys.filter((key, slot) => slot % step === 0 && typeof key === 'string');
-    const chosen = bestPositions(texts as string[]);
+    this.#isWide = this.#hasResampled || this.#size >= WIDE_FROM_SIZE;
+    const chosen = bestPositions(texts as string[], this.#isWide ? SAMPLED_WIDE : SAMPLED);
+    this.#last = chosen.at(-1)!;
+    if (this.#isWide) [this.#g, this.#h, this.#i] = chosen.slice(6) as [number, number, number];
     [this.#a, this.#b, this.#c] = chosen as [number, number, number];
     [this.#d, this.#e, this.#f] = chosen.slice(3) as [number, number, number];
     for (let slot = 0; slot < this.#keys.length; slot += 1) {
@@ -225,15 +248,15 @@ function isPlain(key: unknown): boolean {
  * The positions at which these strings differ most, limited to those that 90% of them have. If too
  * few positions vary, prefers the ones right after them, because numeric ids get longer.
  */
-function bestPositions(texts: readonly string[]): number[] {
+function bestPositions(texts: readonly string[], count: number): number[] {
   const lengths = texts.map(({ length }) => length).sort((a, b) => a - b);
   const end = lengths[Math.floor(lengths.length / 10)] ?? 0;
-  const places = Array.from({ length: Math.min(FARTHEST, Math.max(SAMPLED, end)) }, (_, i) => i);
+  const places = Array.from({ length: Math.min(FARTHEST, Math.max(count, end)) }, (_, i) => i);
   const sameness = places.map((place) => Math.min(SAME, samenessAt(place, texts)));
   const next = sameness.findLastIndex((share) => share < SAME) + 1;
   const distance = (place: number): number => Math.abs(place - next);
   places.sort((a, b) => sameness[a]! - sameness[b]! || distance(a) - distance(b));
-  return places.slice(0, SAMPLED).sort((a, b) => a - b);
+  return places.slice(0, count).sort((a, b) => a - b);
 }
 
 /** Probability that two of the strings have the same character at this position. */

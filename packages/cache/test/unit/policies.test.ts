@@ -78,6 +78,18 @@ describe('eviction follows the policy', () => {
     expect((hitsOf('adaptive', 1_000, keys) - before) / 100_000).toBeGreaterThan(0.5);
   });
 
+  it.each<[string, (i: number, draw: () => number) => number]>([
+    ['a back-and-forth scan', (i) => Math.abs((i % 2_000) - 999.5) - 0.5],
+    ['keys that are used twice, far apart', (i) => (i >> 1) - (i % 2) * 200],
+    ['a drifting working set', (i, draw) => Math.floor(i / 20 + 450 * draw())],
+    ['a hot set that is replaced', (i, draw) => Math.floor(i / 5_000) * 1e4 + ~~(2_500 ** draw())],
+  ])('the default is within 2 points of LRU and ARC on %s', (_, key) => {
+    const draw = draws(5);
+    const keys = Array.from({ length: 50_000 }, (_, i) => key(i, draw));
+    const rate = (policy: PolicyName): number => (100 * hitsOf(policy, 500, keys)) / keys.length;
+    expect(rate('adaptive')).toBeGreaterThan(Math.max(rate('lru'), rate('arc')) - 2);
+  });
+
   it('the default stays fast in a cache that was once large', () => {
     const cache = new Cache<number, number>({ maxWeight: 400_000, weigh: () => 1 });
     for (let i = 0; i < 400_000; i += 1) cache.set(i, i);
