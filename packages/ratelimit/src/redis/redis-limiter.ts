@@ -92,6 +92,7 @@ export class RedisLimiter implements AsyncLimiter {
   readonly policy: AsyncLimiter['policy'];
   readonly #script: ScriptRunner;
   readonly #prefix: string;
+  readonly #suffix: string;
   readonly #clock: Clock;
   readonly #ticksPerMs: number;
   readonly #algorithm: RedisAlgorithm;
@@ -108,11 +109,13 @@ export class RedisLimiter implements AsyncLimiter {
     const local = { limit, per, windowMs, burst, algorithm, maxKeys, clock } as RateLimiterOptions;
     const policy = readPolicy(local, 'RedisLimiter');
     this.policy = { limit, windowMs: policy.window / policy.ticksPerMs };
-    this.#prefix = `ratelimit:${checked.name ?? 'default'}:`;
     this.#clock = clock;
     this.#ticksPerMs = policy.ticksPerMs;
     this.#algorithm =
       algorithm === 'sliding-window' ? slidingWindow(policy) : tokenBucket(policy, maxKeys);
+    // The braces are a hash tag, which puts all limits of one key on the same cluster node.
+    this.#prefix = `ratelimit:${checked.name ?? 'default'}:{`;
+    this.#suffix = `}${this.#algorithm.suffix}`;
     this.#health = new ServerHealth(clock);
     this.#fallback = new FallbackLimiter(checked.whenUnavailable ?? 'local', local);
     this.#guard = new TimeoutGuard(clock, checked.timeoutMs ?? 250, checked.retryMs ?? 1_000);
@@ -208,11 +211,6 @@ export class RedisLimiter implements AsyncLimiter {
 
   #run(key: string, change: number, how: Step['how']): Promise<Reply> {
     this.#guard.throwIfUnavailable();
-    // The braces are a hash tag, which puts all limits of one key on the same cluster node.
-    return this.#script.run({
-      key: `${this.#prefix}{${key}}${this.#algorithm.suffix}`,
-      change,
-      how,
-    });
+    return this.#script.run({ key: this.#prefix + key + this.#suffix, change, how });
   }
 }

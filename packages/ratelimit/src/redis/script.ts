@@ -17,7 +17,8 @@
  *
  * Commands dominate the cost, so one `MGET` reads all states, and written states are reused for
  * repeated keys. The policy's constants are inlined, because parsing them from ARGV costs a third
- * of the run time.
+ * of the run time. Expiry times are formatted by the script, because the server formats numbers as
+ * floating point, which is slow.
  */
 import { MAX_DEBT, sizeOf } from '../algorithms/token-bucket.ts';
 import type { Policy } from '../policy.ts';
@@ -33,8 +34,8 @@ import type { Policy } from '../policy.ts';
 export function bucketScript(policy: Policy, suffix: string): string {
   const { limit, full, refillPerMs } = sizeOf(policy);
   const algorithm = `
-local oldKeys = {}
-for i = 1, #KEYS do oldKeys[i] = sub(KEYS[i], 1, ${-1 - suffix.length}) end
+local oldKeys = { unpack(KEYS) }
+for i = 1, #keys do oldKeys[i] = sub(keys[i], 1, ${-1 - suffix.length}) end
 local oldStates = pcall('MGET', unpack(oldKeys))
 local function read(state)
   if not state or (#state ~= 16 and #state ~= 24) then return 0, now, 0 end
@@ -42,11 +43,16 @@ local function read(state)
   if now > at then debt = max(0, debt - (now - at) * ${limit}) end
   return debt, at, #state == 24 and blockOf(state) or 0
 end
+local lastDebt, lastState, lastTtlMs
 local function save(key, debt, blocked)
-  return write(key, pack('>dd', debt, now), ceil(debt / ${refillPerMs}), blocked)
+  if debt ~= lastDebt then
+    lastDebt, lastState, lastTtlMs = debt, pack('>dd', debt, now), ceil(debt / ${refillPerMs})
+  end
+  return write(key, lastState, lastTtlMs, blocked)
 end
 local function decide(key, state, change, how, i)
-  local debt, at, blocked = read(state)
+  local debt, at, blocked = 0, now, 0
+  if state then debt, at, blocked = read(state) end
   if oldStates[i] then
     local old = states[oldKeys[i]]
     if old == nil then old = oldStates[i] end
@@ -126,10 +132,10 @@ function scriptOf({ ticksPerMs }: Policy, algorithm: string): string {
       : 'time[1] * 1000000 + time[2]';
   return `
 local pcall, pack, unpackTo, sub = redis.pcall, struct.pack, struct.unpack, string.sub
-local max, min, ceil = math.max, math.min, math.ceil
+local keys, max, min, ceil = KEYS, math.max, math.min, math.ceil
 local time = redis.call('TIME')
 local now = ${now}
-local states, readOnly = {}
+local states, ttlTexts, readOnly = {}, {}
 local function blockOf(state)
   return max(0, unpackTo('>d', state, #state - 7) - now)
 end
@@ -139,11 +145,16 @@ local function write(key, state, ttlMs, blocked)
   end
   local reply
   if ttlMs > 0 then
-    reply = pcall('PSETEX', key, ttlMs, state)
+    local ttl = ttlTexts[ttlMs]
+    if not ttl then
+      ttl = string.format('%d', ttlMs)
+      ttlTexts[ttlMs] = ttl
+    end
+    reply = pcall('PSETEX', key, ttl, state)
   else
     state, reply = false, pcall('DEL', key)
   end
-  if type(reply) == 'table' and reply.err then
+  if reply ~= 0 and reply ~= 1 and reply.err then
     if string.find(reply.err, 'READONLY', 1, true) then readOnly = reply end
     return reply.err
   end
@@ -151,9 +162,9 @@ local function write(key, state, ttlMs, blocked)
 end${algorithm}
 local replies = redis.call('MGET', unpack(KEYS))
 local amount, how, isMixed = tonumber(ARGV[1]), ARGV[2], #ARGV > 3
-for i = 1, #KEYS do
+for i = 1, #keys do
   if isMixed then amount, how = tonumber(ARGV[2 * i - 1]), ARGV[2 * i] end
-  local key = KEYS[i]
+  local key = keys[i]
   local state = states[key]
   if state == nil then state = replies[i] end
   replies[i] = decide(key, state, amount, how, i)
