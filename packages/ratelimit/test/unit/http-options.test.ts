@@ -3,7 +3,7 @@ import { ManualClock } from '@ds/clock/memory';
 import express from 'express';
 import fastify from 'fastify';
 import { Hono } from 'hono';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   addressKey,
   type GateOptions,
@@ -118,8 +118,11 @@ describe.each([
     [undefined, {}, 429, ['share one limit']],
     [true, { trustedProxies: 0 }, 429, []],
   ] as const)('%s with %j', async (trust, options, second, warnings) => {
-    const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
-    closing.push(() => warn.mockRestore());
+    const warn = vi
+      .spyOn(console, 'warn')
+      .mockClear()
+      .mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
     const url = await start({ limit: 1, per: 'hour' }, options, trust);
     const from = async (address: string) =>
       (await fetch(`${url}/200`, { headers: { 'x-forwarded-for': address } })).status;
