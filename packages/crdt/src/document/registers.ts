@@ -106,9 +106,7 @@ const valueLists: WeakSet<object> = /* @__PURE__ */ new WeakSet();
  * A multi-value register. It keeps all concurrent writes, and always has at least one value. It can
  * be assigned one value, or its array from `value`, as when an item is copied.
  */
-export function multiValue<T>(
-  initial: T,
-): Type<readonly T[], MultiValueDraft<T>, T | readonly T[]> {
+export function multiValue<T>(initial: T): Type<readonly T[], MultiValueDraft<T>, T> {
   const accepted = like(initial as Plain);
   const start = plainCopy(initial as Plain);
   return {

@@ -43,6 +43,9 @@ type MarkName<Name extends string> = Name extends `${infer Family}:*`
   ? `${Family}:${string}`
   : Name;
 
+/** Restricts an overload to declarations that include a family. */
+type WithFamily<Name> = [Extract<Name, `${string}:*`>] extends [never] ? never : unknown;
+
 /** A run of characters with the same marks. */
 export interface Span<Name extends string = string> {
   readonly text: string;
@@ -61,14 +64,19 @@ export interface RichTextDraft<Name extends string> extends TextDraft {
  * text can be assigned a string, or spans from `value`, as when an item is copied.
  */
 export function richText<Name extends string>(
-  marks: {
-    readonly [Each in Name]: MarkExpansion | Growth;
-  },
+  marks: { readonly [Each in Name]: MarkExpansion | Growth } & WithFamily<Name>,
 ): Type<
   readonly Span<MarkName<Name>>[],
   RichTextDraft<MarkName<Name>>,
   string | readonly Span<MarkName<Name>>[]
-> {
+>;
+/** A text with the given marks, as in `{ bold: 'expand', link: 'none' }`. */
+export function richText<Name extends string>(
+  marks: { readonly [Each in Name]: MarkExpansion | Growth },
+): Type<readonly Span<Name>[], RichTextDraft<Name>, string | readonly Span<Name>[]>;
+export function richText(
+  marks: Readonly<Record<string, MarkExpansion | Growth>>,
+): Type<unknown, unknown, unknown> {
   argument('richText: the marks', marks, MARKS);
   const expansion = new Map<string, MarkExpansion>();
   for (const [name, given] of Object.entries(marks)) {

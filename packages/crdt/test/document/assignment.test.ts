@@ -188,7 +188,7 @@ describe('copying an item', () => {
     b.change(({ todos }) => todos.at(0).where.set('yard'));
     meet();
     const first = a.value.todos[0]!;
-    a.change(({ todos }) => todos.push(first, JSON.parse(JSON.stringify(first))));
+    a.change(({ todos }) => todos.push(first as never, JSON.parse(JSON.stringify(first))));
     meet();
     expect(first.where).toEqual(['roof', 'yard']);
     expect(b.value.todos.slice(3)).toEqual([first, first]);
@@ -197,7 +197,7 @@ describe('copying an item', () => {
   it('distinguishes the values of a register from a value that is an array', () => {
     const { a } = pair({ rows: list({ cells: multiValue<number[]>([]) }) });
     a.change(({ rows }) => rows.push({ cells: [1, 2] }));
-    a.change(({ rows }) => rows.push(a.value.rows[0]!));
+    a.change(({ rows }) => rows.push(a.value.rows[0] as never));
     expect(a.value.rows).toEqual([{ cells: [[1, 2]] }, { cells: [[1, 2]] }]);
   });
 });
