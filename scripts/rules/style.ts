@@ -4,7 +4,7 @@ import { type Fault, fault, type Source } from './sources.ts';
 const VAGUE_NAME = /(^|\/)(utils?|helpers?|types|common|misc|shared)(\/|\.[a-z]+$)/;
 const UNFINISHED = /\b(TODO|FIXME|XXX|HACK)\b|@ts-nocheck\b|\b(it|test|describe)\.(todo|fails)\b/g;
 const SIGNAL_ANY = /\bAbortSignal\.any\(/g;
-const DEFAULT_DECODER = /new TextDecoder\(('[\w-]+')?\)/g;
+const DEFAULT_DECODER = /new TextDecoder\(('utf-8')?\)/g;
 
 export function styleFaults(source: Source): Fault[] {
   const matches = (pattern: RegExp, message: string): Fault[] =>

@@ -32,7 +32,7 @@ export interface EventStoreOptions {
   /**
    * Distinguishes this store's projection checkpoints from those of other processes on a shared
    * `journal`; 1 to 16 bytes. Set it if the store may be replaced, as a `MemoryStore` is on restart.
-   * @default a random id, kept in `store`
+   * @default a generated id, kept in `store`
    */
   readonly consumerId?: string | undefined;
   /** The number of aggregate states cached in memory. @default 1_000 */
@@ -90,8 +90,10 @@ export async function openWith(options: EventStoreOptions, rules: EventRules): P
   };
   try {
     journal = given.journal ?? (await openJournal({ store, clock }));
-    const isShared = given.journal !== undefined && journal.store !== store;
-    const consumerId = isShared ? (given.consumerId ?? (await consumerIdOf(store))) : undefined;
+    const isShared = projections.length > 0 && journal.store !== store;
+    const consumerId = isShared
+      ? (given.consumerId ?? (await consumerIdOf(store, clock)))
+      : undefined;
     const shared = { journal, store, clock, rules, onProblem, consumerId };
     for (const projection of projections) {
       const projector = new Projector(projection, shared);

@@ -32,14 +32,13 @@ export function consumerNameOf(projection: string, consumerId?: string): string 
 }
 
 /** Returns the store's consumer id, and generates it on first use. */
-export async function consumerIdOf(
-  store: KeyValueStore,
-  random: () => number = Math.random,
-): Promise<string> {
+export async function consumerIdOf(store: KeyValueStore, clock: Clock): Promise<string> {
   const key = nameKey(SPACE.consumerId, '');
   const stored = store.get(key);
   if (stored !== undefined) return decodeJson(stored) as string;
-  const id = Math.floor(random() * 2 ** 52).toString(36);
+  // The start time in ms, and the process's uptime in ns. Unlike randomness, a simulator replays it.
+  const parts = [clock.now() % 36 ** 9, (clock.monotonic() * 1e6) % 36 ** 7];
+  const id = parts.map((part) => Math.floor(Math.abs(part)).toString(36)).join('');
   // Synced before the first checkpoint that uses it.
   await store.write([{ type: 'put', key, value: encodeJson(id) }]);
   return id;
