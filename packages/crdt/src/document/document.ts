@@ -56,8 +56,8 @@ export interface DocumentParts {
   readonly commits: Commits;
   /** Replaces the document's history and state. */
   begin(copy: ReplicaState): void;
-  /** Runs a transaction, like `Document.change`. */
-  change(act: (transaction: Transaction) => void, mergeUndo: boolean): Uint8Array;
+  /** Runs a transaction, like `Document.change`. With `mergeUndo` null, it cannot be undone. */
+  change(act: (transaction: Transaction) => void, mergeUndo: boolean | null): Uint8Array;
 }
 
 export class Document<S extends DocumentSchema> {
@@ -328,7 +328,7 @@ export class Document<S extends DocumentSchema> {
     return new Map([...counts, ...this.#inbox.receive(rest)]);
   }
 
-  #change(act: (transaction: Transaction) => void, mergeUndo: boolean): Uint8Array {
+  #change(act: (transaction: Transaction) => void, mergeUndo: boolean | null): Uint8Array {
     const first = this.edits;
     return this.#edit('change', () => {
       let count = 0;
@@ -343,7 +343,7 @@ export class Document<S extends DocumentSchema> {
             transaction.write(this.#state.root, '', (this.#undoFloor = kept));
           }
         });
-        this.#steps.add({ first, count }, mergeUndo);
+        if (mergeUndo !== null) this.#steps.add({ first, count }, mergeUndo);
       } catch (error) {
         count = this.edits - first;
         if (count > 0) this.#transact((transaction) => transaction.revert(first, count));

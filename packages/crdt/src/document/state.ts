@@ -66,7 +66,7 @@ export class State {
   readonly #shown: WeakMap<object, Item | null> = new WeakMap();
   /** Collects the changed fields. Undefined while the document has no listeners. */
   touched: Touched[] | undefined;
-  readonly #commits: Commits;
+  readonly commits: Commits;
   readonly #reverted: RevertStates = new RevertStates(0);
   /** The writes in the total order, indexed by field key, then by item. */
   readonly #writes: Map<string, Map<number, OneOrMany<Write>>> = new Map();
@@ -80,7 +80,7 @@ export class State {
   readonly #events: Int32Vector = new Int32Vector();
 
   constructor(commits: Commits) {
-    this.#commits = commits;
+    this.commits = commits;
     this.elements = new Elements(commits.graph);
   }
 
@@ -254,7 +254,7 @@ export class State {
 
   /** Reverts or restores the operations in a range of events. */
   #setRangeActive({ start, end }: EventRange, isActive: boolean): void {
-    const commits = this.#commits;
+    const commits = this.commits;
     for (let index = commits.indexOf(start); index < commits.length; index += 1) {
       if (commits.startOf(index) >= end) return;
       for (const operation of commits.operationsOf(index)) {
@@ -381,7 +381,7 @@ export class State {
   }
 
   #isBefore({ event: a }: Event, { event: b }: Event): boolean {
-    const commits = this.#commits;
+    const commits = this.commits;
     return (commits.heightOf(a) - commits.heightOf(b) || commits.graph.compareIds(a, b)) < 0;
   }
 
