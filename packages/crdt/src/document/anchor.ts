@@ -26,6 +26,27 @@ export interface PlaceInText {
   readonly position: number;
 }
 
+/** A field whose texts in `value` differ from the stored ones, such as `content()`. */
+export interface DerivedTexts {
+  /** Returns undefined if `path` is not in this field. */
+  anchorAt(
+    parts: DocumentParts,
+    path: Path,
+    position: number,
+    side: 'left' | 'right',
+  ): string | undefined;
+  /** Returns undefined if the stored text is not in this field, and null if its place is gone. */
+  placeOf(field: TextField, position: number): PlaceInText | null | undefined;
+}
+
+/** The fields of each state that derive their texts. A field registers when it is first read. */
+export const derivedTexts: WeakMap<State, DerivedTexts[]> = /* @__PURE__ */ new WeakMap();
+
+function derivedIn<S extends DocumentSchema>(document: Document<S>): readonly DerivedTexts[] {
+  void document.value;
+  return derivedTexts.get(partsOf(document).state) ?? [];
+}
+
 const aDocument: Validator<Document<DocumentSchema>> = object('a Document', 'change', 'keyOf');
 export const aPath: Validator<Path> = arrayOf(
   validator<string | number>('the name of a field, a key or an index', (value) =>
@@ -48,6 +69,10 @@ export function anchorAt<S extends DocumentSchema>(
   argument('anchorAt: the path', path, aPath);
   argument('anchorAt: the side', side, oneOf('left', 'right'));
   const parts = partsOf(document);
+  for (const derived of derivedIn(document)) {
+    const anchor = derived.anchorAt(parts, path, position, side);
+    if (anchor !== undefined) return anchor;
+  }
   const field = fieldAt(parts.state, path);
   const length = parts.state.container(field.item, field.key)?.length ?? 0;
   argument('anchorAt: the position', position, integer(0, length));
@@ -83,6 +108,10 @@ export function positionOf<S extends DocumentSchema>(
   argument('positionOf: the anchor', anchor, textKind);
   const parts = partsOf(document);
   const found = placeOf(parts, anchor);
+  for (const derived of derivedIn(document)) {
+    const place = found && derived.placeOf(found, found.position);
+    if (place !== undefined) return place ?? undefined;
+  }
   const above = found && pathOf(parts.state, found.item);
   if (found === undefined || above === undefined) return undefined;
   return { path: [...above, ...found.key.slice(1).split('/')], position: found.position };

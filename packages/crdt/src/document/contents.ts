@@ -108,6 +108,8 @@ export class Container {
   /** The marks of a text, and its cached spans. */
   marks: OneOrMany<Mark> | undefined;
   spans: unknown;
+  /** Whether `value` does not show this list's items at their indexes, as in `content()`. */
+  isHidden = false;
   /** The cached visible items of a list. */
   order: readonly Item[] | undefined;
   /** The insertions and removals of each key of a map or set. */

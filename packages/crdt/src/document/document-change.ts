@@ -46,7 +46,11 @@ export class ChangeEvent implements DocumentChange {
     }
     const seen = new Map<Item, Set<string>>();
     const paths: Path[] = [];
-    for (const { item, key } of this.#touched) {
+    for (let { item, key } of this.#touched) {
+      // A change within a hidden list is reported as a change of its field.
+      for (let list = item.container; list; list = list.item.container) {
+        if (list.isHidden) ({ item, key } = list);
+      }
       let keys = seen.get(item);
       if (keys === undefined) seen.set(item, (keys = new Set()));
       // A new item's fields are covered by the path of its container.
@@ -81,7 +85,12 @@ export function pathOf({ root, elements }: State, item: Item): Path | undefined 
   return path;
 }
 
-/** Splits a field key into its path segments. */
+/** Splits a field key into its path segments. `//` starts the name of an internal part. */
 function namesOf(key: string): string[] {
-  return key.length > 1 ? key.slice(1).split('/') : [];
+  return key.length > 1
+    ? key
+        .slice(1)
+        .replace(/\/\/.*/, '')
+        .split('/')
+    : [];
 }

@@ -131,9 +131,10 @@ export class State {
     return (this.#at(this.elements.at(list.head, index)) as Placement).item;
   }
 
-  textOf(text: Container): string {
+  /** Returns the visible characters of a text, or only those in `ranges`. */
+  textOf(text: Container, ranges?: readonly EventRange[]): string {
     let result = '';
-    this.elements.each(text.head, (element, count) => {
+    const append = (element: number, count: number): void => {
       for (let event = element; event < element + count; ) {
         const run = this.#at(event) as Characters;
         const from = event - run.event;
@@ -141,7 +142,9 @@ export class State {
         result += part;
         event += part.length;
       }
-    });
+    };
+    if (ranges) for (const { start, end } of ranges) append(start, end - start);
+    else this.elements.each(text.head, append);
     return result;
   }
 

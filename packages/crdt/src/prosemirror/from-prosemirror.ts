@@ -1,177 +1,270 @@
 /**
- * Converts an editor change into a change of the document's blocks.
+ * Writes an editor change to the sequence. Only tokens that the change inserted or deleted, and
+ * block properties that it changed, are written (token-matching.ts).
  *
- * ProseMirror documents are persistent, so unchanged nodes keep their identity, and their blocks
- * are skipped. An identical node at another position becomes a move instead of a delete and insert,
- * so that a concurrent move does not duplicate it.
+ * Cost: typing takes time linear in the paragraph and in the number of its ancestors' children.
+ * Other changes are linear in the top-level blocks that they span, plus one parse of the field.
  */
-import type { Mark, Node } from 'prosemirror-model';
-import type { Span } from '../document/rich-text.ts';
+import type { Node } from 'prosemirror-model';
+import type { Transaction } from 'prosemirror-state';
+import type { Item } from '../document/contents.ts';
+import type { MapDraft } from '../document/map.ts';
 import type { Plain } from '../plain.ts';
-import { type BlockDraft, type BlocksDraft, LEAF_MARK } from './content.ts';
-import { givenAttributes, type Shown, wordsOf } from './to-prosemirror.ts';
+import { charactersOf, givenAttributes, writeMarks } from './inline-content.ts';
+import type { Line } from './layout.ts';
+import { type Address, CLOSE, isEqual, OPEN } from './sequence.ts';
+import type { SequenceWriter } from './sequence-writer.ts';
+import type { Shown } from './to-prosemirror.ts';
+import {
+  type FlatBlock,
+  flatten,
+  match,
+  type Retained,
+  retainedBy,
+  type Token,
+} from './token-matching.ts';
 
-/** A block whose text was written, with its index path. */
-interface Written {
-  readonly place: readonly number[];
-  readonly node: Node;
-}
-
-export class BlockWriter {
-  /** The texts whose marks must still be compared. */
-  readonly texts: Written[] = [];
-
-  /** Edits `list`, currently rendered as `before`, to match the children of `after`. */
-  write(
-    list: BlocksDraft,
-    before: readonly Shown[],
-    after: Node,
-    place: readonly number[] = [],
-  ): void {
-    const had = before.map(({ node }) => node);
-    const { start, end } = sameEnds(had, after.children);
-    const old = before.slice(start, before.length - end);
-    const now = after.children.slice(start, after.childCount - end);
-    const { found, staying } = match(old, now);
-    const moving = new Set(found.filter((each) => each >= 0 && !staying.has(each)));
-    const left = old.flatMap((_, each) => (moving.has(each) ? [] : [each]));
-    const remove = (each: number | undefined): void => {
-      const { block } = old[each as number] as Shown;
-      if (block) list.delete(block);
-    };
-    const last = before.slice(0, start).findLast(({ block }) => block)?.block;
-    let index = last === undefined ? 0 : list.indexOf(last) + 1;
-    for (const [nth, node] of now.entries()) {
-      const same = found[nth] as number;
-      const { block } = old[same] ?? {};
-      if (staying.has(same)) {
-        while (left[0] !== same) remove(left.shift());
-        left.shift();
-        if (block) index = list.indexOf(block) + 1;
-      } else if (block) {
-        const from = list.indexOf(block);
-        index = from < index ? index : index + 1;
-        list.move(block, index - 1);
-      } else {
-        const next = left[0] === undefined || staying.has(left[0]) ? undefined : old[left[0]];
-        const shown = next && isAlike(next.node, node) ? next : undefined;
-        if (shown) left.shift();
-        // A placeholder is written to the document only once it is edited.
-        if (shown && !shown.block && shown.node.eq(node)) continue;
-        if (shown?.block) index = list.indexOf(shown.block);
-        else list.insert(index, { type: node.type.name });
-        this.#update(list.at(index), shown?.block && shown, node, [...place, index]);
-        index += 1;
-      }
-    }
-    for (const each of left) remove(each);
-  }
-
-  #update(draft: BlockDraft, shown: Shown | undefined, node: Node, place: readonly number[]): void {
-    if (shown && shown.node.type !== node.type) draft.type = node.type.name;
-    const [had, has] = [shown ? givenAttributes(shown.node) : {}, givenAttributes(node)];
-    for (const name of Object.keys(had)) if (!(name in has)) draft.attrs.delete(name);
-    for (const [name, value] of Object.entries(has)) {
-      if (JSON.stringify(had[name]) !== JSON.stringify(value)) draft.attrs.set(name, value);
-    }
-    if (!node.isTextblock) {
-      this.write(draft.children, shown?.children ?? [], node, place);
-      return;
-    }
-    const words = wordsOf(node);
-    if (shown === undefined || wordsOf(shown.node) !== words) draft.text.set(words);
-    this.texts.push({ place, node });
-  }
-}
-
-/** Updates a text's marks to match the editor node. Marks that already expanded need no write. */
-export function writeMarks(draft: BlockDraft, spans: readonly Span[], node: Node): void {
-  const [is, wanted] = [new Map<string, Run[]>(), new Map<string, Run[]>()];
-  let at = 0;
-  for (const { text, marks } of spans) {
-    for (const [name, value] of Object.entries(marks)) {
-      add(is, name, { start: at, end: at + text.length, value: value as Plain });
-    }
-    at += text.length;
-  }
-  node.forEach((part, start) => {
-    const end = start + part.nodeSize;
-    for (const mark of part.marks) {
-      add(wanted, mark.type.name, { start, end, value: valueOfMark(mark) });
-    }
-    if (part.isText) return;
-    add(wanted, LEAF_MARK, { start, end, value: [part.type.name, givenAttributes(part)] });
-  });
-  for (const name of new Set([...is.keys(), ...wanted.keys()])) {
-    const [had, has] = [is.get(name) ?? [], wanted.get(name) ?? []];
-    if (JSON.stringify(had) === JSON.stringify(has)) continue;
-    for (const { start, end } of had) draft.text.mark(start, end - start, name, null);
-    for (const { start, end, value } of has) draft.text.mark(start, end - start, name, value);
-  }
-}
-
-interface Run {
-  readonly start: number;
-  end: number;
-  readonly value: Plain;
-}
-
-function add(runs: Map<string, Run[]>, name: string, run: Run): void {
-  const all = runs.get(name) ?? [];
-  runs.set(name, all);
-  const last = all.at(-1);
-  const continues =
-    last?.end === run.start && JSON.stringify(last.value) === JSON.stringify(run.value);
-  if (continues) last.end = run.end;
-  else all.push(run);
-}
-
-function valueOfMark({ attrs }: Mark): Plain {
-  return Object.keys(attrs).length === 0 ? true : (attrs as Plain);
+/**
+ * Writes the change from `shown` to `doc`. `changes` are the transactions between them, if known.
+ */
+export function writeChange(
+  writer: SequenceWriter,
+  shown: Shown,
+  doc: Node,
+  changes: readonly Transaction[],
+): void {
+  if (changes.length === 1 && writeTyping(writer, shown, changes[0] as Transaction)) return;
+  new BlockWriter(writer, false).write(shown, doc, retainedBy(changes));
 }
 
 /**
- * Returns the previous index of each current node (-1 if new), and the indexes that stay in place
- * while the others move.
+ * Writes `doc` again if it is rendered differently. That happens when the change exposed a block
+ * whose rendering was adjusted to the schema, so the adjustments are now stored.
  */
-function match(
-  old: readonly Shown[],
-  now: readonly Node[],
-): { readonly found: readonly number[]; readonly staying: ReadonlySet<number> } {
-  const places = new Map<Node, number[]>();
-  old.forEach(({ node }, each) => {
-    places.set(node, [...(places.get(node) ?? []), each]);
-  });
-  const found = now.map((node) => places.get(node)?.shift() ?? -1);
-  // Longest increasing subsequence: for each length, track the subsequence with the lowest end.
-  const ends: number[] = [];
-  const before = new Map<number, number | undefined>();
-  for (const each of found) {
-    if (each < 0) continue;
-    let at = ends.findIndex((end) => end > each);
-    if (at < 0) at = ends.length;
-    before.set(each, ends[at - 1]);
-    ends[at] = each;
+export function writeAdjustments(writer: SequenceWriter, shown: Shown, doc: Node): void {
+  new BlockWriter(writer, true).write(shown, doc, []);
+}
+
+/** Returns the rendered blocks that enclose a position, starting with the root. */
+export function pathAt(root: Shown, position: number): Shown[] {
+  const $at = root.node.resolve(position);
+  const path = [root];
+  for (let depth = 0; depth < Math.max(1, $at.depth); depth += 1) {
+    const child = path[depth]?.children[$at.index(depth)];
+    if (child) path.push(child);
   }
-  const staying = new Set<number>();
-  for (let each = ends.at(-1); each !== undefined; each = before.get(each)) staying.add(each);
-  return { found, staying };
+  return path;
 }
 
-/** Whether one node can be edited into the other, which preserves concurrent edits inside it. */
-function isAlike(a: Node, b: Node): boolean {
-  return a.isTextblock === b.isTextblock && (a.isTextblock || a.type === b.type);
+/** The fast path for one insertion or deletion within a text block. */
+function writeTyping(writer: SequenceWriter, shown: Shown, change: Transaction): boolean {
+  const ranges: number[] = [];
+  change.mapping.maps[0]?.forEach((from, to, _, end) => void ranges.push(from, to, end));
+  const [from = 0, to = 0, end = 0] = ranges;
+  if (change.steps.length !== 1 || ranges.length !== 3 || (to > from && end > from)) return false;
+  const [$old, $now] = [shown.node.resolve(from), change.doc.resolve(from)];
+  const leaf = pathAt(shown, from).at(-1);
+  const line = leaf?.node === $old.parent ? leaf.entry?.line : undefined;
+  if (!line?.entry.record || !$old.parent.isTextblock || to > $old.end() || end > $now.end()) {
+    return false;
+  }
+  const offset = $old.parentOffset;
+  const text = charactersOf($now.parent.content).slice(offset, offset + end - from);
+  writer.replaceText(line, offset, offset + to - from, text);
+  writer.layout.updateLine(line);
+  const updated = writer.layout.entries.get(line.entry.record)?.line;
+  if (updated && text !== '') writeMarks(writer, updated, $now.parent);
+  return true;
 }
 
-/** Returns the lengths of the common prefix and the common suffix. */
-export function sameEnds<T>(
-  before: readonly T[],
-  after: readonly T[],
-): { readonly start: number; readonly end: number } {
-  const most = Math.min(before.length, after.length);
-  let start = 0;
-  while (start < most && before[start] === after[start]) start += 1;
-  let end = 0;
-  while (end < most - start && before.at(-1 - end) === after.at(-1 - end)) end += 1;
-  return { start, end };
+class BlockWriter {
+  readonly #writer: SequenceWriter;
+  /** Whether blocks are compared with their stored form instead of their rendered form. */
+  readonly #isAdjusting: boolean;
+  readonly #addresses: Map<Token, Address | undefined> = new Map();
+  readonly #records: Map<FlatBlock, Item> = new Map();
+  readonly #erased: Address[] = [];
+
+  constructor(writer: SequenceWriter, isAdjusting: boolean) {
+    this.#writer = writer;
+    this.#isAdjusting = isAdjusting;
+  }
+
+  write(shown: Shown, doc: Node, retained: readonly Retained[]): void {
+    const writer = this.#writer;
+    const { layout, transaction } = writer;
+    if (!shown.node.sameMarkup(doc)) {
+      const attrs = layout.fields.attrs.draft(transaction, layout.owner) as MapDraft<Plain, Plain>;
+      writeAttributes(attrs, shown.node, doc);
+    }
+    const { start, end, position } = unchangedEnds(shown.node, doc, retained);
+    const middle = <T>(all: readonly T[]): T[] => all.slice(start, all.length - end);
+    // A top node with inline content is itself the only leaf.
+    const old = doc.inlineContent
+      ? flatten([shown.node], [shown], -1)
+      : flatten(middle(shown.node.children), middle(shown.children), position);
+    const now = doc.inlineContent
+      ? flatten([doc], undefined, -1)
+      : flatten(middle(doc.children), undefined, position);
+    match(old, now, retained);
+    for (const block of old) this.#locate(block);
+    this.#insert(now, lastLineOf(shown.children.slice(0, start))?.after ?? layout.start);
+    this.#erase(old);
+    let previous: FlatBlock | undefined;
+    for (const block of now) {
+      this.#describe(block, previous);
+      previous = block;
+    }
+    const texts = now.filter(({ node, twin, tokens }) => {
+      return node.isTextblock && (node !== twin?.node || tokens.some((each) => !each.twin));
+    });
+    const { entries } = layout.update();
+    for (const block of texts) {
+      const line = entries.get(this.#records.get(block) as Item)?.line;
+      if (line) writeMarks(writer, line, block.node);
+    }
+  }
+
+  /** Finds the addresses of an old block's tokens. A placeholder has none. */
+  #locate({ shown, tokens }: FlatBlock): void {
+    const line = shown?.entry?.line;
+    if (line === undefined) return;
+    const open = line.entry.record && line.open;
+    if (tokens.length === 0 || !open) this.#erased.push(...line.strays, ...defined(line.open));
+    if (tokens.length === 0) {
+      // An empty container, shown with placeholder children, is replaced by those children.
+      this.#erased.push(...defined(line.close));
+      return;
+    }
+    const addresses = [open, ...this.#writer.charactersOf(line), line.close];
+    for (const [nth, token] of tokens.entries()) this.#addresses.set(token, addresses[nth]);
+  }
+
+  #insert(now: readonly FlatBlock[], start: Address): void {
+    const writer = this.#writer;
+    let after = start;
+    for (const block of now) {
+      const { tokens, twin } = block;
+      const record = twin?.shown?.entry?.record;
+      if (tokens.length === 0) {
+        this.#records.set(block, (!this.#isAdjusting && record) || writer.createRecord());
+        continue;
+      }
+      if (record) this.#records.set(block, record);
+      if (block.isMoved && twin && record) {
+        after = writer.move(
+          twin.tokens.map((each) => this.#addresses.get(each) as Address),
+          after,
+        );
+        continue;
+      }
+      let text = '';
+      for (const token of tokens) {
+        const address = token.twin && !block.isMoved ? this.#addresses.get(token.twin) : undefined;
+        if (address) {
+          writer.insert(after, text);
+          text = '';
+          const line = token.twin?.block.shown?.entry?.line as Line;
+          after = token.character === CLOSE ? line.after : address;
+        } else if (token.character === OPEN) {
+          const made = writer.open(after);
+          this.#records.set(block, made.record);
+          after = made.open;
+        } else text += token.character;
+      }
+      after = writer.insert(after, text);
+    }
+  }
+
+  #erase(old: readonly FlatBlock[]): void {
+    for (const { tokens, twin, shown, isMoved } of old) {
+      const { line, record } = shown?.entry ?? {};
+      if (line === undefined || tokens.length === 0) continue;
+      if (record && (!twin || isMoved)) this.#erased.push(...line.strays);
+      if (!twin) this.#writer.removeRecord(record);
+      for (const token of tokens) {
+        // A block without a record cannot be moved, so it was copied.
+        if (!token.twin || (isMoved && !record))
+          this.#erased.push(...defined(this.#addresses.get(token)));
+      }
+    }
+    this.#writer.erase(this.#erased);
+  }
+
+  /** Writes the type, attributes and parent of a block, where they changed. */
+  #describe(block: FlatBlock, previous: FlatBlock | undefined): void {
+    const writer = this.#writer;
+    const { node, twin, parent } = block;
+    const record = this.#records.get(block) as Item;
+    const entry = twin?.shown?.entry?.record === record ? twin.shown.entry : undefined;
+    const old = entry && twin?.node;
+    const oldType = this.#isAdjusting ? entry?.data.type : old?.type.name;
+    if (oldType !== node.type.name) writer.draftOf(record).type = node.type.name;
+    if (!old?.sameMarkup(node)) writeAttributes(writer.draftOf(record).attrs, old, node);
+    let above = parent && this.#records.get(parent);
+    const keepsParent = (each: FlatBlock): boolean =>
+      !this.#isAdjusting &&
+      each.twin !== undefined &&
+      each.twin.parent === each.parent?.twin &&
+      (each.parent === undefined || each.twin.parent?.shown?.entry?.record === above);
+    if (entry && keepsParent(block)) return;
+    // A new sibling stays in a container that this schema does not know, and so does not render.
+    const sibling = previous?.parent === parent && previous?.twin?.shown?.entry;
+    if (!entry && previous && sibling && keepsParent(previous)) {
+      const hidden = sibling.parent;
+      if (hidden?.record && !node.type.schema.nodes[hidden.data.type]) above = hidden.record;
+    }
+    if (entry ? entry.parent?.record !== above : above) writer.setParent(record, above);
+  }
+}
+
+function writeAttributes(draft: MapDraft<Plain, Plain>, old: Node | undefined, node: Node): void {
+  const [had, has] = [old ? givenAttributes(old) : {}, givenAttributes(node)];
+  for (const name of Object.keys(had)) if (!(name in has)) draft.delete(name);
+  for (const [name, value] of Object.entries(has)) {
+    if (!isEqual(had[name], value)) draft.set(name, value);
+  }
+}
+
+/** Counts the top-level blocks before and after the change. `position` is where it starts. */
+function unchangedEnds(
+  before: Node,
+  after: Node,
+  retained: readonly Retained[],
+): { start: number; end: number; position: number } {
+  const [first, last] = [retained[0], retained.at(-1)];
+  const reaches = (start: number, doc: Node): boolean =>
+    start + (last?.length ?? 0) === doc.content.size;
+  const all = Number.POSITIVE_INFINITY;
+  const head = first ? (first.from === 0 && first.to === 0 ? first.length : 0) : all;
+  const tail = last
+    ? reaches(last.from, before) && reaches(last.to, after)
+      ? last.length
+      : 0
+    : all;
+  const most = Math.min(before.childCount, after.childCount);
+  let [start, end, position, size] = [0, 0, 0, 0];
+  for (; start < most; start += 1) {
+    const node = before.child(start);
+    if (position + node.nodeSize > head || !node.eq(after.child(start))) break;
+    position += node.nodeSize;
+  }
+  for (; end < most - start; end += 1) {
+    const node = before.child(before.childCount - 1 - end);
+    size += node.nodeSize;
+    if (size > tail || !node.eq(after.child(after.childCount - 1 - end))) break;
+  }
+  return { start, end, position };
+}
+
+function lastLineOf(blocks: readonly Shown[]): Line | undefined {
+  for (const { entry, children } of blocks.toReversed()) {
+    const line = entry?.line ?? lastLineOf(children);
+    if (line) return line;
+  }
+  return undefined;
+}
+
+function defined(address: Address | undefined): Address[] {
+  return address ? [address] : [];
 }

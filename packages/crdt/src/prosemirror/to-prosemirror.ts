@@ -1,133 +1,141 @@
 /**
- * Converts blocks to ProseMirror nodes, and records which node renders which block.
+ * Renders a layout (layout.ts) as a ProseMirror document, and records which node shows which block.
  *
  * Concurrent edits can violate the editor schema, for example by creating two titles. A block that
- * is invalid at its position is rendered as a valid type with the same text, and missing blocks are
- * rendered as placeholders until they are edited. The document itself is not changed.
+ * is invalid at its position is wrapped, unwrapped or rendered as another text block type, and
+ * missing blocks are rendered as placeholders until they are edited. The document is not changed.
  *
- * Cost: unchanged blocks keep their identity and reuse their nodes.
+ * Cost: unchanged blocks reuse their nodes.
  */
-import { Fragment, Mark, type Node, type NodeType, type Schema } from 'prosemirror-model';
-import type { Plain } from '../plain.ts';
-import { type Block, LEAF, LEAF_MARK } from './content.ts';
+import {
+  type ContentMatch,
+  Fragment,
+  type Node,
+  type NodeType,
+  type Schema,
+} from 'prosemirror-model';
+import { attributesFor, inlineContent, marksFor } from './inline-content.ts';
+import { type BlockData, type Entry, NO_DATA } from './layout.ts';
+import { BLOCK_MARKS } from './sequence.ts';
 
 export interface Shown {
-  readonly node: Node;
-  /** Undefined for a placeholder that the schema requires. */
-  readonly block: Block | undefined;
+  node: Node;
+  /** Undefined for a placeholder or wrapper that the schema requires. */
+  entry: Entry | undefined;
   readonly children: readonly Shown[];
 }
 
-type Attributes = { readonly [name: string]: Plain };
+interface Cached {
+  readonly shown: Shown;
+  readonly parent: NodeType | undefined;
+  readonly data: BlockData;
+  readonly revision: number;
+}
 
-export class ShownBlocks {
+export class Renderer {
   readonly #schema: Schema;
-  /** Caches rendered blocks. A hit must also match the node type, which may be substituted. */
-  readonly #known: WeakMap<Block, Shown> = new WeakMap();
+  readonly #textTypes: readonly NodeType[];
+  /** Leaves are cached by their spans, which outlive a reparse, and containers by their entry. */
+  readonly #cache: WeakMap<object, Cached> = new WeakMap();
 
   constructor(schema: Schema) {
     this.#schema = schema;
+    this.#textTypes = Object.values(schema.nodes).filter(
+      (type) => type.isTextblock && type !== schema.topNodeType,
+    );
   }
 
-  /** Renders `blocks` as an editor document, reusing the equal nodes of `there`. */
-  draw(blocks: readonly Block[], there: Node): Shown {
-    const children = this.#fit(there.type, blocks, there);
-    const node = there.type.create(there.attrs, nodesOf(children));
-    return { node: there.eq(node) ? there : node, block: undefined, children };
+  render(root: Entry): Shown {
+    const top = this.#schema.topNodeType;
+    if (!top.inlineContent) return this.#draw(root, top, undefined);
+    const content = inlineContent(top, root.children[0]?.line?.spans ?? []);
+    const node = top.create(attributesFor(top, root.data.attrs), content);
+    return { node, entry: root.children[0], children: [] };
   }
 
-  #fit(parent: NodeType, blocks: readonly Block[], there: Node | undefined): readonly Shown[] {
-    const children: Shown[] = [];
-    let match = parent.contentMatch;
-    const add = (node: Node, block?: Block, inner: readonly Shown[] = []): void => {
-      const next = match.matchType(node.type);
-      if (next === null) return;
-      match = next;
-      children.push({ node, block, children: inner });
-    };
-    const fill = (before: Fragment, isEnd = false): void => {
-      for (const node of match.fillBefore(before, isEnd)?.content ?? []) {
-        const old = there?.maybeChild(children.length);
-        add(old?.eq(node) ? old : node);
-      }
-    };
-    for (const block of blocks) {
-      const old = there?.maybeChild(children.length) ?? undefined;
-      const shown = this.#draw(block, this.#typeOf(block), old);
-      if (match.matchType(shown.node.type) === null) fill(Fragment.from(shown.node));
-      const fits = match.matchType(shown.node.type) !== null;
-      const other = match.defaultType;
-      const drawn = fits || !other?.isTextblock ? shown : this.#draw(block, other, old);
-      add(drawn.node, block, drawn.children);
+  #draw(entry: Entry, type: NodeType, parent: NodeType | undefined): Shown {
+    const { line, data, revision } = entry;
+    const known = this.#cache.get(line?.spans ?? entry);
+    const isCurrent = known?.data === data && (line !== undefined || known.revision === revision);
+    if (isCurrent && known.shown.node.type === type && known.parent === parent) {
+      known.shown.entry = entry;
+      return known.shown;
     }
-    fill(Fragment.empty, true);
-    return children;
-  }
-
-  #typeOf({ type: name }: Block): NodeType {
-    const type = this.#schema.nodes[name];
-    if (type?.isBlock) return type;
-    // The type may come from a newer version of the application. Fall back to a text block.
-    const blocks = Object.values(this.#schema.nodes).filter((each) => each.isTextblock);
-    return blocks[0] as NodeType;
-  }
-
-  #draw(block: Block, type: NodeType, there: Node | undefined): Shown {
-    const known = this.#known.get(block);
-    // The editor may have recreated an equal node, as when a line is split at its end.
-    const isAnew = known && there && there !== known.node && there.eq(known.node);
-    if (known?.node.type === type && !isAnew) return known;
-    const children = type.isTextblock ? [] : this.#fit(type, block.children, there);
-    const inner = type.isTextblock ? this.#textOf(block, type) : nodesOf(children);
-    const node = type.create(attributesFor(type, block.attrs), inner);
-    const shown = { node: there?.eq(node) ? there : node, block, children };
-    this.#known.set(block, shown);
+    const children = type.isTextblock || type.isLeaf ? [] : this.#fit(type, entry.children);
+    const content = type.isTextblock ? inlineContent(type, line?.spans ?? []) : nodesOf(children);
+    const marks = parent && marksFor(parent, data.attrs[BLOCK_MARKS]);
+    const node = type.create(attributesFor(type, data.attrs), content, marks);
+    const shown = { node, entry, children };
+    this.#cache.set(line?.spans ?? entry, { shown, parent, data, revision });
     return shown;
   }
 
-  #textOf({ text }: Block, type: NodeType): Node[] {
-    return text.flatMap(({ text: words, marks }) => {
-      const known = Object.entries(marks).flatMap(([name, value]) => {
-        const mark = this.#schema.marks[name];
-        return mark ? [mark.create(value === true ? null : (value as Attributes))] : [];
-      });
-      const set = type.allowedMarks(Mark.setFrom(known));
-      const leaf = this.#leafOf(marks[LEAF_MARK], set);
-      return leaf ? Array.from(words, () => leaf) : [this.#schema.text(words, set)];
-    });
+  #fit(parent: NodeType, entries: readonly Entry[]): Shown[] {
+    const children: Shown[] = [];
+    let match = parent.contentMatch;
+    const add = (shown: Shown): void => {
+      match = match.matchType(shown.node.type) as ContentMatch;
+      children.push(shown);
+    };
+    const tryAdd = (entry: Entry, type: NodeType): boolean => {
+      if (match.matchType(type) === null) {
+        const missing = match.fillBefore(Fragment.from(type.create(attributesFor(type, {}))));
+        if (!missing) return false;
+        for (const node of missing.content) add(placeholder(node));
+      }
+      add(this.#draw(entry, type, parent));
+      return true;
+    };
+    const tryWrap = (entry: Entry, type: NodeType): boolean => {
+      const [outer] = match.findWrapping(type) ?? [];
+      if (outer === undefined) return false;
+      const inner = this.#fit(outer, [entry]);
+      add({ node: outer.create(null, nodesOf(inner)), entry: undefined, children: inner });
+      return true;
+    };
+    const place = (entry: Entry): void => {
+      const type = this.#typeOf(entry);
+      if (type && (tryAdd(entry, type) || tryWrap(entry, type))) return;
+      if (entry.line === undefined) entry.children.forEach(place);
+      else if (!type || type.isTextblock) {
+        const types = this.#textTypes;
+        if (!types.some((each) => match.matchType(each) && tryAdd(entry, each))) {
+          void (
+            types.some((each) => tryAdd(entry, each)) || types.some((each) => tryWrap(entry, each))
+          );
+        }
+      }
+    };
+    entries.forEach(place);
+    for (const node of match.fillBefore(Fragment.empty, true)?.content ?? [])
+      add(placeholder(node));
+    return children;
   }
 
-  #leafOf(value: Plain | undefined, marks: readonly Mark[]): Node | undefined {
-    const [name, attrs] = Array.isArray(value) ? value : [];
-    const type = this.#schema.nodes[name as string];
-    if (!type?.isInline || !type.isLeaf || type.isText) return undefined;
-    return type.create(attributesFor(type, attrs as Attributes), null, marks);
+  /** Returns undefined if the type is unknown, as from a newer application, or unsuitable. */
+  #typeOf({ data, line }: Entry): NodeType | undefined {
+    const type = data === NO_DATA ? undefined : this.#schema.nodes[data.type];
+    if (!type?.isBlock) return undefined;
+    if (line === undefined) return type.isTextblock || type.isLeaf ? undefined : type;
+    return type.isTextblock || line.spans.length === 0 ? type : undefined;
   }
 }
 
-/** Returns the attributes that the node type defines, with defaults. Drops unknown ones. */
-function attributesFor(type: NodeType, attrs: Attributes): Attributes {
-  const known = Object.keys(type.spec.attrs ?? {});
-  return Object.fromEntries(
-    known.map((name) => [name, attrs[name] ?? type.spec.attrs?.[name]?.default ?? null]),
-  );
+function placeholder(node: Node): Shown {
+  const children = node.isTextblock ? [] : node.children.map(placeholder);
+  return { node, entry: undefined, children };
 }
 
 function nodesOf(children: readonly Shown[]): Node[] {
   return children.map(({ node }) => node);
 }
 
-/** Returns the attributes that differ from their defaults. */
-export function givenAttributes({ type, attrs }: Node): Record<string, Plain> {
-  const given: Record<string, Plain> = {};
-  for (const [name, value] of Object.entries(attrs)) {
-    const usual = type.spec.attrs?.[name]?.default ?? null;
-    if (JSON.stringify(value) !== JSON.stringify(usual)) given[name] = value;
+/** Makes `shown` refer to the nodes of an equal document, so that later comparisons are cheap. */
+export function adopt(shown: Shown, node: Node): void {
+  if (shown.node === node) return;
+  shown.node = node;
+  const { children } = shown;
+  for (let index = 0; index < children.length; index += 1) {
+    adopt(children[index] as Shown, node.child(index));
   }
-  return given;
-}
-
-/** Returns the text of a text block, with one placeholder character per inline node. */
-export function wordsOf(node: Node): string {
-  return node.textBetween(0, node.content.size, '', LEAF);
 }

@@ -36,7 +36,7 @@ describe('size', () => {
     expect(bytes).toBeLessThanOrEqual(26.5 * 1024);
   });
 
-  it('a Document with its room and the storage of a browser is at most 30.4 kB', () => {
+  it('a Document with its room and the storage of a browser is at most 30.5 kB', () => {
     const program = [
       `export { Document } from './src/document.ts';`,
       `export { joinRoom } from './src/rooms.ts';`,
@@ -45,6 +45,6 @@ describe('size', () => {
     const code = bundleOf(program, fileURLToPath(new URL('../..', import.meta.url)));
     const bytes = gzipSync(code, { level: 9 }).length;
     expect(bytes).toBeGreaterThan(4_000);
-    expect(bytes).toBeLessThanOrEqual(30.4 * 1024);
+    expect(bytes).toBeLessThanOrEqual(30.5 * 1024);
   });
 });

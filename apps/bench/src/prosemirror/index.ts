@@ -1,0 +1,26 @@
+/**
+ * Compares ProseMirror bindings: the CPU time of a keystroke in a 100-page document, and the text
+ * that survives random concurrent editing. Both run real editor views on jsdom.
+ */
+import type { Bench } from '../bench.ts';
+
+export const bench: Bench = {
+  package: 'prosemirror',
+  ours: 'ours',
+  peers: ['y-prosemirror'],
+  measures: [
+    { name: 'local keystroke', unit: 'ms', better: 'lower', target: 'ratio >= 1' },
+    { name: 'remote keystroke', unit: 'ms', better: 'lower', target: 'ratio >= 1' },
+    { name: 'local Enter', unit: 'ms', better: 'lower' },
+    { name: 'remote Enter', unit: 'ms', better: 'lower' },
+    { name: 'sessions without an exception', unit: '%', better: 'higher', target: 'ours >= 100' },
+    { name: 'sessions that converge', unit: '%', better: 'higher', target: 'ours >= 100' },
+    { name: 'sessions without lost text', unit: '%', better: 'higher', target: 'ours >= 100' },
+    {
+      name: 'sessions without duplicated text',
+      unit: '%',
+      better: 'higher',
+      target: 'ours >= 100',
+    },
+  ],
+};

@@ -1,0 +1,258 @@
+/**
+ * Keeps one editor view and one `content()` field equal, in both directions.
+ *
+ * Invariant: after each transaction the editor shows the field's blocks (to-prosemirror.ts).
+ */
+import type { Node, ResolvedPos } from 'prosemirror-model';
+import {
+  type EditorState,
+  type PluginKey,
+  Selection,
+  TextSelection,
+  type Transaction,
+} from 'prosemirror-state';
+import type { EditorView } from 'prosemirror-view';
+import { placeOf } from '../document/anchor.ts';
+import { partsOf } from '../document/document.ts';
+import { type CursorRoom, cursorOf, cursorsOf } from '../remote-cursors.ts';
+import { anchorInLine } from './anchors.ts';
+import type { BoundContent } from './bound-content.ts';
+import type { Block } from './content.ts';
+import { stepTo } from './editor-steps.ts';
+import { pathAt, writeAdjustments, writeChange } from './from-prosemirror.ts';
+import { type Entry, NO_DATA } from './layout.ts';
+import { drawn } from './remote-cursors.ts';
+import { SequenceWriter } from './sequence-writer.ts';
+import { adopt, Renderer, type Shown } from './to-prosemirror.ts';
+
+/** The transaction that produced each editor document, until it has been written. */
+export const causes: WeakMap<Node, Transaction> = new WeakMap();
+
+/** The part of the plugin's state that the binding reads. */
+export interface Grouping {
+  /** Whether the last change is merged into the previous undo step. */
+  readonly joins: boolean;
+}
+
+const REMOVED: Entry = {
+  ...{ record: undefined, data: NO_DATA, parent: undefined },
+  ...{ children: [], line: undefined, revision: 0 },
+};
+
+export class Binding {
+  readonly field: BoundContent;
+  readonly #view: EditorView;
+  readonly #key: PluginKey;
+  readonly #room: CursorRoom | undefined;
+  readonly #renderer: Renderer;
+  readonly #ends: (() => void)[];
+  /** The rendered field, and the editor document that equals it. Undefined until first shown. */
+  #root: Shown | undefined;
+  #doc: Node | undefined;
+  /** The local selection as anchors, and the cursor that was last published. */
+  #places: readonly (string | undefined)[] = [];
+  #told = '';
+  #others: CursorRoom['status']['others'] = [];
+  /** The remote cursors as last rendered, in JSON. */
+  #looks = '[]';
+  #isBusy = false;
+
+  constructor(view: EditorView, key: PluginKey, field: BoundContent, room?: CursorRoom) {
+    this.#view = view;
+    this.#key = key;
+    this.field = field;
+    this.#room = room;
+    this.#renderer = new Renderer(view.state.schema);
+    this.#ends = [
+      field.document.onChange(() => this.#show()),
+      room?.onStatus(() => {
+        if (room.status.others !== this.#others) this.#show();
+      }) ?? (() => {}),
+    ];
+    // ProseMirror recreates plugin views when the plugins change. The editor then already shows the
+    // field, possibly with edits, and further edits may follow synchronously.
+    const root = this.#render();
+    let doc: Node | undefined = view.state.doc;
+    while (doc && !doc.eq(root.node)) doc = causes.get(doc)?.before;
+    if (doc) this.#settle(root, doc);
+    // ProseMirror forbids dispatching while the view is being constructed.
+    void Promise.resolve().then(() => {
+      if (this.#ends.length === 0) return;
+      this.#doc ??= view.state.doc;
+      this.#write();
+      this.#show();
+    });
+    if (doc) this.#write();
+  }
+
+  destroy(): void {
+    for (const end of this.#ends.splice(0)) end();
+    if (this.#told !== '') this.#room?.setPresence({ cursor: '' });
+  }
+
+  update(before: EditorState): void {
+    const { state } = this.#view;
+    if (this.#root === undefined || this.#isBusy) return;
+    if (state.doc !== before.doc) {
+      this.#write();
+      this.#look();
+      this.#show();
+    } else if (!state.selection.eq(before.selection)) this.#look();
+  }
+
+  revert(act: () => unknown): void {
+    this.#quietly(act);
+    this.#show(true);
+  }
+
+  blockAt(position: number): Block | undefined {
+    const entry = this.#root && pathAt(this.#root, position).slice(1).at(-1)?.entry;
+    return entry && this.field.content?.blockOf(entry);
+  }
+
+  #render(): Shown {
+    return this.#renderer.render(this.field.content?.layout.update().root ?? REMOVED);
+  }
+
+  #settle(root: Shown, doc: Node): void {
+    if (root.node.eq(doc)) adopt(root, doc);
+    this.#root = root;
+    this.#doc = doc;
+  }
+
+  /** Writes the editor's changes, if any, as one change of the document. */
+  #write(): void {
+    const { state } = this.#view;
+    const { doc } = state;
+    const { content, document } = this.field;
+    const changes = this.#changesTo(doc);
+    if (this.#root === undefined || doc === this.#doc || content === undefined) return;
+    const [first] = changes;
+    const isUndoable =
+      first?.getMeta('addToHistory') !== false && !first?.getMeta('appendedTransaction');
+    const grouping: Grouping | undefined = this.#key.getState(state);
+    const joins = isUndoable ? (grouping?.joins ?? false) : null;
+    this.#quietly(() => {
+      this.field.begin(state.schema);
+      let root = this.#render();
+      const steps = first && root.node.eq(first.before) ? changes : [];
+      partsOf(document).change((transaction) => {
+        const writer = new SequenceWriter(content.layout, transaction);
+        writeChange(writer, root, doc, steps);
+        root = this.#render();
+        if (root.node.eq(doc)) return;
+        writeAdjustments(writer, root, doc);
+        root = this.#render();
+      }, joins);
+      this.#settle(root, doc);
+    });
+  }
+
+  /** Takes the transactions since the last written document. Empty if they are unknown. */
+  #changesTo(doc: Node): Transaction[] {
+    const changes: Transaction[] = [];
+    let at = doc;
+    for (let change = causes.get(at); change && at !== this.#doc; change = causes.get(at)) {
+      causes.delete(at);
+      changes.unshift(change);
+      at = change.before;
+    }
+    return at === this.#doc ? changes : [];
+  }
+
+  /** Renders the document in the editor. With `follows`, moves the cursor to the change. */
+  #show(follows = false): void {
+    if (this.#doc === undefined || this.#isBusy) return;
+    const { doc, tr, selection, storedMarks } = this.#view.state;
+    const root = this.#render();
+    const isSame = root.node.eq(doc);
+    if (!isSame) stepTo(tr, root.node);
+    this.#settle(root, tr.doc);
+    if (!isSame && follows) {
+      tr.setSelection(
+        Selection.near(tr.doc.resolve(endOfChange(doc, tr.doc)), -1),
+      ).scrollIntoView();
+    } else if (!isSame) {
+      // Anchors are exact where the steps are ambiguous, and follow a block that was moved.
+      const isText = selection instanceof TextSelection;
+      const [anchor, head] = isText ? this.#places.map((each) => this.#positionOf(each)) : [];
+      if (anchor !== undefined && head !== undefined) {
+        const kept = TextSelection.between(tr.doc.resolve(anchor), tr.doc.resolve(head));
+        if (!kept.eq(tr.selection)) tr.setSelection(kept);
+      }
+      if (storedMarks) tr.setStoredMarks(storedMarks);
+    }
+    this.#others = this.#room?.status.others ?? [];
+    const cursors = cursorsOf(this.#others, (each) => this.#positionOf(each));
+    const looks = JSON.stringify(cursors);
+    // Skip an empty dispatch: it would reset the DOM selection to a possibly stale editor
+    // selection.
+    if (isSame && looks === this.#looks) return;
+    this.#looks = looks;
+    tr.setMeta(this.#key, { others: drawn(tr.doc, cursors) }).setMeta('addToHistory', false);
+    this.#quietly(() => this.#view.dispatch(tr));
+    // Other plugins may have appended changes.
+    if (causes.has(this.#view.state.doc)) this.#write();
+    this.#look();
+  }
+
+  /** Records the selection as anchors and publishes it. */
+  #look(): void {
+    const { $anchor, $head } = this.#view.state.selection;
+    const head = this.#anchorAt($head);
+    const anchor = $anchor.pos === $head.pos ? head : this.#anchorAt($anchor);
+    this.#places = [anchor, head];
+    if (this.#room === undefined || !this.#view.hasFocus()) return;
+    const cursor = anchor && head ? cursorOf(anchor, head) : '';
+    if (cursor !== this.#told) this.#room.setPresence({ cursor });
+    this.#told = cursor;
+  }
+
+  #anchorAt($position: ResolvedPos): string | undefined {
+    // After select-all, the position is outside any text block.
+    const $at = $position.parent.inlineContent ? $position : Selection.near($position).$head;
+    if (this.#root?.node !== $at.doc) return undefined;
+    const path = pathAt(this.#root, $at.pos);
+    const line = path.at(-1)?.entry?.line;
+    if (line === undefined || path.length - 1 > $at.depth) return undefined;
+    const offset = $at.pos - $at.start(path.length - 1);
+    return anchorInLine(partsOf(this.field.document), line, offset, 'left');
+  }
+
+  /** Resolves an anchor to a position in the editor document that is about to be rendered. */
+  #positionOf(anchor: string | undefined): number | undefined {
+    const parts = partsOf(this.field.document);
+    const place = anchor === undefined ? undefined : placeOf(parts, anchor);
+    const found = place && this.field.content?.layout.locate(place, place.position);
+    const start = found && this.#root && startOf(this.#root, found.line.entry, 0);
+    return found && start !== undefined ? start + found.offset : undefined;
+  }
+
+  #quietly(act: () => unknown): void {
+    const before = this.#isBusy;
+    this.#isBusy = true;
+    try {
+      act();
+    } finally {
+      this.#isBusy = before;
+    }
+  }
+}
+
+/** Returns where the content of `entry` starts, given where that of `shown` does. */
+function startOf(shown: Shown, entry: Entry, start: number): number | undefined {
+  if (shown.entry === entry) return shown.node.isTextblock ? start : undefined;
+  let position = start;
+  for (const child of shown.children) {
+    const found = startOf(child, entry, position + 1);
+    if (found !== undefined) return found;
+    position += child.node.nodeSize;
+  }
+  return undefined;
+}
+
+function endOfChange(before: Node, after: Node): number {
+  const start = after.content.findDiffStart(before.content) ?? 0;
+  const end = after.content.findDiffEnd(before.content)?.a ?? start;
+  return Math.min(Math.max(start, end), after.content.size);
+}

@@ -1,0 +1,142 @@
+/**
+ * Turns the difference between two editor documents into small steps. Selections, decorations and
+ * node views outside of the changed ranges then survive a remote change.
+ */
+import { Fragment, Mark, type Node, Slice } from 'prosemirror-model';
+import type { Transaction } from 'prosemirror-state';
+
+/** Bounds the table of the quadratic algorithm that aligns two lists. */
+const MAX_ALIGNED_CELLS = 250_000;
+
+/** Adds the steps that make the transaction's document equal to `target`. */
+export function stepTo(change: Transaction, target: Node): void {
+  for (const [name, value] of Object.entries(target.attrs)) {
+    if (change.doc.attrs[name] !== value) change.setDocAttribute(name, value);
+  }
+  stepContent(change, change.doc, target, 0);
+  // ProseMirror adjusts a step whose intermediate result would violate the schema.
+  if (!change.doc.eq(target)) change.replaceWith(0, change.doc.content.size, target.content);
+}
+
+/** Edits the content of `old`, which starts at `start`, from back to front. */
+function stepContent(change: Transaction, old: Node, now: Node, start: number): void {
+  if (old.inlineContent) {
+    stepInline(change, old, now, start);
+    return;
+  }
+  const [had, has] = [old.children, now.children];
+  for (const gap of gapsBetween(had, has, (a, b) => a.eq(b)).reverse()) {
+    const [from, to] = [had.slice(gap.from, gap.to), has.slice(gap.start, gap.end)];
+    let position = start;
+    for (let index = 0; index < gap.from; index += 1) position += (had[index] as Node).nodeSize;
+    if (
+      from.length !== to.length ||
+      !from.every((node, nth) => isEditable(node, to[nth] as Node))
+    ) {
+      replaceMiddle(change, Fragment.from(from), now.copy(Fragment.from(to)), position);
+      continue;
+    }
+    position += Fragment.from(from).size;
+    for (let nth = from.length - 1; nth >= 0; nth -= 1) {
+      const [a, b] = [from[nth] as Node, to[nth] as Node];
+      position -= a.nodeSize;
+      stepContent(change, a, b, position + 1);
+      if (a.sameMarkup(b)) continue;
+      if (a.type === b.type && Mark.sameSet(a.marks, b.marks)) {
+        for (const [name, value] of Object.entries(b.attrs)) {
+          if (a.attrs[name] !== value) change.setNodeAttribute(position, name, value);
+        }
+      } else if (canReplace(change, position, b))
+        change.setNodeMarkup(position, b.type, b.attrs, b.marks);
+    }
+  }
+}
+
+function isEditable(a: Node, b: Node): boolean {
+  return a.type === b.type || (a.isTextblock && b.isTextblock && a.content.eq(b.content));
+}
+
+function canReplace({ doc }: Transaction, position: number, node: Node): boolean {
+  const $at = doc.resolve(position);
+  const fits = $at.parent.canReplaceWith($at.index(), $at.index() + 1, node.type, node.marks);
+  return fits && $at.nodeAfter !== null && node.type.validContent($at.nodeAfter.content);
+}
+
+/** Replaces the part of `old`, which starts at `position`, that differs from the content of `now`. */
+function replaceMiddle(change: Transaction, old: Fragment, now: Node, position: number): void {
+  const start = old.findDiffStart(now.content);
+  const ends = old.findDiffEnd(now.content);
+  if (start === null || ends === null) return;
+  const overlap = Math.max(0, start - Math.min(ends.a, ends.b));
+  change.replace(position + start, position + ends.a + overlap, now.slice(start, ends.b + overlap));
+}
+
+function stepInline(change: Transaction, old: Node, now: Node, start: number): void {
+  const hasNested = [old, now].some(({ children }) => children.some(({ isLeaf }) => !isLeaf));
+  if (hasNested) {
+    replaceMiddle(change, old.content, now, start);
+    return;
+  }
+  const [had, has] = [old, now].map((node) => node.textBetween(0, node.content.size, '', '\uFFFC'));
+  const isSame = (a: string, b: string): boolean => a === b;
+  for (const gap of gapsBetween(had as string, has as string, isSame).reverse()) {
+    const slice = new Slice(now.content.cut(gap.start, gap.end), 0, 0);
+    change.replace(start + gap.from, start + gap.to, slice);
+  }
+  const edited = change.doc.resolve(start).parent;
+  if (edited.content.eq(now.content) || edited.content.size !== now.content.size) return;
+  now.forEach((node, offset) => {
+    const [from, to] = [start + offset, start + offset + node.nodeSize];
+    if (edited.content.cut(offset, offset + node.nodeSize).eq(Fragment.from(node))) return;
+    if (!node.isText) change.replaceWith(from, to, node);
+    else {
+      change.removeMark(from, to);
+      for (const mark of node.marks) change.addMark(from, to, mark);
+    }
+  });
+}
+
+/** The elements [`from`, `to`) of the old list became [`start`, `end`) of the new one. */
+interface Gap {
+  from: number;
+  to: number;
+  start: number;
+  end: number;
+}
+
+/** Returns the differences around a longest common subsequence, or one gap if that is too costly. */
+function gapsBetween<T>(a: ArrayLike<T>, b: ArrayLike<T>, isSame: (a: T, b: T) => boolean): Gap[] {
+  let [from, to, end] = [0, a.length, b.length];
+  while (from < to && from < end && isSame(a[from] as T, b[from] as T)) from += 1;
+  while (from < to && from < end && isSame(a[to - 1] as T, b[end - 1] as T))
+    [to, end] = [to - 1, end - 1];
+  const [rows, columns] = [to - from, end - from];
+  if (rows + columns === 0) return [];
+  if (rows * columns <= 1 || rows * columns > MAX_ALIGNED_CELLS)
+    return [{ from, to, start: from, end }];
+  const lengths = new Uint16Array((rows + 1) * (columns + 1));
+  const at = (row: number, column: number): number =>
+    lengths[row * (columns + 1) + column] as number;
+  const matches = (row: number, column: number): boolean =>
+    isSame(a[from + row] as T, b[from + column] as T);
+  for (let row = rows - 1; row >= 0; row -= 1) {
+    for (let column = columns - 1; column >= 0; column -= 1) {
+      lengths[row * (columns + 1) + column] = matches(row, column)
+        ? at(row + 1, column + 1) + 1
+        : Math.max(at(row + 1, column), at(row, column + 1));
+    }
+  }
+  const gaps: Gap[] = [];
+  let gap: Gap | undefined;
+  for (let [row, column] = [0, 0]; row < rows || column < columns; ) {
+    if (row < rows && column < columns && matches(row, column)) {
+      [row, column, gap] = [row + 1, column + 1, undefined];
+      continue;
+    }
+    if (!gap) gaps.push((gap = { from: from + row, to: 0, start: from + column, end: 0 }));
+    if (column === columns || (row < rows && at(row + 1, column) >= at(row, column + 1))) row += 1;
+    else column += 1;
+    [gap.to, gap.end] = [from + row, from + column];
+  }
+  return gaps;
+}

@@ -1,0 +1,235 @@
+/**
+ * Flattens two editor documents into the tokens of the sequence, and finds the tokens that an edit
+ * retained. The step maps decide first. Within the ranges that the steps replaced, equal blocks and
+ * common ends are matched too, because commands often replace more than they change.
+ */
+import type { Node } from 'prosemirror-model';
+import type { Transaction } from 'prosemirror-state';
+import { charactersOf } from './inline-content.ts';
+import { CLOSE, OPEN } from './sequence.ts';
+import type { Shown } from './to-prosemirror.ts';
+
+/** `length` positions that moved from `from` to `to` unchanged. */
+export interface Retained {
+  readonly from: number;
+  readonly to: number;
+  readonly length: number;
+}
+
+/** A block node of the old or the new document. */
+export interface FlatBlock {
+  readonly node: Node;
+  readonly position: number;
+  readonly parent: FlatBlock | undefined;
+  /** Set in the old document. */
+  readonly shown: Shown | undefined;
+  /** Empty for a container. */
+  readonly tokens: Token[];
+  /** The same block in the other document. */
+  twin?: FlatBlock;
+  isMoved?: boolean;
+}
+
+export interface Token {
+  readonly character: string;
+  readonly position: number;
+  readonly block: FlatBlock;
+  twin?: Token;
+}
+
+/** Returns the ranges of the first transaction's document that no step replaced. */
+export function retainedBy(changes: readonly Transaction[]): Retained[] {
+  const length = changes[0]?.before.content.size ?? 0;
+  let ranges: Retained[] = [{ from: 0, to: 0, length }];
+  for (const map of changes.flatMap(({ mapping }) => mapping.maps)) {
+    const kept: Retained[] = [];
+    let [from, to] = [0, 0];
+    map.forEach((oldStart, oldEnd, _, newEnd) => {
+      kept.push({ from, to, length: oldStart - from });
+      [from, to] = [oldEnd, newEnd];
+    });
+    kept.push({ from, to, length: Number.POSITIVE_INFINITY });
+    ranges = ranges.flatMap((range) =>
+      kept.flatMap((each) => {
+        const start = Math.max(range.to, each.from);
+        const length = Math.min(range.to + range.length, each.from + each.length) - start;
+        if (length <= 0) return [];
+        return [{ from: range.from + start - range.to, to: each.to + start - each.from, length }];
+      }),
+    );
+  }
+  return ranges;
+}
+
+/** Lists `nodes`, which start at `position`, and their descendant blocks in document order. */
+export function flatten(
+  nodes: readonly Node[],
+  shown: readonly Shown[] | undefined,
+  start: number,
+  parent?: FlatBlock,
+  blocks: FlatBlock[] = [],
+): FlatBlock[] {
+  let position = start;
+  for (const [nth, node] of nodes.entries()) {
+    const block: FlatBlock = { node, position, parent, shown: shown?.[nth], tokens: [] };
+    blocks.push(block);
+    if (node.isTextblock || node.childCount === 0) {
+      const text = OPEN + charactersOf(node.content) + CLOSE;
+      for (let at = 0; at < text.length; at += 1) {
+        // Both delimiters of a leaf node, such as a rule, have its single position.
+        const offset = Math.min(at, node.nodeSize - 1);
+        block.tokens.push({ character: text[at] as string, position: position + offset, block });
+      }
+    } else flatten(node.children, block.shown?.children, position + 1, block, blocks);
+    position += node.nodeSize;
+  }
+  return blocks;
+}
+
+/** Sets `twin` on the tokens and blocks that both documents have. */
+export function match(
+  old: readonly FlatBlock[],
+  now: readonly FlatBlock[],
+  retained: readonly Retained[],
+): void {
+  const [had, has] = [old.flatMap(({ tokens }) => tokens), now.flatMap(({ tokens }) => tokens)];
+  let next = 0;
+  for (const token of had) {
+    const position = mapped(retained, token.position);
+    if (position === undefined) continue;
+    while ((has[next]?.position ?? position) < position) next += 1;
+    const other = has[next];
+    if (other?.position !== position || !isAlike(token, other)) continue;
+    pair(token, other);
+    next += 1;
+  }
+  matchWholeLeaves(old, now, had, has);
+  const stays = ({ block }: Token): boolean => !block.isMoved;
+  eachGap(had.filter(stays), has.filter(stays), matchEnds);
+  for (const block of now) {
+    const twin = block.tokens[0]?.twin?.block;
+    if (twin) pair(block, twin);
+  }
+  matchContainers(old, now, retained);
+}
+
+function mapped(retained: readonly Retained[], position: number): number | undefined {
+  let [low, high] = [0, retained.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((retained[middle] as Retained).from <= position) low = middle + 1;
+    else high = middle;
+  }
+  const range = retained[low - 1];
+  return range && position < range.from + range.length
+    ? position - range.from + range.to
+    : undefined;
+}
+
+function pair<T extends { twin?: T }>(a: T, b: T): void {
+  a.twin = b;
+  b.twin = a;
+}
+
+function isAlike(a: Token, b: Token): boolean {
+  if (a.character !== b.character) return false;
+  const [x, y] = [a.block.node, b.block.node];
+  return a.character !== OPEN || x.type === y.type || (x.isTextblock && y.isTextblock);
+}
+
+/** Calls `visit` with the unmatched tokens between each two matches. */
+function eachGap(
+  had: readonly Token[],
+  has: readonly Token[],
+  visit: (old: readonly Token[], now: readonly Token[]) => void,
+): void {
+  for (let [a, b] = [0, 0]; a <= had.length && b <= has.length; [a, b] = [a + 1, b + 1]) {
+    const [from, to] = [a, b];
+    while (a < had.length && !had[a]?.twin) a += 1;
+    while (b < has.length && !has[b]?.twin) b += 1;
+    if (a > from && b > to) visit(had.slice(from, a), has.slice(to, b));
+  }
+}
+
+/** Pairs replaced leaves with equal new ones. A pair that changed its order is a move. */
+function matchWholeLeaves(
+  old: readonly FlatBlock[],
+  now: readonly FlatBlock[],
+  had: readonly Token[],
+  has: readonly Token[],
+): void {
+  const isFree = ({ tokens }: FlatBlock): boolean =>
+    tokens.length > 0 && tokens.every(({ twin }) => !twin);
+  const byText = new Map<string, FlatBlock[]>();
+  const keyOf = ({ node }: FlatBlock): string => `${node.type.name} ${charactersOf(node.content)}`;
+  for (const block of old.filter(isFree)) {
+    const same = byText.get(keyOf(block));
+    if (same) same.push(block);
+    else byText.set(keyOf(block), [block]);
+  }
+  if (byText.size === 0) return;
+  // Number the gaps between the tokens that the steps retained.
+  const gaps = new Map<FlatBlock, number>();
+  for (const tokens of [had, has]) {
+    let gap = 0;
+    for (const { twin, block } of tokens) {
+      if (twin) gap += 1;
+      else gaps.set(block, gap);
+    }
+  }
+  let last = -1;
+  for (const block of now.filter(isFree)) {
+    const same = byText.get(keyOf(block)) ?? [];
+    const identical = same.findIndex(({ node }) => node === block.node);
+    const twin = same[Math.max(identical, 0)];
+    if (twin === undefined) continue;
+    const stays = gaps.get(twin) === gaps.get(block) && twin.position > last;
+    const line = twin.shown?.entry?.line;
+    // An empty block is moved only if it is the very same node.
+    const isMove = line?.open && line.close && (identical >= 0 || block.tokens.length > 2);
+    if (!stays && !isMove) continue;
+    same.splice(same.indexOf(twin), 1);
+    if (stays) last = twin.position;
+    else [block.isMoved, twin.isMoved] = [true, true];
+    for (const [nth, token] of block.tokens.entries()) pair(token, twin.tokens[nth] as Token);
+  }
+}
+
+function matchEnds(old: readonly Token[], now: readonly Token[]): void {
+  const most = Math.min(old.length, now.length);
+  const isTrail = (token: Token | undefined): boolean =>
+    /[\uDC00-\uDFFF]/.test(token?.character ?? '');
+  let [start, end] = [0, 0];
+  while (start < most && isAlike(old[start] as Token, now[start] as Token)) start += 1;
+  // Keep surrogate pairs whole.
+  if (start > 0 && isTrail(old[start])) start -= 1;
+  while (end < most - start && isAlike(old.at(-1 - end) as Token, now.at(-1 - end) as Token))
+    end += 1;
+  if (end > 0 && isTrail(old.at(-end))) end -= 1;
+  for (let nth = 0; nth < start; nth += 1) pair(old[nth] as Token, now[nth] as Token);
+  for (let nth = 1; nth <= end; nth += 1) pair(old.at(-nth) as Token, now.at(-nth) as Token);
+}
+
+function matchContainers(
+  old: readonly FlatBlock[],
+  now: readonly FlatBlock[],
+  retained: readonly Retained[],
+): void {
+  const isContainer = ({ tokens }: FlatBlock): boolean => tokens.length === 0;
+  const containers = new Map(now.filter(isContainer).map((block) => [block.position, block]));
+  // A container is retained if its opening is, or else its first child, as when its type changes.
+  for (const inside of [0, 1]) {
+    for (const block of old.filter(isContainer)) {
+      const position = block.twin ? undefined : mapped(retained, block.position + inside);
+      const twin = position === undefined ? undefined : containers.get(position - inside);
+      if (twin && !twin.twin) pair(block, twin);
+    }
+  }
+  // A moved or replaced container is recognized by its children.
+  for (const block of now.toReversed()) {
+    const [parent, other] = [block.parent, block.twin?.parent];
+    if (parent && other && !parent.twin && !other.twin && parent.node.type === other.node.type) {
+      pair(parent, other);
+    }
+  }
+}

@@ -1,0 +1,361 @@
+/** Concurrent structural edits, schemas, editor state, and the API over edited content. */
+import { readFileSync } from 'node:fs';
+import { type Node, Schema, type SchemaSpec } from 'prosemirror-model';
+import {
+  EditorState,
+  NodeSelection,
+  Plugin,
+  TextSelection,
+  type Transaction,
+} from 'prosemirror-state';
+import { Decoration, DecorationSet, type EditorView } from 'prosemirror-view';
+import { describe, expect, it } from 'vitest';
+import { anchorAt, Document, positionOf, pruning } from '../../src/document.ts';
+import { type Block, content, sharedContent, undo } from '../../src/prosemirror.ts';
+
+const olderSpec = {
+  nodes: {
+    doc: { content: 'block+', marks: 'comment', attrs: { lang: { default: 'en' } } },
+    p: { group: 'block', content: 'inline*', attrs: { align: { default: 'left' } } },
+    quote: { group: 'block', content: 'block+' },
+    rule: { group: 'block' },
+    image: { group: 'inline', inline: true, attrs: { src: {} } },
+    text: { group: 'inline' },
+  },
+  marks: {
+    bold: {},
+    link: { attrs: { href: {} }, inclusive: false },
+    comment: { attrs: { id: {} }, excludes: '' },
+  },
+} satisfies SchemaSpec;
+const older = new Schema(olderSpec);
+const schema = new Schema({
+  nodes: {
+    ...olderSpec.nodes,
+    aside: { group: 'block', content: 'block+' },
+    note: { group: 'inline', inline: true, content: 'text*' },
+    mention: { group: 'inline', inline: true },
+  },
+  marks: { ...olderSpec.marks, italic: {} },
+});
+
+const p = (...parts: readonly (string | Node)[]): Node =>
+  schema.node(
+    'p',
+    null,
+    parts.map((part) => (typeof part === 'string' ? schema.text(part) : part)),
+  );
+
+/** An editor without a DOM. */
+class User {
+  readonly document: Document<{ body: ReturnType<typeof content> }>;
+  state: EditorState;
+  #bound: ReturnType<NonNullable<Plugin['spec']['view']>> | undefined;
+
+  constructor(
+    replica: number,
+    nodes: Schema = schema,
+    plugins: readonly Plugin[] = [],
+    saved?: Uint8Array,
+  ) {
+    const options = { replica, schema: { body: content(nodes) }, pruning };
+    this.document = saved ? Document.load(saved, options) : new Document(options);
+    this.state = EditorState.create({
+      schema: nodes,
+      plugins: [sharedContent(this.document, ['body']), ...plugins],
+    });
+    this.recreatePluginView();
+  }
+
+  get view(): EditorView {
+    return this as unknown as EditorView;
+  }
+
+  get shown(): string {
+    return this.state.doc.children.join(' ');
+  }
+
+  recreatePluginView(): void {
+    this.#bound?.destroy?.();
+    this.#bound = this.state.plugins[0]?.spec.view?.(this.view);
+  }
+
+  readonly dispatch = (change: Transaction): void => {
+    const before = this.state;
+    this.state = before.apply(change);
+    this.#bound?.update?.(this.view, before);
+  };
+
+  edit(make: Edit): void {
+    this.dispatch(make(this.state.tr));
+  }
+
+  undo(): void {
+    undo(this.state, this.dispatch, this.view);
+  }
+}
+
+type Edit = (change: Transaction) => Transaction;
+
+function sync(...users: readonly User[]): void {
+  for (const { document } of users) {
+    for (const other of users) document.apply(other.document.updateSince(document.version()));
+  }
+}
+
+async function start(
+  blocks: readonly Node[],
+  ann = new User(1),
+  ben = new User(2),
+): Promise<[User, User]> {
+  await Promise.resolve();
+  ann.edit((tr) => tr.replaceWith(0, tr.doc.content.size, blocks));
+  ann.document.clearUndo();
+  sync(ann, ben);
+  return [ann, ben];
+}
+
+const wrap =
+  (position: number): Edit =>
+  (tr) =>
+    tr.wrap(tr.doc.resolve(position).blockRange()!, [{ type: tr.doc.type.schema.nodes.quote! }]);
+const link = (href: string) => schema.mark('link', { href });
+const image = schema.node('image', { src: 'a.png' });
+const wordsOf = ({ text }: Block): string => text.map((span) => span.text).join('');
+
+describe.each([
+  [1, 2],
+  [2, 1],
+])('concurrent edits of replicas %i and %i both apply:', (first, second) => {
+  it.each<[string, Node[], Edit, Edit, string]>([
+    [
+      'join and typing',
+      [p('ab'), p('cd')],
+      (tr) => tr.join(4),
+      (tr) => tr.insertText('!', 7),
+      'p("abcd!")',
+    ],
+    ['two splits', [p('abc')], (tr) => tr.split(2), (tr) => tr.split(3), 'p("a") p("b") p("c")'],
+    [
+      'split and replacement',
+      [p('abc')],
+      (tr) => tr.split(2),
+      (tr) => tr.insertText('X', 3, 4),
+      'p("a") p("bX")',
+    ],
+    ['wrap and typing', [p('ab')], wrap(1), (tr) => tr.insertText('!', 3), 'quote(p("ab!"))'],
+    [
+      'lift and typing',
+      [schema.node('quote', null, p('ab'))],
+      (tr) => tr.lift(tr.doc.resolve(2).blockRange()!, 0),
+      (tr) => tr.insertText('!', 4),
+      'p("ab!")',
+    ],
+    [
+      'a new container type and a split',
+      [schema.node('quote', null, p('ab'))],
+      (tr) => tr.setNodeMarkup(0, schema.nodes.aside),
+      (tr) => tr.split(3),
+      'aside(p("a"), p("b"))',
+    ],
+    [
+      'a move and a split',
+      [p('x'), p('ab'), p('y')],
+      (tr) => tr.delete(3, 7).insert(0, tr.before.child(1)),
+      (tr) => tr.split(5),
+      'p("a") p("b") p("x") p("y")',
+    ],
+    [
+      'two replacements and a deletion between them',
+      [p('a-b-a')],
+      (tr) => tr.insertText('X', 5, 6).insertText('X', 1, 2),
+      (tr) => tr.delete(3, 5),
+      'p("X-X")',
+    ],
+    [
+      'typing between inline nodes and a new one',
+      [p(image, image)],
+      (tr) => tr.insertText('a', 2),
+      (tr) => tr.insert(3, image),
+      'p(image, "a", image, image)',
+    ],
+    [
+      'typing in one inline node',
+      [p(schema.node('note', null, schema.text('n')))],
+      (tr) => tr.insertText('a', 2),
+      (tr) => tr.insertText('b', 3),
+      'p(note("anb"))',
+    ],
+    [
+      'unlinking one word and linking another',
+      [p(schema.text('a', [link('/a')]), ' b')],
+      (tr) => tr.removeMark(1, 2),
+      (tr) => tr.addMark(3, 4, link('/b')),
+      'p("a ", link("b"))',
+    ],
+    [
+      'overlapping comments',
+      [p('abc')],
+      (tr) => tr.addMark(1, 3, schema.mark('comment', { id: 1 })),
+      (tr) => tr.addMark(2, 4, schema.mark('comment', { id: 2 })),
+      'p(comment("a"), comment(comment("b")), comment("c"))',
+    ],
+  ])('%s', async (_, blocks, anns, bens, expected) => {
+    const [ann, ben] = await start(blocks, new User(first), new User(second));
+    ann.edit(anns);
+    ben.edit(bens);
+    sync(ann, ben);
+    expect([ann.shown, ben.shown]).toEqual([expected, expected]);
+  });
+});
+
+describe('undo', () => {
+  it('of a split keeps the text that another user typed in the new block', async () => {
+    const [ann, ben] = await start([p('a')]);
+    ann.edit((tr) => tr.split(2));
+    sync(ann, ben);
+    ben.edit((tr) => tr.insertText('b', 4));
+    sync(ann, ben);
+    ann.undo();
+    expect(ann.shown).toBe('p("ab")');
+  });
+
+  it('skips a transaction with addToHistory: false', async () => {
+    const [ann] = await start([p('a')]);
+    ann.edit((tr) => tr.insertText('b', 2));
+    ann.edit((tr) => tr.insertText('c', 3).setMeta('addToHistory', false));
+    ann.undo();
+    expect(ann.shown).toBe('p("ac")');
+  });
+});
+
+describe('a schema', () => {
+  it.each<[string, Edit]>([
+    ['a mark on a block', (tr) => tr.addNodeMark(0, schema.mark('comment', { id: 1 }))],
+    ['an attribute of the top node', (tr) => tr.setDocAttribute('lang', 'de')],
+    ['a null attribute', (tr) => tr.setNodeAttribute(0, 'align', null)],
+    ['an attribute of an inline node', (tr) => tr.setNodeAttribute(2, 'src', 'b.png')],
+  ])('keeps %s', async (_, make) => {
+    const [ann, ben] = await start([p('a', image)]);
+    const change = make(ann.state.tr);
+    ann.dispatch(change);
+    sync(ann, ben);
+    expect(ben.state.doc.toJSON()).toEqual(change.doc.toJSON());
+  });
+
+  it('that is older preserves the nodes and marks that it does not know', async () => {
+    const line = p(schema.node('mention'), schema.text('ab', [schema.mark('italic')]));
+    const [ann, ben] = await start(
+      [schema.node('aside', null, line)],
+      new User(1),
+      new User(2, older),
+    );
+    ben.edit((tr) => tr.split(3));
+    sync(ann, ben);
+    expect(ann.shown).toBe('aside(p(mention, italic("a")), p(italic("b")))');
+  });
+});
+
+describe('local editor state', () => {
+  it('survives remote edits around it', async () => {
+    const highlights = new Plugin<DecorationSet>({
+      state: {
+        init: () => DecorationSet.empty,
+        apply: (tr, set) => tr.getMeta('highlights') ?? set.map(tr.mapping, tr.doc),
+      },
+    });
+    const [ann, ben] = await start([p('ab', image, 'c')], new User(1, schema, [highlights]));
+    ann.edit((tr) =>
+      tr.setMeta('highlights', DecorationSet.create(tr.doc, [Decoration.inline(2, 3, {})])),
+    );
+    ann.edit((tr) => tr.setSelection(NodeSelection.create(tr.doc, 3)));
+    ben.edit((tr) => tr.insertText('>', 5).insertText('<', 1));
+    sync(ann, ben);
+    expect(ann.state.selection.toJSON()).toEqual({ type: 'node', anchor: 4 });
+    expect(highlights.getState(ann.state)?.find()).toMatchObject([{ from: 3, to: 4 }]);
+    ann.edit((tr) =>
+      tr.setSelection(TextSelection.create(tr.doc, 1)).addStoredMark(schema.mark('bold')),
+    );
+    ben.edit((tr) => tr.split(3));
+    sync(ann, ben);
+    expect(ann.state.storedMarks).toEqual([schema.mark('bold')]);
+  });
+
+  it('keeps an edit made directly after the plugins changed', async () => {
+    const [ann, ben] = await start([p('a')]);
+    ann.recreatePluginView();
+    ann.edit((tr) => tr.insertText('b', 2));
+    sync(ann, ben);
+    expect(ben.shown).toBe('p("ab")');
+  });
+});
+
+describe('a document of release 3c1e9fa4', () => {
+  const file = new URL('../golden/prosemirror-3c1e9fa4.json', import.meta.url);
+  const golden = JSON.parse(readFileSync(file, 'utf8'));
+  const open = (replica: number): User =>
+    new User(replica, older, [], Buffer.from(golden.saved, 'hex'));
+
+  it('opens whole, without a write', async () => {
+    const ann = open(1);
+    await Promise.resolve();
+    expect(ann.state.doc.toJSON().content).toEqual(golden.editor.content);
+    expect(ann.document.value).toEqual(golden.value);
+    expect(ann.document.edits).toBe(0);
+  });
+
+  it('merges the edits of two users who open it concurrently', async () => {
+    const [ann, ben] = [open(1), open(2)];
+    await Promise.resolve();
+    ann.edit((tr) => tr.join(9));
+    ben.edit((tr) => tr.insertText('!', 15).split(5));
+    sync(ann, ben);
+    const expected = 'p("one ") p(bold("two"), "three!") quote(p(link("four"), image), rule)';
+    expect([ann.shown, ben.shown]).toEqual([expected, expected]);
+  });
+});
+
+describe('content that an editor wrote', () => {
+  it('can be edited through the draft', async () => {
+    const [ann] = await start([p('a'), p('b'), p('c')]);
+    const { document } = ann;
+    const moved = document.value.body[2]!;
+    const key = document.keyOf(moved);
+    document.change(({ body }) => {
+      body.at(1).text.insert(1, '!');
+      body.at(1).text.mark(0, 1, 'bold');
+      body.push({ type: 'quote', children: [{ type: 'p', text: 'd' }] });
+      body.at(3).children.move(moved, 0);
+      body.delete(0);
+    });
+    expect(ann.shown).toBe('p(bold("b"), "!") quote(p("c"), p("d"))');
+    expect(document.keyOf(document.value.body[1]!.children[0]!)).toBe(key);
+    document.change((draft) => Object.assign(draft, { body: document.value.body.toReversed() }));
+    expect(ann.shown).toBe('quote(p("c"), p("d")) p(bold("b"), "!")');
+    document.undo();
+    document.undo();
+    expect(ann.shown).toBe('p("a") p("b") p("c")');
+  });
+
+  it('has anchors that follow a split, and reports changes at its field', async () => {
+    const [ann] = await start([p('a'), p('bcd')]);
+    const anchor = anchorAt(ann.document, ['body', 1, 'text'], 2);
+    const paths: unknown[] = [];
+    ann.document.onChange((change) => paths.push(...change.paths));
+    ann.edit((tr) => tr.split(5));
+    expect(positionOf(ann.document, anchor)).toEqual({ path: ['body', 2, 'text'], position: 1 });
+    expect(new Set(paths.map(String))).toEqual(new Set(['body']));
+  });
+
+  it('keeps its structure when the history is pruned', async () => {
+    const [ann] = await start([p('a'), p('bc'), p('d')]);
+    ann.edit((tr) => tr.delete(7, 10).insert(0, tr.before.child(2)));
+    ann.edit((tr) => wrap(7)(tr.split(8)));
+    ann.document.clearUndo();
+    expect(ann.document.prune(new Map())).toBeGreaterThan(0);
+    const ben = new User(2, schema, [], ann.document.save());
+    await Promise.resolve();
+    expect(ben.shown).toBe('p("d") p("a") quote(p("b")) p("c")');
+    expect(ben.document.value.body.map(wordsOf)).toEqual(['d', 'a', '', 'c']);
+  });
+});

@@ -1,0 +1,37 @@
+// @vitest-environment jsdom
+/** The TipTap setup of docs/prosemirror.md. */
+import { Editor, Extension, getSchema } from '@tiptap/core';
+import StarterKit from '@tiptap/starter-kit';
+import { Plugin } from 'prosemirror-state';
+import { expect, it, onTestFinished } from 'vitest';
+import { Document } from '../../src/document.ts';
+import { content, sharedContent } from '../../src/prosemirror.ts';
+
+const extensions = [StarterKit.configure({ undoRedo: false })];
+const schema = { body: content(getSchema(extensions)) };
+
+function open(replica: number): { document: Document<typeof schema>; editor: Editor } {
+  const document = new Document({ replica, schema });
+  const shared = Extension.create({
+    name: 'shared',
+    addProseMirrorPlugins: () => [sharedContent(document, ['body'])],
+  });
+  const editor = new Editor({ extensions: [...extensions, shared] });
+  onTestFinished(() => editor.destroy());
+  return { document, editor };
+}
+
+it('two TipTap editors merge a new list with concurrent typing', async () => {
+  const [ann, ben] = [open(1), open(2)];
+  await Promise.resolve();
+  ann.editor.commands.setContent('<p>tea</p><p>end</p>');
+  ben.document.apply(ann.document.updateSince());
+  ann.editor.chain().setTextSelection(2).toggleBulletList().run();
+  ben.editor.registerPlugin(new Plugin({}));
+  ben.editor.commands.insertContentAt(4, 'pot');
+  ann.document.apply(ben.document.updateSince());
+  ben.document.apply(ann.document.updateSince());
+  for (const { editor } of [ann, ben]) {
+    expect(editor.getHTML()).toBe('<ul><li><p>teapot</p></li></ul><p>end</p>');
+  }
+});
