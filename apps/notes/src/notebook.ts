@@ -22,7 +22,7 @@ export const NOTEBOOK: { readonly notes: ReturnType<typeof list<EntrySchema>> } 
 };
 
 export type LineKind = 'text' | 'heading' | 'bullet' | 'number' | 'task';
-export type MarkName = 'bold' | 'italic';
+export type MarkName = 'bold' | 'italic' | 'link';
 
 export type Notebook = Document<typeof NOTEBOOK>;
 export type Entry = ValueOf<typeof NOTEBOOK>['notes'][number];

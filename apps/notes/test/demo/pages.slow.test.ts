@@ -89,6 +89,69 @@ describe.skipIf(requireChromium() === undefined)('a page', () => {
     await agreement([ada, ben], 'tomatoes\n[ ] olives');
   }, 60_000);
 
+  /** Puts the cursor `offset` characters into the line with these words. */
+  const goTo = async (user: BrowserUser, words: string, offset: number): Promise<void> => {
+    await user.page.locator('.line p', { hasText: words }).click();
+    await user.press('Home', ...Array.from({ length: offset }, () => 'ArrowRight'));
+    // ProseMirror reads the selection on an asynchronous event.
+    await user.page.evaluate(
+      () => new Promise((done) => requestAnimationFrame(() => setTimeout(done))),
+    );
+  };
+  const apart = async (edit: () => Promise<void>): Promise<void> => {
+    await Promise.all([ada.goOffline(), ben.goOffline()]);
+    await edit();
+    await Promise.all([ada.goOnline(), ben.goOnline()]);
+  };
+
+  it('keeps words typed into a line that another user joins to the previous one', async () => {
+    await apart(async () => {
+      await goTo(ada, 'olives', 0);
+      // The first Backspace removes the checkbox.
+      await ada.press('Backspace', 'Backspace');
+      await ben.write(' and capers');
+      expect((await ada.lines()).at(-1)).toBe('[ ] tomatoesolives');
+    });
+    const lines = await agreement([ada, ben], 'tomatoesolives and capers');
+    expect(lines).toEqual(['Dinner', '[ ] bread', '[ ] tomatoesolives and capers']);
+  }, 60_000);
+
+  it('keeps each letter once when two users press Enter in one line', async () => {
+    await apart(async () => {
+      await goTo(ada, 'tomatoes', 2);
+      await ada.press('Enter');
+      await goTo(ben, 'tomatoes', 4);
+      await ben.press('Enter');
+      expect(await ben.lines()).toContain('[ ] toma');
+    });
+    const lines = await agreement([ada, ben], '[ ] ma\n');
+    expect(lines.slice(2)).toEqual(['[ ] to', '[ ] ma', '[ ] toes', '[ ] olives']);
+  }, 60_000);
+
+  it("keeps another user's words in a new line when Enter is undone", async () => {
+    await ada.write('\n');
+    await agreement([ada, ben], 'olives\n');
+    await ben.write('capers');
+    await agreement([ada, ben], 'olives\n[ ] capers');
+    await ada.press('Control+z');
+    await agreement([ada, ben], '[ ] olivescapers');
+  }, 60_000);
+
+  it('shares a link, and asks again for an address that is unsafe', async () => {
+    const answers = ['javascript:void 0', 'https://example.org/olives'];
+    const questions: string[] = [];
+    ada.page.on('dialog', (dialog) => {
+      questions.push(dialog.message());
+      void dialog.accept(answers.shift());
+    });
+    await ada.write(' ');
+    await ada.press('Control+k');
+    const link = ben.page.locator('.ProseMirror a');
+    expect(await link.getAttribute('href')).toBe('https://example.org/olives');
+    expect(questions[1]).toContain('must start with');
+    ada.page.removeAllListeners('dialog');
+  }, 60_000);
+
   it('restores a deleted note once when two users restore it', async () => {
     const { hash } = new URL(ada.page.url());
     const people = [ada, ben];

@@ -10,12 +10,13 @@ import { InputRule, inputRules, undoInputRule } from 'prosemirror-inputrules';
 import { keymap } from 'prosemirror-keymap';
 import { type Command, type Plugin, TextSelection } from 'prosemirror-state';
 import type { LineKind, MarkName } from '../../../src/notebook.ts';
+import { editLink, followingLinks } from './links.ts';
 import { nodes, startOf } from './note-nodes.ts';
 
 const line = nodes.nodes.line;
 
 export function toggle(name: MarkName): Command {
-  return toggleMark(nodes.marks[name]);
+  return name === 'link' ? editLink : toggleMark(nodes.marks[name]);
 }
 
 /** Makes the selected lines of this kind, or plain text if they are. */
@@ -132,11 +133,13 @@ export function writing(own: Readonly<Record<string, Command>>): Plugin[] {
       ...own,
       'Mod-b': toggle('bold'),
       'Mod-i': toggle('italic'),
+      'Mod-k': editLink,
       'Mod-Enter': tickOff,
       'Shift-Enter': breakLine,
       Enter: chainCommands(leaveTitle, endList, openLineAbove, splitLine),
       Backspace: chainCommands(undoInputRule, becomeText, removeEmptyAbove, joinTextblockBackward),
     }),
     keymap(baseKeymap),
+    followingLinks,
   ];
 }

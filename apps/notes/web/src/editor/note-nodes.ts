@@ -3,6 +3,7 @@ import type { Document } from '@ds/crdt/document';
 import { content } from '@ds/crdt/prosemirror';
 import { type Node, Schema, type TagParseRule } from 'prosemirror-model';
 import type { LineKind, MarkName } from '../../../src/notebook.ts';
+import { safeAddress } from './link-address.ts';
 
 export const KINDS: readonly LineKind[] = ['text', 'heading', 'bullet', 'number', 'task'];
 
@@ -53,12 +54,30 @@ export const nodes: Schema<'doc' | 'title' | 'line' | 'text', MarkName> = new Sc
       toDOM: () => ['em', 0],
       parseDOM: [{ tag: 'em' }, { tag: 'i' }, { style: 'font-style=italic' }],
     },
+    link: {
+      attrs: { href: {} },
+      inclusive: false,
+      // Another user may have stored any address, so it is checked again when rendered.
+      toDOM: ({ attrs }) => {
+        const href = safeAddress(attrs.href);
+        return href ? ['a', { href, title: href, rel: 'noopener noreferrer' }, 0] : ['span', 0];
+      },
+      parseDOM: [
+        {
+          tag: 'a[href]',
+          getAttrs: (element) => {
+            const href = safeAddress(element.getAttribute('href'));
+            return href === undefined ? false : { href };
+          },
+        },
+      ],
+    },
   },
 });
 
-export const MARKS: readonly MarkName[] = ['bold', 'italic'];
+export const MARKS: readonly MarkName[] = ['bold', 'italic', 'link'];
 
-/** The shared form of a note. Each line is a list item, so it can move while others edit it. */
+/** The shared form of a note. A line can be split, joined or moved while others edit it. */
 export const NOTE: { readonly body: ReturnType<typeof content> } = { body: content(nodes) };
 
 export type Note = Document<typeof NOTE>;
