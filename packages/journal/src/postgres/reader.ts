@@ -211,7 +211,7 @@ function decode(row: Row): JournalRecord {
   // See `prepareRows` for a row that has both.
   const hasExactCopy = row.data !== null && row.bytes !== null;
   const [data, metadata] = hasExactCopy
-    ? (JSON.parse(new TextDecoder().decode(row.bytes!)) as [string, string | null])
+    ? (JSON.parse(Buffer.from(row.bytes!).toString()) as [string, string | null])
     : [row.data, row.metadata];
   return {
     position: Number(row.position),
