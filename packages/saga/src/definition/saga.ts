@@ -130,7 +130,7 @@ export interface Saga<Input = void, Results = object, Tx = Transaction>
   /** Adds a durable timer, which survives restarts. */
   sleep(
     name: string,
-    durationMs: number | ((context: Context<Input, Results> & SagaIdentity) => number),
+    durationMs: number | ((context: Context<Input, Results>) => number),
   ): Saga<Input, Results, Tx>;
   /** Waits for `sagas.signal(id, name, payload)`. */
   signal<Name extends string, Payload = unknown>(
@@ -154,22 +154,20 @@ export interface Saga<Input = void, Results = object, Tx = Transaction>
     B extends Branches<Saga<Input, Results, Tx>, Saga<Input, object, Tx>>,
   >(
     name: Name,
-    choose: (context: Context<Input, Results> & SagaIdentity) => keyof B & string,
+    choose: (context: Context<Input, Results>) => keyof B & string,
     branches: B,
   ): Saga<Input, With<Results, Name, keyof B & string> & Partial<Union<ResultsOf<B>>>, Tx>;
   /** Includes another saga as a sub-saga. If that one compensates, so does this one. */
   include<Name extends string, InnerInput, InnerResults>(
     name: Name,
     saga: Saga<InnerInput, InnerResults, Tx>,
-    input: (context: Context<Input, Results> & SagaIdentity) => InnerInput,
+    input: (context: Context<Input, Results>) => InnerInput,
   ): Saga<Input, With<Results, Name, InnerResults>, Tx>;
   /**
    * Restarts the saga with the returned input and a fresh history. Unconsumed signals carry over.
    * To let the saga end, put this in one branch of a `choice`.
    */
-  continueAsNew(
-    input: (context: Context<Input, Results> & SagaIdentity) => Input,
-  ): Saga<Input, Results, Tx>;
+  continueAsNew(input: (context: Context<Input, Results>) => Input): Saga<Input, Results, Tx>;
 }
 
 /** A saga past its pivot. Failed steps are retried or parked, never compensated. */
@@ -192,7 +190,7 @@ export interface DecidedSaga<Input, Results, Tx = Transaction>
   ): DecidedSaga<Input, With<Results, Name, Result>, Tx>;
   sleep(
     name: string,
-    durationMs: number | ((context: Context<Input, Results> & SagaIdentity) => number),
+    durationMs: number | ((context: Context<Input, Results>) => number),
   ): DecidedSaga<Input, Results, Tx>;
   signal<Name extends string, Payload = unknown>(
     name: Name,
@@ -206,11 +204,11 @@ export interface DecidedSaga<Input, Results, Tx = Transaction>
     B extends Branches<DecidedSaga<Input, Results, Tx>, DecidedSaga<Input, object, Tx>>,
   >(
     name: Name,
-    choose: (context: Context<Input, Results> & SagaIdentity) => keyof B & string,
+    choose: (context: Context<Input, Results>) => keyof B & string,
     branches: B,
   ): DecidedSaga<Input, With<Results, Name, keyof B & string> & Partial<Union<ResultsOf<B>>>, Tx>;
   /** As in {@link Saga}. The next round can be compensated until it reaches its own pivot. */
   continueAsNew(
-    input: (context: Context<Input, Results> & SagaIdentity) => Input,
+    input: (context: Context<Input, Results>) => Input,
   ): DecidedSaga<Input, Results, Tx>;
 }

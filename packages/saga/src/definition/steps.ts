@@ -4,7 +4,7 @@
  */
 import type { StreamWrite } from '@ds/journal';
 
-/** Added to the argument of every callback that is passed to the builder. */
+/** Added to the argument of the steps that are passed to the builder. */
 export interface SagaIdentity {
   /** The id that was passed to `start`. */
   readonly sagaId: string;
@@ -12,6 +12,8 @@ export interface SagaIdentity {
 
 /** The argument of every saga callback. */
 export interface Context<Input, Results> {
+  /** Always set by the library. It is optional so that tests can build a context without it. */
+  readonly sagaId?: string;
   readonly input: Input;
   /** The results of earlier steps, by step name. */
   readonly results: Results;

@@ -19,7 +19,21 @@ export interface AttemptListener {
   stuck(attempt: Attempt): void;
 }
 
+const ATTEMPT = Symbol('attempt');
+
 export class Attempt {
+  /**
+   * The signal is created lazily, because most steps never use it. All contexts share this getter:
+   * with one closure each, the garbage collector would retain every saga until a full collection.
+   */
+  static readonly #SIGNAL: PropertyDescriptor = {
+    enumerable: true,
+    configurable: true,
+    get(this: { readonly [ATTEMPT]: Attempt }): AbortSignal {
+      return this[ATTEMPT].#signal();
+    },
+  };
+
   readonly action: Effect;
   /** The round in which the attempt started. */
   readonly round: number;
@@ -69,18 +83,15 @@ export class Attempt {
   /** Async, so that even a synchronous throw reaches the listener in a later tick. */
   async #run(core: RunCore): Promise<unknown> {
     const { do: what, node, scope, attempts } = this.action;
-    const attempt = this;
     const context = {
       sagaId: core.id,
       input: scope.input,
       results: scope.results.snapshot(),
       idempotencyKey: keyOf(core.id, this.round, this.action),
       attempt: attempts + 1,
-      // Created lazily, because most steps never use it.
-      get signal(): AbortSignal {
-        return attempt.#signal();
-      },
     };
+    Object.defineProperty(context, ATTEMPT, { value: this });
+    Object.defineProperty(context, 'signal', Attempt.#SIGNAL);
     if (what === 'run') return node.run(context as never);
     return node.compensate!(
       Object.assign(context, { result: resultFor(core, this.action) }) as never,
