@@ -28,8 +28,14 @@ const measures: readonly Measure[] = [
   {
     name: 'd. 64 in flight, both on PostgreSQL',
     ...perSecond,
-    target: 'ratio >= 3',
+    target: 'ratio >= 6',
     against: 'dbos',
+  },
+  {
+    name: 'e. CPU time of 10,000 steps, of 1,000',
+    unit: 'x',
+    better: 'lower',
+    target: 'ours <= 12',
   },
 ];
 

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { RoundReport } from '../bench.ts';
-import { runContender } from '../contender.ts';
+import { type Measurements, runContender } from '../contender.ts';
 
 const IN_FLIGHT = 64;
 
@@ -20,11 +20,15 @@ export async function inFolder(use: (folder: string) => Promise<void>): Promise<
   }
 }
 
-/** @param onPostgres the same, with the sagas stored in PostgreSQL */
+/**
+ * @param onPostgres the same, with the sagas stored in PostgreSQL
+ * @param more measurements that only this contender has
+ */
 export async function measure(
   about: Omit<RoundReport, 'figures'>,
   run: RunSaga,
   onPostgres?: RunSaga,
+  more: Measurements = {},
 ): Promise<void> {
   let count = 0;
   const next = (runOne = run): Promise<unknown> => {
@@ -64,6 +68,7 @@ export async function measure(
           return perSecond(durationMs, onPostgres);
         },
       }),
+      ...more,
     },
     { warmUpMs: 1_000, durationMs: 3_000 },
   );

@@ -1,6 +1,7 @@
 /** `@ds/saga` on `@ds/storage-lsm`, as its README has it; and on a PostgreSQL, if there is one. */
-import { openSagas, type Sagas, saga } from '@ds/saga';
+import { openSagas, type Saga, type Sagas, saga } from '@ds/saga';
 import { openPostgresSagas, type PostgresPool } from '@ds/saga/postgres';
+import { MemoryStore } from '@ds/storage/memory';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
 import { ownVersion, peer } from '../contender.ts';
@@ -19,6 +20,25 @@ const runIn =
   (sagas: Pick<Sagas, 'start'>): RunSaga =>
   async (id) =>
     (await sagas.start(order, id)).result();
+
+/** The CPU time to define and run one saga, in memory so that syncs do not hide the cost. */
+async function costOf(steps: number): Promise<number> {
+  const before = process.cpuUsage();
+  let long: Saga = saga('long');
+  for (let n = 0; n < steps; n += 1) long = long.step(`step-${n}`, step);
+  const sagas = await openSagas({ store: new MemoryStore(), sagas: [long] });
+  await (await sagas.start(long, 'long')).result();
+  await sagas.close();
+  const { user, system } = process.cpuUsage(before);
+  return user + system;
+}
+
+/** The short saga is averaged over ten runs, so that both sides include garbage collection. */
+async function scaling(): Promise<number> {
+  let short = 0;
+  for (let run = 0; run < 10; run += 1) short += (await costOf(1_000)) / 10;
+  return (await costOf(10_000)) / short;
+}
 
 /** Calls `use` with sagas in a PostgreSQL of their own. */
 async function withPostgres(use: (run?: RunSaga) => Promise<void>): Promise<void> {
@@ -45,7 +65,9 @@ await inFolder(async (directory) => {
     version: ownVersion('@ds/saga'),
     configuration: 'on storage-lsm, defaults',
   };
-  await withPostgres((onPostgres) => measure(about, runIn(sagas), onPostgres));
+  await withPostgres((onPostgres) =>
+    measure(about, runIn(sagas), onPostgres, { 'e. CPU time of 10,000 steps, of 1,000': scaling }),
+  );
   await sagas.close();
   await store.close();
 });
