@@ -1,4 +1,5 @@
 /** The gateway as an HTTP intermediary (RFC 9110 and 9111), and its route settings. */
+import { once } from 'node:events';
 import { type IncomingMessage, type RequestOptions, request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -68,9 +69,10 @@ describe('forwarding', () => {
     await open((_, response) => {
       response.writeHead(200, { 'Content-Type': 'text/event-stream' }).flushHeaders();
     }, route);
-    const answer = await deployment.ask('/a');
-    expect(answer.status).toBe(200);
-    await answer.body?.cancel();
+    const asked = request(`${deployment.url}/a`, { headers: { 'x-api-key': 'ada' } }).end();
+    const [answer] = await once(asked, 'response');
+    expect(answer.statusCode).toBe(200);
+    answer.destroy();
   });
 
   it('avoids a backend that answers 500', async () => {
