@@ -65,6 +65,11 @@ const FORBIDDEN = new Set([
   ...['localStorage', 'sessionStorage', 'indexedDB', 'navigator', 'eval'],
 ]);
 
+/** Binding a file is expensive, so it is skipped unless one of these words occurs. */
+const SUSPECT = new RegExp(
+  `\\b(${[...FORBIDDEN, 'Date', 'AbortSignal', 'Math(?!\\.(?!random))'].join('|')})\\b`,
+);
+
 const CALENDAR = new Set(['UTC', 'parse', 'prototype']);
 
 export function mayTouchGlobals(file: string): boolean {
@@ -85,6 +90,7 @@ function isBuiltin(specifier: string): boolean {
 }
 
 function globalReferences(source: Source): Fault[] {
+  if (!SUSPECT.test(source.text)) return [];
   const { tree, checker } = bind(source);
   const faults: Fault[] = [];
   const visit = (node: ts.Node): void => {
