@@ -110,6 +110,12 @@ const QUEUE = 'queue of ';
 const KEPT_LEASES = 20;
 /** After this many heartbeats, a worker repeats its join record and prunes old records. */
 const CLEAR_EVERY = 30;
+/**
+ * For this many heartbeats after it was wrongly declared dead, a worker takes over only from those
+ * that are long gone. The step that blocked it may now be blocking its heir, and taking the saga
+ * back would discard every attempt.
+ */
+const PATIENT_HEARTBEATS = 30;
 
 export class Membership<Tx> implements Ownership {
   readonly #options: MembershipOptions<Tx>;
@@ -121,6 +127,8 @@ export class Membership<Tx> implements Ownership {
   #following: Promise<void> | undefined;
   #timer: Timer | undefined;
   #heartbeats = 0;
+  /** The heartbeat count up to which this worker is slow to suspect others. */
+  #patientUntil = 0;
   /** When this worker last read its own heartbeat, by the monotonic clock. */
   #renewedAtMs = 0;
   /** Whether a step is waiting for the next heartbeat. */
@@ -257,6 +265,7 @@ export class Membership<Tx> implements Ownership {
     const { signal } = this.#closing;
     while (!signal.aborted) {
       try {
+        if (this.#members.isDisplaced) this.#patientUntil = this.#heartbeats + PATIENT_HEARTBEATS;
         if (this.#members.isDisplaced) await this.#enrol();
         // Rereads from the beginning: the category is small, and the local view may have a gap.
         else this.#members = new WorkerLiveness(this.name, sagas);
@@ -307,6 +316,8 @@ export class Membership<Tx> implements Ownership {
   async #takeOverOrphans(): Promise<void> {
     const records = [{ type: 'inherited', data: { by: this.name } }];
     for (const { name, version } of this.#members.orphans()) {
+      const isPatient = this.#heartbeats < this.#patientUntil;
+      if (isPatient && !this.#members.isIdle(name) && !this.isLongGone(name)) continue;
       const write = { stream: streamOf(name), expectedVersion: version, records };
       try {
         await this.#options.journal.append([write]);
