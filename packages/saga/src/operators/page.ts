@@ -135,7 +135,8 @@ small,
 .skipped {
   background: var(--ended);
 }
-.failed {
+.failed,
+.caught {
   background: var(--failed);
 }
 .waiting {
@@ -400,7 +401,7 @@ function render({ id, events, status, spans }) {
       ),
     ),
   );
-  const failures = events.filter(({ error }) => error).slice(-20);
+  const failures = events.filter(({ step, error }) => step && error).slice(-20);
   draw('failures', [id, failures], () =>
     failures.map(({ step, error, recordedAt }) =>
       make(
