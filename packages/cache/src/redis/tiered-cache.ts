@@ -122,6 +122,8 @@ export class TieredCache<V> implements Disposable {
   readonly #finds = new Map<string, Find>();
   /** Wake-up callbacks for keys that another process is loading. */
   readonly #changes = new Map<string, () => void>();
+  /** Counted here, because one call may read `#cache` twice, or find an invalid entry in it. */
+  readonly #counts = { hits: 0, misses: 0, staleHits: 0 };
   #loadsAlone = 0;
   #closed = false;
 
@@ -157,7 +159,9 @@ export class TieredCache<V> implements Disposable {
   /** Returns the value from memory if it is valid. Does not contact the store. */
   get(key: string): V | undefined {
     const held = this.#cache.get(key);
-    return held?.lease.holds(this.#clock) && !this.#isStale(held) ? (held.value as V) : undefined;
+    const isHit = held?.lease.holds(this.#clock) === true && !this.#isStale(held);
+    this.#counts[isHit ? 'hits' : 'misses'] += 1;
+    return isHit ? (held.value as V) : undefined;
   }
 
   /**
@@ -177,8 +181,12 @@ export class TieredCache<V> implements Disposable {
     const stored = held?.lease.holds(this.#clock)
       ? held
       : await (this.#reads.get(key) ?? this.#read(key));
+    const isStale = stored !== undefined && this.#isStale(stored);
+    if (isStale) this.#counts.staleHits += 1;
+    else if (stored !== undefined && stored === held) this.#counts.hits += 1;
+    else this.#counts.misses += 1;
     if (stored !== undefined) {
-      if (this.#isStale(stored)) this.#refresh(key, { load, ttlMs, tags }, stored.value as V);
+      if (isStale) this.#refresh(key, { load, ttlMs, tags }, stored.value as V);
       return stored.value as V;
     }
     signal?.throwIfAborted();
@@ -243,7 +251,7 @@ export class TieredCache<V> implements Disposable {
 
   status(): TieredCacheStatus {
     const { problem } = this.#tier;
-    return { ...this.#cache.status(), problem, loadsAlone: this.#loadsAlone };
+    return { ...this.#cache.status(), ...this.#counts, problem, loadsAlone: this.#loadsAlone };
   }
 
   /** Closes the cache and its tier. Idempotent. */

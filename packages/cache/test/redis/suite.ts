@@ -98,6 +98,26 @@ export function testTier(library: Library, { open, names, call }: Fixture): void
     expect(await caches[1].fetch('key', () => 'newest')).toBe('newest');
   });
 
+  it('counts each read once, as a hit, a stale hit or a miss', async () => {
+    const cache = open({ cache: { staleWhileRevalidateMs: 600_000 } });
+    await cache.fetch('key', () => 'loaded');
+    expect(cache.status()).toMatchObject({ hits: 0, staleHits: 0, misses: 1 });
+    await eventually(async () => {
+      await cache.fetch('key', never);
+      const { hits, misses } = cache.status();
+      cache.get('key');
+      await cache.fetch('key', never);
+      expect(cache.status()).toMatchObject({ hits: hits + 2, staleHits: 0, misses });
+    });
+    await cache.set('stale', 'old', { ttlMs: 1 });
+    await eventually(() => expect(cache.get('stale')).toBeUndefined());
+    await eventually(async () => {
+      const { hits, staleHits, misses } = cache.status();
+      await cache.fetch('stale', () => new Promise<string>(() => {}));
+      expect(cache.status()).toMatchObject({ hits, staleHits: staleHits + 1, misses });
+    });
+  });
+
   it('round-trips values through a serializer', async () => {
     const serializer = {
       serialize: (at: Date) => at.toJSON(),
