@@ -16,6 +16,7 @@ import { pipeline } from 'node:stream/promises';
 import type { AsyncLimiter, Priority } from '@ds/ratelimit';
 import { addressKey, clientAddress, type NodeMiddleware, rateLimit } from '@ds/ratelimit/http';
 import type { BackendClient } from './backend.ts';
+import { disconnectSignal } from './disconnect.ts';
 import { remainingForwards, requestHeaders, responseHeaders } from './forwarding.ts';
 import type { Metrics, Outcome } from './metrics.ts';
 import { Problem, problemOf } from './problem.ts';
@@ -130,8 +131,7 @@ export class Gateway {
 
   async #answer(visit: RoutedRequest, response: ServerResponse): Promise<void> {
     const { caller, route, method = 'GET', target } = visit;
-    const left = new AbortController();
-    response.once('close', () => response.writableFinished || left.abort());
+    const signal = disconnectSignal(visit, response);
     try {
       const body = await readBody(visit, MAX_BODY_BYTES);
       visit.outcome = 'admitted';
@@ -142,7 +142,7 @@ export class Gateway {
       }
       const headers = requestHeaders(visit, caller.name, target.host ?? visit.headers.host);
       const question = { method, path: target.pathname + target.search, headers, body };
-      const answer = await route.ask(question, { priority: caller.priority, signal: left.signal });
+      const answer = await route.ask(question, { priority: caller.priority, signal });
       if (answer.isCached) visit.outcome = 'cached';
       if (answer.status >= 500) visit.outcome = 'broken';
       response.writeHead(answer.status, responseHeaders(response, answer.headers));
@@ -150,7 +150,7 @@ export class Gateway {
       else {
         // Node holds headers back until the first chunk, which a stream may send much later.
         if (answer.body.readableLength === 0) response.flushHeaders();
-        await pipeline(answer.body, response);
+        await pipeline(answer.body, response, { signal });
       }
     } catch (error) {
       const problem = problemOf(error);

@@ -16,9 +16,9 @@ export function lifetimeMs(headers: Headers): number {
   return expiresAt - (Date.parse(headers.date ?? '') || Date.now()) || 0;
 }
 
-/** The time that a response has already spent in other caches (5.1). */
+/** The time that a response has already spent in other caches. Of a list, the first counts (5.1). */
 export function ageMs({ age = '' }: Headers): number {
-  return /^\d+$/.test(age) ? Number(age) * 1_000 : 0;
+  return Number(/^(\d+)\s*(,|$)/.exec(age)?.[1] ?? 0) * 1_000;
 }
 
 /** Whether a response must not be served after its lifetime, even if the service fails (4.2.4). */

@@ -158,6 +158,7 @@ export class Route {
     const kept = await cache.fetch(
       question.path,
       async (_, { signal, keep }) => {
+        const askedAt = performance.now();
         const answer = await this.#load(shared, { ...options, signal }).catch((error) => {
           throw error instanceof RateLimitError ? new ShedError(options.priority, error) : error;
         });
@@ -168,8 +169,10 @@ export class Route {
           own = answer;
           return undefined;
         }
-        const whole = await this.#buffer(answer);
-        keep({ ttlMs: whole.status === 200 ? Math.min(this.#cacheMs, freshMs) : 1 });
+        const whole = await this.#buffer(answer, askedAt);
+        // The time in transit counts towards the age (RFC 9111, 4.2.3).
+        const leftMs = Math.max(0, freshMs - (performance.now() - askedAt));
+        keep({ ttlMs: whole.status === 200 ? Math.min(this.#cacheMs, leftMs) : 1 });
         own = whole;
         return whole;
       },
@@ -184,7 +187,7 @@ export class Route {
   }
 
   /** Buffers a response for the cache, without its cookies, which belong to one caller. */
-  async #buffer({ status, headers, body }: Loaded): Promise<CachedResponse> {
+  async #buffer({ status, headers, body }: Loaded, askedAt: number): Promise<CachedResponse> {
     const { 'set-cookie': _cookie, ...forAll } = headers;
     const whole = await readBody(body, CACHE_BYTES).catch((cause) => {
       body.destroy();
@@ -192,7 +195,7 @@ export class Route {
         cause,
       });
     });
-    const createdAt = performance.now() - ageMs(headers);
+    const createdAt = askedAt - ageMs(headers);
     const response = { status, headers: forAll, body: whole, createdAt };
     if (status >= 500) throw new FailedResponse(response);
     return response;

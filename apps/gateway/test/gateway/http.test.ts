@@ -1,8 +1,9 @@
 /** The gateway as an HTTP intermediary (RFC 9110 and 9111), and its route settings. */
 import { once } from 'node:events';
 import { type IncomingMessage, type RequestOptions, request } from 'node:http';
+import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { RouteSettings } from '../../src/settings.ts';
 import { CERTIFICATE, CERTIFICATE_KEY } from '../support/certificate.ts';
 import { Deployment, type Serve, until } from '../support/deployment.ts';
@@ -75,6 +76,23 @@ describe('forwarding', () => {
     answer.destroy();
   });
 
+  it('cancels the pipelined requests of a caller that disconnects', async () => {
+    let streams = 0;
+    await open((_, response) => {
+      streams += 1;
+      response.once('close', () => {
+        streams -= 1;
+      });
+      response.writeHead(200, { 'Content-Type': 'text/event-stream' }).flushHeaders();
+    });
+    const socket = connect(Number(new URL(deployment.url).port), '127.0.0.1');
+    socket.write('GET /a HTTP/1.1\r\nHost: shop.test\r\nX-Api-Key: ada\r\n\r\n'.repeat(3));
+    await until(() => streams === 3);
+    socket.destroy();
+    await until(() => streams === 0);
+    expect(streams).toBe(0);
+  });
+
   it('avoids a backend that answers 500', async () => {
     const failing = await deployment.serve((_, response) => void response.writeHead(500).end());
     deployment.name(failing.url, (await deployment.serve(echoTarget)).url);
@@ -101,9 +119,24 @@ describe('the cache', () => {
     expect((await send('/a/b?q')).body).toBe('3');
   });
 
+  it('counts the time in transit towards the age', async () => {
+    const now = performance.now.bind(performance);
+    let transitMs = 0;
+    const clock = vi.spyOn(performance, 'now').mockImplementation(() => now() + transitMs);
+    onTestFinished(() => clock.mockRestore());
+    const serve = counting({ 'Cache-Control': 'max-age=20' });
+    await open((...exchange) => {
+      transitMs = 20_000;
+      return serve(...exchange);
+    }, CACHED);
+    await send('/a');
+    expect((await send('/a')).body).toBe('2');
+  });
+
   it.each<[Record<string, string>, object]>([
     [{ 'Cache-Control': 'max-age=0' }, {}],
     [{ 'Cache-Control': 'max-age=60, s-maxage=5', Age: '5' }, {}],
+    [{ 'Cache-Control': 'max-age=60', Age: '60, 0' }, {}],
     [{ Expires: '0' }, {}],
     [{ Vary: '*' }, {}],
     [{ Vary: 'Accept-Language' }, { 'accept-language': 'de' }],
