@@ -108,7 +108,8 @@ function ioRedisConnection(template: IoRedis, scope: Scope): Connection {
   const db = template.condition?.select;
   const redis = template.duplicate({
     ...{ lazyConnect: true, keyPrefix: '', enableReadyCheck: false, monitor: false },
-    ...{ enableAutoPipelining: true, autoPipeliningIgnoredCommands: [], ...(db && { db }) },
+    ...{ enableAutoPipelining: true, autoPipeliningIgnoredCommands: [] },
+    ...(db !== undefined && { db }),
     // Do not wait for an unresponsive server to acknowledge a disconnect.
     ...{ connectTimeout: scope.timeoutMs, disconnectTimeout: 1 },
     ...{ commandTimeout: undefined, socketTimeout: undefined },

@@ -1,5 +1,6 @@
 /** The common suite on one server, and servers that are connected but not healthy. */
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { Redis } from 'ioredis';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { type Deployment, hasRedis, startStandalone } from './deployments.ts';
 import { eventually, LIBRARIES, never, useCaches } from './fixture.ts';
 import { KEYS, testTier } from './suite.ts';
@@ -118,6 +119,14 @@ describe.skipIf(!hasRedis).each(LIBRARIES)('one server with %s', { timeout: 60_0
     await open().set('key', 'old');
     await admin('SET', (await names('run-of-generation'))[0]!, 'another-primary');
     expect(await open().fetch('key', () => 'new')).toBe('new');
+  });
+
+  it.runIf(library === 'ioredis')('follows a SELECT back to database 0', async () => {
+    const redis = new Redis({ ...server.seeds[0]!, db: 3 });
+    onTestFinished(() => redis.disconnect());
+    await redis.select(0);
+    await open({ redis }).set('key', 'value');
+    expect(await names('*:key')).toHaveLength(1);
   });
 
   it("uses the client's database", async () => {
