@@ -137,7 +137,9 @@ export class SharedIdempotentCalls {
     const given = checkOptions('SharedIdempotentCalls.run', options, RUN_FIELDS);
     const { signal, whenUncertain, isUncertain = this.#isUncertain } = given;
     const request = given.request === undefined ? undefined : digest(given.request);
-    const storeKey = `${this.#prefix}key/${key}`;
+    // Stores encode keys as UTF-8, which would merge keys that differ in a lone surrogate.
+    const storeKey =
+      this.#prefix + (key.isWellFormed() ? `key/${key}` : `json/${JSON.stringify(key)}`);
     const owner = `${this.#clock.now()}/${this.#random()}/${this.#calls++}`;
     let seen: string | undefined;
     let seenAt = 0;

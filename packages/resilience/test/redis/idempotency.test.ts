@@ -48,6 +48,15 @@ describe.skipIf(!hasRedis && process.env.CI !== 'true')('idempotency keys on Red
     }
   });
 
+  it('keep apart keys that differ only in a lone surrogate', async () => {
+    const calls = new SharedIdempotentCalls({
+      store: new RedisIdempotencyStore({ redis: ioredis() }),
+    });
+    const keys = ['a\ud800', 'a\ud801', 'a\ufffd'];
+    for (const [i, key] of keys.entries()) expect(await calls.run(key, () => i)).toBe(i);
+    for (const [i, key] of keys.entries()) expect(await calls.run(key, () => -1)).toBe(i);
+  });
+
   it("honour the client's key prefix, expire results and delete released keys", async () => {
     const store = new RedisIdempotencyStore({ redis: ioredis({ keyPrefix: 'staging:' }) });
     const calls = new SharedIdempotentCalls({ store, isUncertain: () => false });
