@@ -51,6 +51,7 @@ import { Notifications } from './notifications.ts';
 import { type PoolSemaphore, semaphoreOf } from './pool-semaphore.ts';
 import { type PreparedRows, prepareRows } from './prepared-rows.ts';
 import { PageReader } from './reader.ts';
+import { StreamWatcher } from './stream-watcher.ts';
 import { migrateTables, openTables } from './tables.ts';
 
 export interface PostgresJournalOptions<Client extends PostgresClient = PostgresClient> {
@@ -129,6 +130,7 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
   readonly #schema: string;
   readonly #commits: GroupCommit;
   readonly #notifications: Notifications;
+  readonly #streams: StreamWatcher;
   readonly #semaphore: PoolSemaphore;
   readonly #clock: Clock;
   readonly #readers = new Set<Pages>();
@@ -149,6 +151,7 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
       clock,
       semaphore: this.#semaphore,
     });
+    this.#streams = new StreamWatcher(database, schema, this.#notifications);
     this.#clock = clock;
   }
 
@@ -172,6 +175,7 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
       database: this.#database,
       schema: this.#schema,
       notifications: this.#notifications,
+      streams: this.#streams,
       clock: this.#clock,
     };
     return {

@@ -12,6 +12,7 @@ import type { Page } from '../pages.ts';
 import { query } from './client.ts';
 import type { Database } from './connection.ts';
 import type { Notifications } from './notifications.ts';
+import type { StreamWatcher } from './stream-watcher.ts';
 
 const MAX_PAGE_RECORDS = 1_000;
 const MAX_PAGE_BYTES = 2 ** 20;
@@ -37,6 +38,7 @@ export interface Source {
   readonly database: Database;
   readonly schema: string;
   readonly notifications: Notifications;
+  readonly streams: StreamWatcher;
   readonly clock: Clock;
 }
 
@@ -68,7 +70,8 @@ export class PageReader {
   }
 
   async next(ending: AbortSignal): Promise<Page | undefined> {
-    const { notifications, clock } = this.#source;
+    const { notifications, streams, clock } = this.#source;
+    const { stream } = this.#options;
     let lateSinceMs: number | undefined;
     while (this.#left > 0) {
       const { count } = notifications;
@@ -82,7 +85,11 @@ export class PageReader {
       this.#left -= page.length;
       if (page.length > 0) return page;
       if (!this.#options.follow) return undefined;
-      await notifications.after(count, ending);
+      if (stream === undefined) await notifications.after(count, ending);
+      else {
+        const seen = { stream, first: this.#first ?? null, version: this.#after ?? 0 };
+        await streams.changed(seen, count, ending);
+      }
     }
     return undefined;
   }

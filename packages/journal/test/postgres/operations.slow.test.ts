@@ -63,6 +63,32 @@ describeWithPostgres('on a shared PostgreSQL server', () => {
     expect(await journal.head('log/web')).toBe(45);
   });
 
+  it('an append does not cost a query for each live reader of another stream', async () => {
+    const journal = await open('many');
+    const queries = vi.spyOn(pg.Client.prototype, 'query');
+    onTestFinished(() => queries.mockRestore());
+    const streams = Array.from({ length: 40 }, (_, number) => `order/${number}`);
+    const readers = streams.map((stream) =>
+      journal.read({ stream, follow: true })[Symbol.asyncIterator](),
+    );
+    const pages = readers.map((reader) => reader.next());
+    for (const [number, stream] of streams.entries()) {
+      await journal.append([{ stream, records: [{ type: 'paid' }] }]);
+      expect((await pages[number]!).value).toMatchObject([{ stream, version: 1 }]);
+    }
+    const reads = queries.mock.calls.filter(([text]) => String(text).includes('AS forgotten'));
+    expect(reads.length).toBeGreaterThanOrEqual(streams.length);
+    expect(reads.length).toBeLessThan(4 * streams.length);
+
+    const [deleted, continued] = [readers[0]!.next(), readers[1]!.next()];
+    await Promise.all([
+      expect(deleted).rejects.toMatchObject({ code: 'JOURNAL_REMOVED' }),
+      journal.deleteStream('order/0'),
+    ]);
+    await journal.append([{ stream: 'order/1', records: [{ type: 'sent' }] }]);
+    expect((await continued).value).toMatchObject([{ version: 2 }]);
+  });
+
   it('tables without a replica identity get one, but opening never waits for that', async () => {
     await migratePostgresJournal({ pool: admin, schema: 'old' });
     await admin.query('ALTER TABLE old.state DROP CONSTRAINT state_pkey');

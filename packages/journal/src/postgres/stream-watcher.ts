@@ -1,0 +1,95 @@
+/**
+ * Wakes the live readers of single streams. A notification does not name the streams that changed,
+ * so one query checks them all. Otherwise every append would cost one query per waiting reader.
+ */
+import { query } from './client.ts';
+import type { Database } from './connection.ts';
+import type { Notifications } from './notifications.ts';
+
+/** A stream as its reader last saw it. */
+export interface SeenStream {
+  readonly stream: string;
+  /** Its first position, or null if it did not exist. */
+  readonly first: string | null;
+  readonly version: number;
+}
+
+interface Waiter extends SeenStream {
+  readonly wake: () => void;
+}
+
+export class StreamWatcher {
+  readonly #database: Database;
+  readonly #schema: string;
+  readonly #notifications: Notifications;
+  readonly #waiting = new Set<Waiter>();
+  /** The notification count up to which every waiter has been checked. */
+  #checked = 0;
+  /** Ends the wait for the next notification. Undefined while the loop is not running. */
+  #interrupt: AbortController | undefined;
+
+  constructor(database: Database, schema: string, notifications: Notifications) {
+    this.#database = database;
+    this.#schema = schema;
+    this.#notifications = notifications;
+  }
+
+  /**
+   * Resolves when the stream may have changed.
+   * @param count the notification count from before the reader saw the stream
+   */
+  async changed(seen: SeenStream, count: number, ending: AbortSignal): Promise<void> {
+    ending.throwIfAborted();
+    await new Promise<void>((resolve) => {
+      const wake = (): void => {
+        this.#waiting.delete(waiter);
+        ending.removeEventListener('abort', wake);
+        if (this.#waiting.size === 0) this.#interrupt?.abort();
+        resolve();
+      };
+      const waiter = { ...seen, wake };
+      this.#waiting.add(waiter);
+      ending.addEventListener('abort', wake);
+      if (this.#interrupt === undefined) {
+        this.#checked = count;
+        void this.#watch();
+      } else if (count < this.#checked) {
+        this.#checked = count;
+        this.#interrupt.abort();
+      }
+    });
+    ending.throwIfAborted();
+  }
+
+  async #watch(): Promise<void> {
+    while (this.#waiting.size > 0) {
+      this.#interrupt = new AbortController();
+      // Rejects only when it is interrupted.
+      await this.#notifications.after(this.#checked, this.#interrupt.signal).catch(() => {});
+      this.#checked = this.#notifications.count;
+      for (const { wake } of await this.#outdated([...this.#waiting])) wake();
+    }
+    this.#interrupt = undefined;
+  }
+
+  async #outdated(waiters: readonly Waiter[]): Promise<readonly Waiter[]> {
+    // A single reader learns as much from its own query.
+    if (waiters.length <= 1) return waiters;
+    const column = (name: keyof SeenStream): unknown[] => waiters.map((waiter) => waiter[name]);
+    try {
+      const rows = await query<{ readonly place: string }>(
+        this.#database,
+        `SELECT seen.place
+         FROM unnest($1::text[], $2::bigint[], $3::bigint[])
+           WITH ORDINALITY AS seen (stream, first, version, place)
+         LEFT JOIN ${this.#schema}.streams t ON t.stream = seen.stream
+         WHERE t.first IS DISTINCT FROM seen.first OR coalesce(t.version, 0) <> seen.version`,
+        [column('stream'), column('first'), column('version')],
+      );
+      return rows.map(({ place }) => waiters[Number(place) - 1]!);
+    } catch {
+      // The readers' own queries report the failure.
+      return waiters;
+    }
+  }
+}
