@@ -114,8 +114,8 @@ export class Binding {
     return this.#renderer.render(this.field.content?.layout.update().root ?? REMOVED);
   }
 
-  #settle(root: Shown, doc: Node): void {
-    if (root.node.eq(doc)) adopt(root, doc);
+  #settle(root: Shown, doc: Node, isEqual = true): void {
+    if (isEqual) adopt(root, doc);
     this.#root = root;
     this.#doc = doc;
   }
@@ -135,16 +135,19 @@ export class Binding {
     this.#quietly(() => {
       this.field.begin(state.schema);
       let root = this.#render();
+      let isEqual = false;
       const steps = first && root.node.eq(first.before) ? changes : [];
       partsOf(document).change((transaction) => {
         const writer = new SequenceWriter(content.layout, transaction);
         writeChange(writer, root, doc, steps);
         root = this.#render();
-        if (root.node.eq(doc)) return;
+        isEqual = root.node.eq(doc);
+        if (isEqual) return;
         writeAdjustments(writer, root, doc);
         root = this.#render();
+        isEqual = root.node.eq(doc);
       }, joins);
-      this.#settle(root, doc);
+      this.#settle(root, doc, isEqual);
     });
   }
 
@@ -165,9 +168,10 @@ export class Binding {
     if (this.#doc === undefined || this.#isBusy) return;
     const { doc, tr, selection, storedMarks } = this.#view.state;
     const root = this.#render();
-    const isSame = root.node.eq(doc);
-    if (!isSame) stepTo(tr, root.node);
-    this.#settle(root, tr.doc);
+    const isSame = root.node.content.size === doc.content.size && root.node.eq(doc);
+    const isEqual = isSame || stepTo(tr, root.node);
+    this.#settle(root, tr.doc, isEqual);
+    let isAnchored = false;
     if (!isSame && follows) {
       tr.setSelection(
         Selection.near(tr.doc.resolve(endOfChange(doc, tr.doc)), -1),
@@ -175,8 +179,12 @@ export class Binding {
     } else if (!isSame) {
       // Anchors are exact where the steps are ambiguous, and follow a block that was moved.
       const isText = selection instanceof TextSelection;
-      const [anchor, head] = isText ? this.#places.map((each) => this.#positionOf(each)) : [];
-      if (anchor !== undefined && head !== undefined) {
+      const [first, second] = isText ? this.#places : [];
+      const anchor = this.#positionOf(first);
+      const head = first === second ? anchor : this.#positionOf(second);
+      const isMapped = anchor === tr.selection.anchor && head === tr.selection.head;
+      isAnchored = isMapped;
+      if (anchor !== undefined && head !== undefined && !isMapped) {
         const kept = TextSelection.between(tr.doc.resolve(anchor), tr.doc.resolve(head));
         if (!kept.eq(tr.selection)) tr.setSelection(kept);
       }
@@ -193,7 +201,8 @@ export class Binding {
     this.#quietly(() => this.#view.dispatch(tr));
     // Other plugins may have appended changes.
     if (causes.has(this.#view.state.doc)) this.#write();
-    this.#look();
+    // Anchors of a selection that was restored from them are still valid.
+    if (!isAnchored || this.#view.state.doc !== tr.doc) this.#look();
   }
 
   /** Records the selection as anchors and publishes it. */
@@ -244,7 +253,8 @@ function startOf(shown: Shown, entry: Entry, start: number): number | undefined 
   if (shown.entry === entry) return shown.node.isTextblock ? start : undefined;
   let position = start;
   for (const child of shown.children) {
-    const found = startOf(child, entry, position + 1);
+    const mayContain = child.entry === entry || child.children.length > 0;
+    const found = mayContain ? startOf(child, entry, position + 1) : undefined;
     if (found !== undefined) return found;
     position += child.node.nodeSize;
   }

@@ -189,7 +189,8 @@ function isWhole(block: GivenBlock): boolean {
 
 function assignBlock(draft: BlockDraft, block: GivenBlock): void {
   for (const [name, value] of Object.entries(argument('an item', block, aRecord))) {
-    if (!(name in draft)) throw new TypeError(`no field ${name}; a block has ${Object.keys(draft)}`);
+    if (!(name in draft))
+      throw new TypeError(`no field ${name}; a block has ${Object.keys(draft)}`);
     if (value !== undefined) Object.assign(draft, { [name]: value });
   }
 }

@@ -67,7 +67,7 @@ export function content(
     marks[name] = spec.inclusive === false ? 'none' : 'expand';
   }
   const attrs = map(lww<Plain>(null));
-  const blocks = tree({ type: '', attrs, text: richText(marks) });
+  const blocks = tree({ type: '', attrs, text: unread(richText(marks)) });
   const expansions = new Map(Object.entries(marks));
   const textType = Object.values(schema.nodes).find((each) => each.isTextblock)?.name ?? '';
   return {
@@ -79,6 +79,27 @@ export function content(
         attrs: attrs.bind(`${name}// attrs`, depth),
       };
       return new ContentField(fields, expansions, textType);
+    },
+  };
+}
+
+const UNREAD: readonly never[] = Object.freeze([]);
+
+/**
+ * Omits a text from its item's cached value. The text of a tree leaf may hold most of a document,
+ * and the layout reads only the part that changed.
+ */
+function unread(type: Type<unknown, unknown, unknown>): Type<unknown, unknown, unknown> {
+  return {
+    bind(name, depth) {
+      const field = type.bind(name, depth);
+      return {
+        // An assignment passes its spans as `before`, to find out whether they are unchanged.
+        read: (state, item, before) =>
+          before === undefined || before === UNREAD ? UNREAD : field.read(state, item, before),
+        draft: (transaction, item) => field.draft(transaction, item),
+        assign: (transaction, item, value) => field.assign(transaction, item, value),
+      };
     },
   };
 }

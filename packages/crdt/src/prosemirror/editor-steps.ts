@@ -8,14 +8,17 @@ import type { Transaction } from 'prosemirror-state';
 /** Bounds the table of the quadratic algorithm that aligns two lists. */
 const MAX_ALIGNED_CELLS = 250_000;
 
-/** Adds the steps that make the transaction's document equal to `target`. */
-export function stepTo(change: Transaction, target: Node): void {
+/** Adds the steps that make the transaction's document equal to `target`. Returns whether they did. */
+export function stepTo(change: Transaction, target: Node): boolean {
   for (const [name, value] of Object.entries(target.attrs)) {
     if (change.doc.attrs[name] !== value) change.setDocAttribute(name, value);
   }
   stepContent(change, change.doc, target, 0);
   // ProseMirror adjusts a step whose intermediate result would violate the schema.
-  if (!change.doc.eq(target)) change.replaceWith(0, change.doc.content.size, target.content);
+  return (
+    change.doc.eq(target) ||
+    change.replaceWith(0, change.doc.content.size, target.content).doc.eq(target)
+  );
 }
 
 /** Edits the content of `old`, which starts at `start`, from back to front. */
@@ -24,10 +27,23 @@ function stepContent(change: Transaction, old: Node, now: Node, start: number): 
     stepInline(change, old, now, start);
     return;
   }
-  const [had, has] = [old.children, now.children];
+  const [before, after] = [old.children, now.children];
+  // Skip the identical ends first: after a keystroke, only one child remains.
+  const most = Math.min(before.length, after.length);
+  let head = 0;
+  let tail = 0;
+  let offset = start;
+  for (; head < most && before[head] === after[head]; head += 1)
+    offset += (before[head] as Node).nodeSize;
+  while (tail < most - head && before[before.length - 1 - tail] === after[after.length - 1 - tail])
+    tail += 1;
+  const [had, has] = [
+    before.slice(head, before.length - tail),
+    after.slice(head, after.length - tail),
+  ];
   for (const gap of gapsBetween(had, has, (a, b) => a.eq(b)).reverse()) {
     const [from, to] = [had.slice(gap.from, gap.to), has.slice(gap.start, gap.end)];
-    let position = start;
+    let position = offset;
     for (let index = 0; index < gap.from; index += 1) position += (had[index] as Node).nodeSize;
     if (
       from.length !== to.length ||
@@ -77,6 +93,14 @@ function stepInline(change: Transaction, old: Node, now: Node, start: number): v
     replaceMiddle(change, old.content, now, start);
     return;
   }
+  const first = old.content.findDiffStart(now.content);
+  const last = old.content.findDiffEnd(now.content);
+  if (first === null || last === null) return;
+  // One insertion or one deletion.
+  if (Math.min(last.a, last.b) <= first) {
+    replaceMiddle(change, old.content, now, start);
+    return;
+  }
   const [had, has] = [old, now].map((node) => node.textBetween(0, node.content.size, '', '\uFFFC'));
   const isSame = (a: string, b: string): boolean => a === b;
   for (const gap of gapsBetween(had as string, has as string, isSame).reverse()) {
@@ -108,8 +132,10 @@ interface Gap {
 function gapsBetween<T>(a: ArrayLike<T>, b: ArrayLike<T>, isSame: (a: T, b: T) => boolean): Gap[] {
   let [from, to, end] = [0, a.length, b.length];
   while (from < to && from < end && isSame(a[from] as T, b[from] as T)) from += 1;
-  while (from < to && from < end && isSame(a[to - 1] as T, b[end - 1] as T))
-    [to, end] = [to - 1, end - 1];
+  while (from < to && from < end && isSame(a[to - 1] as T, b[end - 1] as T)) {
+    to -= 1;
+    end -= 1;
+  }
   const [rows, columns] = [to - from, end - from];
   if (rows + columns === 0) return [];
   if (rows * columns <= 1 || rows * columns > MAX_ALIGNED_CELLS)

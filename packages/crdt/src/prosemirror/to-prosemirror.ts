@@ -23,6 +23,8 @@ export interface Shown {
   /** Undefined for a placeholder or wrapper that the schema requires. */
   entry: Entry | undefined;
   readonly children: readonly Shown[];
+  /** The revision of `entry` that the node shows. */
+  revision?: number;
 }
 
 interface Cached {
@@ -59,15 +61,39 @@ export class Renderer {
     const isCurrent = known?.data === data && (line !== undefined || known.revision === revision);
     if (isCurrent && known.shown.node.type === type && known.parent === parent) {
       known.shown.entry = entry;
+      known.shown.revision = revision;
       return known.shown;
+    }
+    const patched = !line && known?.shown.node.type === type && this.#patch(known.shown, entry);
+    if (patched) {
+      this.#cache.set(entry, { shown: patched, parent, data, revision });
+      return patched;
     }
     const children = type.isTextblock || type.isLeaf ? [] : this.#fit(type, entry.children);
     const content = type.isTextblock ? inlineContent(type, line?.spans ?? []) : nodesOf(children);
     const marks = parent && marksFor(parent, data.attrs[BLOCK_MARKS]);
     const node = type.create(attributesFor(type, data.attrs), content, marks);
-    const shown = { node, entry, children };
+    const shown = { node, entry, children, revision };
     this.#cache.set(line?.spans ?? entry, { shown, parent, data, revision });
     return shown;
+  }
+
+  /** Redraws only the edited children of a container, if it shows each child as it is stored. */
+  #patch({ node, children: before }: Shown, entry: Entry): Shown | undefined {
+    if (before.length !== entry.children.length) return undefined;
+    const children = before.slice();
+    let { content } = node;
+    for (let index = 0; index < children.length; index += 1) {
+      const old = children[index] as Shown;
+      const child = entry.children[index] as Entry;
+      if (old.entry !== child) return undefined;
+      if (old.revision === child.revision) continue;
+      if (this.#typeOf(child) !== old.node.type) return undefined;
+      const drawn = this.#draw(child, old.node.type, node.type);
+      children[index] = drawn;
+      content = content.replaceChild(index, drawn.node);
+    }
+    return { node: node.copy(content), entry, children, revision: entry.revision };
   }
 
   #fit(parent: NodeType, entries: readonly Entry[]): Shown[] {
@@ -135,7 +161,9 @@ export function adopt(shown: Shown, node: Node): void {
   if (shown.node === node) return;
   shown.node = node;
   const { children } = shown;
+  const nodes = node.children;
   for (let index = 0; index < children.length; index += 1) {
-    adopt(children[index] as Shown, node.child(index));
+    const child = children[index] as Shown;
+    if (child.node !== nodes[index]) adopt(child, nodes[index] as Node);
   }
 }
