@@ -180,6 +180,10 @@ importers:
       prosemirror-view:
         specifier: 1.44.4
         version: 1.44.4
+    devDependencies:
+      '@types/jsdom':
+        specifier: 21.1.7
+        version: 21.1.7
 
   apps/checkout:
     dependencies:
@@ -562,33 +566,18 @@ importers:
       '@tiptap/starter-kit':
         specifier: 3.35.3
         version: 3.35.3
-      '@types/jsdom':
-        specifier: 21.1.7
-        version: 21.1.7
       jsdom:
         specifier: 26.1.0
         version: 26.1.0
       playwright-core:
         specifier: 1.65.1
         version: 1.65.1
-      prosemirror-commands:
-        specifier: 1.7.2
-        version: 1.7.2
       prosemirror-model:
         specifier: 1.25.13
         version: 1.25.13
-      prosemirror-schema-basic:
-        specifier: 1.2.5
-        version: 1.2.5
-      prosemirror-schema-list:
-        specifier: 1.6.1
-        version: 1.6.1
       prosemirror-state:
         specifier: 1.4.4
         version: 1.4.4
-      prosemirror-tables:
-        specifier: 1.8.5
-        version: 1.8.5
       prosemirror-view:
         specifier: 1.44.4
         version: 1.44.4

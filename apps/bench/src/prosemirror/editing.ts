@@ -1,15 +1,10 @@
 /** The measurements that each binding runs. */
-// @boundaries-ignore the benchmark must run the very sessions of the binding's property test
-import type { Kit, Replica } from '../../../../packages/crdt/test/prosemirror/editor-kit.ts';
-// @boundaries-ignore as above
-import {
-  type Outcome,
-  runSession,
-} from '../../../../packages/crdt/test/prosemirror/random-session.ts';
-import type { Measurements } from '../contender.ts';
 
-// @boundaries-ignore as above
-export { loadKit, type Replica } from '../../../../packages/crdt/test/prosemirror/editor-kit.ts';
+import type { Measurements } from '../contender.ts';
+import type { Kit, Replica } from './editor-kit.ts';
+import { type Outcome, runSession } from './random-session.ts';
+
+export { loadKit, type Replica } from './editor-kit.ts';
 
 /** 100 pages of 10 paragraphs with 300 characters each. Every fifth has a bold phrase. */
 const PARAGRAPHS = 1_000;

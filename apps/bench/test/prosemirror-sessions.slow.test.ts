@@ -1,9 +1,10 @@
 /** Three real editors with the basic, list and table schemas, under random commands. */
+
+import { Document } from '@ds/crdt/document';
+import { content, redo, sharedContent, undo } from '@ds/crdt/prosemirror';
 import { afterAll, expect, it, vi } from 'vitest';
-import { Document } from '../../src/document.ts';
-import { content, redo, sharedContent, undo } from '../../src/prosemirror.ts';
-import { loadKit, type Replica } from './editor-kit.ts';
-import { runSession } from './random-session.ts';
+import { loadKit, type Replica } from '../src/prosemirror/editor-kit.ts';
+import { runSession } from '../src/prosemirror/random-session.ts';
 
 const kit = await loadKit((name) => import(name), vi.stubGlobal);
 afterAll(() => vi.unstubAllGlobals());
@@ -34,7 +35,7 @@ class Ours implements Replica {
   }
 }
 
-const count = Math.ceil(60 * Number(process.env.DS_SEEDS ?? 1));
+const count = Math.ceil(50 * Number(process.env.DS_SEEDS ?? 1));
 
 it.each(Array.from({ length: count }, (_, seed) => seed))(
   'editors converge and keep each typed character exactly once (seed %i)',

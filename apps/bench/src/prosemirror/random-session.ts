@@ -1,7 +1,7 @@
 /**
  * A seeded editing session: three `EditorView`s run random commands, undo and redo, and exchange
- * updates in random pairs, so that each is partitioned from the others for a while. apps/bench runs
- * the same sessions against y-prosemirror.
+ * updates in random pairs, so that each is partitioned from the others for a while. The benchmark
+ * and the property test of `@ds/crdt/prosemirror` run the same sessions.
  *
  * Every typed character is unique. It may be missing at the end only if some user's command removed
  * it from that user's editor, or if its author undid it.
