@@ -23,10 +23,7 @@ export async function moveCheckpoint(
   const [found] = rows as readonly { readonly position: string }[];
   const checkpoint = Number(found?.position ?? 0);
   if (checkpoint !== from) throw checkpointConflict(consumer, from, checkpoint);
-  if (to === 0) {
-    await client.query(`DELETE FROM ${schema}.followers WHERE name = $1`, [consumer]);
-    return;
-  }
+  // Even a move from 0 to 0 inserts the row, because a missing row cannot be locked.
   const moved = await client.query(
     found === undefined
       ? `INSERT INTO ${schema}.followers VALUES ($1, $2, $3) ON CONFLICT DO NOTHING RETURNING name`
@@ -35,4 +32,5 @@ export async function moveCheckpoint(
   );
   // Another consumer has concurrently registered the same name.
   if (moved.rows.length === 0) throw checkpointConflict(consumer, from, to);
+  if (to === 0) await client.query(`DELETE FROM ${schema}.followers WHERE name = $1`, [consumer]);
 }

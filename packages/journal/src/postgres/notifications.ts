@@ -4,14 +4,15 @@
  * in case that connection has gone silent.
  *
  * A pooler in transaction mode accepts LISTEN, but leaves it on a server connection that other
- * clients go on to use. Behind a pooler, readers therefore only poll, at a shorter interval.
+ * clients go on to use. Behind a pooler, readers therefore only poll, at a shorter interval. They
+ * do the same while the pool has no connection to spare.
  */
 import type { Clock } from '@ds/clock';
 import { type Connection, connect, type Database } from './connection.ts';
 import type { PoolSemaphore } from './pool-semaphore.ts';
 
 const POLL_INTERVAL_MS = 1_000;
-const POOLER_POLL_INTERVAL_MS = 200;
+const FAST_POLL_INTERVAL_MS = 200;
 
 export interface NotificationsOptions {
   readonly database: Database;
@@ -42,7 +43,12 @@ export class Notifications {
   /** Resolves when the count exceeds `count`, or after the poll interval. */
   async after(count: number, ending: AbortSignal): Promise<void> {
     ending.throwIfAborted();
-    this.#connecting ??= this.#listen();
+    if (this.#connecting === undefined) {
+      this.#releasePermit = this.#options.semaphore.tryAcquireForListener();
+      const mayListen = this.#releasePermit !== undefined;
+      this.#pollIntervalMs = mayListen ? POLL_INTERVAL_MS : FAST_POLL_INTERVAL_MS;
+      if (mayListen) this.#connecting = this.#listen();
+    }
     if (this.#count > count) return;
     await new Promise<void>((resolve) => {
       const timer = this.#options.clock.setTimer(this.#pollIntervalMs, () => wake());
@@ -84,9 +90,8 @@ export class Notifications {
   };
 
   async #listen(): Promise<void> {
-    const { database, schema, semaphore } = this.#options;
+    const { database, schema } = this.#options;
     try {
-      this.#releasePermit = await semaphore.acquire();
       const connection = await connect(database);
       const { client } = connection;
       this.#connection = connection;
@@ -94,7 +99,7 @@ export class Notifications {
       // A pooler gives its clients process ids of its own.
       const { pid } = rows[0] as { pid: number };
       if (Number((client as { processID?: number }).processID ?? pid) !== Number(pid)) {
-        this.#pollIntervalMs = POOLER_POLL_INTERVAL_MS;
+        this.#pollIntervalMs = FAST_POLL_INTERVAL_MS;
         this.#disconnect();
         this.#connecting = Promise.resolve();
         this.#wake();

@@ -37,12 +37,15 @@ export function semaphoreOf(pool: PostgresPool, clock: Clock): PoolSemaphore {
 export class PoolSemaphore {
   readonly #clock: Clock;
   #free: number;
+  /** Listeners keep their permits indefinitely, so they may not take the last one. */
+  #freeForListeners: number;
   #waiting: Waiter[] = [];
   /** Set while there are waiters. */
   #deadlockTimer: Timer | undefined;
 
   constructor(count: number, clock: Clock) {
     this.#free = count;
+    this.#freeForListeners = count - 1;
     this.#clock = clock;
   }
 
@@ -56,6 +59,17 @@ export class PoolSemaphore {
       });
     }
     return () => this.#release();
+  }
+
+  /** Like `acquire`, but returns undefined if no permit is free, or transactions would have none. */
+  tryAcquireForListener(): (() => void) | undefined {
+    if (this.#free === 0 || this.#freeForListeners === 0) return undefined;
+    this.#free -= 1;
+    this.#freeForListeners -= 1;
+    return () => {
+      this.#freeForListeners += 1;
+      this.#release();
+    };
   }
 
   #release(): void {

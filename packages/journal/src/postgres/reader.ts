@@ -24,14 +24,14 @@ const MAX_LAG_MS = 30_000;
 type Numbers<Name extends string> = { readonly [Key in Name]: string | null };
 
 type Row = Numbers<'end' | 'gone' | 'forgotten' | 'first' | 'length' | 'removed'> &
-  Numbers<'position' | 'version' | 'recorded_at'> & {
+  Numbers<'position' | 'version' | 'recorded_at' | 'is_replica'> & {
     readonly stream: string;
     readonly type: string;
     readonly data: string | null;
-    readonly bytes: Uint8Array | null;
+    /** In hexadecimal, so that neither `bytea_output` nor a custom type parser affects it. */
+    readonly hex: string | null;
     readonly metadata: string | null;
     readonly id: string | null;
-    readonly is_replica: boolean;
   };
 
 export interface Source {
@@ -106,9 +106,9 @@ export class PageReader {
       `SELECT s.position AS end,
          CASE WHEN $2::text IS NULL THEN s.removed ELSE c.removed END AS gone,
          CASE WHEN $2::text IS NULL THEN s.forgotten ELSE c.forgotten END AS forgotten,
-         t.first, t.version AS length, t.removed, r.position, r.stream, r.version, r.type,
-         r.data::text AS data, r.bytes, r.metadata::text AS metadata, r.id, r.recorded_at,
-         pg_is_in_recovery() AS is_replica
+         t.first::text, t.version AS length, t.removed, r.position, r.stream, r.version, r.type,
+         r.data::text AS data, encode(r.bytes, 'hex') AS hex, r.metadata::text AS metadata, r.id,
+         r.recorded_at, pg_is_in_recovery()::int AS is_replica
        FROM ${schema}.state s
        LEFT JOIN ${schema}.categories c ON c.category = $2
        LEFT JOIN ${schema}.streams t ON t.stream = $1
@@ -127,7 +127,7 @@ export class PageReader {
       ],
     );
     const end = rows[0]!;
-    if (end.is_replica && this.#hasSeenMoreThan(end)) return undefined;
+    if (Number(end.is_replica) === 1 && this.#hasSeenMoreThan(end)) return undefined;
     this.#seenEnd = Number(end.end);
     if (!this.#options.follow) this.#until ??= Number(end.end);
     if (stream !== undefined) this.#checkStream(stream, end);
@@ -215,10 +215,11 @@ function late(): JournalError {
 }
 
 function decode(row: Row): JournalRecord {
+  const bytes = row.hex === null ? null : Buffer.from(row.hex, 'hex');
   // See `prepareRows` for a row that has both.
-  const hasExactCopy = row.data !== null && row.bytes !== null;
+  const hasExactCopy = row.data !== null && bytes !== null;
   const [data, metadata] = hasExactCopy
-    ? (JSON.parse(Buffer.from(row.bytes!).toString()) as [string, string | null])
+    ? (JSON.parse(bytes.toString()) as [string, string | null])
     : [row.data, row.metadata];
   return {
     position: Number(row.position),
@@ -226,7 +227,7 @@ function decode(row: Row): JournalRecord {
     version: Number(row.version),
     type: row.type,
     // Not a Buffer, whose methods behave differently.
-    data: data === null ? new Uint8Array(row.bytes!) : JSON.parse(data),
+    data: data === null ? new Uint8Array(bytes!) : JSON.parse(data),
     metadata: metadata === null ? undefined : JSON.parse(metadata),
     id: row.id ?? undefined,
     recordedAt: Number(row.recorded_at),

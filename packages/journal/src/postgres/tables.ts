@@ -25,19 +25,28 @@ interface Found {
   readonly has_tables: boolean;
   /** Logical replication needs a key on `state`, which older releases did not create. */
   readonly has_key: boolean;
-  readonly may_alter: boolean | null;
+  readonly may_alter: boolean;
 }
 
+/** Returns text, because the application may have replaced the type parsers of `pg`. */
 const INSPECT = `
-  SELECT n.oid IS NOT NULL AS has_schema, c.oid IS NOT NULL AS has_tables,
-    EXISTS (SELECT 1 FROM pg_index WHERE indrelid = c.oid AND indisprimary) AS has_key,
-    pg_has_role(c.relowner, 'USAGE') AND current_setting('transaction_read_only') = 'off' AS may_alter
+  SELECT json_build_object(
+    'has_schema', n.oid IS NOT NULL,
+    'has_tables', c.oid IS NOT NULL,
+    'has_key', EXISTS (SELECT 1 FROM pg_index WHERE indrelid = c.oid AND indisprimary),
+    'may_alter', c.oid IS NOT NULL AND pg_has_role(c.relowner, 'USAGE')
+      AND current_setting('transaction_read_only') = 'off'
+  )::text AS found
   FROM (SELECT 1) AS one
   LEFT JOIN pg_namespace n ON n.nspname = $1
   LEFT JOIN pg_class c ON c.relnamespace = n.oid AND c.relname = 'state'`;
 
 export async function inspectTables(database: Database, schema: string): Promise<Found> {
-  return (await query<Found>(database, INSPECT, [unquoted(schema)]))[0]!;
+  return parseFound(await query(database, INSPECT, [unquoted(schema)]));
+}
+
+function parseFound(rows: readonly object[]): Found {
+  return JSON.parse((rows[0] as { found: string }).found) as Found;
 }
 
 /** Runs no DDL and takes no lock if the tables are current. */
@@ -68,7 +77,7 @@ export async function migrateTables(
       name,
     ]);
     await client.query(`SET LOCAL lock_timeout = ${lockTimeoutMs}`);
-    const found = (await client.query(INSPECT, [name])).rows[0] as Found;
+    const found = parseFound((await client.query(INSPECT, [name])).rows);
     // Even with IF NOT EXISTS, this needs the CREATE privilege on the database.
     if (!found.has_schema) await client.query(`CREATE SCHEMA IF NOT EXISTS ${schema}`);
     if (!found.has_tables) await client.query(statements(schema));
@@ -82,8 +91,8 @@ export async function migrateTables(
 }
 
 function checkFormat(schema: string, rows: readonly object[]): void {
-  const format = (rows[0] as { format: number } | undefined)?.format;
-  if (format === FORMAT) return;
+  const format = (rows[0] as { format: unknown } | undefined)?.format;
+  if (Number(format) === FORMAT) return;
   const message = `the journal in schema ${unquoted(schema)} has format ${format}, but this version reads format ${FORMAT}`;
   throw new JournalError('JOURNAL_CORRUPT', message);
 }

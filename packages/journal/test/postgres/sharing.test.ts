@@ -3,7 +3,7 @@ import { setTimeout } from 'node:timers/promises';
 import { ManualClock } from '@ds/clock/memory';
 import type { ReadOptions } from '@ds/journal';
 import { openPostgresJournal } from '@ds/journal/postgres';
-import type pg from 'pg';
+import pg from 'pg';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { describeWithPostgres, type PostgresServer, startPostgres } from './server.ts';
 import { newPool, openSubject, type Subject } from './subject.ts';
@@ -79,6 +79,61 @@ describeWithPostgres('in PostgreSQL', () => {
     await pool.end();
     await subject.close();
   }, 15_000);
+
+  it('live readers of several journals leave a connection for transactions', async () => {
+    const pool = newPool(server.folder, 3);
+    const write = [{ stream: 'a', records: [{ type: 'noted' }] }];
+    const journals = [];
+    for (const schema of ['one', 'other'])
+      journals.push(await openPostgresJournal({ pool, schema }));
+    const readers = journals.map((journal) =>
+      journal.read({ follow: true })[Symbol.asyncIterator](),
+    );
+    for (const version of [1, 2, 3]) {
+      const pages = Promise.all(readers.map((reader) => reader.next()));
+      for (const journal of journals) await journal.append(write, { with: () => {} });
+      expect(await pages).toMatchObject([{ value: [{ version }] }, { value: [{ version }] }]);
+    }
+    for (const journal of journals) await journal.close();
+    await pool.end();
+  }, 20_000);
+
+  it('a checkpoint move from 0 to 0 conflicts with a concurrent first move', async () => {
+    const subject = await create();
+    const { journal, pool } = subject;
+    await journal.append([{ stream: 'a', records: [{ type: 'noted' }] }]);
+    let outcome: unknown;
+    let reset: Promise<unknown> | undefined;
+    const race = async (): Promise<void> => {
+      reset = journal.moveCheckpoint('table', { from: 0, to: 0 }).then(
+        () => (outcome = 'moved'),
+        (error: unknown) => (outcome = error),
+      );
+      const blocked = 'SELECT 1 FROM pg_locks WHERE NOT granted';
+      while (outcome === undefined && (await pool.query(blocked)).rows.length === 0)
+        await setTimeout(5);
+    };
+    await journal.moveCheckpoint('table', { from: 0, to: 1 }, { with: race });
+    await reset;
+    expect(outcome).toMatchObject({ code: 'JOURNAL_CONFLICT' });
+    await subject.close();
+  });
+
+  it("does not depend on the pool's type parsers", async () => {
+    const types = { getTypeParser: () => String } as pg.CustomTypesConfig;
+    const pool = new pg.Pool({ host: server.folder, user: 'postgres', types });
+    await (await openPostgresJournal({ pool, schema: 'unparsed' })).close();
+    const journal = await openPostgresJournal({ pool, schema: 'unparsed' });
+    const values = [new Uint8Array([0, 92, 255]), new Uint8Array(), 'a\0b', { a: 1 }];
+    await journal.append([
+      { stream: 'a', records: values.map((data) => ({ type: 'noted', data })) },
+    ]);
+    const found: unknown[] = [];
+    for await (const page of journal.read()) found.push(...page.map(({ data }) => data));
+    expect(found).toEqual(values);
+    await journal.close();
+    await pool.end();
+  });
 
   it('a lagging replica is not reported as removed records', async () => {
     const subject = await create();

@@ -12,9 +12,14 @@ export interface Database {
 /** A lost connection also fails the in-flight query, with a more useful error. */
 const ignore = (): void => {};
 
+const SERIALIZATION_FAILURE = '40001';
+
 /**
  * Runs one query on any pooled connection, and closes the connection after an error or a timeout.
  * The timer uses the system clock, because the network does not follow a test clock.
+ *
+ * The query runs at the database's default isolation level. Above READ COMMITTED, a concurrent
+ * write can roll it back, and it is then repeated until the timeout.
  */
 export async function ask<Row extends object>(
   { pool, timeoutMs }: Database,
@@ -40,7 +45,13 @@ export async function ask<Row extends object>(
     }
   };
   try {
-    return await orAborted(run(), timeout.signal);
+    for (;;) {
+      try {
+        return await orAborted(run(), timeout.signal);
+      } catch (error) {
+        if ((error as { code?: string }).code !== SERIALIZATION_FAILURE) throw error;
+      }
+    }
   } finally {
     timer.cancel();
   }

@@ -1,0 +1,20 @@
+import type { PostgresPool } from '@ds/journal/postgres';
+import { expect, it } from 'vitest';
+import { ask } from '../../src/postgres/query.ts';
+
+/** A database whose first queries fail with the given SQLSTATEs. */
+function failingWith(...codes: string[]): { pool: PostgresPool; timeoutMs: number } {
+  const nothing = (): void => {};
+  const query = async (): Promise<{ rows: object[] }> => {
+    const code = codes.shift();
+    if (code !== undefined) throw Object.assign(new Error('failed'), { code });
+    return { rows: [{ id: 'a' }] };
+  };
+  const client = { query, release: nothing, on: nothing, removeListener: nothing };
+  return { pool: { connect: async () => client }, timeoutMs: 60_000 };
+}
+
+it('repeats a statement only after a serialization failure', async () => {
+  expect(await ask(failingWith('40001', '40001'), 'SELECT')).toEqual([{ id: 'a' }]);
+  await expect(ask(failingWith('42501'), 'SELECT')).rejects.toMatchObject({ code: '42501' });
+});
