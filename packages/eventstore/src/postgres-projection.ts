@@ -97,9 +97,11 @@ export class PostgresProjection<Client, const Of extends Sources> implements Asy
     const newest = { category: this.#category, before: position + 1, reverse: true, limit: 1 };
     let last = 0;
     for await (const [record] of journal.read({ ...newest, signal })) last = record!.position;
-    if (last <= this.#position || last <= (await journal.checkpoint(this.#consumer))) return;
+    if (last <= (await journal.checkpoint(this.#consumer))) return;
     if (this.#isClosed) throw closed();
-    if (last > this.#position) await this.#waiters.wait(last, signal);
+    // Either the position advanced just now, or another process has reset the projection.
+    if (last <= this.#position) this.#restart();
+    await this.#waiters.wait(last, signal);
   }
 
   /**
@@ -116,8 +118,7 @@ export class PostgresProjection<Client, const Of extends Sources> implements Asy
       const from = await journal.checkpoint(this.#consumer);
       if (await this.#move(from, 0, clear)) break;
     }
-    this.#position = 0;
-    this.#attempt.abort();
+    this.#restart();
   }
 
   /** The last position that this process knows to be applied, and the blocking error, if any. */
@@ -135,6 +136,12 @@ export class PostgresProjection<Client, const Of extends Sources> implements Asy
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  /** Continues from the stored checkpoint. */
+  #restart(): void {
+    this.#position = 0;
+    this.#attempt.abort();
   }
 
   /** Never rejects. */

@@ -91,6 +91,18 @@ describeWithPostgres('a projection into PostgreSQL tables', () => {
     expect(await rows()).toEqual([2]);
   });
 
+  it('notices a reset by another process', async () => {
+    const { start, pay, rows } = await setUp('elsewhere');
+    await using projection = start();
+    const position = await pay(1);
+    await projection.seen(position);
+    const other = start();
+    await other.reset((sql) => sql.query('DELETE FROM elsewhere'));
+    await other.close();
+    await projection.seen(position);
+    expect(await rows()).toEqual([1]);
+  });
+
   it('rejects a journal that is not in PostgreSQL', async () => {
     const { of } = await setUp('embedded');
     const journal = await openJournal({ store: new MemoryStore() });
