@@ -26,7 +26,9 @@ export async function runContender(
   { warmUpMs = 300, durationMs = 1_000 }: Pace = {},
 ): Promise<void> {
   const figures: Record<string, number> = {};
+  const prefixes = (process.env.DS_BENCH_ROWS ?? '').split(',');
   for (const [name, measure] of Object.entries(measurements)) {
+    if (!prefixes.some((prefix) => name.startsWith(prefix))) continue;
     await measure(warmUpMs);
     figures[name] = await measure(durationMs);
   }

@@ -17,7 +17,9 @@ if (name === undefined || name.startsWith('-')) {
 }
 const folder = fileURLToPath(new URL(name, import.meta.url));
 const { bench } = (await import(`${folder}/index.js`)) as { bench: Bench };
-const { rounds, syncs, json, flags, settings } = parse(bench);
+const { rounds, syncs, json, flags, settings, peers, rows } = parse(bench);
+// The programs inherit it; see runContender.
+process.env.DS_BENCH_ROWS = rows;
 const progress = (text: string): void => console.error(`… ${text}`);
 
 const other = Object.entries(bench.instead ?? {}).find(([flag]) => flags.has(flag));
@@ -29,10 +31,12 @@ if (other !== undefined) {
   console.log(json ? JSON.stringify(result) : table(result));
 }
 
-function parse({ settings = {}, instead = {} }: Bench): {
+function parse({ settings = {}, instead = {}, peers }: Bench): {
   rounds: number;
   syncs: boolean;
   json: boolean;
+  peers: readonly string[];
+  rows: string;
   flags: ReadonlySet<string>;
   settings: Record<string, string>;
 } {
@@ -40,6 +44,8 @@ function parse({ settings = {}, instead = {} }: Bench): {
     args,
     options: {
       rounds: { type: 'string', default: String(DEFAULT_ROUNDS) },
+      peers: { type: 'string', default: peers.join() },
+      rows: { type: 'string', default: '' },
       syncs: { type: 'boolean', default: false },
       json: { type: 'boolean', default: false },
       ...Object.fromEntries(Object.keys(instead).map((flag) => [flag, { type: 'boolean' }])),
@@ -49,7 +55,11 @@ function parse({ settings = {}, instead = {} }: Bench): {
   const given = values as Record<string, string | boolean | undefined>;
   const rounds = Number(given.rounds);
   if (!(Number.isSafeInteger(rounds) && rounds > 0)) usage();
+  const chosen = String(given.peers).split(',').filter(Boolean);
+  if (chosen.some((peer) => !peers.includes(peer))) usage(`The peers are ${peers.join(', ')}.`);
   return {
+    peers: chosen,
+    rows: String(given.rows),
     rounds,
     syncs: given.syncs === true,
     json: given.json === true,
@@ -75,14 +85,20 @@ function usage(problem?: string): never {
     ...Object.keys(bench.settings ?? {}).map((setting) => ` [--${setting} VALUE]`),
   ];
   if (problem !== undefined) console.error(problem);
-  const words = `${name} [--rounds N] [--syncs] [--json]${own.join('')}`;
+  const words = `${name} [--rounds N] [--peers A,B] [--rows PREFIX,PREFIX] [--syncs] [--json]${own.join('')}`;
   console.error(`usage: npm run bench -- ${words}`);
   process.exit(1);
 }
 
 async function measure(): Promise<Result> {
   const given = Object.entries(settings).map(([key, value]) => `--${key}=${value}`);
-  const reports = await runRounds({ bench, rounds, folder, arguments: given, progress });
+  const reports = await runRounds({
+    bench: { ...bench, peers },
+    rounds,
+    folder,
+    arguments: given,
+    progress,
+  });
   const counts = syncs ? await syncsOf(given) : undefined;
   const rows = compare(bench, reports);
   return {
@@ -102,7 +118,7 @@ async function measure(): Promise<Result> {
 
 async function syncsOf(given: readonly string[]): Promise<SyncCounts> {
   const counts: Record<string, number> = {};
-  for (const program of [bench.ours, ...bench.peers]) {
+  for (const program of [bench.ours, ...peers]) {
     progress(`counting the syncs of ${program}`);
     const part = [...given, ...(bench.syncs?.arguments ?? [])];
     const count = await countSyncs([process.execPath, `${folder}/${program}.js`, ...part]);
