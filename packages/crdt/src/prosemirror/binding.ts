@@ -34,6 +34,9 @@ export interface Grouping {
   readonly joins: boolean;
 }
 
+/** prosemirror-state has no public method that applies a transaction without the filters. */
+type UnfilteredState = EditorState & { applyInner(change: Transaction): EditorState };
+
 const REMOVED: Entry = {
   ...{ record: undefined, data: NO_DATA, parent: undefined },
   ...{ children: [], line: undefined, revision: 0 },
@@ -56,13 +59,16 @@ export class Binding {
   /** The remote cursors as last rendered, in JSON. */
   #looks = '[]';
   #isBusy = false;
+  /** Rendered documents that were dispatched, and that the editor has not applied yet. */
+  readonly #pending: WeakSet<Node> = new WeakSet();
 
   constructor(view: EditorView, key: PluginKey, field: BoundContent, room?: CursorRoom) {
     this.#view = view;
     this.#key = key;
     this.field = field;
     this.#room = room;
-    this.#renderer = new Renderer(view.state.schema);
+    // The `tableEditing` plugin of prosemirror-tables keeps its state under this key.
+    this.#renderer = new Renderer(view.state.schema, 'selectingCells$' in view.state);
     this.#ends = [
       field.document.onChange(() => this.#show()),
       room?.onStatus(() => {
@@ -94,7 +100,7 @@ export class Binding {
     const { state } = this.#view;
     if (this.#root === undefined || this.#isBusy) return;
     if (state.doc !== before.doc) {
-      this.#write();
+      if (!this.#pending.delete(state.doc)) this.#write();
       this.#look();
       this.#show();
     } else if (!state.selection.eq(before.selection)) this.#look();
@@ -198,11 +204,24 @@ export class Binding {
     if (isSame && looks === this.#looks) return;
     this.#looks = looks;
     tr.setMeta(this.#key, { others: drawn(tr.doc, cursors) }).setMeta('addToHistory', false);
-    this.#quietly(() => this.#view.dispatch(tr));
+    this.#quietly(() => this.#dispatch(tr));
     // Other plugins may have appended changes.
     if (causes.has(this.#view.state.doc)) this.#write();
     // Anchors of a selection that was restored from them are still valid.
     if (!isAnchored || this.#view.state.doc !== tr.doc) this.#look();
+  }
+
+  /**
+   * Dispatches a rendered change, even past another plugin's `filterTransaction`. An editor that
+   * missed it would delete the remote edits with its next change.
+   */
+  #dispatch(change: Transaction): void {
+    const view = this.#view;
+    const { state } = view;
+    view.dispatch(change);
+    if (view.state !== state || !change.docChanged) return;
+    if (state.apply(change) !== state) this.#pending.add(change.doc);
+    else view.updateState((state as UnfilteredState).applyInner(change));
   }
 
   /** Records the selection as anchors and publishes it. */

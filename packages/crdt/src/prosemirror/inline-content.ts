@@ -47,7 +47,8 @@ export function attributesFor(
 export function givenAttributes({ type, attrs, marks, isBlock }: Node): Record<string, Plain> {
   const given: Record<string, Plain> = {};
   for (const [name, value] of Object.entries(attrs)) {
-    const usual = type.spec.attrs?.[name]?.default ?? null;
+    const spec = type.spec.attrs?.[name];
+    const usual = spec && 'default' in spec ? spec.default : null;
     if (value !== undefined && !isEqual(value, usual)) given[name] = plainCopy(value);
   }
   if (isBlock && marks.length > 0) {
@@ -94,7 +95,8 @@ function inlineTypeOf(
 ): { type: NodeType; attrs: Attrs } | undefined {
   const [name, attrs] = Array.isArray(marks[NODE_MARK]) ? marks[NODE_MARK] : [];
   const type = typeof name === 'string' ? schema.nodes[name] : undefined;
-  return type?.isInline && !type.isText ? { type, attrs: attributesFor(type, attrs) } : undefined;
+  // An inline node, such as a footnote, may contain blocks.
+  return type && !type.isText ? { type, attrs: attributesFor(type, attrs) } : undefined;
 }
 
 /** Text, an inline leaf, or an inline node with its content. */

@@ -34,13 +34,18 @@ interface Cached {
   readonly revision: number;
 }
 
+/** HTML's limit for `colspan`. */
+const MAX_SPAN = 1000;
+
 export class Renderer {
   readonly #schema: Schema;
+  readonly #padsTables: boolean;
   readonly #textTypes: readonly NodeType[];
   /** Leaves are cached by their spans, which outlive a reparse, and containers by their entry. */
   readonly #cache: WeakMap<object, Cached> = new WeakMap();
 
-  constructor(schema: Schema) {
+  constructor(schema: Schema, padsTables: boolean) {
+    this.#padsTables = padsTables;
     this.#schema = schema;
     this.#textTypes = Object.values(schema.nodes).filter(
       (type) => type.isTextblock && type !== schema.topNodeType,
@@ -64,12 +69,15 @@ export class Renderer {
       known.shown.revision = revision;
       return known.shown;
     }
-    const patched = !line && known?.shown.node.type === type && this.#patch(known.shown, entry);
+    const isTable = this.#padsTables && type.spec.tableRole === 'table';
+    const patched =
+      !line && !isTable && known?.shown.node.type === type && this.#patch(known.shown, entry);
     if (patched) {
       this.#cache.set(entry, { shown: patched, parent, data, revision });
       return patched;
     }
-    const children = type.isTextblock || type.isLeaf ? [] : this.#fit(type, entry.children);
+    const fitted = type.isTextblock || type.isLeaf ? [] : this.#fit(type, entry.children);
+    const children = isTable ? padRows(fitted) : fitted;
     const content = type.isTextblock ? inlineContent(type, line?.spans ?? []) : nodesOf(children);
     const marks = parent && marksFor(parent, data.attrs[BLOCK_MARKS]);
     const node = type.create(attributesFor(type, data.attrs), content, marks);
@@ -145,6 +153,35 @@ export class Renderer {
     if (line === undefined) return type.isTextblock || type.isLeaf ? undefined : type;
     return type.isTextblock || line.spans.length === 0 ? type : undefined;
   }
+}
+
+/**
+ * Fills the short rows of a prosemirror-tables table with placeholders. Otherwise its plugin adds
+ * the missing cells in every editor, which makes the other rows short, without end.
+ */
+function padRows(rows: readonly Shown[]): Shown[] {
+  const widths = rows.map(() => 0);
+  for (const [nth, { node }] of rows.entries()) {
+    for (const { attrs } of node.children) {
+      const end = Math.min(nth + spanOf(attrs.rowspan), rows.length);
+      for (let row = nth; row < end; row += 1) {
+        widths[row] = (widths[row] as number) + spanOf(attrs.colspan);
+      }
+    }
+  }
+  const widest = widths.reduce((a, b) => Math.max(a, b), 0);
+  return rows.map((row, nth) => {
+    const length = widest - (widths[nth] as number);
+    const type = row.node.lastChild?.type ?? row.node.type.contentMatch.defaultType;
+    const cell = length > 0 && type?.createAndFill(attributesFor(type, {}));
+    if (!cell) return row;
+    const children = [...row.children, ...Array.from({ length }, () => placeholder(cell))];
+    return { ...row, node: row.node.copy(Fragment.from(nodesOf(children))), children };
+  });
+}
+
+function spanOf(value: unknown): number {
+  return typeof value === 'number' && value >= 1 ? Math.min(value, MAX_SPAN) : 1;
 }
 
 function placeholder(node: Node): Shown {

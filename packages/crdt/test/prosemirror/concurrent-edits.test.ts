@@ -8,6 +8,7 @@ import {
   TextSelection,
   type Transaction,
 } from 'prosemirror-state';
+import { addColumnAfter, addRowAfter, tableEditing, tableNodes } from 'prosemirror-tables';
 import { Decoration, DecorationSet, type EditorView } from 'prosemirror-view';
 import { describe, expect, it } from 'vitest';
 import { anchorAt, Document, positionOf, pruning } from '../../src/document.ts';
@@ -50,6 +51,8 @@ const p = (...parts: readonly (string | Node)[]): Node =>
 class User {
   readonly document: Document<{ body: ReturnType<typeof content> }>;
   state: EditorState;
+  /** If set, collects new states instead of applying them, as a UI framework may. */
+  held: EditorState[] | undefined;
   #bound: ReturnType<NonNullable<Plugin['spec']['view']>> | undefined;
 
   constructor(
@@ -81,10 +84,15 @@ class User {
   }
 
   readonly dispatch = (change: Transaction): void => {
-    const before = this.state;
-    this.state = before.apply(change);
-    this.#bound?.update?.(this.view, before);
+    if (this.held) this.held.push(this.state.apply(change));
+    else this.updateState(this.state.apply(change));
   };
+
+  updateState(state: EditorState): void {
+    const before = this.state;
+    this.state = state;
+    this.#bound?.update?.(this.view, before);
+  }
 
   edit(make: Edit): void {
     this.dispatch(make(this.state.tr));
@@ -357,5 +365,86 @@ describe('content that an editor wrote', () => {
     await Promise.resolve();
     expect(ben.shown).toBe('p("d") p("a") quote(p("b")) p("c")');
     expect(ben.document.value.body.map(wordsOf)).toEqual(['d', 'a', '', 'c']);
+  });
+});
+
+describe('other plugins and schemas', () => {
+  const extended = new Schema({
+    nodes: {
+      ...olderSpec.nodes,
+      ...tableNodes({ tableGroup: 'block', cellContent: 'p+', cellAttributes: {} }),
+      footnote: { group: 'inline', inline: true, content: 'p+' },
+      figure: { group: 'block', attrs: { width: { default: undefined } } },
+    },
+    marks: olderSpec.marks,
+  });
+  const line = (text: string): Node => extended.node('p', null, extended.text(text));
+  const startWith = (block: Node, plugins: readonly Plugin[] = []): Promise<[User, User]> =>
+    start([block], new User(1, extended, plugins), new User(2, extended, plugins));
+
+  it('keeps a remote edit that filterTransaction rejects', async () => {
+    const lock = new Plugin({
+      filterTransaction: ({ doc, before }) => doc.child(0).eq(before.child(0)),
+    });
+    const [ann, ben] = await start([p('a'), p('b')], new User(1), new User(2, schema, [lock]));
+    ann.edit((tr) => tr.insertText('A', 1));
+    sync(ann, ben);
+    ben.edit((tr) => tr.insertText('refused', 1));
+    ben.edit((tr) => tr.insertText('B', 5));
+    sync(ann, ben);
+    expect([ann.shown, ben.shown]).toEqual(['p("Aa") p("Bb")', 'p("Aa") p("Bb")']);
+  });
+
+  it('writes nothing when remote edits reach the editor late', async () => {
+    const [ann, ben] = await start([p('a')]);
+    const held: EditorState[] = (ben.held = []);
+    for (const text of ['b', 'c']) {
+      ann.edit((tr) => tr.insertText(text, 1));
+      sync(ann, ben);
+    }
+    for (const state of held) ben.updateState(state);
+    expect(ben.shown).toBe('p("cba")');
+    expect(ben.document.version()).toEqual(ann.document.version());
+  });
+
+  it('settles a table after a concurrent new row and new column', async () => {
+    const cell = (text: string): Node => extended.node('table_cell', null, line(text));
+    const row = (text: string): Node => extended.node('table_row', null, [cell(text), cell('z')]);
+    const table = extended.node('table', null, [row('a'), row('b')]);
+    const [ann, ben] = await startWith(table, [tableEditing()]);
+    const cells = ({ state }: User): string[][] =>
+      state.doc.child(0).children.map((each) => each.children.map((cell) => cell.textContent));
+    for (const user of [ann, ben])
+      user.edit((tr) => tr.setSelection(TextSelection.create(tr.doc, 4)));
+    addRowAfter(ann.state, ann.dispatch);
+    addColumnAfter(ben.state, ben.dispatch);
+    for (let round = 0; round < 3; round += 1) sync(ann, ben);
+    expect(cells(ann)).toEqual([
+      ['a', '', 'z'],
+      ['', '', ''],
+      ['b', '', 'z'],
+    ]);
+    ben.edit((tr) => tr.insertText('x', 28));
+    sync(ann, ben);
+    expect(cells(ann)).toEqual([
+      ['a', '', 'z'],
+      ['', '', 'x'],
+      ['b', '', 'z'],
+    ]);
+    expect(ben.shown).toBe(ann.shown);
+  });
+
+  it('merges edits of blocks inside an inline node', async () => {
+    const footnote = extended.node('footnote', null, line('ab'));
+    const [ann, ben] = await startWith(extended.node('p', null, footnote));
+    ann.edit((tr) => tr.split(4));
+    ben.edit((tr) => tr.insertText('!', 5));
+    sync(ann, ben);
+    for (const user of [ann, ben]) expect(user.shown).toBe('p(footnote(p("a"), p("b!")))');
+  });
+
+  it('keeps null in an attribute whose default is undefined', async () => {
+    const [, ben] = await startWith(extended.node('figure', { width: null }));
+    expect(ben.state.doc.child(0).attrs.width).toBeNull();
   });
 });
