@@ -77,8 +77,6 @@ function whyNot(
 ): string | undefined {
   if (specifier.startsWith('.')) {
     const target = posix.join(posix.dirname(file), specifier);
-    // A benchmark may run a package's test workload against a peer.
-    if (member.name === '@ds/bench' && /^packages\/[^/]+\/test\//.test(target)) return undefined;
     const home = file.split('/').slice(0, 3).join('/');
     return target.startsWith(`${home}/`) ? undefined : `${specifier} leaves ${home}`;
   }
