@@ -13,8 +13,9 @@ import { readBackup } from '../backup-format.ts';
 import type { KvClient, KvEntry, KvOperation } from '../client.ts';
 import { KvError } from '../errors.ts';
 import { entryFromJson } from '../json-codec.ts';
+import { printable } from './escape.ts';
 import { InputError } from './exit-codes.ts';
-import { writeOut } from './output.ts';
+import { printLine } from './output.ts';
 
 /** Size of one batch; a larger value is sent alone. JSON encoding may expand it sixfold. */
 const BATCH_BYTES = 128 * 1024;
@@ -34,7 +35,7 @@ export async function runBackup(
     await pipeline(lines, createWriteStream(part, { flush: true, mode: 0o600 }), { signal });
     const entries = await checkFile(part);
     await rename(part, target);
-    await writeOut(`${file} holds all ${entries} entries; digest verified\n`);
+    await printLine(`${file} holds all ${entries} entries; digest verified`);
   } catch (error) {
     await rm(part, { force: true });
     throw asInputError(file, error);
@@ -79,10 +80,10 @@ export async function runRestore(
   }
   // Any remaining difference was caused by a concurrent writer.
   for await (const { key } of all()) {
-    const text = `'${Buffer.from(key)}' was written by another client during the restore`;
+    const text = `'${printable(key)}' was written by another client during the restore`;
     throw new KvError('KV_CONFLICT', `${text}: stop all writers, then run it again with --replace`);
   }
-  await writeOut(`the store holds exactly the ${entries} entries of ${file}\n`);
+  await printLine(`the store holds exactly the ${entries} entries of ${file}`);
 }
 
 /** Verifies a backup file and returns its number of entries. */

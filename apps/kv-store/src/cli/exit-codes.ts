@@ -1,6 +1,7 @@
 /** Maps a failed command to its error message and exit code. */
 import { CommanderError } from 'commander';
 import { KvError } from '../errors.ts';
+import { escapeControls } from './escape.ts';
 
 /** Invalid input; exit code 2. */
 export class InputError extends Error {
@@ -41,9 +42,10 @@ export function explainCliError(error: unknown): { sentence: string; exitCode: n
     return { sentence: '', exitCode: error.exitCode === 0 ? 0 : 2 };
   }
   if (error instanceof KvError) {
-    return { sentence: `${error.message} (${error.code})`, exitCode: BY_CODE[error.code] ?? 4 };
+    const sentence = `${escapeControls(error.message)} (${error.code})`;
+    return { sentence, exitCode: BY_CODE[error.code] ?? 4 };
   }
-  if (error instanceof InputError) return { sentence: error.message, exitCode: 2 };
+  if (error instanceof InputError) return { sentence: escapeControls(error.message), exitCode: 2 };
   if (error instanceof OutputError) {
     const isBrokenPipe = (error.cause as { code?: unknown }).code === 'EPIPE';
     return isBrokenPipe

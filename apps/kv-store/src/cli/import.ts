@@ -1,19 +1,30 @@
 /**
  * `dskv import`: writes a file's records concurrently, with a progress bar and a checkpoint.
  *
- * Invariant: the checkpoint covers only acknowledged writes.
+ * Invariant: after a successful import, each key holds the value of its last record. Records with
+ * the same key are written in file order, and those that a checkpoint covers are compared with the
+ * store, because the checkpoint may stem from another store or from an earlier edit of the file.
  */
 
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
+import { addAbortSignal } from 'node:stream';
 import { eitherSignal } from '@ds/internal';
 import type { KvClient } from '../client.ts';
 import { KvError } from '../errors.ts';
 import { entryFromJson } from '../json-codec.ts';
-import { readCheckpoint, removeCheckpoint, Watermark, writeCheckpoint } from './checkpoint.ts';
+import { CheckpointFile, Watermark } from './checkpoint.ts';
+import { DecodedText } from './decode.ts';
+import { escapeControls } from './escape.ts';
 import { InputError } from './exit-codes.ts';
 import { Progress } from './progress.ts';
-import { type DataRecord, type RecordFormat, readRecords } from './records.ts';
+import {
+  type DataRecord,
+  type Field,
+  type RecordFormat,
+  type RecordsOptions,
+  readRecords,
+} from './records.ts';
 
 export interface ImportOptions {
   /** `-` means standard input. */
@@ -40,48 +51,62 @@ export async function runImport(
 ): Promise<void> {
   const { file, concurrency } = options;
   checkOptions(options);
-  const isFile = file !== STANDARD_INPUT;
-  const size = isFile ? await sizeOf(file) : undefined;
-  const checkpointPath = `${file}.dskv-import`;
-  const identity = identityOf(options, size);
-  const isRestart = options.restart === true || !isFile;
-  const skip = isRestart ? 0 : await readCheckpoint(checkpointPath, identity);
-  if (skip > 0) console.error(`resuming after ${skip} records (--restart starts over)`);
-  const watermark = new Watermark(skip);
-  const progress = new Progress(skip);
+  const size = file === STANDARD_INPUT ? undefined : await sizeOf(file);
+  // A pipe cannot be read again, so it has no checkpoint.
+  const checkpoint =
+    size === undefined
+      ? undefined
+      : new CheckpointFile(`${file}.dskv-import`, identityOf(options, size), warn);
+  const resumed = options.restart ? 0 : ((await checkpoint?.read()) ?? 0);
+  if (resumed > 0) {
+    warn(`resuming after ${resumed} records, which are written again only if the store differs`);
+  }
+  const watermark = new Watermark(0);
+  const progress = new Progress();
   const failure = new AbortController();
   const stop = eitherSignal(signal, failure.signal);
+  const text = new DecodedText(
+    bytesOf(file, stop),
+    file === STANDARD_INPUT ? 'standard input' : file,
+  );
   const running = new Set<Promise<void>>();
-  let bytesRead = 0;
+  const lastWriteByKey = new Map<string, Promise<void>>();
   let number = 0;
   const state = () => ({
     // The fraction of bytes read, scaled by the fraction of those records acknowledged.
-    fraction: size && number && (bytesRead / size) * Math.min(1, watermark.done / number),
+    fraction: size && number && (text.bytesRead / size) * Math.min(1, watermark.done / number),
     records: watermark.done,
     retries: client.counters.retries,
   });
-  const save = async (): Promise<void> => {
-    if (isFile) await writeCheckpoint(checkpointPath, { identity, done: watermark.done });
-  };
-  const write = async (number: number, record: DataRecord): Promise<void> => {
+  const save = async (): Promise<void> => checkpoint?.write(Math.max(resumed, watermark.done));
+  const write = async (index: number, line: number, { key, value }: Entry): Promise<void> => {
     try {
-      const { key, value } = entryOf(record, options);
-      await client.put(key, value, { signal: stop });
-      watermark.settle(number);
+      stop.throwIfAborted();
+      const stored = index < resumed ? await client.get(key, { signal: stop }) : undefined;
+      if (!stored?.value.equals(value)) await client.put(key, value, { signal: stop });
+      watermark.settle(index);
     } catch (error) {
-      failure.abort(isUnusable(error) ? atRecord(number, error) : error);
+      failure.abort(atRecord(index, line, error));
     }
   };
-  const text = countedText(file, (bytes) => (bytesRead = bytes));
+  const startWrite = (index: number, record: DataRecord): void => {
+    const entry = entryAt(index, record, options);
+    const id = entry.key.toString('latin1');
+    const writing: Promise<void> = (lastWriteByKey.get(id) ?? Promise.resolve())
+      .then(() => write(index, record.line, entry))
+      .finally(() => {
+        running.delete(writing);
+        if (lastWriteByKey.get(id) === writing) lastWriteByKey.delete(id);
+      });
+    running.add(writing);
+    lastWriteByKey.set(id, writing);
+  };
   let savedMs = performance.now();
   try {
     for await (const record of readRecords(text, recordsOptions(options))) {
       stop.throwIfAborted();
-      if (number >= skip) {
-        const writing: Promise<void> = write(number, record).finally(() => running.delete(writing));
-        running.add(writing);
-        if (running.size >= concurrency) await Promise.race(running);
-      }
+      startWrite(number, record);
+      if (running.size >= concurrency) await Promise.race(running);
       number += 1;
       progress.update(state());
       if (performance.now() - savedMs >= CHECKPOINT_EVERY_MS) {
@@ -95,107 +120,133 @@ export async function runImport(
     await Promise.all(running);
     await save();
     progress.finish(state());
-    throw error;
+    // A failed write concerns an earlier record than a parse error does.
+    throw stop.aborted ? stop.reason : error;
   }
-  if (isFile) await removeCheckpoint(checkpointPath);
-  progress.finish({ ...state(), fraction: isFile ? 1 : undefined });
+  await checkpoint?.remove();
+  progress.finish({ ...state(), fraction: size === undefined ? undefined : 1 });
 }
 
-async function sizeOf(file: string): Promise<number> {
+function warn(message: string): void {
+  console.error(escapeControls(message));
+}
+
+/** The size of a regular file, or `undefined` for a pipe or a device. */
+async function sizeOf(file: string): Promise<number | undefined> {
   try {
     const found = await stat(file);
-    if (!found.isDirectory()) return found.size;
+    if (!found.isDirectory()) return found.isFile() ? found.size : undefined;
   } catch (error) {
-    throw new InputError(`${file} cannot be read: ${(error as Error).message}`);
+    throw unreadable(file, error);
   }
   throw new InputError(`${file} is a directory`);
 }
 
-/** Decodes the file as UTF-8. Invalid bytes throw instead of being replaced. */
-async function* countedText(
-  file: string,
-  count: (bytes: number) => void,
-): AsyncGenerator<string, void, undefined> {
-  const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-  const decode = (bytes?: Uint8Array): string => {
-    try {
-      return decoder.decode(bytes, { stream: bytes !== undefined });
-    } catch {
-      throw new InputError(`${file} is not valid UTF-8: convert it first, for example with iconv`);
-    }
-  };
-  let bytesRead = 0;
-  for await (const chunk of file === STANDARD_INPUT ? process.stdin : createReadStream(file)) {
-    bytesRead += (chunk as Buffer).length;
-    count(bytesRead);
-    yield decode(chunk as Buffer);
+async function* bytesOf(file: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+  try {
+    yield* addAbortSignal(signal, file === STANDARD_INPUT ? process.stdin : createReadStream(file));
+  } catch (error) {
+    throw unreadable(file, error);
   }
-  yield decode();
+}
+
+function unreadable(file: string, error: unknown): InputError {
+  return new InputError(`${file} cannot be read: ${(error as Error).message}`);
 }
 
 function checkOptions({ file, key, value, columns, format }: ImportOptions): void {
   if (key !== undefined) return;
-  const usual = (format ?? formatOf(file)) === 'jsonl';
+  const usual = ['jsonl', 'json'].includes(format ?? formatOf(file));
   if (usual && value === undefined && columns === undefined) return;
   throw new InputError("--key is required: it names the column that becomes the entry's key");
 }
 
-function recordsOptions({ file, format, columns }: ImportOptions) {
-  return { format: format ?? formatOf(file), columns: columns?.split(',') };
+function recordsOptions({ file, format, columns, key, value }: ImportOptions): RecordsOptions {
+  return {
+    format: format ?? formatOf(file),
+    isFormatExplicit: format !== undefined,
+    columns: columns?.split(','),
+    key,
+    value,
+    warn,
+  };
 }
 
 function formatOf(file: string): RecordFormat {
   if (file === STANDARD_INPUT) return 'jsonl';
-  const ending = /\.(jsonl|ndjson|csv|tsv)$/i.exec(file)?.[1]?.toLowerCase();
-  if (ending === undefined) throw new InputError(`--format is required for ${file}`);
+  const ending = /\.(jsonl|ndjson|json|csv|tsv)$/i.exec(file)?.[1]?.toLowerCase();
+  if (ending === undefined)
+    throw new InputError(`--format is required for ${file}: pass jsonl, json, csv or tsv`);
   return ending === 'ndjson' ? 'jsonl' : (ending as RecordFormat);
 }
 
 interface Entry {
-  readonly key: Uint8Array;
-  readonly value: string | Uint8Array;
+  readonly key: Buffer;
+  readonly value: Uint8Array;
 }
 
-function entryOf(record: DataRecord, { key, value, prefix }: ImportOptions): Entry {
-  const start = Buffer.from(prefix);
-  if (key === undefined) {
-    const entry = scannedEntry(record);
-    return { key: Buffer.concat([start, entry.key]), value: entry.value };
+function entryAt(index: number, record: DataRecord, options: ImportOptions): Entry {
+  try {
+    const { key, value } = entryOf(record, options);
+    return { key: Buffer.concat([Buffer.from(options.prefix), key]), value };
+  } catch (error) {
+    throw atRecord(index, record.line, error);
   }
+}
+
+function entryOf(
+  record: DataRecord,
+  { key, value }: ImportOptions,
+): { key: Uint8Array; value: Uint8Array } {
+  if (key === undefined) return scannedEntry(record);
   const field = fieldOf(record, key);
   if (field === '') throw new InputError(`'${key}' is empty`);
-  const text = value === undefined ? JSON.stringify(record) : fieldOf(record, value);
-  return { key: Buffer.concat([start, Buffer.from(field)]), value: text };
+  if (typeof field !== 'string' && /^(null|[[{])/.test(field.json)) {
+    const kind = field.json === 'null' ? 'null' : field.json[0] === '[' ? 'an array' : 'an object';
+    throw new InputError(`'${key}' is ${kind}, but a key must be a string, number or boolean`);
+  }
+  return {
+    key: encode(field, key),
+    value: value === undefined ? Buffer.from(record.json) : encode(fieldOf(record, value), value),
+  };
 }
 
-function scannedEntry(record: DataRecord): Entry {
+function scannedEntry(record: DataRecord): { key: Uint8Array; value: Uint8Array } {
   try {
-    return entryFromJson(record);
+    return entryFromJson(JSON.parse(record.json));
   } catch {
     const text = "not the output of 'dskv scan --json'; for other records, --key must name the";
     throw new InputError(`${text} field that becomes the key`);
   }
 }
 
-function fieldOf(record: DataRecord, name: string): string {
-  const field = Object.hasOwn(record, name) ? record[name] : undefined;
-  if (typeof field === 'string') return field;
-  if (typeof field === 'number' || typeof field === 'boolean') return String(field);
-  const known = Object.keys(record).slice(0, 20).join(', ');
-  throw new InputError(`there is no '${name}' field; the fields are: ${known}`);
+/** Spaces around a name are ignored unless a field has exactly that name. */
+function fieldOf({ fields }: DataRecord, name: string): Field {
+  const exact = fields.filter(([each]) => each === name);
+  const found = exact.length > 0 ? exact : fields.filter(([each]) => each.trim() === name.trim());
+  if (found.length === 1) return found[0]![1];
+  if (found.length > 1) {
+    throw new InputError(`several fields are named '${name}': give each a distinct name`);
+  }
+  const known = fields.slice(0, 20).map(([each]) => each.slice(0, 80));
+  throw new InputError(`there is no '${name}' field; the fields are: ${known.join(', ')}`);
 }
 
-/** Whether the record, rather than the cluster, caused the error. */
-function isUnusable(error: unknown): error is Error {
-  if (error instanceof InputError) return true;
-  return error instanceof KvError && ['KV_BAD_REQUEST', 'KV_TOO_LARGE'].includes(error.code);
+function encode(field: Field, name: string): Buffer {
+  const text = typeof field === 'string' ? field : field.json;
+  if (text.isWellFormed()) return Buffer.from(text);
+  throw new InputError(`'${name}' contains an unpaired surrogate, which UTF-8 cannot represent`);
 }
 
-function atRecord(number: number, { message }: Error): InputError {
-  return new InputError(`record ${number + 1}: ${message}`);
+/** Adds the position if the record, rather than the cluster, caused the error. */
+function atRecord(index: number, line: number, error: unknown): unknown {
+  const isUnusable =
+    error instanceof InputError ||
+    (error instanceof KvError && ['KV_BAD_REQUEST', 'KV_TOO_LARGE'].includes(error.code));
+  return isUnusable ? new InputError(`line ${line}, record ${index + 1}: ${error.message}`) : error;
 }
 
-function identityOf(options: ImportOptions, size: number | undefined): string {
+function identityOf(options: ImportOptions, size: number): string {
   const { key = null, value = null, prefix, columns = null } = options;
   return JSON.stringify([size, recordsOptions(options).format, key, value, prefix, columns]);
 }

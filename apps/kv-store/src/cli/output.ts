@@ -2,13 +2,14 @@
 import type { KvEntry, NodeStatus } from '../client.ts';
 import { KvError } from '../errors.ts';
 import { entryToJson } from '../json-codec.ts';
+import { escapeControls, printable, printableJson } from './escape.ts';
 import { OutputError } from './exit-codes.ts';
 
 export type EntryForm = 'text' | 'keys' | 'json';
 
 /** Prints one entry per line. The text forms escape binary data. */
 export async function printEntry(entry: KvEntry, form: EntryForm): Promise<void> {
-  if (form === 'json') return writeOut(`${JSON.stringify(entryToJson(entry))}\n`);
+  if (form === 'json') return writeOut(`${printableJson(entryToJson(entry))}\n`);
   const key = printable(entry.key);
   return writeOut(form === 'keys' ? `${key}\n` : `${key}\t${printable(entry.value)}\n`);
 }
@@ -26,7 +27,7 @@ export async function printStatus(
     const documents = statuses.map((status, i) =>
       status instanceof Error ? { endpoint: endpoints[i], error: status.message } : status,
     );
-    await writeOut(`${JSON.stringify(documents, null, 2)}\n`);
+    await writeOut(`${printableJson(documents, 2)}\n`);
   } else {
     const rows = statuses.map((status, i) => statusRow(endpoints[i] ?? '', status));
     await writeOut(table(HEADINGS, rows));
@@ -39,15 +40,13 @@ export async function printStatus(
 
 async function printProblems(status: NodeStatus | Error): Promise<void> {
   if (status instanceof Error) {
-    await writeOut(`${status.message}\n`);
+    await printLine(status.message);
     return;
   }
   if (status.isMember && !status.voters.includes(status.id)) {
-    await writeOut(
-      `${status.id} is a learner: 'dskv add-node ${status.id}' promotes it to voter\n`,
-    );
+    await printLine(`${status.id} is a learner: 'dskv add-node ${status.id}' promotes it to voter`);
   }
-  for (const problem of status.problems) await writeOut(`${status.id}: ${problem}\n`);
+  for (const problem of status.problems) await printLine(`${status.id}: ${problem}`);
 }
 
 /** One line per member. */
@@ -90,7 +89,7 @@ function partOf({ id, role, isMember, voters, isolated }: NodeStatus): string {
 }
 
 function table(headings: readonly string[], body: readonly (readonly string[])[]): string {
-  const rows = [headings, ...body];
+  const rows = [headings, ...body].map((row) => row.map(escapeControls));
   const widths = headings.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)));
   const line = (row: readonly string[]): string =>
     row
@@ -113,10 +112,7 @@ export function writeOut(data: string | Uint8Array): Promise<void> {
   });
 }
 
-/** Returns UTF-8 without control characters unchanged, and anything else quoted and escaped. */
-function printable(bytes: Uint8Array): string {
-  const text = Buffer.from(bytes).toString('utf8');
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: no terminal may get these.
-  const plain = !/[\u0000-\u001f\u007f-\u009f\ufffd]/.test(text);
-  return plain ? text : JSON.stringify(Buffer.from(bytes).toString('latin1'));
+/** Prints a message on one line, with its control characters escaped. */
+export function printLine(text: string): Promise<void> {
+  return writeOut(`${escapeControls(text)}\n`);
 }

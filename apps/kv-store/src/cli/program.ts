@@ -7,7 +7,7 @@ import { KvError } from '../errors.ts';
 import { type RestoreOptions, runBackup, runRestore } from './backup.ts';
 import { EXIT_CODES } from './exit-codes.ts';
 import { type ImportOptions, runImport } from './import.ts';
-import { printEntry, printMembers, printStatus, writeOut } from './output.ts';
+import { printEntry, printLine, printMembers, printStatus, writeOut } from './output.ts';
 
 const DEFAULT_ENDPOINTS = 'http://127.0.0.1:7101,http://127.0.0.1:7102,http://127.0.0.1:7103';
 
@@ -158,8 +158,8 @@ function addImport(program: Command): void {
     .command('import <file>')
     .description(
       "Imports the output of 'dskv scan --json' from a file, or from standard input with '-'.\n" +
-        'Also imports JSON lines, CSV or TSV, one entry per record: --key names the key column, and\n' +
-        'the value is the record as JSON or the column named by --value.\n' +
+        'Also imports JSON lines, a JSON array, CSV or TSV, one entry per record: --key names the key\n' +
+        'column, and the value is the record as JSON or the column named by --value.\n' +
         'An interrupted import resumes when it is run again.',
     )
     .option('-k, --key <column>', 'the column or field that becomes the key')
@@ -169,7 +169,7 @@ function addImport(program: Command): void {
       new Option(
         '-f, --format <format>',
         'input format (default: from the file extension)',
-      ).choices(['jsonl', 'csv', 'tsv']),
+      ).choices(['jsonl', 'json', 'csv', 'tsv']),
     )
     .option('--columns <names>', 'comma-separated column names, for a file without a header')
     .option('-c, --concurrency <count>', 'maximum concurrent writes', positive, 64)
@@ -267,7 +267,7 @@ function addTransfer(program: Command): void {
     .action(async (name: string | undefined) => {
       await withClient(program, async (client, signal) => {
         const leader = await client.transferLeadership(name, { signal });
-        await writeOut(`${leader ?? 'another node'} is the leader\n`);
+        await printLine(`${leader ?? 'another node'} is the leader`);
       });
     });
 }

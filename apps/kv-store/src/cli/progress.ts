@@ -13,11 +13,9 @@ const LOG_EVERY_MS = 5_000;
 export class Progress {
   readonly #out: NodeJS.WriteStream;
   readonly #startedMs = performance.now();
-  readonly #firstRecord: number;
   #shownMs = Number.NEGATIVE_INFINITY;
 
-  constructor(firstRecord: number, out: NodeJS.WriteStream = process.stderr) {
-    this.#firstRecord = firstRecord;
+  constructor(out: NodeJS.WriteStream = process.stderr) {
     this.#out = out;
   }
 
@@ -38,7 +36,7 @@ export class Progress {
 
   #show({ fraction, records, retries }: ProgressState): void {
     const seconds = (performance.now() - this.#startedMs) / 1_000;
-    const perSecond = seconds > 0 ? Math.round((records - this.#firstRecord) / seconds) : 0;
+    const perSecond = seconds > 0 ? Math.round(records / seconds) : 0;
     const percent = fraction === undefined ? '' : `${Math.floor(fraction * 100)}%  `.padStart(6);
     const retried = retries === 0 ? '' : `, ${retries} retries`;
     const facts = `${percent}${records} records, ${perSecond}/s${retried}`;

@@ -7,7 +7,7 @@ async function read(text: string, options: RecordsOptions, pieceLength = text.le
     for (let at = 0; at < text.length; at += pieceLength) yield text.slice(at, at + pieceLength);
   };
   const records = [];
-  for await (const record of readRecords(pieces(), options)) records.push(record);
+  for await (const record of readRecords(pieces(), options)) records.push(JSON.parse(record.json));
   return records;
 }
 

@@ -1,0 +1,213 @@
+/**
+ * Streams the records of CSV and TSV files, parsed by csv-parse.
+ *
+ * Invariant: a cell is stored as written, or the import stops with its line and the cause.
+ */
+import { finished } from 'node:stream/promises';
+import { CsvError, parse } from 'csv-parse';
+import {
+  countFilled,
+  type Dialect,
+  detectDialect,
+  PROBED_ROWS,
+  parserOptions,
+  SEP_LINE,
+} from './dialect.ts';
+import { InputError } from './exit-codes.ts';
+import type { DataRecord, RecordsOptions, SourceText } from './records.ts';
+
+/** Bounds the memory that an unclosed quote takes. A write is limited to about 1 MiB. */
+const MAX_RECORD_BYTES = 4 * 1024 * 1024;
+const MAX_HEAD_CHARACTERS = 64 * 1024;
+const LINE_BREAKS = /\r\n|\n|\r/g;
+
+interface Row {
+  readonly line: number;
+  readonly cells: readonly string[];
+}
+
+export async function* readTableRecords(
+  text: SourceText,
+  options: RecordsOptions,
+): AsyncGenerator<DataRecord> {
+  const chunks = (async function* () {
+    yield* text;
+  })();
+  try {
+    const { head, dialect } = await readHead(chunks, text, options);
+    const all = async function* (): AsyncGenerator<string> {
+      yield head;
+      yield* chunks;
+    };
+    yield* recordsOf(readRows(all(), dialect), dialect, options);
+  } finally {
+    await chunks.return();
+  }
+}
+
+/** Reads no more than detection needs, so that the import of a slow pipe starts promptly. */
+async function readHead(
+  chunks: AsyncIterator<string>,
+  text: SourceText,
+  options: RecordsOptions,
+): Promise<{ head: string; dialect: Dialect }> {
+  let head = '';
+  for (;;) {
+    const next = await chunks.next();
+    if (!next.done) head = (head + next.value).replace(/^\ufeff/, '');
+    const isLast = next.done === true || head.length > MAX_HEAD_CHARACTERS;
+    if (!isLast && !/[\r\n]/.test(next.value)) continue;
+    // A final carriage return may be the first half of a line break.
+    const end = Math.max(head.lastIndexOf('\n'), head.slice(0, -1).lastIndexOf('\r')) + 1;
+    const lines = isLast ? head : head.slice(0, end);
+    const isUtf16 = text.encoding?.startsWith('utf-16') === true;
+    const { dialect, fits } = detectDialect(lines, isUtf16, options);
+    if (fits || isLast || countLineBreaks(lines) > PROBED_ROWS) return { head, dialect };
+  }
+}
+
+async function* readRows(text: AsyncIterable<string>, dialect: Dialect): AsyncGenerator<Row> {
+  // Rows bypass the stream's buffer, which would discard them if a later row were malformed.
+  const parsed: { record: string[]; raw: string }[] = [];
+  const parser = parse({
+    ...parserOptions(dialect),
+    raw: true,
+    on_record: (row) => {
+      parsed.push(row as unknown as (typeof parsed)[number]);
+      return null;
+    },
+  });
+  const outcome = finished(parser.resume()).catch((error: unknown) => error);
+  let line = 1;
+  const takeRows = function* (): Generator<Row> {
+    for (const { record: cells, raw } of parsed.splice(0)) {
+      if (dialect.hasQuoting) checkClosingQuotes(cells, raw, line);
+      yield { line, cells };
+      line += cells.reduce((count, cell) => count + countLineBreaks(cell), 1);
+    }
+  };
+  // The parser's own limit does not count delimiters.
+  let pendingBytes = 0;
+  try {
+    for await (const chunk of text) {
+      const bytes = Buffer.from(chunk);
+      const error = await new Promise((resolve) => parser.write(bytes, resolve));
+      pendingBytes = parsed.length > 0 ? 0 : pendingBytes + bytes.length;
+      yield* takeRows();
+      if (error) throw malformed(error, line);
+      if (pendingBytes > MAX_RECORD_BYTES) {
+        throw new InputError(
+          `line ${line}: the record exceeds ${MAX_RECORD_BYTES} bytes: check for an unclosed quote`,
+        );
+      }
+    }
+    parser.end();
+    const error = await outcome;
+    yield* takeRows();
+    if (error) throw malformed(error, line);
+  } finally {
+    parser.destroy();
+  }
+}
+
+function malformed(error: unknown, line: number): unknown {
+  if (!(error instanceof CsvError)) return error;
+  const problem =
+    error.code === 'CSV_QUOTE_NOT_CLOSED'
+      ? 'the file ends inside a quoted field: close the quote that this record opens'
+      : error.message;
+  return new InputError(`line ${line}: ${problem}`);
+}
+
+/**
+ * `relax_quotes` also accepts text after a closing quote, and then keeps the opening quote in the
+ * cell. That would merge all lines between two stray quotes into one record.
+ */
+function checkClosingQuotes(cells: readonly string[], raw: string, line: number): void {
+  for (const cell of cells) {
+    if (!cell.startsWith('"') || raw.includes(`"${cell.replaceAll('"', '""')}"`)) continue;
+    throw new InputError(
+      `line ${line}: text follows the closing quote of ${excerpt(cell)}: ` +
+        'quote the entire field, and double each quote inside it',
+    );
+  }
+}
+
+async function* recordsOf(
+  rows: AsyncIterable<Row>,
+  dialect: Dialect,
+  options: RecordsOptions,
+): AsyncGenerator<DataRecord> {
+  let names = options.columns;
+  let leadingRows = dialect.leadingRows;
+  let number = 0;
+  for await (const row of rows) {
+    const { line, cells } = row;
+    const isBlank = names?.length === 1 ? cells.join('') === '' : countFilled(cells) === 0;
+    if (leadingRows-- > 0) {
+      const isTitle = !isBlank && !(line === 1 && SEP_LINE.test(cells.join(dialect.delimiters[0])));
+      if (isTitle) options.warn?.(`line ${line}: skipped the title ${excerpt(cells.join(''))}`);
+    } else if (isBlank) continue;
+    else if (names === undefined) names = cells;
+    else if (options.columns === undefined && isRepeatedHeader(cells, names)) {
+      options.warn?.(`line ${line}: skipped a repetition of the header`);
+    } else {
+      number += 1;
+      if (!dialect.hasQuoting && !options.isFormatExplicit) checkUnquoted(row);
+      if (cells.length !== names.length) {
+        throw new InputError(
+          `line ${line}: record ${number} has ${cells.length} fields, but there are ` +
+            `${names.length} columns: check its delimiters and quotes`,
+        );
+      }
+      yield recordOf(row, names, options);
+    }
+  }
+}
+
+/** Concatenated exports repeat the header, possibly with a byte order mark. */
+function isRepeatedHeader(cells: readonly string[], names: readonly string[]): boolean {
+  if (names.length < 2 || cells.length !== names.length) return false;
+  return cells.every((cell, i) => cell.trim() === names[i]!.trim());
+}
+
+/** Rejects a TSV cell whose quotes may be data, or may have been added by a spreadsheet. */
+function checkUnquoted({ line, cells }: Row): void {
+  for (const cell of cells) {
+    if (cell.length < 3 || !cell.startsWith('"') || !cell.endsWith('"')) continue;
+    const content = cell.slice(1, -1);
+    if (!/[",]/.test(content) || content.replaceAll('""', '').includes('"')) continue;
+    throw new InputError(
+      `line ${line}: the quotes of ${excerpt(cell)} are ambiguous: pass --format csv if a ` +
+        'spreadsheet added them, or --format tsv if they are data',
+    );
+  }
+}
+
+function recordOf(
+  { line, cells }: Row,
+  names: readonly string[],
+  options: RecordsOptions,
+): DataRecord {
+  const fields = names
+    .map((name, i) => [name, cells[i]!] as const)
+    // Spreadsheets pad rows with unnamed, empty columns.
+    .filter(([name, cell]) => name !== '' || cell !== '');
+  const object = Object.fromEntries(fields);
+  if (options.value === undefined && Object.keys(object).length < fields.length) {
+    const seen = new Set<string>();
+    const [name] = fields.find(([name]) => seen.size === seen.add(name).size)!;
+    throw new InputError(
+      `line ${line}: several columns are named '${name}': give each a distinct name`,
+    );
+  }
+  return { line, fields, json: JSON.stringify(object) };
+}
+
+function countLineBreaks(text: string): number {
+  return text.match(LINE_BREAKS)?.length ?? 0;
+}
+
+function excerpt(text: string): string {
+  return text.length > 40 ? `'${text.slice(0, 40).toWellFormed()}...'` : `'${text}'`;
+}
