@@ -70,6 +70,11 @@ export function parserOptions({ delimiters, hasQuoting, lineBreaks }: Dialect): 
   };
 }
 
+/** Compares column names, ignoring case and surrounding spaces. */
+export function isSameName(a: string, b: string): boolean {
+  return a.trim().toLowerCase() === b.trim().toLowerCase();
+}
+
 /** The number of cells that are not blank. */
 export function countFilled(cells: readonly string[]): number {
   return cells.reduce((count, cell) => count + (cell.trim() === '' ? 0 : 1), 0);
@@ -98,7 +103,7 @@ function startOf(rows: readonly string[][], { key, columns }: RecordsOptions): n
     const filled = countFilled(row);
     if (filled === 0) continue;
     if (columns !== undefined) return row.length === columns.length ? index : undefined;
-    const hasKey = row.some((name) => name.trim() === key?.trim());
+    const hasKey = key !== undefined && row.some((name) => isSameName(name, key));
     if (hasKey && (filled > 1 || !hasTitle)) return index;
     if (filled > 1) return undefined;
     hasTitle = true;

@@ -15,6 +15,7 @@ import { KvError } from '../errors.ts';
 import { entryFromJson } from '../json-codec.ts';
 import { CheckpointFile, Watermark } from './checkpoint.ts';
 import { DecodedText } from './decode.ts';
+import { isSameName } from './dialect.ts';
 import { escapeControls } from './escape.ts';
 import { InputError } from './exit-codes.ts';
 import { Progress } from './progress.ts';
@@ -220,10 +221,10 @@ function scannedEntry(record: DataRecord): { key: Uint8Array; value: Uint8Array 
   }
 }
 
-/** Spaces around a name are ignored unless a field has exactly that name. */
+/** Case and surrounding spaces are ignored unless a field has exactly that name. */
 function fieldOf({ fields }: DataRecord, name: string): Field {
   const exact = fields.filter(([each]) => each === name);
-  const found = exact.length > 0 ? exact : fields.filter(([each]) => each.trim() === name.trim());
+  const found = exact.length > 0 ? exact : fields.filter(([each]) => isSameName(each, name));
   if (found.length === 1) return found[0]![1];
   if (found.length > 1) {
     throw new InputError(`several fields are named '${name}': give each a distinct name`);

@@ -155,9 +155,13 @@ async function* recordsOf(
       number += 1;
       if (!dialect.hasQuoting && !options.isFormatExplicit) checkUnquoted(row);
       if (cells.length !== names.length) {
+        const mayBeQuoted = !dialect.hasQuoting && cells.some((cell) => cell.startsWith('"'));
+        const remedy = mayBeQuoted
+          ? 'pass --format csv if its fields are quoted'
+          : 'check its delimiters and quotes';
         throw new InputError(
           `line ${line}: record ${number} has ${cells.length} fields, but there are ` +
-            `${names.length} columns: check its delimiters and quotes`,
+            `${names.length} columns: ${remedy}`,
         );
       }
       yield recordOf(row, names, options);

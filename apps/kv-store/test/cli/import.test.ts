@@ -69,6 +69,10 @@ it('a cell that contains the name of the key column is not taken for the header'
   expect(await imported('a.csv', 'id;v\n1;a,id\n', { value: 'v' })).toEqual({ 1: 'a,id' });
 });
 
+it('column names match regardless of case and spaces, but an exact match wins', async () => {
+  expect(await imported('a.csv', 'ID ;V;v\n1;a;b\n', { value: 'v' })).toEqual({ 1: 'b' });
+});
+
 it('quotes that are data are kept', async () => {
   const value = 'v';
   expect(await imported('a.csv', 'id,v\n1,5" disk\n2,"""a"" b"', { value })).toEqual({
@@ -101,6 +105,7 @@ it.each([
   ['line 2: the record exceeds', 'csv', `id,v\n1,"${'2,name\n'.repeat(650_000)}`],
   ["line 2: several columns are named 'v'", 'csv', 'id,v,v\n1,a,b\n'],
   ['line 2: the quotes of', 'tsv', 'id\tv\n1\t"5"" disk"\n'],
+  ['pass --format csv if its fields are quoted', 'tsv', 'id\tv\n1\t"a\tb"\n'],
   ['line 3 of', 'csv', Buffer.from('id\n1\nZo\xeb\n', 'latin1')],
   ["line 2, record 1: 'id' is null", 'jsonl', '\n{"id":null}'],
   ['unpaired surrogate', 'jsonl', '{"id":"\\ud800"}'],
