@@ -38,7 +38,8 @@ export class BackupSender {
         const lines = writeBackup(snapshot, () => sleep(this.#clock, 0));
         response.setTimeout(IDLE_TIMEOUT_MS, () => response.destroy());
         response.writeHead(200, { 'Content-Type': 'application/x-ndjson' });
-        await pipeline(Readable.from(lines, { objectMode: false }), response);
+        if (response.req.method === 'HEAD') response.end();
+        else await pipeline(Readable.from(lines, { objectMode: false }), response);
       } finally {
         snapshot.release();
       }

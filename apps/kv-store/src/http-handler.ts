@@ -18,10 +18,16 @@ import { changeLease, grantLease } from './lease-routes.ts';
 import { MemoryBudget } from './memory-budget.ts';
 import { Metrics, type RequestKind } from './metrics.ts';
 import { parseQuery, percentDecode } from './percent-encoding.ts';
+import { readPreconditions, wantsValue, writeIf } from './preconditions.ts';
 import { sendProblem } from './problem.ts';
 import { whyNotReady } from './readiness.ts';
 import { readBody } from './request-body.ts';
-import { readWriteOptions, rejectConditions, tokenOf, wantsValue } from './request-headers.ts';
+import {
+  readWriteOptions,
+  rejectConditions,
+  rejectPartialContent,
+  tokenOf,
+} from './request-headers.ts';
 import { nextPage, readConsistency, readMemberChange, readScan } from './request-query.ts';
 import { pageBytes } from './scan.ts';
 import { revokeWatch, WatchSender } from './watch-sender.ts';
@@ -127,7 +133,7 @@ export class HttpHandler {
   }
 
   #route(request: IncomingMessage, response: ServerResponse): Promise<RequestKind> {
-    const target = request.url ?? '/';
+    const target = originForm(request.url ?? '/');
     const mark = target.indexOf('?');
     const path = mark < 0 ? target : target.slice(0, mark);
     const query = mark < 0 ? '' : target.slice(mark + 1);
@@ -186,11 +192,18 @@ export class HttpHandler {
     response: ServerResponse,
   ): Promise<RequestKind> {
     // Validate before reading the body, to reject a bad request early.
-    const options = readWriteOptions(request.headers, this.#node);
+    rejectPartialContent(request.headers);
+    const node = this.#node;
+    const preconditions = readPreconditions(request.headers);
+    const options = readWriteOptions(request.headers, node);
     const key = percentDecode(segment);
     parseQuery(query, []);
     const value = await this.#read(request);
-    const { version, found } = await this.#node.put(key, value, { ...options, look: true });
+    const { version, found } = await (preconditions === undefined
+      ? node.put(key, value, { ...options, look: true })
+      : writeIf(node, key, preconditions, options, (conditional) =>
+          node.put(key, value, { ...conditional, look: true }),
+        ));
     response.writeHead(found[0] === 'absent' ? 201 : 204, ['ETag', `"${version}"`]);
     response.end();
     return 'write';
@@ -203,10 +216,13 @@ export class HttpHandler {
     response: ServerResponse,
   ): Promise<RequestKind> {
     parseQuery(query, []);
-    const result = await this.#node.delete(
-      percentDecode(segment),
-      readWriteOptions(request.headers, this.#node),
-    );
+    const node = this.#node;
+    const key = percentDecode(segment);
+    const preconditions = readPreconditions(request.headers);
+    const options = readWriteOptions(request.headers, node);
+    const result = await (preconditions === undefined
+      ? node.delete(key, options)
+      : writeIf(node, key, preconditions, options, (conditional) => node.delete(key, conditional)));
     response.writeHead(204, ['DS-Deleted', String(result.found[0] === 'present')]);
     response.end();
     return 'write';
@@ -324,7 +340,9 @@ export class HttpHandler {
 
   async #watch(query: string, response: ServerResponse): Promise<RequestKind> {
     const prefix = parseQuery(query, ['prefix']).get('prefix') ?? '';
-    await this.#watches.send(response, percentDecode(prefix, true));
+    const bytes = percentDecode(prefix, true);
+    if (response.req.method === 'HEAD') await this.#watches.sendHeaders(response);
+    else await this.#watches.send(response, bytes);
     return 'other';
   }
 
@@ -397,6 +415,12 @@ type Route = (
   request: IncomingMessage,
   response: ServerResponse,
 ) => Promise<RequestKind>;
+
+/** Strips the scheme and authority from a target in absolute form (RFC 9112, 3.2.2). */
+function originForm(target: string): string {
+  // `URL` would normalize the dot segments of a key.
+  return target.startsWith('/') ? target : target.replace(/^https?:\/\/[^/?]*\/?/i, '/');
+}
 
 function sendJson(response: ServerResponse, status: number, json: unknown): RequestKind {
   const body = JSON.stringify(json);

@@ -25,6 +25,7 @@ const MAX_EARLY_BYTES = 64 * 1024 * 1024;
 const IDLE_TIMEOUT_MS = 60_000;
 /** Proxies close idle connections, often after a minute. */
 const HEARTBEAT_INTERVAL_MS = 15_000;
+const HEADERS = { 'Content-Type': 'text/event-stream', 'Cache-Control': 'no-store' };
 const ANY_KEY = Uint8Array.of(0);
 
 /** A change to a key; `value` is absent for a deletion. */
@@ -100,6 +101,12 @@ export class WatchSender {
     }
   }
 
+  /** Answers HEAD. Like a watch, it fails if this node has no quorum. */
+  async sendHeaders(response: ServerResponse): Promise<void> {
+    await this.#node.get(ANY_KEY);
+    response.writeHead(200, HEADERS).end();
+  }
+
   /** Ends all watches, so that their clients reconnect to another node. */
   close(): void {
     for (const response of this.#watchers.keys()) hangUp(response);
@@ -150,7 +157,7 @@ export class WatchSender {
   async #sendAll(response: ServerResponse, prefix: Uint8Array): Promise<number> {
     const snapshot = await this.#node.snapshot();
     try {
-      response.writeHead(200, { 'Content-Type': 'text/event-stream', 'Cache-Control': 'no-store' });
+      response.writeHead(200, HEADERS);
       let after: Uint8Array | undefined;
       for (;;) {
         const page = readPage(snapshot, { prefix, after, limit: MAX_PAGE_ENTRIES });

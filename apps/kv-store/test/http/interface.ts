@@ -109,6 +109,72 @@ export function interfaceSuite(store: EngineOptions): void {
     });
   });
 
+  describe('conditions of writes', () => {
+    it.each([
+      [{ 'If-Match': '"1", , OURS' }, 204],
+      [{ 'If-Match': '"1", "a,b"' }, 412],
+      [{ 'If-Match': 'W/OURS' }, 412],
+      [{ 'If-Match': '"other"' }, 412],
+      [{ 'If-None-Match': '"1"' }, 204],
+      [{ 'If-None-Match': '"1", W/OURS' }, 412],
+      [{ 'If-Match': 'OURS', 'If-None-Match': '"1"' }, 204],
+      [{ 'If-Match': '*', 'If-None-Match': '*' }, 412],
+      [{ 'If-None-Match': '' }, 400],
+    ])('%j', async (given, status) => {
+      for (const method of ['PUT', 'DELETE']) {
+        const ours = etagOf(await ask(leader, 'PUT', '/kv/guarded', { body: 'old' }));
+        const headers = Object.fromEntries(
+          Object.entries(given).map(([name, value]) => [name, value.replace('OURS', ours)]),
+        );
+        const answer = await ask(follower, method, '/kv/guarded', { headers });
+        expect(answer.status).toBe(status);
+        if (status === 412) expect(`"${answer.json().currentVersion}"`).toBe(ours);
+        expect((await ask(leader, 'GET', '/kv/guarded')).text === 'old').toBe(status !== 204);
+      }
+    });
+
+    it('concurrent writes are each evaluated against the version that they replace', async () => {
+      const statuses = async (headers: Record<string, string>): Promise<number[]> => {
+        const puts = cluster.urls.map((url) => ask(url, 'PUT', '/kv/raced', { headers }));
+        return (await Promise.all(puts)).map(({ status }) => status).sort();
+      };
+      expect(await statuses({ 'If-None-Match': '"1"' })).toEqual([201, 204, 204]);
+      const ours = etagOf(await ask(leader, 'GET', '/kv/raced'));
+      expect(await statuses({ 'If-Match': `"1", ${ours}` })).toEqual([204, 412, 412]);
+    });
+
+    it('a retry in a session gets the first result, although the version has changed', async () => {
+      const ours = etagOf(await ask(leader, 'PUT', '/kv/retried'));
+      const session = String((await ask(leader, 'POST', '/sessions')).json().session);
+      const headers = { 'DS-Session': session, 'DS-Sequence': '1', 'If-Match': `"1", ${ours}` };
+      const first = await ask(leader, 'PUT', '/kv/retried', { headers });
+      const retry = await ask(follower, 'PUT', '/kv/retried', { headers });
+      expect([first.status, retry.status, etagOf(retry)]).toEqual([204, 204, etagOf(first)]);
+    });
+  });
+
+  describe('HTTP semantics', () => {
+    it('a partial PUT is rejected and leaves the value unchanged', async () => {
+      await ask(leader, 'PUT', '/kv/whole', { body: 'abcd' });
+      const headers = { 'Content-Range': 'bytes 2-3/4' };
+      expect((await ask(leader, 'PUT', '/kv/whole', { body: 'cd', headers })).status).toBe(400);
+      expect((await ask(leader, 'GET', '/kv/whole')).text).toBe('abcd');
+    });
+
+    it('a target in absolute form names the same resource', async () => {
+      await ask(leader, 'PUT', '/kv/x/../y', { body: 'dots' });
+      expect((await ask(leader, 'GET', `${leader}/kv/x/../y?consistency=stale`)).text).toBe('dots');
+    });
+
+    it.each([
+      ['/watch', 'text/event-stream'],
+      ['/backup', 'application/x-ndjson'],
+    ])('HEAD %s ends after the headers', async (path, type) => {
+      const { status, headers } = await ask(follower, 'HEAD', path);
+      expect([status, headers['content-type']]).toEqual([200, type]);
+    });
+  });
+
   describe('conditions of reads', () => {
     const read = async (name: string, value: string, method = 'GET', path = '/kv/known') => {
       const { status, text } = await ask(follower, method, path, { headers: { [name]: value } });
@@ -121,6 +187,8 @@ export function interfaceSuite(store: EngineOptions): void {
       ['If-None-Match', 'W/OURS', 304],
       ['If-None-Match', '"1", OURS', 304],
       ['If-None-Match', '"1"', 200],
+      ['If-None-Match', ', "0", , OURS,', 304],
+      ['If-None-Match', '"a,b"', 200],
       ['If-Match', '*', 200],
       ['If-Match', '"1", OURS', 200],
       ['If-Match', '"1"', 412],
@@ -211,15 +279,9 @@ export function interfaceSuite(store: EngineOptions): void {
       ['GET', '/kv?limit=1&limit=2', {}, 400, 'KV_BAD_REQUEST'],
       ['GET', '/kv?limit=0', {}, 400, 'KV_BAD_REQUEST'],
       ['GET', '/kv?limit=many', {}, 400, 'KV_BAD_REQUEST'],
-      ['PUT', '/kv/a', { headers: { 'If-Match': 'W/"1"' } }, 400, 'KV_BAD_REQUEST'],
-      ['PUT', '/kv/a', { headers: { 'If-None-Match': '"1"' } }, 400, 'KV_BAD_REQUEST'],
-      [
-        'PUT',
-        '/kv/a',
-        { headers: { 'If-Match': '*', 'If-None-Match': '*' } },
-        400,
-        'KV_BAD_REQUEST',
-      ],
+      ['PUT', '/kv/a', { headers: { 'If-Match': 'W/"1"' } }, 412, 'KV_CONFLICT'],
+      ['PUT', '/kv/a', { headers: { 'If-None-Match': '1' } }, 400, 'KV_BAD_REQUEST'],
+      ['PUT', '/kv/a', { headers: { 'If-Match': '*, "1"' } }, 400, 'KV_BAD_REQUEST'],
       ['PUT', '/kv/a', { headers: { 'DS-Session': '1' } }, 400, 'KV_BAD_REQUEST'],
       [
         'PUT',
