@@ -6,8 +6,10 @@
  * has its own timeout of the same length. On a shared server they apply from the upgrade request.
  *
  * Node leaves every upgrade request to the server's 'upgrade' listeners. On a shared server this
- * file therefore responds to a request for another path only if no other listener could.
+ * file therefore responds to a request for another path only if no other listener could. Under the
+ * same condition it returns offers of other protocols to the server as ordinary requests.
  */
+import { EventEmitter } from 'node:events';
 import { createServer, type IncomingMessage, type RequestListener, type Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
@@ -17,6 +19,7 @@ import { offAbort, onAbort } from '@ds/internal';
 import type { HandlerErrorListener } from '@ds/transport';
 import { type WebSocket, WebSocketServer } from 'ws';
 import type { RefusalReason } from './close-reason.ts';
+import { declineUpgrade, offersWebSocket } from './declined-upgrade-socket.ts';
 import { WebSocketTransportError } from './errors.ts';
 import type { FrameSocket } from './frame-socket.ts';
 import type {
@@ -228,7 +231,12 @@ class SharedServerListener implements Listening {
   readonly #upgrade = (...args: unknown[]): void => {
     const [request, tcp, head] = args as [IncomingMessage, Duplex, Buffer];
     const path = pathOf(request);
-    if (this.#at.path === undefined || this.#at.path === path) {
+    const { server } = this.#at;
+    const listeners = server.listeners('upgrade') as object[];
+    const areAllOurs = listeners.every((one) => sharedListeners.has(one));
+    if (areAllOurs && !offersWebSocket(request) && server instanceof EventEmitter) {
+      if (listeners[0] === this.#upgrade) declineUpgrade(server, request, head);
+    } else if (this.#at.path === undefined || this.#at.path === path) {
       if (this.#unauthenticated.arrived(tcp)) this.#unauthenticated.upgrade(request, tcp, head);
     } else if (this.#mustSendNotFound(path) && this.#unauthenticated.arrived(tcp)) {
       // Destroy after responding, or a client that never closes its side would leak the socket.

@@ -152,6 +152,25 @@ describe('a client listener on a shared server', () => {
     expect(two.port).toBe(port);
   });
 
+  it('leaves requests that offer another protocol to the request handler', async () => {
+    const server = await serve();
+    server.removeAllListeners('request').on('request', async (request, response) => {
+      response.end(`<${request.url} ${(await request.toArray()).join('')}>`);
+    });
+    await listenerOn(server, '/one');
+    await listenerOn(server, '/two');
+    const offer = 'HTTP/1.1\r\nHost: x\r\nConnection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\n';
+    const tcp = connect(portOf(server), '127.0.0.1');
+    closers.push(() => tcp.destroy());
+    let received = '';
+    tcp.on('data', (data) => (received += data));
+    tcp.write(`GET /page ${offer}\r\nPOST /two ${offer}Content-Length: 4\r\n\r\nab`);
+    await until(() => received.includes('</page >'), 'the first response');
+    tcp.write(`cdPUT /last ${offer}Transfer-Encoding: chunked\r\n\r\n2\r\nef\r\n0\r\n\r\n`);
+    await until(() => received.includes('</last'), 'the last response');
+    expect(received.match(/<.*?>/g)).toEqual(['</page >', '</two abcd>', '</last ef>']);
+  });
+
   it('limits unauthenticated connections', async () => {
     const server = await serve();
     const listener = await listenerOn(server, '/listener', {
