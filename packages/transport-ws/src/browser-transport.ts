@@ -22,6 +22,7 @@ import { onOnline, randomBytes, warn } from './browser-socket.ts';
 import { CLIENT_INSTANCE_BYTES } from './client-handshake.ts';
 import { RefusalCounts, type RefusalReason } from './close-reason.ts';
 import { ConnectionErrors, notConnected } from './connection-errors.ts';
+import { checkPeer } from './limits.ts';
 import { LoopbackTable } from './loopback.ts';
 import { type NodeEvents, type NodeLink, OutboundClient } from './outbound-client.ts';
 
@@ -38,6 +39,14 @@ export interface BrowserTransport extends Transport, AsyncDisposable {
   status(): BrowserTransportStatus;
   /** Dials every disconnected node immediately, skipping the backoff. */
   reconnect(): void;
+  /**
+   * Adds a node or changes its URL, and dials it. An unchanged URL is a no-op. Optional only for
+   * other implementations of this interface, like `removeNode`.
+   * @throws {TypeError | RangeError} for an invalid node id or WebSocket URL.
+   */
+  setNode?(id: NodeId, url: string): void;
+  /** Closes the connection to a node and stops dialling it. */
+  removeNode?(id: NodeId): void;
 }
 
 /**
@@ -58,6 +67,10 @@ class Client implements BrowserTransport {
   readonly #refused = new RefusalCounts();
   readonly #errors: ConnectionErrors;
   readonly #nodes = new Map<NodeId, OutboundClient>();
+  readonly #options: ResolvedBrowserOptions;
+  readonly #instance = randomBytes(CLIENT_INSTANCE_BYTES);
+  /** Resolves when the sockets of all removed nodes have closed. */
+  #removed: Promise<unknown> | undefined;
   readonly #forgetOnline: () => void;
   #incarnation = 0;
   #closing: Promise<void> | undefined;
@@ -65,6 +78,7 @@ class Client implements BrowserTransport {
   constructor(options: ResolvedBrowserOptions) {
     const { self, maxMessageBytes, nodes } = options;
     this.self = self;
+    this.#options = options;
     this.maxMessageBytes = maxMessageBytes;
     const { onProblem = ({ message }) => warn(message), onHandlerError } = options;
     this.#errors = new ConnectionErrors(onProblem, onHandlerError);
@@ -73,10 +87,7 @@ class Client implements BrowserTransport {
       (node) => this.#nodes.get(node),
       (rejection) => this.#errors.undecodable(rejection),
     );
-    const instance = randomBytes(CLIENT_INSTANCE_BYTES);
-    for (const [node, url] of nodes) {
-      this.#nodes.set(node, this.#connection({ node, url, instance }, options));
-    }
+    for (const [node, url] of nodes) this.#nodes.set(node, this.#connection(node, url));
     this.#forgetOnline = onOnline(() => this.reconnect());
   }
 
@@ -100,6 +111,25 @@ class Client implements BrowserTransport {
 
   reconnect(): void {
     for (const node of this.#nodes.values()) node.dial();
+  }
+
+  setNode(id: NodeId, url: string): void {
+    checkPeer(id, url);
+    if (id === this.self || this.#nodes.get(id)?.url === url) return;
+    this.removeNode(id);
+    // A 'down' listener may have closed the transport or set the node.
+    if (this.#closing || this.#nodes.has(id)) return;
+    const node = this.#connection(id, url);
+    this.#nodes.set(id, node);
+    node.dial();
+  }
+
+  removeNode(id: NodeId): void {
+    const node = this.#nodes.get(id);
+    if (this.#closing || !node) return;
+    this.#nodes.delete(id);
+    this.#errors.reset(id);
+    this.#removed = Promise.all([node.close(), this.#removed]);
   }
 
   status(): BrowserTransportStatus {
@@ -130,11 +160,9 @@ class Client implements BrowserTransport {
     return [...this.#nodes].filter(([, { isUp }]) => isUp).map(([id]) => id);
   }
 
-  #connection(
-    to: { node: NodeId; url: string; instance: Uint8Array },
-    options: ResolvedBrowserOptions,
-  ): OutboundClient {
-    const { node: peer } = to;
+  #connection(peer: NodeId, url: string): OutboundClient {
+    const options = this.#options;
+    const to = { node: peer, url, instance: this.#instance };
     let incarnation = 0;
     const events: NodeEvents = {
       up: () => {
@@ -158,6 +186,6 @@ class Client implements BrowserTransport {
     this.#forgetOnline();
     const gone = [...this.#nodes.values()].map((node) => node.close());
     this.#table.close();
-    await Promise.all(gone);
+    await Promise.all([...gone, this.#removed]);
   }
 }

@@ -37,7 +37,7 @@ export interface NodeEvents {
 
 export class OutboundClient {
   readonly #node: NodeId;
-  readonly #url: string;
+  readonly url: string;
   readonly #instance: Uint8Array;
   readonly #options: ResolvedBrowserOptions;
   readonly #events: NodeEvents;
@@ -59,7 +59,7 @@ export class OutboundClient {
   ) {
     this.#problems = problems;
     this.#node = node;
-    this.#url = url;
+    this.url = url;
     this.#instance = instance;
     this.#options = options;
     this.#events = events;
@@ -80,7 +80,7 @@ export class OutboundClient {
 
   /** Returns the reason for being disconnected, or undefined if connected. */
   problem(): Error | undefined {
-    return this.#isUp ? undefined : notConnected(this.#node, this.#url, this.#ending);
+    return this.#isUp ? undefined : notConnected(this.#node, this.url, this.#ending);
   }
 
   submit(channel: string, message: unknown, bytes: number): SendResult {
@@ -95,7 +95,7 @@ export class OutboundClient {
     this.#redial?.cancel();
     this.#redial = undefined;
     const { WebSocket, clock, maxFrameBytes, self } = this.#options;
-    const socket = dial({ url: this.#url, clock, maxFrameBytes, WebSocket });
+    const socket = dial({ url: this.url, clock, maxFrameBytes, WebSocket });
     const leaving = new AbortController();
     let onFrame = (challenge: Uint8Array): void => {
       readChallenge(challenge, this.#node);
@@ -171,7 +171,7 @@ export class OutboundClient {
       this.#problems.reset(this.#node);
     }
     if (!this.#closed) {
-      this.#problems.failed(this.#node, this.#url, ending, this.#backoff.attempt + 1);
+      this.#problems.failed(this.#node, this.url, ending, this.#backoff.attempt + 1);
     }
     if (wasUp) this.#events.down();
     if (this.#closed || this.#session) return;

@@ -3,7 +3,7 @@ import { gzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { bundle } from '../support/bundle.ts';
 
-const BUDGET_BYTES = 11_500;
+const BUDGET_BYTES = 11_600;
 
 it(`the browser entry is at most ${BUDGET_BYTES} bytes, minified and gzipped`, async () => {
   const { code, complaints } = await bundle(

@@ -3,6 +3,7 @@ import { afterEach, expect, it } from 'vitest';
 import { openClientTransport } from '../../src/index.ts';
 import { CERTIFICATE, CERTIFICATE_KEY } from '../support/certificate.ts';
 import { openListener, tokenOf } from '../support/clients.ts';
+import { until } from '../support/cluster.ts';
 
 const closers: (() => Promise<void>)[] = [];
 afterEach(async () => {
@@ -67,4 +68,20 @@ it('an unknown token is rejected, and the client reports it', async () => {
   await refused;
   expect(listener.status().refused['wrong-token']).toBeGreaterThan(0);
   expect([...listener.peers()]).toEqual([]);
+});
+
+it('nodes can be added, moved and removed at runtime', async () => {
+  const [first, second] = [await openListener('a'), await openListener('a')];
+  const client = openClientTransport({ self: 'alice/1', nodes: {}, token: tokenOf('alice') });
+  closers.push(...[client, first, second].map((one) => () => one.close()));
+  const events: string[] = [];
+  client.onPeer(({ kind }) => events.push(kind));
+  for (const listener of [first, second]) {
+    client.setNode!('a', `ws://127.0.0.1:${listener.port}`);
+    await until(() => events.at(-1) === 'up' && [...listener.peers()].length === 1);
+    client.setNode!('a', `ws://127.0.0.1:${listener.port}`);
+  }
+  client.removeNode!('a');
+  expect([events, client.status().links]).toEqual([['up', 'down', 'up', 'down'], {}]);
+  expect(() => client.setNode!('a', 'localhost:1')).toThrow(RangeError);
 });
