@@ -123,6 +123,8 @@ export class RaftClient {
   readonly #requests: Requests<unknown, unknown>;
   readonly #served: Requests<unknown, unknown> | undefined;
   readonly #closed = new AbortController();
+  /** The given servers, and the reachable leaders that hints have named. */
+  #servers: readonly NodeId[];
   /** Target of the next request: the presumed leader. */
   #server: NodeId;
   #session: Promise<ClientSession> | undefined;
@@ -148,6 +150,7 @@ export class RaftClient {
     this.#clock = clock;
     // Bound, so that callers can pass `{ execute: client.propose }`.
     this.propose = this.propose.bind(this);
+    this.#servers = [...servers];
     this.#server = first;
     const { self } = transport;
     const warn = (problem: string): void => console.warn(`@ds/raft: ${self}: ${problem}`);
@@ -213,6 +216,14 @@ export class RaftClient {
     return response.result;
   }
 
+  /** Replaces `servers` after a membership change. Pending calls continue with the new list. */
+  setServers(servers: readonly NodeId[]): void {
+    const [first] = argument('setServers: the servers', servers, arrayOf(nodeId));
+    if (first === undefined) throw new RangeError('setServers: name at least one server');
+    this.#servers = [...servers];
+    if (!servers.includes(this.#server)) this.#server = first;
+  }
+
   /** Rejects pending calls with `RAFT_CLOSED`. Idempotent. */
   close(): void {
     this.#closed.abort(new RaftError('RAFT_CLOSED', 'the client was closed'));
@@ -274,15 +285,24 @@ export class RaftClient {
   }
 
   #alertUnavailable(): void {
-    const { servers, member } = this.#options;
+    const { member } = this.#options;
+    const servers = this.#servers;
     // With `member`, the members' clients serve each other without `serveClients`.
     const toServe = member ? '' : `, and ${servers.join(', ')} must call serveClients`;
     const why = this.#failure === undefined ? 'no leader' : messageOf(this.#failure);
+    const cause =
+      member || servers.some((server) => this.#isConnected(server))
+        ? `a majority of the cluster must be up${toServe}`
+        : `none of the servers ${servers.join(', ')} is reachable; start them, or pass the ` +
+          'current members to setServers if they were replaced';
     this.#alerts.raise(
       'servers',
-      `calls have waited for ${ALERT_AFTER_MS / 1_000} seconds: a majority of the cluster must be ` +
-        `up${toServe} (last error: ${why})`,
+      `calls have waited for ${ALERT_AFTER_MS / 1_000} seconds: ${cause} (last error: ${why})`,
     );
+  }
+
+  #isConnected(server: NodeId): boolean {
+    return [...this.#options.transport.peers()].includes(server);
   }
 
   async #request(
@@ -324,10 +344,14 @@ export class RaftClient {
     // A concurrent call has already switched servers.
     if (this.#server !== asked) return true;
     if (leader !== undefined && leader !== asked) {
+      // Remember the leader, because it may outlive every given server.
+      if (!this.#servers.includes(leader) && this.#isConnected(leader)) {
+        this.#servers = [...this.#servers, leader];
+      }
       this.#server = leader;
       return true;
     }
-    const { servers } = this.#options;
+    const servers = this.#servers;
     this.#server = servers[(servers.indexOf(asked) + 1) % servers.length] ?? asked;
     return false;
   }

@@ -1,7 +1,18 @@
 /** Server side of the client protocol; see client.ts. */
 
 import { type Clock, systemClock } from '@ds/clock';
-import { callable, checkOptions, type Fields, integer, name, object, required } from '@ds/internal';
+import {
+  argument,
+  bytes as bytesKind,
+  callable,
+  checkOptions,
+  type Fields,
+  integer,
+  name,
+  object,
+  required,
+  validator,
+} from '@ds/internal';
 import { type NodeId, Requests, type Transport } from '@ds/transport';
 import { MESSAGE_OVERHEAD_BYTES } from '../core/message.ts';
 import { messageOf, RaftError } from '../errors.ts';
@@ -20,6 +31,10 @@ import {
 export const CLIENT_CHANNEL = 'raft-client';
 
 const MAX_REASON_LENGTH = 1_000;
+
+const RESULT = validator<Uint8Array>('a Uint8Array (an empty one for "not found")', (value) =>
+  bytesKind.accepts(value),
+);
 
 export interface ServeClientsOptions {
   readonly node: RaftNode;
@@ -123,7 +138,10 @@ async function answer(
       }
       case 'query':
         await node.readIndex({ signal, maxStalenessMs: request.maxStalenessMs });
-        return { kind: 'result', result: await query(request.query) };
+        return {
+          kind: 'result',
+          result: argument('query: the result', await query(request.query), RESULT),
+        };
     }
   } catch (error) {
     // Other errors come from a bad request or from `query`, so a retry would not help.

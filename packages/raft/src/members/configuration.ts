@@ -299,7 +299,9 @@ function moved(
     address = change.address ?? address;
     maxMessageBytes = change.maxMessageBytes ?? maxMessageBytes;
     const neededBytes = commonMessageBytes(configuration);
-    if (change.maxMessageBytes !== undefined && maxMessageBytes < neededBytes) {
+    // The common limit is infinite while no member's limit is known.
+    const isTooSmall = Number.isFinite(neededBytes) && maxMessageBytes < neededBytes;
+    if (change.maxMessageBytes !== undefined && isTooSmall) {
       throw refused('small-messages', limitTooSmallMessage(id, maxMessageBytes, neededBytes));
     }
   }

@@ -332,6 +332,13 @@ export class KeyValueMachine implements KvStateMachine {
   ): Uint8Array {
     const entry = { index, term, kind, tag, command };
     const result: unknown = this.#apply(transaction, command, entry);
+    if (result instanceof Promise) {
+      // The command is rejected below; an unhandled rejection would also terminate the process.
+      result.catch(() => {});
+      throw new TypeError(
+        'apply must be synchronous, got a promise: remove async and await from it',
+      );
+    }
     const { maxValueBytes } = this.#limits;
     if (argument('apply: the result', result, bytes).length > maxValueBytes) {
       throw new RangeError(`apply: the result exceeds the limit of ${maxValueBytes} bytes`);

@@ -164,6 +164,43 @@ describe('a client', () => {
     expect(problems).toEqual([expect.stringContaining('must call serveClients')]);
   });
 
+  it('reports unreachable servers as such, and continues with their replacements', async () => {
+    const clock = new ManualClock();
+    const network = new MemoryNetwork({ clock });
+    (await alone(network, clock)).serve(() => bytes('found'));
+    const problems: string[] = [];
+    const onProblem = (problem: string) => problems.push(problem);
+    const transport = network.join('client');
+    const client = new RaftClient({ servers: ['gone'], transport, clock, onProblem });
+    clock.setTimer(12_000, () => client.setServers(['a']));
+    expect(text(await driven(clock, client.query(bytes(''))))).toBe('found');
+    expect(problems).toEqual([expect.stringContaining('none of the servers gone is reachable')]);
+    expect(() => client.setServers([])).toThrow('at least one server');
+  });
+
+  it('is told when query returns something other than bytes', async () => {
+    const clock = new ManualClock();
+    const network = new MemoryNetwork({ clock });
+    const results = [undefined, null, 'text'];
+    (await alone(network, clock)).serve(() => results.shift() as never);
+    const client = new RaftClient({ servers: ['a'], transport: network.join('client'), clock });
+    while (results.length > 0) {
+      await expect(driven(clock, client.query(bytes('')))).rejects.toMatchObject({
+        code: 'RAFT_REFUSED',
+        message: expect.stringContaining('query: the result must be a Uint8Array'),
+      });
+    }
+  });
+
+  it('is told that apply must be synchronous', async () => {
+    const clock = new ManualClock();
+    const network = new MemoryNetwork({ clock });
+    const apply = () => Promise.reject(new Error('late')) as never;
+    (await alone(network, clock, apply)).serve(() => bytes(''));
+    const client = new RaftClient({ servers: ['a'], transport: network.join('client'), clock });
+    await expect(driven(clock, client.propose(bytes('x')))).rejects.toThrow('must be synchronous');
+  });
+
   it('on a member does not suggest serveClients in its alert', async () => {
     const clock = new ManualClock();
     const { node, transport } = await alone(new MemoryNetwork({ clock }), clock);
