@@ -230,10 +230,12 @@ async function openNetwork(
   return { transport, clientTransport, closeNetwork };
 }
 
-/** Binds only to loopback for a loopback address, otherwise to all interfaces. */
-function listenAt(address: string): { readonly host: string; readonly port: number } {
+/** Binds only to loopback for a loopback address, otherwise to all interfaces of its family. */
+export function listenAt(address: string): { readonly host: string; readonly port: number } {
   const { hostname, port, protocol } = new URL(address);
-  const isLocal = hostname === 'localhost' || hostname.startsWith('127.') || hostname === '[::1]';
-  const host = isLocal ? hostname.replace(/[[\]]/g, '') : '0.0.0.0';
+  const isLocal =
+    hostname === 'localhost' || /^127(\.\d+){3}$/.test(hostname) || hostname === '[::1]';
+  const wildcard = hostname.startsWith('[') ? '::' : '0.0.0.0';
+  const host = isLocal ? hostname.replace(/[[\]]/g, '') : wildcard;
   return { host, port: Number(port) || (protocol === 'wss:' ? 443 : 80) };
 }

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { type OpenClusterOptions, openCluster } from '../../src/index.ts';
+import { listenAt } from '../../src/open-cluster.ts';
 
 const data = mkdtempSync(join(tmpdir(), 'ds-cluster-'));
 afterAll(() => rmSync(data, { recursive: true, force: true }));
@@ -70,4 +71,14 @@ it('a failed open releases the port and the files', async () => {
     message: expect.stringContaining('open it under those names, or use another directory'),
   });
   await (await open({ directory })).close();
+});
+
+it.each([
+  ['ws://[2001:db8::7]:7100', '::', 7100],
+  ['ws://[::1]:7100', '::1', 7100],
+  ['ws://192.0.2.7:7100', '0.0.0.0', 7100],
+  ['ws://127.0.0.2', '127.0.0.2', 80],
+  ['wss://127.nodes.example', '0.0.0.0', 443],
+])('a member at %s listens on %s by default', (address, host, port) => {
+  expect(listenAt(address)).toEqual({ host, port });
 });
