@@ -18,11 +18,15 @@ import { type ClusterTls, readPem } from './certificates.ts';
 import { CLIENT, clientUrl } from './client-listener.ts';
 import type { ClusterClient } from './cluster.ts';
 import { ClusterError, warn } from './errors.ts';
+import { followMembers } from './member-discovery.ts';
 import { checkAddresses, isTls, TOKEN } from './open-cluster.ts';
 import { RemoteClient } from './remote-client.ts';
 
 export interface ConnectClusterOptions {
-  /** Member names and addresses, as passed to `openCluster`. One member is enough. */
+  /**
+   * Member names and addresses, as passed to `openCluster`. One member is enough: the client learns
+   * the others from it, and follows membership changes.
+   */
   readonly members: Readonly<Record<string, string>>;
   /** The `token` that the members were opened with. Never their `key`. */
   readonly token: string;
@@ -98,6 +102,21 @@ export async function connectWithClock(
       if (refused.size === names.length) gaveUp.abort();
     },
   });
+  let servers: readonly string[] = [...names.slice(first), ...names.slice(0, first)];
+  let client: RemoteClient | undefined;
+  // A client that was given only encrypted addresses must never send its token in plain text.
+  const isEncrypted = Object.values(members).every((address) => /^wss:/i.test(address));
+  const scheme = isEncrypted ? /^wss:[/][/]/i : /^wss?:[/][/]/i;
+  followMembers({
+    transport,
+    given: new Map(servers.map((member) => [member, clientUrl(members[member]!)])),
+    urlOf: (address) =>
+      scheme.test(address) && URL.canParse(address) ? clientUrl(address) : undefined,
+    onChange: (current) => {
+      servers = current;
+      client?.setServers(current);
+    },
+  });
   try {
     await connected(clock, transport, eitherSignal(signal, gaveUp.signal));
     isConnected = true;
@@ -111,8 +130,8 @@ export async function connectWithClock(
       'same token; with TLS, their addresses must begin with wss://';
     throw new ClusterError('CLUSTER_NOT_CONNECTED', message, { cause });
   }
-  const servers = [...names.slice(first), ...names.slice(0, first)];
-  return new RemoteClient({ servers, transport, clock, random, onProblem });
+  client = new RemoteClient({ servers, transport, clock, random, onProblem });
+  return client;
 }
 
 async function connected(

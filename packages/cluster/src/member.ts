@@ -16,6 +16,7 @@ import { ClusterApi, WAIT } from './cluster-api.ts';
 import { openMemberJournal } from './cluster-journal.ts';
 import { CurrentRing } from './current-ring.ts';
 import { MemberChanges } from './member-changes.ts';
+import { announceMembers } from './member-discovery.ts';
 import { ReadServer } from './read-server.ts';
 import { decodeValue, keyOf, nameOf } from './values.ts';
 import { Watcher } from './watcher.ts';
@@ -39,6 +40,7 @@ export class ClusterMember extends ClusterApi implements Cluster {
   readonly #parts: MemberParts;
   readonly #changes: MemberChanges;
   readonly #readServer: ReadServer | undefined;
+  readonly #stopAnnouncing: (() => void) | undefined;
   #ring: CurrentRing | undefined;
 
   constructor(parts: MemberParts) {
@@ -62,6 +64,7 @@ export class ClusterMember extends ClusterApi implements Cluster {
     this.#parts = parts;
     this.#changes = new MemberChanges(parts);
     this.#readServer = readServer;
+    this.#stopAnnouncing = clientTransport && announceMembers(node, clientTransport, clock);
   }
 
   members(): Members {
@@ -129,6 +132,7 @@ export class ClusterMember extends ClusterApi implements Cluster {
   }
 
   protected async closeResources(): Promise<void> {
+    this.#stopAnnouncing?.();
     this.#readServer?.close();
     this.#ring?.close();
     this.#changes.close();

@@ -39,12 +39,20 @@ export class RemoteClient extends ClusterApi {
 
   constructor({ onProblem, leaseMs, ...options }: RemoteClientOptions) {
     const { transport, clock, random = Math.random } = options;
-    const text = 'calls have waited for 10 seconds: a majority of the members has to be up';
-    const client = new RaftClient({ ...options, random, onProblem: () => onProblem(text) });
+    const client = new RaftClient({
+      ...options,
+      random,
+      onProblem: () => onProblem(whyWaiting(transport)),
+    });
     super({ self: transport.self, client, clock, random, leaseMs, onProblem });
     this.#client = client;
     this.#transport = transport;
     this.#random = random;
+  }
+
+  /** Replaces the members to contact. */
+  setServers(servers: readonly string[]): void {
+    this.#client.setServers(servers);
   }
 
   protected async find(key: string, signal: AbortSignal): Promise<Entry | undefined> {
@@ -127,4 +135,15 @@ export class RemoteClient extends ClusterApi {
       }
     }
   }
+}
+
+function whyWaiting(transport: Transport): string {
+  const connected = [...transport.peers()].map((member) => `'${member}'`).join(', ');
+  const cause =
+    connected === ''
+      ? 'this client has lost the connection to every member that it knows. Check that they are ' +
+        'running and reachable; if they were replaced, connect again with the current members'
+      : `no leader responds through ${connected}. Check that a majority of the members is up, and ` +
+        'that those named were not removed from the cluster';
+  return `calls have waited for 10 seconds: ${cause}`;
 }

@@ -37,6 +37,22 @@ it('a client authenticates with its token, also during rotation', async () => {
   }
 });
 
+it('a client follows the replacement of the only member that it was given', async () => {
+  const members = { a: await open(TOKEN), b: await freeAddress() };
+  const a = opened.at(-1)!;
+  const onProblem = () => {};
+  await using client = await connectCluster({ members: { a: members.a }, token: TOKEN, onProblem });
+  await client.put('colour', 'green');
+  const common = { name: 'shop', key: KEY, token: TOKEN, onProblem };
+  await using b = await openCluster({ ...common, self: 'b', members, directory: join(data, 'b') });
+  await a.add('b');
+  await b.remove('a');
+  await a.close();
+  expect(await client.get('colour')).toBe('green');
+  await client.put('colour', 'red');
+  expect(await b.get('colour')).toBe('red');
+}, 60_000);
+
 it('a rejected client immediately gets the cause and the remedy', async () => {
   const members = { a: await open(TOKEN) };
   const refused = async (options: Parameters<typeof connectCluster>[0]): Promise<string> => {
