@@ -4,8 +4,7 @@
  * Commands go through a Raft client, which finds the leader and applies each exactly once.
  * Subclasses implement reads: a member reads its local state, a client queries a member.
  *
- * Invariants: all locks of a process are attached to one lease, acquired on first use. A critical
- * section has ended before this process requests the same lock again.
+ * Invariants: all locks of a process are attached to one lease, acquired on first use.
  */
 
 import { type Clock, deadline, sleep } from '@ds/clock';
@@ -24,14 +23,11 @@ import {
 } from '@ds/internal';
 import type { RaftClient } from '@ds/raft';
 import {
-  acquireLock,
   type CoordinationCommand,
-  type CoordinationMachine,
   type CoordinationResult,
   decodeResult,
   encodeCommand,
   type Fence,
-  type HeldLock,
   type Lease,
   openLease,
 } from '@ds/raft/coordination';
@@ -45,8 +41,10 @@ import type {
   WaitOptions,
   WriteOptions,
 } from './cluster.ts';
-import { holdsLock, runLocked } from './critical-section.ts';
+import { acquireNested, runLocked } from './critical-section.ts';
 import { ClusterError, warn } from './errors.ts';
+import { LockAcquirer } from './lock-acquirer.ts';
+import type { Turn } from './lock-queues.ts';
 import { keyOf, lockOf, valueToPut } from './values.ts';
 import { closable } from './watcher.ts';
 
@@ -60,8 +58,6 @@ export interface ClusterApiParts {
    * @default 5000
    */
   readonly leaseMs?: number | undefined;
-  /** A member's local state machine, which signals a released lock without polling. */
-  readonly machine?: CoordinationMachine | undefined;
   /** Receives operator alerts. @default console.warn */
   readonly onProblem?: ((problem: string) => void) | undefined;
 }
@@ -94,6 +90,7 @@ export abstract class ClusterApi implements ClusterClient {
   readonly #abandon = new AbortController();
   /** Critical sections and writes that `close` waits for. */
   readonly #inFlight = new Set<Promise<unknown>>();
+  readonly #acquirer: LockAcquirer;
   #lease: Promise<Lease> | undefined;
   #journal: ClusterJournal | undefined;
   #closed: Promise<void> | undefined;
@@ -101,12 +98,21 @@ export abstract class ClusterApi implements ClusterClient {
   constructor(parts: ClusterApiParts) {
     this.self = parts.self;
     this.#parts = parts;
+    const { self, client, clock, random } = parts;
+    this.#acquirer = new LockAcquirer({
+      ...{ self, clock, random },
+      execute: client.propose,
+      lease: () => this.#heldLease(),
+      isDue: (turn, signal) => this.isDue(turn, signal),
+    });
   }
 
   /** `entry`, `entries` and `watch`, called with validated arguments. */
   protected abstract find(key: string, signal: AbortSignal): Promise<Entry | undefined>;
   protected abstract findAll(prefix: string, signal: AbortSignal): Promise<readonly Entry[]>;
   protected abstract watchPrefix(prefix: string, signal: AbortSignal): AsyncGenerator<Change>;
+  /** Whether the caller should try the lock now. With a ticket, it first waits for some time. */
+  protected abstract isDue(turn: Turn, signal: AbortSignal): Promise<boolean>;
   protected abstract openJournal(clock: Clock): ClusterJournal;
   /** Closes the underlying resources, after all locks are released. */
   protected abstract closeResources(): Promise<void>;
@@ -140,12 +146,10 @@ export abstract class ClusterApi implements ClusterClient {
     argument('lock: the name', lock, NAME);
     argument('lock: the work', work, callable);
     const callSignal = this.callSignal(checkOptions('lock', options, WAIT).signal);
-    if (holdsLock(this, lock)) {
-      const message = `lock '${lock}' is not reentrant, but its own callback requested it`;
-      throw new ClusterError('CLUSTER_REENTRANT', message);
-    }
-    const held = await this.#acquire(lock, callSignal);
     const { clock, leaseMs: stopTimeoutMs = LEASE_MS, onProblem = warn } = this.#parts;
+    const held = await acquireNested({ owner: this, lock, clock, signal: callSignal }, (until) =>
+      this.#acquirer.acquire(lock, until),
+    );
     const stop = eitherSignal(held.lost, callSignal);
     const given: LockHandle = {
       name: lock,
@@ -281,21 +285,6 @@ export abstract class ClusterApi implements ClusterClient {
       return await working;
     } finally {
       this.#inFlight.delete(working);
-    }
-  }
-
-  /** Waits for a lock, with a new lease whenever the current one expires, as in a partition. */
-  async #acquire(lock: string, callSignal: AbortSignal): Promise<HeldLock> {
-    const { client, clock, machine, random } = this.#parts;
-    const execute = client.propose;
-    const options = { key: lockOf(lock), owner: this.self, execute, clock, machine, random };
-    for (;;) {
-      const lease = await orAborted(this.#heldLease(), callSignal);
-      try {
-        return await acquireLock({ ...options, lease }, { signal: callSignal });
-      } catch (error) {
-        if (callSignal.aborted || !lease.lost.aborted) throw error;
-      }
     }
   }
 

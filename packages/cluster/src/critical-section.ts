@@ -3,13 +3,17 @@
  * its abort signal.
  *
  * `AsyncLocalStorage` propagates the held locks to every task that the callback starts, awaited or
- * not. Cost: O(nesting depth) per acquisition. Before Node 24, every promise in the process also
+ * not. A request from such a task deadlocks only if the callback waits for it. That is evident when
+ * the callback is in the request's async stack trace; otherwise a timeout decides.
+ *
+ * Cost: O(nesting depth) per acquisition. Before Node 24, every promise in the process also
  * takes about 0.25 us longer from the first lock on.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Clock, Timer } from '@ds/clock';
-import { invokeSafely, offAbort, onAbort, orAborted } from '@ds/internal';
+import { eitherSignal, invokeSafely, offAbort, onAbort, orAborted } from '@ds/internal';
 import type { HeldLock } from '@ds/raft/coordination';
+import { ClusterError } from './errors.ts';
 
 export interface CriticalSectionOptions {
   /** The cluster handle that holds the lock: a process may use several clusters. */
@@ -27,17 +31,79 @@ export interface CriticalSectionOptions {
 }
 
 interface LockScope extends Pick<CriticalSectionOptions, 'owner' | 'lock' | 'held'> {
+  /** The function name under which the callback's caller appears in async stack traces. */
+  readonly frame: string;
   readonly outer: LockScope | undefined;
 }
 
-const lockScope = new AsyncLocalStorage<LockScope>();
+interface LockRequest extends Pick<CriticalSectionOptions, 'owner' | 'lock' | 'clock'> {
+  readonly signal: AbortSignal;
+}
 
-/** Whether the caller runs inside the critical section of this lock, and it is still held. */
-export function holdsLock(owner: object, lock: string): boolean {
+/** How long a task that a callback started may wait for that callback to release the lock. */
+const NESTED_WAIT_MS = 10_000;
+/** Each `return promise` between the callback and the request takes up to three to be linked. */
+const LINKING_MICROTASKS = 30;
+const MAX_FRAMES = 100;
+
+const lockScope = new AsyncLocalStorage<LockScope>();
+let sections = 0;
+
+/**
+ * Calls `acquire`, guarding against a deadlock if the caller was started under the same lock.
+ * @throws {ClusterError} `CLUSTER_REENTRANT`
+ */
+export function acquireNested(
+  request: LockRequest,
+  acquire: (signal: AbortSignal) => Promise<HeldLock>,
+): Promise<HeldLock> {
+  const { owner, lock, signal } = request;
   for (let one = lockScope.getStore(); one !== undefined; one = one.outer) {
-    if (one.owner === owner && one.lock === lock && !one.held.lost.aborted) return true;
+    const isHeld = one.owner === owner && one.lock === lock && !one.held.lost.aborted;
+    if (isHeld) return acquireAfter(one, request, acquire);
   }
-  return false;
+  return acquire(signal);
+}
+
+async function acquireAfter(
+  { frame, held }: LockScope,
+  { lock, clock, signal }: LockRequest,
+  acquire: (signal: AbortSignal) => Promise<HeldLock>,
+): Promise<HeldLock> {
+  const cause = `lock '${lock}' is not reentrant, but its own callback requested it`;
+  for (let count = 0; count < LINKING_MICROTASKS; count += 1) await undefined;
+  if (isAwaitedBy(frame)) throw new ClusterError('CLUSTER_REENTRANT', cause);
+  const deadlock = new AbortController();
+  const timer = clock.setTimer(NESTED_WAIT_MS, () => {
+    if (held.lost.aborted) return;
+    const message =
+      `${cause} and still holds it ${NESTED_WAIT_MS / 1_000} s later; ` +
+      'request it after the callback has returned';
+    deadlock.abort(new ClusterError('CLUSTER_REENTRANT', message));
+  });
+  try {
+    return await acquire(eitherSignal(signal, deadlock.signal));
+  } finally {
+    timer.cancel();
+  }
+}
+
+/** Whether a function named `frame` awaits the caller (https://v8.dev/docs/stack-trace-api). */
+function isAwaitedBy(frame: string): boolean {
+  const { prepareStackTrace, stackTraceLimit } = Error;
+  const trace: { stack?: unknown } = {};
+  // `Reflect.set` does not throw if the intrinsics are frozen. The timeout then applies.
+  Reflect.set(Error, 'stackTraceLimit', MAX_FRAMES);
+  Reflect.set(Error, 'prepareStackTrace', (_: Error, sites: NodeJS.CallSite[]) =>
+    sites.some((site) => site.getFunctionName() === frame),
+  );
+  try {
+    Error.captureStackTrace(trace);
+    return trace.stack === true;
+  } finally {
+    Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
+    Reflect.set(Error, 'prepareStackTrace', prepareStackTrace);
+  }
 }
 
 export async function runLocked<T>(
@@ -55,9 +121,12 @@ export async function runLocked<T>(
   };
   if (stop.aborted) onStop();
   else onAbort(stop, onStop);
-  const doing = async (): Promise<T> => work();
+  const frame = `criticalSection${sections++}`;
+  // The `await` keeps this function in async stack traces.
+  const doing = async (): Promise<T> => await work();
+  Object.defineProperty(doing, 'name', { value: frame });
   try {
-    const done = lockScope.run({ owner, lock, held, outer: lockScope.getStore() }, doing);
+    const done = lockScope.run({ owner, lock, held, frame, outer: lockScope.getStore() }, doing);
     return await orAborted(done, abandoned);
   } finally {
     offAbort(stop, onStop);

@@ -15,6 +15,7 @@ import type { Change, Cluster, ClusterJournal, Entry, Members, WaitOptions } fro
 import { ClusterApi, WAIT } from './cluster-api.ts';
 import { openMemberJournal } from './cluster-journal.ts';
 import { CurrentRing } from './current-ring.ts';
+import { LockQueues, type Turn } from './lock-queues.ts';
 import { MemberChanges } from './member-changes.ts';
 import { announceMembers } from './member-discovery.ts';
 import { ReadServer } from './read-server.ts';
@@ -39,6 +40,7 @@ export class ClusterMember extends ClusterApi implements Cluster {
   readonly transport: Transport;
   readonly #parts: MemberParts;
   readonly #changes: MemberChanges;
+  readonly #queues: LockQueues;
   readonly #readServer: ReadServer | undefined;
   readonly #stopAnnouncing: (() => void) | undefined;
   #ring: CurrentRing | undefined;
@@ -47,8 +49,9 @@ export class ClusterMember extends ClusterApi implements Cluster {
     const { node, machine, transport, clientTransport, clock, random, leaseMs, onProblem } = parts;
     const others = node.status().members.filter((member) => member !== node.self);
     const maxBytes = (clientTransport?.maxMessageBytes ?? 0) / 2;
+    const queues = new LockQueues(machine);
     const readServer =
-      clientTransport && new ReadServer({ self: node.self, machine, clock, maxBytes });
+      clientTransport && new ReadServer({ self: node.self, machine, queues, clock, maxBytes });
     const client = new RaftClient({
       servers: [node.self, ...others],
       member: node,
@@ -59,7 +62,8 @@ export class ClusterMember extends ClusterApi implements Cluster {
       ...{ transport, clock, random },
       ...(onProblem && { onProblem }),
     });
-    super({ self: node.self, client, clock, random, leaseMs, machine, onProblem });
+    super({ self: node.self, client, clock, random, leaseMs, onProblem });
+    this.#queues = queues;
     this.transport = transport;
     this.#parts = parts;
     this.#changes = new MemberChanges(parts);
@@ -120,6 +124,10 @@ export class ClusterMember extends ClusterApi implements Cluster {
     const { node, machine } = this.#parts;
     await node.readIndex({ signal });
     yield* new Watcher(machine, prefix).changes(signal);
+  }
+
+  protected isDue(turn: Turn, signal: AbortSignal): Promise<boolean> {
+    return this.#queues.wait(turn, signal);
   }
 
   protected openJournal(clock: Clock): ClusterJournal {

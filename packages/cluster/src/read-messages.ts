@@ -4,6 +4,7 @@
  *     query:    0, key
  *               1, id, member, page varint, isWatch u8, prefix
  *               2, a journal query, whose response the journal encodes
+ *               3, lock, ticket varint, after varint; the response is 1 if the caller is due, or 0
  *     response: empty if the key is absent, else version varint, value
  *               page state u8, member, version varint, then changes: key, version varint, value
  *
@@ -11,6 +12,7 @@
  */
 import { ByteReader, ByteWriter } from '@ds/storage/engine';
 import type { Change, Entry } from './cluster.ts';
+import type { Turn } from './lock-queues.ts';
 import { decodeValue } from './values.ts';
 
 export type Query =
@@ -30,7 +32,9 @@ export type Query =
       readonly isWatch: boolean;
       readonly prefix: string;
     }
-  | { readonly kind: 'journal'; readonly question: Uint8Array };
+  | { readonly kind: 'journal'; readonly question: Uint8Array }
+  /** Members of release 3c1e9fa4 refuse it as a truncated page query. */
+  | ({ readonly kind: 'turn' } & Turn);
 
 /** `lost`: this member does not have the cursor, so the client must restart. */
 export type PageState = (typeof STATES)[number];
@@ -45,7 +49,7 @@ export interface Page {
   readonly changes: readonly Change[];
 }
 
-const KINDS = ['entry', 'page', 'journal'] as const;
+const KINDS = ['entry', 'page', 'journal', 'turn'] as const;
 const STATES = ['lost', 'partial', 'complete'] as const;
 const NOTHING = new Uint8Array(0);
 const encoder = new TextEncoder();
@@ -60,6 +64,12 @@ export function encodeQuery(question: Query): Uint8Array {
   }
   if (question.kind === 'entry') {
     writer.prefixed(encoder.encode(question.key));
+    return writer.copy();
+  }
+  if (question.kind === 'turn') {
+    writer.prefixed(encoder.encode(question.lock));
+    writer.varint(question.ticket);
+    writer.varint(question.after);
     return writer.copy();
   }
   writer.prefixed(encoder.encode(question.id));
@@ -77,6 +87,8 @@ export function decodeQuery(bytes: Uint8Array): Query {
   const kind = KINDS[reader.u8()];
   if (kind === 'entry') return { kind, key: text() };
   if (kind === 'journal') return { kind, question: reader.take(reader.end - reader.at) };
+  if (kind === 'turn')
+    return { kind, lock: text(), ticket: reader.varint(), after: reader.varint() };
   const [id, member] = [text(), text()];
   const page = reader.varint();
   return { kind: 'page', id, member, page, isWatch: reader.u8() === 1, prefix: text() };

@@ -11,6 +11,7 @@
 import { type Clock, deadline, type Timer } from '@ds/clock';
 import { type ServedReads as JournalReads, serveReplicatedJournal } from '@ds/journal/machine';
 import type { CoordinationMachine } from '@ds/raft/coordination';
+import { LockQueues, type Turn } from './lock-queues.ts';
 import { decodeQuery, encodeChange, encodeEntry, encodePage, type Query } from './read-messages.ts';
 import { encodeValue, keyOf } from './values.ts';
 import { Watcher } from './watcher.ts';
@@ -19,6 +20,8 @@ export interface ReadServerOptions {
   /** This member's name. */
   readonly self: string;
   readonly machine: CoordinationMachine;
+  /** @default a new view of `machine` */
+  readonly queues?: LockQueues | undefined;
   readonly clock: Clock;
   /** Approximate maximum size of a response; a single value may exceed it. */
   readonly maxBytes: number;
@@ -43,12 +46,14 @@ const NOTHING = new Uint8Array(0);
 export class ReadServer {
   readonly #options: ReadServerOptions;
   readonly #journal: JournalReads;
+  readonly #queues: LockQueues;
   readonly #cursors = new Map<string, Cursor>();
   readonly #closing = new AbortController();
 
   constructor(options: ReadServerOptions) {
     this.#options = options;
     const { machine, clock, maxBytes } = options;
+    this.#queues = options.queues ?? new LockQueues(machine);
     this.#journal = serveReplicatedJournal({ machine, clock, maxBytes });
   }
 
@@ -56,6 +61,7 @@ export class ReadServer {
     const question = decodeQuery(query);
     if (question.kind === 'page') return this.#page(question);
     if (question.kind === 'journal') return this.#journal.answer(question.question);
+    if (question.kind === 'turn') return this.#turn(question);
     const record = this.#options.machine.lookup(keyOf(question.key));
     return record ? encodeEntry(record.version, record.value) : NOTHING;
   }
@@ -64,6 +70,13 @@ export class ReadServer {
     this.#closing.abort();
     this.#journal.close();
     for (const id of this.#cursors.keys()) this.#end(id);
+  }
+
+  async #turn(turn: Turn): Promise<Uint8Array> {
+    const timeout = deadline(this.#options.clock, WAIT_MS, this.#closing.signal);
+    const isDue = await this.#queues.wait(turn, timeout.signal);
+    timeout[Symbol.dispose]();
+    return Uint8Array.of(isDue ? 1 : 0);
   }
 
   #page({ id, member, page, isWatch, prefix }: Query & { kind: 'page' }): Promise<Uint8Array> {

@@ -4,13 +4,14 @@
  * It sends requests to one known member, which forwards to the leader where necessary. See
  * read-server.ts for scans and watches.
  */
-import type { Clock } from '@ds/clock';
-import { RaftClient } from '@ds/raft';
+import { type Clock, sleep } from '@ds/clock';
+import { RaftClient, RaftError } from '@ds/raft';
 import { compareBytes } from '@ds/storage';
 import type { Transport } from '@ds/transport';
 import type { Change, ClusterJournal, Entry } from './cluster.ts';
 import { ClusterApi } from './cluster-api.ts';
 import { openClientJournal } from './cluster-journal.ts';
+import type { Turn } from './lock-queues.ts';
 import { decodeEntry, decodePage, encodeQuery, type Page } from './read-messages.ts';
 
 export interface RemoteClientOptions {
@@ -31,10 +32,13 @@ export interface RemoteClientOptions {
  * member soon exceeds the bound, and the client fails over to another.
  */
 const RECENT = { maxStalenessMs: 5_000 };
+/** Mean interval between attempts on a lock, through a member that does not track queues. */
+const POLL_MS = 250;
 
 export class RemoteClient extends ClusterApi {
   readonly #client: RaftClient;
   readonly #transport: Transport;
+  readonly #clock: Clock;
   readonly #random: () => number;
 
   constructor({ onProblem, leaseMs, ...options }: RemoteClientOptions) {
@@ -47,6 +51,7 @@ export class RemoteClient extends ClusterApi {
     super({ self: transport.self, client, clock, random, leaseMs, onProblem });
     this.#client = client;
     this.#transport = transport;
+    this.#clock = clock;
     this.#random = random;
   }
 
@@ -97,6 +102,19 @@ export class RemoteClient extends ClusterApi {
         yield { key, value: undefined, version };
       }
       missing.clear();
+    }
+  }
+
+  protected async isDue(turn: Turn, signal: AbortSignal): Promise<boolean> {
+    const question = encodeQuery({ kind: 'turn', ...turn });
+    try {
+      const options = turn.ticket === 0 ? { signal } : { signal, ...RECENT };
+      return (await this.#client.query(question, options))[0] === 1;
+    } catch (error) {
+      if (!(error instanceof RaftError && error.code === 'RAFT_REFUSED')) throw error;
+      // A member of release 3c1e9fa4 does not know this query, so poll the lock itself.
+      if (turn.ticket !== 0) await sleep(this.#clock, POLL_MS * (0.5 + this.#random()), signal);
+      return true;
     }
   }
 

@@ -43,7 +43,14 @@ export function decodeValue(bytes: Uint8Array): unknown {
 
 /** Keys and locks have separate namespaces. */
 export const keyOf = (key: string): string => `k${key}`;
-export const lockOf = (name: string): string => `l${name}`;
+export const LOCK_PREFIX = 'l';
+export const lockOf = (name: string): string => `${LOCK_PREFIX}${name}`;
+/** The prefix of the keys that queue the waiters of locks (lock-acquirer.ts). */
+export const TICKET_PREFIX = 'q';
+export const ticketOf = (lock: string, lease: number, serial: number): string =>
+  `${TICKET_PREFIX}${lock}\0${lease.toString(36)}.${serial.toString(36)}`;
+/** @param name a queue key without its prefix */
+export const lockOfTicket = (name: string): string => name.slice(0, name.indexOf('\0'));
 /** The key that lists unresponsive members (current-ring.ts). */
 export const DOWN_MEMBERS_KEY = 'away';
 

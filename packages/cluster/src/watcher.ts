@@ -7,6 +7,7 @@
 import { offAbort, onAbort } from '@ds/internal';
 import type { CoordinationEvent, CoordinationMachine } from '@ds/raft/coordination';
 import type { Change } from './cluster.ts';
+import { KeyedQueue } from './keyed-queue.ts';
 import { decodeValue, keyOf, nameOf } from './values.ts';
 
 export class Watcher {
@@ -15,7 +16,7 @@ export class Watcher {
   readonly #decode: (value: Uint8Array) => unknown;
   /** The last delivered version of each live key. */
   readonly #delivered = new Map<string, number>();
-  readonly #pending = new Map<string, Change>();
+  readonly #pending = new KeyedQueue<string, Change>();
   readonly #unsubscribe: () => void;
   /** Changes up to this version were covered by the last resync. */
   #seen = 0;
@@ -37,7 +38,7 @@ export class Watcher {
 
   /** Dequeues the next pending change, if any. */
   next(): Change | undefined {
-    const [next] = this.#pending.values();
+    const next = this.#pending.first;
     if (next === undefined) return undefined;
     this.#pending.delete(next.key);
     if (next.value === undefined) this.#delivered.delete(next.key);
@@ -106,7 +107,7 @@ export class Watcher {
     const delivered = this.#delivered.get(change.key);
     // Skip duplicates, and keys that were created and deleted before delivery.
     if (change.value === undefined ? delivered !== undefined : delivered !== change.version) {
-      this.#pending.set(change.key, change);
+      this.#pending.push(change.key, change);
     }
     this.#wake?.();
   }

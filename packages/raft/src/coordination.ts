@@ -23,7 +23,13 @@ export {
   type LeaseClockOptions,
 } from './coordination/deprecated.ts';
 export { type Execute, type Lease, type LeaseOptions, openLease } from './coordination/lease.ts';
-export { acquireLock, type HeldLock, type LockOptions } from './coordination/lock.ts';
+export {
+  acquireLock,
+  type HeldLock,
+  type LockAttempt,
+  type LockOptions,
+  tryAcquireLock,
+} from './coordination/lock.ts';
 export type { CoordinationEvent } from './coordination/map.ts';
 export type { CoordinationReader, EntriesOptions } from './coordination/reader.ts';
 export type { CoordinationRecord } from './coordination/records.ts';

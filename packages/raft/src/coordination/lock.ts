@@ -26,6 +26,7 @@ import {
 import { Backoff } from '@ds/resilience';
 import type { Unsubscribe } from '@ds/transport';
 import { RaftError } from '../errors.ts';
+import { textOf } from '../state-machine/write-set.ts';
 import { WAIT } from '../validators.ts';
 import { keyBytes } from './commands.ts';
 import {
@@ -63,6 +64,14 @@ export interface HeldLock extends AsyncDisposable {
   release(): Promise<void>;
 }
 
+/** The outcome of {@link tryAcquireLock}. */
+export interface LockAttempt {
+  /** The acquired lock, or `undefined` if it has another holder. */
+  readonly lock: HeldLock | undefined;
+  /** The fencing token of the current holder. */
+  readonly token: number;
+}
+
 /** Backoff between attempts on a contended lock. */
 const POLLING = { initialMs: 50, maxMs: 1_000 };
 /** Fallback polling interval with a watch. It is long because every attempt is a log entry. */
@@ -78,7 +87,8 @@ const FIELDS: Fields<LockOptions> = {
 };
 
 /**
- * Waits until the lock is acquired. There is no timeout, so pass a signal.
+ * Waits until the lock is acquired. There is no timeout, so pass a signal. Callers that share a
+ * `machine`, or else an `execute` function, are served in FIFO order.
  * @throws {RaftError} `RAFT_OVERLOADED` if too many locks are held, and any error of `execute`. An
  *   abort rejects with the signal's reason.
  */
@@ -88,47 +98,112 @@ export async function acquireLock(
 ): Promise<HeldLock> {
   const given = checkOptions('acquireLock', options, FIELDS);
   const { signal } = checkOptions('acquireLock', waiting, WAIT);
-  const { owner: value = '', clock = systemClock, random = Math.random, execute } = given;
-  const key = keyBytes(given.key);
-  const own = given.lease
-    ? undefined
-    : await openLease({ execute, clock, ttlMs: given.ttlMs }, { signal });
-  const lease = given.lease ?? own!;
+  const { clock = systemClock, random = Math.random, machine } = given;
   const backoff = new Backoff({ ...POLLING, random });
-  const put = { kind: 'put', key, value, ifVersion: 0, lease: lease.id } as const;
-  const held = (token: number): Lock =>
-    new Lock({ execute, clock, random, key, token, lease, isOwn: own !== undefined });
-  try {
-    for (;;) {
-      // Watch before trying, because the lock may be released before the result arrives.
-      const freed = new DeletionWaiter(given.machine, key);
-      try {
-        // No signal here: a lock granted after an abort must still be seen and released.
-        const asked = executeCommand(execute, put, undefined);
-        const { status, number } = await orAborted(asked, signal).catch((error) => {
-          releaseLateLock(asked, held, lease);
-          throw error;
-        });
-        // The cluster has already expired the lease, although the holder has not noticed.
-        if (status === 'no-lease') void lease.release();
-        if (lease.lost.aborted) {
-          throw new RaftError('RAFT_UNCERTAIN', 'the lease ended while waiting for the lock');
+  return withContender(given, signal, async (contender) => {
+    const line = joinLine(machine ?? given.execute, contender.key);
+    try {
+      await orAborted(line.turn, eitherSignal(signal, contender.lease.lost));
+      for (;;) {
+        // Watch before trying, because the lock may be released before the result arrives.
+        const freed = new DeletionWaiter(machine, contender.key);
+        try {
+          const { lock } = await attempt(contender, signal);
+          if (lock) return lock;
+          const waiting = eitherSignal(signal, contender.lease.lost);
+          await freed.within(clock, machine ? WATCHING_MS : backoff.nextMs(), waiting);
+        } finally {
+          freed.close();
         }
-        if (status === 'ok') return held(number);
-        if (status === 'too-many-leases') {
-          const options = { retryAfterMs: POLLING.maxMs };
-          throw new RaftError('RAFT_OVERLOADED', 'too many keys are attached to leases', options);
-        }
-        await freed.within(clock, given.machine ? WATCHING_MS : backoff.nextMs(), signal);
-      } finally {
-        freed.close();
       }
+    } finally {
+      line.leave();
     }
+  });
+}
+
+/**
+ * Acquires the lock if it is free, without waiting for its holder.
+ * @throws as {@link acquireLock}
+ */
+export async function tryAcquireLock(
+  options: LockOptions,
+  waiting: { readonly signal?: AbortSignal | undefined } = {},
+): Promise<LockAttempt> {
+  const given = checkOptions('tryAcquireLock', options, FIELDS);
+  const { signal } = checkOptions('tryAcquireLock', waiting, WAIT);
+  return withContender(given, signal, async (contender) => {
+    const outcome = await attempt(contender, signal);
+    if (outcome.lock === undefined && contender.isOwn) await contender.lease.release();
+    return outcome;
+  });
+}
+
+interface Contender extends Omit<LockState, 'token'> {
+  readonly owner: Text;
+}
+
+/** Opens a lease unless one is given, and releases that lease if `contend` fails. */
+async function withContender<T>(
+  options: LockOptions,
+  signal: AbortSignal | undefined,
+  contend: (contender: Contender) => Promise<T>,
+): Promise<T> {
+  const { owner = '', clock = systemClock, random = Math.random, execute, ttlMs } = options;
+  const key = keyBytes(options.key);
+  const isOwn = options.lease === undefined;
+  const lease = options.lease ?? (await openLease({ execute, clock, ttlMs }, { signal }));
+  try {
+    return await contend({ execute, clock, random, key, lease, isOwn, owner });
   } catch (error) {
     // Not awaited, so that the caller gets the error immediately.
-    void own?.release();
+    if (isOwn) void lease.release();
     throw error;
   }
+}
+
+async function attempt(
+  contender: Contender,
+  signal: AbortSignal | undefined,
+): Promise<LockAttempt> {
+  const { execute, key, owner: value, lease } = contender;
+  const held = (token: number): Lock => new Lock({ ...contender, token });
+  const put = { kind: 'put', key, value, ifVersion: 0, lease: lease.id } as const;
+  // No signal here: a lock granted after an abort must still be seen and released.
+  const asked = executeCommand(execute, put, undefined);
+  const { status, number: token } = await orAborted(asked, signal).catch((error) => {
+    releaseLateLock(asked, held, lease);
+    throw error;
+  });
+  // The cluster has already expired the lease, although the holder has not noticed.
+  if (status === 'no-lease') void lease.release();
+  if (lease.lost.aborted) {
+    throw new RaftError('RAFT_UNCERTAIN', 'the lease ended while waiting for the lock');
+  }
+  if (status === 'too-many-leases') {
+    const message =
+      'too many locks and other keys are attached to leases: maxLeasedKeys is reached; ' +
+      'release locks or retry later';
+    throw new RaftError('RAFT_OVERLOADED', message, { retryAfterMs: POLLING.maxMs });
+  }
+  return { lock: status === 'ok' ? held(token) : undefined, token };
+}
+
+/** For each state machine or `execute` function: when the last waiter of each key will be done. */
+const lines = /* @__PURE__ */ new WeakMap<object, Map<string, Promise<void>>>();
+
+/** Orders the local waiters of a lock, so that a release wakes only the first of them. */
+function joinLine(scope: object, key: Uint8Array): { turn: Promise<void>; leave(): void } {
+  const tails = lines.get(scope) ?? new Map<string, Promise<void>>();
+  const name = textOf(key);
+  const turn = tails.get(name) ?? Promise.resolve();
+  let leave = (): void => {};
+  const left = new Promise<void>((resolve) => (leave = resolve));
+  const tail: Promise<void> = Promise.all([turn, left]).then(() => {
+    if (tails.get(name) === tail) tails.delete(name);
+  });
+  lines.set(scope, tails.set(name, tail));
+  return { turn, leave };
 }
 
 /** Releases a lock that is granted after its caller has aborted. */

@@ -28,7 +28,7 @@ import {
   required,
 } from '@ds/internal';
 import type { KeyValueStore, Transaction } from '@ds/storage';
-import { Listeners, type Unsubscribe } from '@ds/transport';
+import type { Unsubscribe } from '@ds/transport';
 import type { CommittedEntry } from '../log/entry.ts';
 import type { RaftNode } from '../node/node.ts';
 import {
@@ -52,6 +52,7 @@ import {
 } from './records.ts';
 import { type CoordinationResult, encodeResult } from './results.ts';
 import { bytesOf, type Text } from './text.ts';
+import { WatchIndex } from './watch-index.ts';
 
 export interface CoordinationMachineOptions {
   /** Must be used by this state machine only. */
@@ -115,7 +116,7 @@ const FIELDS: Fields<CoordinationMachineOptions> = {
 };
 
 class Coordinator extends KeyValueMachine implements CoordinationMachine {
-  readonly #watchers = new Listeners<[event: CoordinationEvent]>();
+  readonly #watchers = new WatchIndex();
   readonly #map: CoordinationMap;
   readonly #hasApply: boolean;
   #leaseClock: LeaseClock | undefined;
@@ -151,10 +152,7 @@ class Coordinator extends KeyValueMachine implements CoordinationMachine {
 
   watch(listener: (event: CoordinationEvent) => void, begin: Text = NOTHING): Unsubscribe {
     argument('watch: the listener', listener, callable);
-    const prefix = bytesOf('watch: the prefix', begin);
-    return this.#watchers.add((event) => {
-      if (event.type === 'reset' || startsWith(event.key, prefix)) listener(event);
-    });
+    return this.#watchers.add(bytesOf('watch: the prefix', begin), listener);
   }
 
   override snapshot(): CoordinationSnapshot {
@@ -173,7 +171,7 @@ class Coordinator extends KeyValueMachine implements CoordinationMachine {
     const results = await super.apply(entries, areOwn);
     // Emit only after the write, so that a listener's reads reflect the events.
     const events = this.#map.takeEvents();
-    if (this.#watchers.size > 0) for (const event of events) this.#watchers.emit(event);
+    for (const event of events) this.#watchers.emit(event);
     return results;
   }
 
@@ -226,8 +224,4 @@ function guardReservedKeys(transaction: Transaction): Transaction {
     put: (key, value) => transaction.put(own(key), value),
     delete: (key) => transaction.delete(own(key)),
   };
-}
-
-function startsWith(key: Uint8Array, prefix: Uint8Array): boolean {
-  return prefix.every((byte, i) => key[i] === byte);
 }

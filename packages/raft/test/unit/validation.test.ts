@@ -130,6 +130,13 @@ sweepValidation(coordination, {
     args: () => [{ execute: async () => Uint8Array.of(0, 1), ttlMs: 1_000 }, soon()],
     close: (lease: coordination.Lease) => lease.release(),
   },
+  tryAcquireLock: {
+    args: () => [
+      { key: 'lock', owner: 'me', execute: async () => Uint8Array.of(0, 1), ttlMs: 1_000 },
+      soon(),
+    ],
+    close: ({ lock }: coordination.LockAttempt) => lock?.release(),
+  },
   acquireLock: {
     args: () => [
       { key: 'lock', owner: 'me', execute: async () => Uint8Array.of(0, 1), ttlMs: 1_000 },

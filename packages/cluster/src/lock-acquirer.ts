@@ -1,0 +1,163 @@
+/**
+ * Acquires locks in FIFO order, with queue keys under leases as in etcd's `concurrency` package.
+ *
+ *  1. If the lock is free and has no queue, the caller tries to create the lock's key.
+ *  2. Otherwise it creates a queue key under its lease. The key's version is its ticket.
+ *  3. When it has the lowest ticket and the lock is free (lock-queues.ts), it creates the lock's
+ *     key and deletes its queue key.
+ *
+ * Only the lock's key provides mutual exclusion. Processes of release 3c1e9fa4 use the same key and
+ * ignore the queue, so they can overtake a waiter but never share a lock with it.
+ *
+ * Cost: two commands for an uncontended lock and four for a contended one, including the release.
+ */
+import { type Clock, sleep } from '@ds/clock';
+import { eitherSignal, orAborted } from '@ds/internal';
+import { RaftError } from '@ds/raft';
+import { type Execute, type HeldLock, type Lease, tryAcquireLock } from '@ds/raft/coordination';
+import type { Turn } from './lock-queues.ts';
+import { Semaphore } from './semaphore.ts';
+import { lockOf, ticketOf } from './values.ts';
+
+export interface LockAcquirerOptions {
+  readonly self: string;
+  readonly execute: Execute;
+  readonly clock: Clock;
+  readonly random: () => number;
+  /** Returns the process's lease, replacing it if it was lost. */
+  readonly lease: () => Promise<Lease>;
+  /** Whether the caller should try the lock. With a ticket, it first waits for some time. */
+  readonly isDue: (turn: Turn, signal: AbortSignal) => Promise<boolean>;
+}
+
+/** This process's callers of one lock. */
+interface Callers {
+  readonly slots: Semaphore;
+  /** Pending while the first caller is in step 1, so that later ones cannot queue before it. */
+  opening: Promise<void> | undefined;
+}
+
+/** Queue keys per lock and process. They count towards the cluster's limit of leased keys. */
+const MAX_TICKETS = 100;
+/** Bounds a burst of lock commands, which would otherwise time out and delay lease renewals. */
+const MAX_IN_FLIGHT = 128;
+/** Mean delay between attempts while the cluster has no room for a queue key. */
+const RETRY_MS = 500;
+
+export class LockAcquirer {
+  readonly #options: LockAcquirerOptions;
+  readonly #callers = new Map<string, Callers>();
+  readonly #inFlight = new Semaphore(MAX_IN_FLIGHT);
+  #tickets = 0;
+
+  constructor(options: LockAcquirerOptions) {
+    this.#options = options;
+  }
+
+  /** Waits for a lock. If the lease expires, as in a partition, it rejoins the queue at the end. */
+  async acquire(lock: string, signal: AbortSignal): Promise<HeldLock> {
+    const callers = this.#callers.get(lock) ?? {
+      slots: new Semaphore(MAX_TICKETS),
+      opening: undefined,
+    };
+    this.#callers.set(lock, callers);
+    let isFirst = callers.slots.isIdle;
+    let opened = (): void => {};
+    if (isFirst) callers.opening = new Promise((resolve) => (opened = resolve));
+    const attempt = async (lease: Lease): Promise<HeldLock | undefined> => {
+      if (!isFirst) await orAborted(Promise.resolve(callers.opening), signal);
+      const held = isFirst ? await this.#tryUnqueued(lock, lease, signal) : undefined;
+      isFirst = false;
+      opened();
+      return held ?? this.#queued(lock, lease, signal);
+    };
+    const untilHeld = async (): Promise<HeldLock> => {
+      for (;;) {
+        const held = await this.#withLease(attempt, signal);
+        if (held) return held;
+        isFirst = true;
+      }
+    };
+    try {
+      return await callers.slots.run(untilHeld, signal);
+    } finally {
+      opened();
+      if (callers.slots.isIdle && this.#callers.get(lock) === callers) this.#callers.delete(lock);
+    }
+  }
+
+  /** Runs `attempt` again with a new lease whenever it fails because the current one was lost. */
+  async #withLease<T>(attempt: (lease: Lease) => Promise<T>, signal: AbortSignal): Promise<T> {
+    for (;;) {
+      const lease = await orAborted(this.#options.lease(), signal);
+      try {
+        return await attempt(lease);
+      } catch (error) {
+        if (signal.aborted || !lease.lost.aborted) throw error;
+      }
+    }
+  }
+
+  async #tryUnqueued(
+    lock: string,
+    lease: Lease,
+    signal: AbortSignal,
+  ): Promise<HeldLock | undefined> {
+    if (!(await this.#options.isDue({ lock, ticket: 0, after: 0 }, signal))) return undefined;
+    const taken = await this.#take(lockOf(lock), lease, signal);
+    if (taken === 'full') throw tooManyLocks(lock);
+    return typeof taken === 'number' ? undefined : taken;
+  }
+
+  /** Steps 2 and 3. Returns `undefined` if the limit of leased keys forces a new attempt. */
+  async #queued(lock: string, lease: Lease, signal: AbortSignal): Promise<HeldLock | undefined> {
+    const { clock, random, isDue } = this.#options;
+    const ticket = await this.#take(ticketOf(lock, lease.id, this.#tickets++), lease, signal);
+    if (typeof ticket !== 'object') {
+      await sleep(clock, RETRY_MS * (0.5 + random()), signal);
+      return undefined;
+    }
+    const waiting = eitherSignal(signal, lease.lost);
+    try {
+      for (let after = 0; ; ) {
+        waiting.throwIfAborted();
+        if (!(await isDue({ lock, ticket: ticket.token, after }, waiting))) continue;
+        let taken = await this.#take(lockOf(lock), lease, signal);
+        if (taken === 'full') {
+          // Deleting the queue key makes room for the lock's key.
+          await orAborted(ticket.release(), signal);
+          taken = await this.#take(lockOf(lock), lease, signal);
+          return typeof taken === 'object' ? taken : undefined;
+        }
+        if (typeof taken === 'object') return taken;
+        after = taken;
+      }
+    } finally {
+      // Not awaited: it retries in the background for as long as the lease lasts.
+      void ticket.release();
+    }
+  }
+
+  /** Creates `key` under the lease. Returns its version instead if it exists. */
+  async #take(key: string, lease: Lease, signal: AbortSignal): Promise<HeldLock | number | 'full'> {
+    const { self: owner, clock, random } = this.#options;
+    const options = { key, owner, lease, clock, random, execute: this.#execute };
+    try {
+      const { lock, token } = await tryAcquireLock(options, { signal });
+      return lock ?? token;
+    } catch (error) {
+      if (error instanceof RaftError && error.code === 'RAFT_OVERLOADED') return 'full';
+      throw error;
+    }
+  }
+
+  readonly #execute: Execute = (command, options) =>
+    this.#inFlight.run(() => this.#options.execute(command, options), options.signal);
+}
+
+function tooManyLocks(lock: string): RaftError {
+  const message =
+    `too many locks: cannot acquire '${lock}', because the cluster has reached its limit of ` +
+    '10,000 held locks and queued waiters; release locks or retry later';
+  return new RaftError('RAFT_OVERLOADED', message, { retryAfterMs: 1_000 });
+}
